@@ -12,6 +12,8 @@ export type RecordedCall = {
   readonly host: string | null
   /** Only final reads have it. */
   readonly final?: FinalRound
+  /** Only for the final read of an older item: the id of the write that has created it. */
+  readonly item?: number
 }
 
 /** A round reads every key at every instance. */
@@ -47,6 +49,10 @@ export function callsIn(history: Iterable<Operation>): readonly ApiCall[] {
 }
 
 export const isOk = ({ completed }: ApiCall): boolean => completed.type === 'ok'
+
+/** Whether a call that has not succeeded got a response with one of these statuses. */
+export const hasStatus = ({ completed }: ApiCall, ...statuses: readonly number[]): boolean =>
+  statuses.some(status => completed.error === `status ${status}`)
 
 /** A call with an unknown outcome may take effect at any later time, so it precedes no other. */
 export const precedes = (first: ApiCall, second: ApiCall): boolean =>

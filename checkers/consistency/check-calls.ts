@@ -7,6 +7,7 @@ import { linearizabilityChecker } from '../linearizability/linearizability-check
 import { describeCall, type Model } from '../linearizability/model.ts'
 import { MODELS } from '../linearizability/models.ts'
 import { type ApiCall, historyOf, isOk } from './calls.ts'
+import { isItemRead, lostItems } from './created-items.ts'
 import { KeyReads, type BrokenPromise, type WeakConsistency } from './weak-consistency.ts'
 
 /** What the callers of an API may rely on. */
@@ -55,7 +56,13 @@ export function dataTypeOf({ model, functions }: Omit<ApiPromise, 'consistency'>
   return (model === MODELS['register'] || model === MODELS['cas-register']) && has('write') ? 'register' : undefined
 }
 
-const byKey = (calls: readonly ApiCall[]) => [...groupBy(calls, ({ key }) => key).values()]
+/** The read of an older item says nothing about the current value of its key. */
+const byKey = (calls: readonly ApiCall[]) => [
+  ...groupBy(
+    calls.filter(call => !isItemRead(call)),
+    ({ key }) => key,
+  ).values(),
+]
 
 /** Empty unless the API is a register or a set. */
 export function readsByKey(calls: readonly ApiCall[], promise: ApiPromise): readonly KeyReads[] {
@@ -74,11 +81,25 @@ export function checkCalls(calls: readonly ApiCall[], promise: ApiPromise, conte
   )
   const repeated = checkable.length < all.length ? `${weak.join(' and ')} needs unique values` : undefined
   return {
-    findings: [...searches.flatMap(({ findings }) => findings), ...violations].sort(
+    findings: [...searches.flatMap(({ findings }) => findings), ...violations, ...itemFindings(calls, promise)].sort(
       (a, b) => a.evidence.impossible.index - b.evidence.impossible.index,
     ),
     reason: searches.find(({ reason }) => reason !== undefined)?.reason ?? repeated,
   }
+}
+
+/** At most one finding for each key. */
+function itemFindings(calls: readonly ApiCall[], { consistency }: ApiPromise): readonly CallFinding[] {
+  const isLinearizable = consistency.includes('linearizable')
+  const lost = lostItems(calls).filter(({ read }) => isLinearizable || read.final!.isOverdue)
+  return [...groupBy(lost, ({ read }) => read.key).values()].map(([first]) => ({
+    anomaly: isLinearizable ? 'nonlinearizable' : 'not-converged',
+    title: 'A final read did not return an item that an acknowledged write had created.',
+    because:
+      'An item must stay unless a later write may have changed or removed it. If the service removes older items on ' +
+      'purpose, set `keepsItems: false` in `api`.',
+    evidence: evidenceOn(first!.read, [first!.write]),
+  }))
 }
 
 function weakFinding({ anomaly, read, against }: BrokenPromise, reads: KeyReads): CallFinding {

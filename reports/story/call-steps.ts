@@ -110,7 +110,9 @@ export function callSteps(finding: Finding, run: FindingRun): StoryStep[] | unde
         response === undefined || (completed.type === 'info' && !String(completed.error).startsWith('status'))
           ? `gives no response (${completed.error})`
           : `responds ${response.data.status}${isResultShown ? `: ${shown(result)}` : ''} (${positionText(id, run)})`
-      const what = `${f}${value === null ? '' : ` ${shown(value)}`}${hasKeys ? ` on key ${key}` : ''}`
+      const creation = all.find(one => one.id === call.item)
+      const item = creation === undefined ? '' : ` for the item of ${creation.f} ${shown(creation.value)}`
+      const what = `${f}${value === null ? item : ` ${shown(value)}`}${hasKeys ? ` on key ${key}` : ''}`
       const unknown = completed.type === 'info' ? ', so the outcome is unknown' : ''
       return {
         code: 'request',

@@ -113,6 +113,12 @@ export interface ApiDefinition {
    * @default 120000
    */
   readonly convergesWithinMs?: number
+  /**
+   * Whether older items must stay, if the writes of a register create items with generated ids. Set it to false if the
+   * service removes them on purpose.
+   * @default true, unless every write replaces the item of its key, even without faults
+   */
+  readonly keepsItems?: boolean
   /** The program that has the API, as in `requests`. */
   readonly service?: string
   /** The port of the API, as in `requests`. */

@@ -15,7 +15,17 @@ import { apiOf, type ServiceApi } from './service-api.ts'
 import { hasOnlyCalls } from '../definition/resolve-service.ts'
 
 const LIMITS = { callers: 20, timeoutMs: 60_000, convergesWithinMs: 400_000 } as const
-const FIELDS = ['model', 'consistency', 'operations', 'keys', 'sticky', 'service', 'port', ...Object.keys(LIMITS)]
+const FIELDS = [
+  'model',
+  'consistency',
+  'operations',
+  'keys',
+  'sticky',
+  'keepsItems',
+  'service',
+  'port',
+  ...Object.keys(LIMITS),
+]
 const PROMISES = ['linearizable', ...Object.keys(WEAK_ANOMALIES)]
 
 export function checkApi(definition: ServiceDefinition, refuse: Refuse): void {
@@ -43,6 +53,7 @@ export function checkApi(definition: ServiceDefinition, refuse: Refuse): void {
   )
     wrong('keys', "a list of different texts, such as ['alice', 'bob']")
   if (typeof sticky !== 'boolean') wrong('sticky', 'true or false')
+  if (typeof (api.keepsItems ?? true) !== 'boolean') wrong('keepsItems', 'true or false')
   for (const [field, most] of Object.entries(LIMITS) as [keyof typeof LIMITS, number][])
     if (!isCount(api[field] ?? 1, 1, most)) wrong(field, `a whole number from 1 to ${most}`)
   if (!isObject(operations) || Object.keys(operations).length === 0)
@@ -72,6 +83,11 @@ function checkOperations(api: ServiceApi, refuse: Refuse): void {
     refuse(
       `promises ${api.consistency.join(' and ')} for the model ${model.name} with ${functions.join(', ')}`,
       "that needs a 'register' with write and read, or a 'set' with add and read; others can only be linearizable",
+    )
+  if (definition.keepsItems === true && !api.readsItems)
+    refuse(
+      'has `keepsItems: true` in an `api` whose items cannot be checked',
+      'that needs a register that is linearizable or convergent',
     )
   if (functions.every(f => api.isRead(f))) refuse('has an `api` that only reads', 'add an operation that writes')
   if (

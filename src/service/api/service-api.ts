@@ -1,4 +1,6 @@
 /** The API of a definition with its defaults, and the conversions between its calls and HTTP. */
+import type { ApiCall } from '../../../checkers/consistency/calls.ts'
+import { isItemRead, replacesItems } from '../../../checkers/consistency/created-items.ts'
 import { type ApiPromise, dataTypeOf } from '../../../checkers/consistency/check-calls.ts'
 import type { Model } from '../../../checkers/linearizability/model.ts'
 import { MODELS } from '../../../checkers/linearizability/models.ts'
@@ -85,6 +87,22 @@ export class ServiceApi implements ApiPromise {
     return this.consistency.some(one => one !== 'linearizable')
   }
 
+  get isRegister(): boolean {
+    return this.model === MODELS['register'] || this.model === MODELS['cas-register']
+  }
+
+  /** The promises of a session ask nothing of a final read. */
+  get readsItems(): boolean {
+    const isPromised = this.consistency.some(one => one === 'linearizable' || one === 'convergent')
+    return this.isRegister && isPromised && this.definition.keepsItems !== false && this.finalReads.includes('read')
+  }
+
+  /** Leaves out the reads of older items if the service never keeps one. */
+  checkedCalls(calls: readonly ApiCall[], baseline: readonly ApiCall[] = []): readonly ApiCall[] {
+    const keepsItems = this.definition.keepsItems ?? !replacesItems([...calls, ...baseline])
+    return keepsItems ? calls : calls.filter(call => !isItemRead(call))
+  }
+
   targetOf(f: string): { readonly service: string; readonly port?: number } {
     const { definition } = this
     const { service = definition.service ?? this.name, port = definition.port } = definition.operations[f]!
@@ -160,7 +178,7 @@ export class ServiceApi implements ApiPromise {
   }
 
   /** In these models, null is the state of a key that was never written. */
-  private readsNull(f: string): boolean {
+  readsNull(f: string): boolean {
     return f === 'read' && ['write', 'add'].some(write => dataTypeOf({ ...this, functions: [f, write] }) !== undefined)
   }
 

@@ -1,5 +1,5 @@
 /** What the calls of a service's API have shown: violations of its promise, or why they prove nothing. */
-import { type ApiCall, isOk } from '../../../checkers/consistency/calls.ts'
+import { type ApiCall, hasStatus, isOk, precedes } from '../../../checkers/consistency/calls.ts'
 import {
   checkCalls,
   dataTypeOf,
@@ -7,6 +7,7 @@ import {
   stalenessOf,
   whyFinalReadsFail,
 } from '../../../checkers/consistency/check-calls.ts'
+import { mayHaveWritten, openItemReads, writtenValue } from '../../../checkers/consistency/created-items.ts'
 import type { ApiCounts, CheckContext } from '../../../checkers/contract.ts'
 import { describeCall } from '../../../checkers/linearizability/model.ts'
 import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
@@ -27,17 +28,18 @@ const MAX_SHOWN = 300
 /** A shrunk plan may have a single write, which its fault hits. Its pin must be able to pass. */
 const FEW_CALLS = 8
 
-/** @param calls none if shrinking has removed them */
+/** @param made none if shrinking has removed them */
 export function withApiVerdict(
   verdict: DefaultVerdict,
   definition: ResolvedService,
-  calls: readonly ApiCall[] | undefined,
+  made: readonly ApiCall[] | undefined,
   { context, outside }: { readonly context: CheckContext; readonly outside: ReadonlyOutside },
 ): DefaultVerdict {
   const api = apiOf(definition)
   const fewestCalls = definition.records?.[0] ?? Infinity
-  if (api === undefined || calls === undefined) return verdict
+  if (api === undefined || made === undefined) return verdict
   const baseline = BASELINE_CALLS.in(outside) ?? []
+  const calls = api.checkedCalls(made, baseline)
   const skipped = whySkipped([...calls, ...baseline], outside)
   if (calls.length === 0) return skipped === undefined ? verdict : { ...verdict, incomplete: { reason: skipped } }
   const misread = whyMisread(api, [calls, baseline], outside)
@@ -50,6 +52,8 @@ export function withApiVerdict(
     whyNeverOk(api, calls, baseline, outside) ??
     whyOneSided(api, isShrunk ? [...calls, ...baseline] : calls) ??
     skipped ??
+    whyOneValue(api, [...calls, ...baseline]) ??
+    whyDiscarded(api, calls) ??
     whyUntested(api, [calls, baseline], outside) ??
     whyNotFinal(api, calls, outside)
   return {
@@ -87,6 +91,26 @@ function whySkipped(calls: readonly ApiCall[], outside: ReadonlyOutside): string
   return f && `no ${f} was sent, because its \`request\` has skipped every call`
 }
 
+/** A service that ignores every write after the first would pass. */
+function whyOneValue(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
+  if (!api.isRegister && dataTypeOf(api) === undefined) return undefined
+  const values = calls.filter(mayHaveWritten).map(writtenValue)
+  return values.length > 1 && new Set(values).size === 1
+    ? 'all writes have the same value, so no read could show that one was lost; let `argument` vary, as fc.nat() does'
+    : undefined
+}
+
+/** A failed read restricts no order, although this response says that an acknowledged write is missing. */
+function whyDiscarded(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
+  if (!api.readsNull('read') || api.definition.operations['read']?.outcome === undefined) return undefined
+  const isAfterWrite = (read: ApiCall): boolean =>
+    calls.some(write => write.f !== 'read' && write.key === read.key && precedes(write, read))
+  return calls.some(call => call.f === 'read' && hasStatus(call, 404) && isAfterWrite(call))
+    ? 'the `outcome` of read has discarded a 404 that came after an acknowledged write, and that may be a stale ' +
+        'read; let it return undefined for a 404'
+    : undefined
+}
+
 /** All reads that would test a promise may fail, as when the service refuses the session's token. */
 function whyUntested(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
   const keys = runs.flatMap(calls => readsByKey(calls, api))
@@ -108,6 +132,9 @@ function whyNotFinal(api: ServiceApi, calls: readonly ApiCall[], outside: Readon
   for (const { round } of [...finals.filter(({ isOverdue }) => isOverdue), ...finals.slice(-1)]) {
     const failure = whyFinalReadsFail(calls, api, round)
     if (failure) return `after the faults, ${failure.text}${lastResponse(failure.calls, outside)}`
+    const open = openItemReads(calls, round, api.consistency.includes('convergent'))
+    if (open.length > 0)
+      return `after the faults, the final reads of an older item kept failing${lastResponse(open, outside)}`
   }
   return undefined
 }

@@ -1,6 +1,7 @@
 /** The callers of a service's API. They make the calls of the plan, and the final reads once the faults have ended. */
-import { callsIn, type RecordedCall } from '../../../checkers/consistency/calls.ts'
+import { callsIn, type FinalRound, type RecordedCall } from '../../../checkers/consistency/calls.ts'
 import { whyFinalReadsFail } from '../../../checkers/consistency/check-calls.ts'
+import { openItemReads } from '../../../checkers/consistency/created-items.ts'
 import { waitUntil } from '../../../workloads/clients/client-script.ts'
 import type { ClientContext, ClientRecorder } from '../../../workloads/contract.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
@@ -17,6 +18,7 @@ import { FIRST_ID } from '../traces.ts'
 import { Caller } from './caller.ts'
 import { EXPERIMENT_STATE } from './experiment-state.ts'
 import { IssuedCredentials } from '../api/issued-credentials.ts'
+import { copyOf, type CreatedItem, ItemAddresses } from '../api/item-addresses.ts'
 import { SKIPPED_CALLS } from '../verdict/api-verdict.ts'
 
 const DEFAULT_TIMEOUT_MS = 5_000
@@ -32,11 +34,16 @@ const CALLERS = new OutsideKey('service-api-callers', () => ({
   history: [] as Operation[],
   lastListeners: new Map<string, Listener | undefined>(),
   credentials: new IssuedCredentials(),
+  items: new ItemAddresses(),
   rounds: 0,
   finalReads: 0,
 }))
 
-type PlannedCall = Omit<RecordedCall, 'host'> & { readonly id: number; readonly instance: number }
+type PlannedCall = Omit<RecordedCall, 'host'> & {
+  readonly id: number
+  readonly instance: number
+  readonly shared?: ApiInvocation['shared']
+}
 
 export class ApiCallers {
   private readonly context: ClientContext
@@ -72,6 +79,12 @@ export class ApiCallers {
     return this.send({ ...storedCall(operation), f: operation.route, id: FIRST_ID + operation.id })
   }
 
+  /** Ends a run without faults, which thereby shows whether the service keeps older items. */
+  *readOlderItems(): Task<void> {
+    const { api, state } = this
+    yield* this.readItems(state.items.older(api, state.shared), { round: ++state.rounds, isOverdue: false })
+  }
+
   private *plannedCalls(): Task<void> {
     const { env, operations, isAsked, stop } = this.context
     const startedAt = env.now()
@@ -99,9 +112,10 @@ export class ApiCallers {
   /** Reads every key at every instance, in rounds, until a round succeeds or is overdue. @returns whether one has */
   private *finalReads(): Task<boolean> {
     const { api, state } = this
-    const { env, orchestrator } = this.context
+    const { env, orchestrator, outside } = this.context
     if (api.finalReads.length === 0 || state.history.length === 0) return true
     const dueAt = env.now() + msToUs(api.convergesWithinMs)
+    let items = EXPERIMENT_STATE.in(outside).readsItems ? state.items.older(api, state.shared) : []
     for (let pauseUs = ROUND_PAUSE_US.first; ; pauseUs = Math.min(2 * pauseUs, ROUND_PAUSE_US.last)) {
       const targets = api.finalReads.map(f => ({ f, ...this.instancesFor(f) }))
       // An instance that is about to start may be the one that has lost its state.
@@ -117,11 +131,38 @@ export class ApiCallers {
         yield* all(
           reads.map(read => spawned(env, 'call', this.send({ ...read, id: FIRST_FINAL_ID + state.finalReads++ }))),
         )
-        if (whyFinalReadsFail(callsIn(state.history), api, final.round) === undefined) return true
+        if (whyFinalReadsFail(callsIn(state.history), api, final.round) === undefined) {
+          items = yield* this.readItems(items, final)
+          if (items.length === 0) return true
+        }
       }
       if (isOverdue) return false
       yield* env.sleep(Math.min(pauseUs, Math.max(1, dueAt - env.now()))).wait()
     }
+  }
+
+  /** Reads each item at every instance. @returns the items that must be read again */
+  private *readItems(items: readonly CreatedItem[], final: FinalRound): Task<readonly CreatedItem[]> {
+    if (items.length === 0) return []
+    const { api, state, context } = this
+    const instances = Array.from({ length: Math.max(1, this.instancesFor('read').listening) }, (_, at) => at)
+    const reads = items.flatMap(item =>
+      instances.map(instance => ({
+        ...item,
+        shared: copyOf(item.shared),
+        caller: 0,
+        f: 'read',
+        value: null,
+        instance,
+        final,
+      })),
+    )
+    yield* all(
+      reads.map(read => spawned(context.env, 'call', this.send({ ...read, id: FIRST_FINAL_ID + state.finalReads++ }))),
+    )
+    const calls = api.checkedCalls(callsIn(state.history))
+    const open = openItemReads(calls, final.round, api.consistency.includes('convergent'))
+    return items.filter(({ item }) => open.some(read => read.item === item))
   }
 
   private instancesFor(f: string): { readonly listening: number; readonly absent: readonly string[] } {
@@ -133,14 +174,14 @@ export class ApiCallers {
     return { listening: up.length, absent }
   }
 
-  private *send({ id, instance, ...recorded }: PlannedCall): Task<void> {
+  private *send({ id, instance, shared = this.state.shared, ...recorded }: PlannedCall): Task<void> {
     const { api, state } = this
     const { caller, f, key, value } = recorded
     const [{ timeoutMs = DEFAULT_TIMEOUT_MS }, target] = [api.definition, api.targetOf(f)]
     // A request that was made before this wait would use what the callers knew long before its invocation.
     yield* this.caller.listeners(target.service, apiRouteOf(target.service), target.port)
     if (caller === 0 || !state.sessions.has(caller)) state.sessions.set(caller, {})
-    const [session, { shared }] = [state.sessions.get(caller)!, state]
+    const session = state.sessions.get(caller)!
     // The user's functions may change the value, and the history must keep it.
     const call = { key, value: structuredClone(value), id, caller, session, shared }
     const message = api.requestOf(f, call)
@@ -153,7 +194,10 @@ export class ApiCallers {
       extra: host => ({ call: { ...recorded, host } }),
       completionOf: got => {
         let completion = { type: 'info' } as ReturnType<ServiceApi['completionOf']>
-        TRIAL_FEEDS.in(this.context.outside)!.guarded(() => (completion = api.completionOf(f, call, got)))
+        const complete = () => (completion = api.completionOf(f, call, got))
+        TRIAL_FEEDS.in(this.context.outside)!.guarded(() =>
+          f !== 'read' && api.readsItems ? state.items.watch(api, call, complete) : complete(),
+        )
         if (completion.type !== 'ok' || typeof got === 'string') return completion
         return { ...completion, result: state.credentials.hide(completion.result, got.body) }
       },
@@ -183,13 +227,13 @@ function withCopy(recorder: ClientRecorder, copy: Operation[]): ClientRecorder {
   return {
     invoke(f, value, extra) {
       const open = recorder.invoke(f, value, extra)
-      const add = (type: OperationType, own: Json = value) =>
-        copy.push({ index: copy.length, time: 0, process: 0, type, f, value: own, ...extra })
+      const add = (type: OperationType, own: Json = value, error?: string) =>
+        copy.push({ index: copy.length, time: 0, process: 0, type, f, value: own, ...(error && { error }), ...extra })
       add('invoke')
       return {
         ok: result => (add('ok', result), open.ok(result)),
-        fail: error => (add('fail'), open.fail(error)),
-        info: error => (add('info'), open.info(error)),
+        fail: error => (add('fail', value, error), open.fail(error)),
+        info: error => (add('info', value, error), open.info(error)),
       }
     },
   }

@@ -122,7 +122,7 @@ function apply(event: ExperimentEvent, outside: Outside): void {
   const processes = PROCESSES.in(outside)
   if ('feed' in event) state.feed(event.feed, event.isCalm)
   else if ('createsLateTopics' in event) LATE_TOPICS_DUE.of(outside).complete()
-  else if ('finalReads' in event) state.askForFinalReads()
+  else if ('finalReads' in event) state.askForFinalReads(event.readsItems === true)
   else if ('comparison' in event) COMPARISON.set(outside, event.comparison)
   else if ('cut' in event) {
     state.firstCutAt = Math.min(state.firstCutAt, TRAFFIC.in(outside)?.now() ?? 0)

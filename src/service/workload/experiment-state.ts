@@ -16,8 +16,8 @@ export type ExperimentEvent =
   /** The runner has reset a connection of the process on this host, or has injected another `fault` into one. */
   | { readonly cut: string; readonly text: string; readonly fault?: string }
   | { readonly createsLateTopics: true }
-  /** The callers of an API make their final reads. */
-  | { readonly finalReads: true }
+  /** The callers of an API make their final reads. Older recordings lack `readsItems`, and have no such reads. */
+  | { readonly finalReads: true; readonly readsItems?: true }
   /** All processes get SIGTERM, and none starts again. */
   | { readonly stop: true }
   /**
@@ -49,6 +49,7 @@ export class ExperimentState {
   firstCutAt: Micros = Infinity
   /** For each time that final reads were asked for and have ended, whether they succeeded. */
   readonly finalReads: boolean[] = []
+  readsItems = true
   private finalReadsAsked = 0
   private readonly asked = new Set<number>()
   private last = 0
@@ -64,7 +65,8 @@ export class ExperimentState {
     this.changed.notifyAll()
   }
 
-  askForFinalReads(): void {
+  askForFinalReads(readsItems: boolean): void {
+    this.readsItems = readsItems
     this.finalReadsAsked++
     this.changed.notifyAll()
   }

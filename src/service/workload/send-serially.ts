@@ -80,6 +80,7 @@ class SerialSender {
     // Closing the producer would drop the records that are still on their way.
     yield* this.until(() => this.finishedSends === steps.length, START_US)
     yield* this.sleepUntil(Math.max(begin + input.endsAt, env.now() + input.quietUs))
+    yield* sender.readOlderItems()
     yield* sender.close()
     if (input.stopsAtOnce) TRAFFIC.in(outside)?.finishes()
     IS_INPUT_SENT.set(outside, true)

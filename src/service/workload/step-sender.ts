@@ -85,6 +85,10 @@ export class StepSender {
     return this.caller.send(operation, request, () => requestOf(request, FIRST_ID + operation.id, body))
   }
 
+  *readOlderItems(): Task<void> {
+    if (this.api !== undefined) yield* this.api.readOlderItems()
+  }
+
   *close(): Task<void> {
     if (this.producer !== undefined) yield* this.producer.close()
   }

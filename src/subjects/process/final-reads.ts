@@ -14,7 +14,7 @@ export async function finalReads(waits: RecordWaits): Promise<{ ids: readonly nu
   if (api === undefined || !waits.canGoOn) return { ids: [], isSuspect: false }
   const { finalReads: results, requestOutcomes } = EXPERIMENT_STATE.of(outside)
   const [{ length }, known] = [results, new Set(requestOutcomes.keys())]
-  cluster.tell({ finalReads: true })
+  cluster.tell({ finalReads: true, readsItems: true })
   await waits.until(
     'the final reads',
     () => results.length > length,
@@ -22,7 +22,9 @@ export async function finalReads(waits: RecordWaits): Promise<{ ids: readonly nu
   )
   const ids = [...requestOutcomes.keys()].filter(id => !known.has(id) && !cluster.tracker.has(id))
   const context = { guarantees, drained: false, logStart: {} }
-  const { findings } = api.ofUser('the model', () => checkCalls(callsIn(recorder.history), api, context))
+  const { findings } = api.ofUser('the model', () =>
+    checkCalls(api.checkedCalls(callsIn(recorder.history)), api, context),
+  )
   const fails = findings.some(({ anomaly }) => definition.allowed?.includes(anomaly) !== true)
   return { ids, isSuspect: results[length] !== true || fails }
 }

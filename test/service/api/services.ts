@@ -12,6 +12,19 @@ const read: ApiOperation = { request: ({ key }) => ({ path: `/registers/${key}` 
 
 export const REGISTER = { model: 'register', operations: { write, read } } as const
 
+/** Each write creates an item, as in the guide's recipe for generated ids. */
+export const ITEMS = {
+  model: 'register',
+  operations: {
+    write: {
+      argument: id => id,
+      request: ({ key, id, value }) => ({ path: `/registers/${key}.${id}`, body: value }),
+      result: (_, { key, id, shared }) => void (shared[key] = id),
+    },
+    read: { request: ({ key, shared }) => shared[key] && { path: `/registers/${key}.${shared[key]}` } },
+  },
+} satisfies Partial<ApiDefinition>
+
 export const SET = {
   model: 'set',
   operations: {

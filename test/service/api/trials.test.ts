@@ -17,7 +17,7 @@ import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { runUnder } from '../conditions/run-under.ts'
-import { keyValue, lease, REGISTER, SET, withToken } from './services.ts'
+import { ITEMS, keyValue, lease, REGISTER, SET, withToken } from './services.ts'
 import { isInstance } from '../../../src/plan/service/one-instance.ts'
 import { chooseNetwork } from '../../../src/service/runtime/process/network/choose-network.ts'
 import { commandOf } from '../../../src/service/workload/command-workload.ts'
@@ -92,6 +92,20 @@ it('shrinks a stale read to a write, a read and one fault, and draws them', NIGH
   expect(model.picture!.bars[1]!.note).toMatch(new RegExp(`${impossible.host}.* 0 of 1 in changes-0`))
   expect(renderPage({ model, run: null, script: '', style: '' })).toContain('class="bar impossible')
 })
+
+for (const [consistency, KEEP, expected, tier] of [
+  ['linearizable', '99', 'valid', LONG],
+  ['linearizable', '2', 'nonlinearizable', LONG],
+  ['linearizable', '1', 'valid', NIGHTLY],
+  ['convergent', '99', 'valid', NIGHTLY],
+  ['convergent', '2', 'not-converged', NIGHTLY],
+] as const)
+  it(`a ${consistency} service that keeps ${KEEP} of the created items is ${expected}`, tier, async () => {
+    const api = { ...ITEMS, consistency, keys: ['a'], callers: 1, convergesWithinMs: 2_000 }
+    const result = await run(keyValue(api, { ...BARRIER, KEEP }, FEW))
+    expect(firstBad(result)?.anomaly ?? result.verdict).toBe(expected)
+    expect(callsIn(result.history).filter(({ item }) => item !== undefined)).not.toEqual([])
+  })
 
 describe('a trial proves nothing', LONG, () => {
   const withRead = (read: Partial<ApiDefinition['operations'][string]>) =>
@@ -262,6 +276,7 @@ it.each<[string, object]>([
     'keys that no request uses',
     { keys: ['a', 'b'], model: 'unique-ids', operations: { generate: { request: () => ({ path: '/' }) } } },
   ],
+  ['items that no promise covers', { consistency: 'monotonic-reads', keepsItems: true }],
   ['no callers', { callers: 0 }],
 ])('refuses an api with %s', (_, fields) => {
   expect(() => keyValue({ ...LINEARIZABLE, ...fields })).toThrow(expect.objectContaining({ code: 'config' }))

@@ -4,7 +4,8 @@
  *
  * BARRIER: a read first appends a record, and waits for it. GROUP: the instances commit offsets, so a restarted one
  * lacks the older records. COPY: it also copies the records of `orders` to `bills`. DEAF: the instance on this host
- * never listens. TOKEN: the response to a write has this token, reversed.
+ * never listens. TOKEN: the response to a write has this token, reversed. KEEP: of the registers `a.1`, `a.2` and so
+ * on, only this many stay.
  */
 import { randomUUID } from 'node:crypto'
 import { EventEmitter, once } from 'node:events'
@@ -13,7 +14,7 @@ import { hostname } from 'node:os'
 import { text } from 'node:stream/consumers'
 import { Kafka, logLevel } from 'kafkajs'
 
-const { KAFKA_BROKERS = '', BARRIER, GROUP, COPY, DEAF, TOKEN, PORT = '8080' } = process.env
+const { KAFKA_BROKERS = '', BARRIER, GROUP, COPY, DEAF, TOKEN, KEEP, PORT = '8080' } = process.env
 const kafka = new Kafka({ brokers: KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
 const producer = kafka.producer({ retry: { retries: 0 } })
 const consumer = kafka.consumer({ groupId: GROUP ? hostname() : randomUUID() })
@@ -40,6 +41,8 @@ await consumer.run({
     // After a rebalance, the consumer begins again.
     if (Number(offset) <= applied) return
     values.set(String(key), [...(values.get(String(key)) ?? []), String(value)])
+    const items = [...values.keys()].filter(name => name.startsWith(`${String(key).split('.')[0]}.`))
+    if (items.length > Number(KEEP)) values.delete(items[0]!)
     applied = Number(offset)
     progress.emit('applied')
   },
@@ -65,7 +68,7 @@ const server = createServer(async (request, response) => {
     const all = values.get(key) ?? []
     const body = type === 'sets' ? `[${all.join()}]` : all.at(-1)
     response
-      .writeHead(body === undefined ? 404 : 200, { 'x-offset': applied })
+      .writeHead(body === undefined && request.method === 'GET' ? 404 : 200, { 'x-offset': applied })
       .end(request.method === 'GET' ? body : TOKEN && JSON.stringify({ access_token: [...TOKEN].reverse().join('') }))
   } catch {
     response.writeHead(503).end()

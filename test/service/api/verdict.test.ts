@@ -1,0 +1,69 @@
+/** An API passes only if a read could have contradicted a write. These tests give the verdict its calls directly. */
+import { expect, it } from 'vitest'
+import { callsIn } from '../../../checkers/consistency/calls.ts'
+import type { CheckContext } from '../../../checkers/contract.ts'
+import type { Operation } from '../../../src/history/operation.ts'
+import type { ApiDefinition } from '../../../src/service/api/definition.ts'
+import { copyOf } from '../../../src/service/api/item-addresses.ts'
+import { resolveService } from '../../../src/service/definition/resolve-service.ts'
+import { BASELINE_CALLS, withApiVerdict } from '../../../src/service/verdict/api-verdict.ts'
+import type { DefaultVerdict } from '../../../src/service/verdict/default-verdict.ts'
+import { REGISTER } from './services.ts'
+
+/** `w:1` writes 1, `r:1` reads it, and `0:1` reads it from the item of call 0. A value from 400 is a failed status. */
+function callsOf(text: string) {
+  const history = (text.match(/\S+/g) ?? []).flatMap((word, id): Operation[] => {
+    const [kind, given] = word.split(':')
+    const [f, value] = [kind === 'w' ? 'write' : 'read', JSON.parse(given!)]
+    const item = /\d/.test(kind!) && { item: Number(kind), final: { round: 1, isOverdue: true } }
+    const call = { caller: 1, f, key: 'a', value: f === 'write' ? value : null, host: 'client-1', ...item }
+    const invoked = { index: 2 * id, time: id, process: 1, type: 'invoke', f: 'request', value: [f, id], call } as const
+    const completed = { ...invoked, index: 2 * id + 1 }
+    return value >= 400
+      ? [invoked, { ...completed, type: 'fail', error: `status ${value}` }]
+      : [invoked, { ...completed, type: 'ok', value: [f, id, 200, value] }]
+  })
+  return callsIn(history)
+}
+
+function outcomeOf(calls: string, baseline: string, more: Partial<ApiDefinition> = {}) {
+  const operations = { ...REGISTER.operations, read: { ...REGISTER.operations.read, outcome: () => undefined } }
+  const api = { ...REGISTER, operations, consistency: 'linearizable', ...more } as const
+  const { findings, incomplete } = withApiVerdict(
+    { findings: [] } as unknown as DefaultVerdict,
+    resolveService({ name: 'notes', feeds: [], api }),
+    callsOf(calls),
+    { context: { guarantees: {} } as CheckContext, outside: BASELINE_CALLS.given(callsOf(baseline)) },
+  )
+  return findings[0]?.anomaly ?? (incomplete === undefined ? 'valid' : 'unknown')
+}
+
+it.each([
+  ['one value in all writes', 'unknown', 'w:1 w:1 r:1', 'w:1'],
+  ['one value in a shrunk plan', 'valid', 'w:0 w:0 r:0', 'w:1'],
+  ['a discarded 404 before any write', 'valid', 'r:404 w:1 w:2 r:2', ''],
+  ['a discarded 404 after a write', 'unknown', 'w:1 r:404 w:2 r:2', ''],
+  ['items that stay', 'valid', 'w:1 w:2 w:3 r:3 0:1 1:2', ''],
+  ['a lost item', 'nonlinearizable', 'w:1 w:2 w:3 r:3 0:null 1:2', ''],
+  ['an item with a later value', 'valid', 'w:1 w:2 w:3 r:3 0:3 1:3', ''],
+  ['an item with an earlier value', 'nonlinearizable', 'w:1 w:2 w:3 r:3 0:1 1:1', ''],
+  ['a missing item from before a removal', 'valid', 'w:1 w:null w:2 w:3 r:3 0:null 2:2', ''],
+  ['a missing item from after a removal', 'nonlinearizable', 'w:1 w:null w:2 w:3 r:3 0:1 2:null', ''],
+  ['an item that cannot be read', 'unknown', 'w:1 w:2 r:2 0:403', ''],
+  ['items that are always replaced', 'valid', 'w:1 w:2 r:2 0:410', 'w:1 w:2 0:410'],
+  ['items that stay only without faults', 'nonlinearizable', 'w:1 w:2 r:2 0:null', 'w:1 w:2 0:1'],
+])('a trial with %s is %s', (_, expected, calls, baseline) => {
+  expect(outcomeOf(calls, baseline)).toBe(expected)
+})
+
+it('lets `keepsItems` decide whether older items must stay', () => {
+  expect(outcomeOf('w:1 w:2 r:2 0:null', '', { keepsItems: true })).toBe('nonlinearizable')
+  expect(outcomeOf('w:1 w:2 w:3 r:3 0:null 1:2', '', { keepsItems: false })).toBe('valid')
+})
+
+it('copies the ids that callers share, beside values that cannot be cloned', () => {
+  const shared = { ids: new Map([['a', [1]]]), format: String }
+  const copy = copyOf(shared)
+  shared.ids.get('a')!.push(2)
+  expect(copy).toEqual({ ids: new Map([['a', [1]]]), format: String })
+})
