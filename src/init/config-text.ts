@@ -155,11 +155,12 @@ const REQUESTS = '// The trial sends these requests. Each that gets a 2xx must l
 const STRICT = '// Results must end as they do without faults. `sinks` says what may differ.'
 const CONDITIONS = '// What production can do. A violation beyond these bounds is only a risk: `trial list conditions`.'
 
-function sinksText({ sinks = {}, repeatingSinks = [] }: Draft): readonly string[] {
+function sinksText({ sinks = {}, repeatingSinks = [], relayedTopics = [] }: Draft): readonly string[] {
   const entries = [...new Set([...Object.keys(sinks), ...repeatingSinks])].map(sink => {
     const role = sinks[sink] ?? 'result'
     const settings = [
       ...(role === 'result' ? [] : [`role: '${role}'`]),
+      ...(relayedTopics.includes(sink) ? ["delivery: 'at-least-once'"] : []),
       ...(repeatingSinks.includes(sink) ? ["allowed: ['handled-twice']"] : []),
     ]
     return `${quoted(sink)}: ${settings.length === 0 ? '{}' : `{ ${settings.join(', ')} }`}`

@@ -40,6 +40,8 @@ export interface Draft {
   readonly sinks?: Readonly<Record<string, SinkRole>>
   /** The entries of `sinks` that allow `handled-twice`. */
   readonly repeatingSinks?: readonly string[]
+  /** The entries of `sinks` with at-least-once delivery. */
+  readonly relayedTopics?: readonly string[]
   readonly postgres?: DraftPostgres
   readonly stores?: { readonly [Name in StoreName]?: DraftStore }
   readonly sqlite?: { readonly file: string | undefined; readonly migrations: readonly DraftMigration[] }

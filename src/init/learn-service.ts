@@ -147,6 +147,7 @@ export function finalDraft({ service, draft, observed, hasSideEffects }: Learned
     files: ownFiles(service),
     results: hasSideEffects ? [...withIds, ...ends] : [],
     reads,
+    observed,
     known: [...written, ...tables, ...[...(topics?.lookedUp ?? [])].map(topic => sinkName('topic', topic))],
   })
   // A config without a checked feed does not load. Dead letters alone do not let a trial pass.

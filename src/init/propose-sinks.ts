@@ -11,10 +11,11 @@ import {
   suggestsDeadLetters,
   topicSettingsIn,
 } from './dead-letters.ts'
-import type { Draft } from './draft.ts'
+import type { Draft, Observed } from './draft.ts'
 import { ProgramCode } from './parsers/code/program-code.ts'
 import { named } from './progress.ts'
 import { isBelow, type Project } from './project.ts'
+import { relayedTopics } from './relayed-topics.ts'
 
 interface SinkEvidence {
   readonly project: Project
@@ -26,6 +27,7 @@ interface SinkEvidence {
   readonly reads: readonly string[]
   /** Further sinks that are known to exist. */
   readonly known: readonly string[]
+  readonly observed: Observed | undefined
 }
 
 const topicSink = (topic: string): string => sinkName('topic', topic)
@@ -53,7 +55,9 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   add(results, 'result')
   add(deadLetters, 'dead-letter')
   add(unused, 'bookkeeping')
-  return { ...draft, sinks: Object.fromEntries(Object.entries(sinks).filter(([sink]) => isWritable(sink, draft))) }
+  const written = Object.fromEntries(Object.entries(sinks).filter(([sink]) => isWritable(sink, draft)))
+  const relayed = evidence.observed === undefined ? [] : relayedTopics(evidence.observed)
+  return { ...draft, sinks: written, relayedTopics: relayed.filter(topic => written[topic] === 'result') }
 }
 
 /** Allows duplicates only in these places, because the service's own `allowed` would hide them in all other sinks. */
@@ -106,7 +110,11 @@ function candidates(draft: Draft, { project, files, known }: SinkEvidence, reads
 }
 
 /** Lines for the user about the settings that weaken the check. */
-export function sinkAssumptions({ sinks = {}, repeatingSinks = [] }: Draft): readonly string[] {
+export function sinkAssumptions({
+  sinks = {},
+  repeatingSinks = [],
+  relayedTopics: relayed = [],
+}: Draft): readonly string[] {
   const line = (role: SinkRole, label: string, text: string): readonly string[] => {
     const names = Object.keys(sinks).filter(sink => sinks[sink] === role)
     return names.length === 0 ? [] : [`${label} ${named(names)}: ${text}`]
@@ -114,6 +122,7 @@ export function sinkAssumptions({ sinks = {}, repeatingSinks = [] }: Draft): rea
   return [
     ...line('dead-letter', 'guessed  ', 'for dead letters, by name. A record there needs no result; check `sinks`'),
     ...line('bookkeeping', 'unchecked', 'got no record. If results belong there, remove the role in `sinks`'),
+    ...relayed.map(sink => `accepts   equal copies in ${sink}, because a relay sends stored rows at least once`),
     ...repeatingSinks.map(
       sink => `unchecked ${sink}: has an id more than once even without faults, so \`handled-twice\` is allowed there`,
     ),

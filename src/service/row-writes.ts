@@ -48,8 +48,8 @@ export interface FailedStatement extends DatabaseError {
 }
 
 export interface RanStatement {
-  readonly statement: Pick<SqlStatement, 'verb' | 'writes' | 'savepoint'>
-  /** The ids in its text and values; only asked for if it writes or fails. */
+  readonly statement: Pick<SqlStatement, 'verb' | 'writes' | 'reads' | 'savepoint'>
+  /** The ids in its text and values; only asked for if it names a table or fails. */
   ids(): ReadonlySet<number>
   readonly error: DatabaseError | 'injected' | undefined
   readonly hasChanged: boolean
@@ -79,6 +79,8 @@ export class RowWrites {
   /** In commit order. */
   readonly committed: RowWrite[] = []
   readonly failed: FailedStatement[] = []
+  /** By table, when a statement without the id of a step has looked for rows, as the relay of an outbox does. */
+  readonly searches = new Map<string, Micros[]>()
   /** When a statement last ran, also one that only reads. */
   lastStatementAt: Micros = 0
   private readonly open = new WeakMap<object, Transaction>()
@@ -94,6 +96,11 @@ export class RowWrites {
   commit(writes: readonly PendingWrite[], time: Micros): void {
     const transactionIds = idsOfAll(writes)
     for (const write of writes) this.committed.push({ ...write, transactionIds, time })
+  }
+
+  search(table: string, time: Micros): void {
+    if (!this.searches.has(table)) this.searches.set(table, [])
+    this.searches.get(table)!.push(time)
   }
 
   /** @param tables those that the statement would have written */
@@ -118,6 +125,8 @@ export class RowWrites {
     const tables = statement.writes.map(({ name }) => plainTable(name))
     if (error !== undefined)
       return verb === 'COMMIT' ? this.failCommit(writes, error, time) : this.fail(tables, ids(), error, time)
+    const searched = [...statement.reads, ...statement.writes.filter(({ operation }) => operation !== 'insert')]
+    if (searched.length > 0 && ids().size === 0) for (const { name } of searched) this.search(plainTable(name), time)
     if (savepoint !== undefined && verb === 'SAVEPOINT') savepoints.set(savepoint, writes.length)
     // Another transaction may follow at once, as with AND CHAIN.
     if (verb === 'ROLLBACK') writes.splice(savepoints.get(savepoint ?? '') ?? 0)

@@ -147,3 +147,36 @@ variants.each([
   expect(configIn(cwd)).toContain("sinks: { 'table bills': {}, 'table steps': { allowed: ['handled-twice'] } }")
   expect(configIn(cwd).match(/(?<!\/\/ )allowed:/g)).toHaveLength(1)
 })
+
+for (const [runtime, command, tier] of [
+  ['a simulated service', [], LONG],
+  ['a real process', ['--', 'node', 'main.js'], NIGHTLY],
+] as const)
+  it(`accepts copies only in the topic of a relay, for ${runtime}`, tier, async () => {
+    const cwd = installed({
+      'a.json': '{"id":1}',
+      'package.json': JSON.stringify({ scripts: { start: 'node main.js' }, dependencies: { kafkajs: '2', pg: '8' } }),
+      'schema.sql': 'CREATE TABLE outbox (id int)',
+      'main.js': program({
+        brokers: "process.env.KAFKA_BROKERS.split(',')",
+        before: `const pool = new (require('pg').Pool)({ connectionString: process.env.DATABASE_URL })
+          const relay = new (require('kafkajs').Kafka)({ brokers: process.env.KAFKA_BROKERS.split(',') }).producer()
+          relay.connect().then(async () => {
+            for (const db = await pool.connect(); ; await new Promise(done => setTimeout(done, 200))) {
+              await db.query('BEGIN')
+              for (const { id } of (await db.query('SELECT id FROM outbox FOR UPDATE SKIP LOCKED')).rows) {
+                await relay.send({ topic: 'billed', messages: [{ value: String(id) }] })
+                await db.query('DELETE FROM outbox WHERE id = $1', [id])
+              }
+              await db.query('COMMIT')
+            }
+          });`,
+        handler: `await pool.query('INSERT INTO outbox VALUES ($1)', [record.id])
+          await relay.send({ topic: 'seen', messages: [{ value: String(record.id) }] })`,
+      }),
+    })
+    const { code, stdout } = await trial(cwd, 'init', '--record', 'parcels=a.json', ...command)
+    expect(code, stdout).toBe(0)
+    expect(configIn(cwd)).toContain("'topic billed': { delivery: 'at-least-once' }")
+    expect(configIn(cwd)).toContain("'topic seen': {}")
+  })

@@ -87,6 +87,7 @@ function completed({ found }: CommandStart, learned: Learned): Learned {
     files: found.files,
     results: learned.hasSideEffects ? results : [],
     reads: tried.writes.filter(topic => topics?.reads.has(topic) ?? true),
+    observed: learned.observed,
     known: [...places, ...[...(topics?.lookedUp ?? [])].map(topic => sinkName('topic', topic))],
   }
   return { ...learned, draft: withSinks(draft, evidence) }

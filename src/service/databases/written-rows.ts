@@ -71,7 +71,12 @@ export function notePostgresWrites(env: Env, outside: Outside): (session: Sessio
       // A write within WITH has the tag of the main statement, and a routine reports no count.
       const hasChanged = / \d+$/.test(tag) && !hidesWrite ? !tag.endsWith(' 0') : writers.has(session)
       // A COMMIT after an error rolls back.
-      const statement = { verb: tag === 'ROLLBACK' ? tag : one.verb, writes, savepoint: one.savepoint }
+      const statement = {
+        verb: tag === 'ROLLBACK' ? tag : one.verb,
+        writes,
+        reads: one.reads,
+        savepoint: one.savepoint,
+      }
       const ids = (): ReadonlySet<number> => (allIds ??= idsOfUnit(unit))[text] ?? new Set()
       const uncountedWrites = one.writes.length - (tag.startsWith('SELECT') ? 0 : 1)
       rowWrites.ran(session, { statement, ids, error, hasChanged, uncountedWrites: Math.max(0, uncountedWrites) }, time)

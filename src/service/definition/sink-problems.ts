@@ -7,6 +7,7 @@ import type { ServiceDefinition } from './definition.ts'
 import { checkFields } from './unknown-fields.ts'
 
 const ROLES = ['result', 'dead-letter', 'bookkeeping']
+const DELIVERIES = ['exactly-once', 'at-least-once']
 const ANOMALIES = ['handled-twice', 'never-handled', WRONG_STATE]
 const ENDPOINT = /^(?:host [^\s/]+|[A-Z-]+ https?:\/\/[^\s?]+)$/
 const TOPIC = /^[\w.-]{1,249}$/
@@ -22,11 +23,18 @@ export function checkSinks({ sinks = {}, redis }: ServiceDefinition, refuse: Ref
     if (!isNamed) refuse(`has '${entry}' in \`sinks\`, which is not the name of a sink`, NAMES)
     if (kind === 'key' && redis === undefined) refuse(`has '${entry}' in \`sinks\`, but no Redis`, 'add `redis: true`')
     const where = ` for the sink '${entry}'`
-    checkFields(settings, ['role', 'ignore', 'allowed'], where, refuse)
-    const { role = 'result', ignore = [], allowed = [] } = settings
+    checkFields(settings, ['role', 'ignore', 'delivery', 'allowed'], where, refuse)
+    const { role = 'result', ignore = [], delivery, allowed = [] } = settings
     if (!ROLES.includes(role)) refuse(`has role: ${shown(role)}${where}`, `one of: ${ROLES.join(', ')}`)
     if (!Array.isArray(ignore) || !ignore.every(column => typeof column === 'string' && column !== ''))
       refuse(`has ignore: ${shown(ignore)}${where}`, "a list of columns, such as ['attempts']")
+    if (delivery !== undefined && !DELIVERIES.includes(delivery))
+      refuse(`has delivery: ${shown(delivery)}${where}`, `one of: ${DELIVERIES.join(', ')}`)
+    if (delivery !== undefined && kind !== 'topic')
+      refuse(
+        `has \`delivery\`${where}, which is not a topic`,
+        "to accept repeats there, write allowed: ['handled-twice']",
+      )
     if (!Array.isArray(allowed) || !allowed.every(anomaly => ANOMALIES.includes(anomaly)))
       refuse(`has allowed: ${shown(allowed)}${where}`, `a list of: ${ANOMALIES.join(', ')}`)
   }

@@ -43,8 +43,8 @@ export class Sinks {
     if (found === undefined) {
       const entry = this.entryOf(sink)
       const given: SinkDefinition = entry === undefined ? {} : this.definition.sinks[entry]!
-      const { role = this.defaultRole(sink), ignore = [], allowed = [] } = given
-      this.sinks.set(sink, (found = { ...parseSink(sink), entry, role, ignore, allowed }))
+      const { role = this.defaultRole(sink), ignore = [], delivery = 'exactly-once', allowed = [] } = given
+      this.sinks.set(sink, (found = { ...parseSink(sink), entry, role, ignore, delivery, allowed }))
     }
     return found
   }
@@ -67,13 +67,14 @@ export class Sinks {
 
   /** The entry of `sinks` with these further settings, as a user would write it. */
   line(sink: string, more: SinkDefinition): string {
-    const { entry: given = sink, ignore, allowed } = this.of(sink)
+    const { entry: given = sink, ignore, delivery, allowed } = this.of(sink)
     // The entry of a host would also accept the same at its other endpoints.
     const entry = given === hostOf(sink) ? sink : given
     const lists = { ignore: [...ignore, ...(more.ignore ?? [])], allowed: [...allowed, ...(more.allowed ?? [])] }
     const fields = Object.entries(lists).flatMap(([field, names]) =>
       names.length === 0 ? [] : `${field}: [${[...new Set(names)].map(quoted).join(', ')}]`,
     )
+    if ((more.delivery ?? delivery) === 'at-least-once') fields.unshift("delivery: 'at-least-once'")
     if (more.role !== undefined) return `${quoted(entry)}: { role: '${more.role}' }`
     return `${quoted(entry)}: ${fields.length === 0 ? '{}' : `{ ${fields.join(', ')} }`}`
   }

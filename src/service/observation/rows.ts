@@ -1,7 +1,7 @@
 /** The final state as rows of text, so that tables, documents, keys, records and calls are compared in one way. */
 import { groupBy } from '../../base/group-by.ts'
 import { parseSink } from '../../base/sink-name.ts'
-import type { Sinks } from '../definition/sinks.ts'
+import { isWithin, type Sink, type Sinks } from '../definition/sinks.ts'
 import { idsIn, type Trace } from '../traces.ts'
 import type { RunObservation } from './observation.ts'
 
@@ -13,6 +13,8 @@ export interface StateRow {
   /** The steps whose ids it has. */
   readonly ids: readonly number[]
   readonly source: Trace
+  /** In a topic with at-least-once delivery, the later records that equal this one. */
+  readonly copies?: readonly StateRow[]
 }
 
 export type RunState = ReadonlyMap<string, readonly StateRow[]>
@@ -39,6 +41,13 @@ export function cellsOf({ row, fields }: Trace): Cells {
   for (const [column, value] of Object.entries(row ?? fields ?? {})) add(column, value)
   return cells
 }
+
+export const cellsWithout = (effect: Trace, ignore: readonly string[]): Cells =>
+  new Map([...cellsOf(effect)].filter(([column]) => !ignore.some(name => isWithin(column, name))))
+
+/** A record and its copies have the same text. It includes the fields that vary from run to run, such as UUIDs. */
+export const contentOf = (effect: Trace, ignore: readonly string[]): string =>
+  JSON.stringify([...cellsWithout(effect, ignore)].sort(([a], [b]) => (a < b ? -1 : 1)))
 
 const rounded = (text: string): string =>
   LONG_FRACTION.test(text) ? String(Number(Number(text).toPrecision(SIGNIFICANT_DIGITS))) : text
@@ -84,7 +93,16 @@ export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'
     state.filter(effect => !isReplaced(effect)),
     ({ place }) => sinks.endpointOf(place),
   )
-  return new Map([...bySink].map(([sink, effects]) => [sink, lasting(effects).map(rowOf)]))
+  return new Map(
+    [...bySink].map(([sink, effects]) => [sink, withoutCopies(lasting(effects).map(rowOf), sinks.of(sink))]),
+  )
+}
+
+/** Equal records without the id of a step may be different events, such as two deposits of the same amount. */
+function withoutCopies(rows: readonly StateRow[], { delivery, ignore }: Sink): readonly StateRow[] {
+  if (delivery !== 'at-least-once') return rows
+  const same = groupBy(rows, row => (row.ids.length === 0 ? row : `${row.ids} ${contentOf(row.source, ignore)}`))
+  return [...same.values()].map(([first, ...copies]) => ({ ...first!, copies }))
 }
 
 /** The last write that replaces a resource stays, and the first call with an idempotency key. */

@@ -10,6 +10,7 @@ import { isTopic, type LocatedStep, locateSteps } from '../observation/locate-st
 import type { RunObservation } from '../observation/observation.ts'
 import type { Trace } from '../traces.ts'
 import type { ServiceComparison } from './comparison.ts'
+import { acceptsCopies } from './record-copies.ts'
 
 export interface RepeatedEffect {
   readonly sink: string
@@ -17,6 +18,8 @@ export interface RepeatedEffect {
   readonly expected: number
   /** The sink accepts repeats. */
   readonly isAllowed: boolean
+  /** The effects beyond the expected number are copies, which `delivery: 'at-least-once'` accepts. */
+  readonly isCopy?: true
 }
 
 export interface CheckedStep extends LocatedStep {
@@ -37,9 +40,10 @@ export function checkIds(run: RunObservation, comparison: ServiceComparison, sin
   return locateSteps(run, sinks).map(located => {
     const hasResult = located.results.size > 0 || comparison.exceptions.withoutId?.includes(located.id) === true
     const step = { ...located, hasResult }
-    const repeats = repeatsOf(step, comparison, sinks).map(one =>
-      run.intermediate.has(one.sink) ? { ...one, isAllowed: true } : one,
-    )
+    const repeats = repeatsOf(step, comparison, sinks).map((one): RepeatedEffect => {
+      if (acceptsCopies(one, sinks.of(one.sink), run)) return { ...one, isAllowed: true, isCopy: true }
+      return run.intermediate.has(one.sink) ? { ...one, isAllowed: true } : one
+    })
     const found = { ...step, ...outcomeOf(step, run, comparison, sinks), repeats }
     const mayCome = run.realTime?.unknownReason !== undefined || run.realTime?.uncommitted.has(step.id) === true
     return found.outcome === 'lost' && mayCome ? { ...found, outcome: 'pending' } : found

@@ -10,6 +10,7 @@ import { type CheckedStep, settingsName } from './check-ids.ts'
 import { handledText, handledUncommitted, lostRecord, NEW_GROUP, repeatedRecord } from './record-findings.ts'
 import { lostRequest, repeatedRequest } from './request-findings.ts'
 import { asExpired } from './expired-results.ts'
+import { whyNotCopies } from './record-copies.ts'
 
 /** A run whose ids have been checked. */
 export interface CheckedRun {
@@ -44,13 +45,20 @@ export function idFindings(checked: CheckedRun): readonly UserFinding[] {
 }
 
 /** @param isAllowed whether the repeats are wanted that their sinks accept, or the others */
-export function repeatFindings({ steps, sinks }: CheckedRun, isAllowed: boolean): readonly UserFinding[] {
+export function repeatFindings({ run, steps, sinks }: CheckedRun, isAllowed: boolean): readonly UserFinding[] {
+  const wanted = steps.flatMap(({ repeats }) => repeats.filter(repeat => repeat.isAllowed === isAllowed))
+  const reasons = new Map(wanted.map(repeat => [repeat, whyNotCopies(repeat, sinks.of(repeat.sink), run)]))
+  // The entry that is offered must accept all repeats of its sink.
+  const beyondCopies = new Set(wanted.flatMap(repeat => (reasons.get(repeat) === undefined ? [] : repeat.sink)))
   return steps.flatMap(step =>
     step.repeats.flatMap(repeat => {
       if (repeat.isAllowed !== isAllowed) return []
       const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
       const sink = sinks.endpointOf(repeat.effects[0]!.seeded?.sink ?? repeat.sink)
-      return accepting(finding, sinks.line(sink, { allowed: ['handled-twice'] }))
+      if (!beyondCopies.has(repeat.sink)) return accepting(finding, sinks.line(sink, { delivery: 'at-least-once' }))
+      const reason = sinks.of(sink).delivery === 'at-least-once' ? reasons.get(repeat) : undefined
+      const explained = reason === undefined ? finding : { ...finding, title: `${finding.title} ${reason}` }
+      return accepting(explained, sinks.line(sink, { allowed: ['handled-twice'] }))
     }),
   )
 }

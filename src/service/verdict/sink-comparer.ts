@@ -112,8 +112,9 @@ export class SinkComparer {
 
   differences(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
     if (this.sinks.of(sink).role !== 'result') return []
+    const found = rowDifferences(this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink))
     return [
-      ...rowDifferences(this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink)),
+      ...(found.length > 0 ? found : this.missingCopies(sink, expected, actual)),
       ...this.timed(sink, expected, actual).flatMap(pair => timeDifferences(this.modelOf(sink), pair)),
     ]
   }
@@ -139,6 +140,17 @@ export class SinkComparer {
       compared: reasons.flatMap(one => (one.reason === undefined ? one.column : [])),
       uncompared: reasons.flatMap(one => (one.reason === undefined ? [] : { ...one, reason: one.reason })),
     }
+  }
+
+  /** Records that are equal even without faults may be different events, as in `on`, `off`, `on`. None may be lost. */
+  private missingCopies(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
+    if (!this.rowsOf(expected, sink).some(({ copies = [] }) => copies.length > 0)) return []
+    const allIn = (run: RunObservation) =>
+      comparedRows(
+        this.modelOf(sink),
+        this.rowsOf(run, sink).flatMap(row => [row, ...(row.copies ?? [])]),
+      )
+    return rowDifferences(allIn(expected), allIn(actual)).filter(({ kind }) => kind === 'missing')
   }
 
   /** The keys that new rows get in the baseline show who chooses them. Without new rows, nobody does. */

@@ -236,6 +236,8 @@ export class MongodbProcess {
       else rowWrites.fail(tables, idsIn(text), refusal, time)
     } else if (isWritingPipeline(command))
       rowWrites.commit([{ table: '', ids: idsIn(text), hasChanged: true, overwrites: true }], time)
+    else if (('find' in command || 'findAndModify' in command) && idsIn(text).size === 0)
+      rowWrites.search(tableIn(command), time)
   }
 
   /** @param timeoutMs 0: none */

@@ -1,0 +1,38 @@
+/** Finds the topics to which a relay sends stored rows, as that of an outbox does. A relay cannot avoid copies. */
+import { groupBy } from '../base/group-by.ts'
+import { parseSink } from '../base/sink-name.ts'
+import type { Micros } from '../base/time.ts'
+import { OPERATIONS } from '../service/operation-log.ts'
+import { ROW_WRITES, type RowWrite } from '../service/row-writes.ts'
+import type { Observed } from './draft.ts'
+
+interface Send {
+  readonly id: number
+  readonly time: Micros
+}
+
+/** @returns the topics as sinks */
+export function relayedTopics({ outside, records }: Pick<Observed, 'outside' | 'records'>): readonly string[] {
+  const { committed, searches } = ROW_WRITES.in(outside)
+  const steps = new Set(records.map(({ id }) => id))
+  const sends = OPERATIONS.in(outside)
+    .writes.filter(({ sink }) => parseSink(sink).kind === 'topic')
+    .flatMap(({ sink, ids, time }) => [...ids].flatMap(id => (steps.has(id) ? { sink, id, time } : [])))
+  const changesOf = (table: string) => committed.filter(write => write.table === table && write.hasChanged)
+  return [...groupBy(sends, ({ sink }) => sink)].flatMap(([topic, own]) =>
+    [...searches].some(([table, times]) => isRelayed(own, changesOf(table), times)) ? topic : [],
+  )
+}
+
+/**
+ * A handler may also store a row, read it back, send it and update it. Only a relay searches the table when no row
+ * waits there.
+ */
+function isRelayed(sends: readonly Send[], changes: readonly RowWrite[], searches: readonly Micros[]): boolean {
+  const followsRow = ({ id, time: sentAt }: Send): boolean => {
+    const storedAt = changes.find(({ transactionIds }) => transactionIds.has(id))?.time ?? Infinity
+    const isFound = searches.some(time => storedAt <= time && time <= sentAt)
+    return isFound && changes.some(({ time, overwrites, isDelete }) => time > storedAt && (overwrites || isDelete))
+  }
+  return sends.every(followsRow) && searches.some(time => time > changes.at(-1)!.time)
+}

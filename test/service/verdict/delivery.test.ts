@@ -1,0 +1,84 @@
+/** Tests what `delivery: 'at-least-once'` accepts, what it still reports, and when a failure offers it. */
+import { expect, it } from 'vitest'
+import type { SinkDefinition } from '../../../src/service/definition/definition.ts'
+import { keyValue, REGISTER } from '../api/services.ts'
+import { type Handler, outcomeOf, upTo, verdictOf } from './model-service.ts'
+
+const SIX = upTo(6)
+const REPEATED = [...SIX, 2]
+const atLeastOnce = (handle: Handler, more: SinkDefinition = {}) => ({
+  handle,
+  sinks: { 'topic out': { delivery: 'at-least-once', ...more } } as const,
+})
+
+const relay: Handler = ({ id }, world) => {
+  if (world.get('outbox', id) === undefined) world.put('outbox', { key: id, event: world.random() })
+  world.send('out', world.get('outbox', id))
+}
+
+it('accepts the copies of a stored event, and is offered for them', async () => {
+  expect(await verdictOf(atLeastOnce(relay), REPEATED)).toMatchObject({ outcome: 'valid', acceptedRepeats: [{}] })
+  expect(await verdictOf({ handle: relay }, REPEATED)).toMatchObject({
+    outcome: 'handled-twice',
+    evidence: { accept: "'topic out': { delivery: 'at-least-once' }" },
+  })
+})
+
+it.each(['key', 'value', 'headers'])('reports a new event id in the %s, unless it is ignored', async part => {
+  const handle: Handler = ({ id }, world) => {
+    world.send('out', { id })
+    Object.assign(world.sent.at(-1)!.fields!, { [part]: { id, event: world.random() } })
+  }
+  expect(await outcomeOf(atLeastOnce(handle), REPEATED)).toBe('handled-twice')
+  expect(await outcomeOf(atLeastOnce(handle, { ignore: [`${part}.event`] }), REPEATED)).toBe('valid')
+})
+
+it('is not offered if another repeat in the topic differs', async () => {
+  const handle: Handler = ({ id, fault }, world) => world.send('out', { id, fault })
+  const { evidence } = await verdictOf({ handle }, [...REPEATED, [4, 'again']])
+  expect(evidence).toMatchObject({ accept: "'topic out': { allowed: ['handled-twice'] }" })
+})
+
+it('reports a repeated record without an id', async () => {
+  const handle: Handler = ({ id, n }, world) => {
+    world.claim('inbox', id)
+    world.send('out', { cents: n })
+  }
+  expect(await outcomeOf(atLeastOnce(handle), REPEATED)).toBe('handled-twice')
+})
+
+it.each([
+  ['debit credit', 'debit debit credit', 'valid'],
+  ['debit credit', 'debit debit', 'never-handled'],
+  ['on off on', 'on off on on', 'valid'],
+  ['on off on', 'on off', 'never-handled'],
+])('where a step sends %s, %s is %s', async (usual, sent, expected) => {
+  const handle: Handler = ({ id, fault = usual }, world) => {
+    for (const kind of (fault === 'batch' ? usual : fault).split(' ')) world.send('out', { id, kind })
+  }
+  expect(await outcomeOf(atLeastOnce(handle), [...SIX, [6, sent]])).toBe(expected)
+})
+
+it.each([
+  [[5], 'valid'],
+  [[4, 5], 'valid'],
+  [[4], 'handled-twice'],
+])('in a compacted topic, copies of %j after the record 5 are %s', async (copies, expected) => {
+  const handle: Handler = ({ id }, world) => {
+    world.send('out', { id }, 'account')
+    Object.assign(world.sent.at(-1)!, { replaces: 'account' })
+  }
+  expect(await outcomeOf(atLeastOnce(handle), [...SIX, ...copies])).toBe(expected)
+})
+
+it('refuses another value, and a sink that is not a topic', () => {
+  const defining = (sink: string, delivery: string) => () =>
+    keyValue(
+      { ...REGISTER, consistency: 'linearizable' },
+      {},
+      { feeds: [{ name: 'in' }], sinks: { [sink]: { delivery } as SinkDefinition } },
+    )
+  expect(defining('topic out', 'at-least-once')).not.toThrow()
+  expect(defining('topic out', 'at-most-once')).toThrow(expect.objectContaining({ code: 'config' }))
+  expect(defining('host pay.test', 'at-least-once')).toThrow(expect.objectContaining({ code: 'config' }))
+})
