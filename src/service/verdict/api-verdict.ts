@@ -66,7 +66,13 @@ export function withApiVerdict(
 
 function countsOf(api: ServiceApi, calls: readonly ApiCall[]): ApiCounts {
   const succeeded = api.functions.map(f => [f, calls.filter(call => call.f === f && isOk(call)).length] as const)
-  const staleness = stalenessOf(calls, api)
+  // The summary must not say that no read was stale because `outcome` has discarded the stale ones.
+  const discarded = new Set(discardedReads(api, calls))
+  const asRead = (call: ApiCall): ApiCall => ({ ...call, result: null, completed: { ...call.completed, type: 'ok' } })
+  const staleness = stalenessOf(
+    calls.map(call => (discarded.has(call) ? asRead(call) : call)),
+    api,
+  )
   const { consistency } = api
   return { consistency, calls: calls.length, succeeded: Object.fromEntries(succeeded), ...(staleness && { staleness }) }
 }
@@ -101,11 +107,15 @@ function whyOneValue(api: ServiceApi, calls: readonly ApiCall[]): string | undef
 }
 
 /** A failed read restricts no order, although this response says that an acknowledged write is missing. */
-function whyDiscarded(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
-  if (!api.readsNull('read') || api.definition.operations['read']?.outcome === undefined) return undefined
+function discardedReads(api: ServiceApi, calls: readonly ApiCall[]): readonly ApiCall[] {
+  if (!api.readsNull('read') || api.definition.operations['read']?.outcome === undefined) return []
   const isAfterWrite = (read: ApiCall): boolean =>
     calls.some(write => write.f !== 'read' && write.key === read.key && precedes(write, read))
-  return calls.some(call => call.f === 'read' && hasStatus(call, 404) && isAfterWrite(call))
+  return calls.filter(call => call.f === 'read' && hasStatus(call, 404) && isAfterWrite(call))
+}
+
+function whyDiscarded(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
+  return discardedReads(api, calls).length > 0
     ? 'the `outcome` of read has discarded a 404 that came after an acknowledged write, and that may be a stale ' +
         'read; let it return undefined for a 404'
     : undefined

@@ -26,15 +26,19 @@ function callsOf(text: string) {
   return callsIn(history)
 }
 
-function outcomeOf(calls: string, baseline: string, more: Partial<ApiDefinition> = {}) {
+function verdictOf(calls: string, baseline: string, more: Partial<ApiDefinition> = {}) {
   const operations = { ...REGISTER.operations, read: { ...REGISTER.operations.read, outcome: () => undefined } }
   const api = { ...REGISTER, operations, consistency: 'linearizable', ...more } as const
-  const { findings, incomplete } = withApiVerdict(
+  return withApiVerdict(
     { findings: [] } as unknown as DefaultVerdict,
     resolveService({ name: 'notes', feeds: [], api }),
     callsOf(calls),
     { context: { guarantees: {} } as CheckContext, outside: BASELINE_CALLS.given(callsOf(baseline)) },
   )
+}
+
+function outcomeOf(...trial: Parameters<typeof verdictOf>) {
+  const { findings, incomplete } = verdictOf(...trial)
   return findings[0]?.anomaly ?? (incomplete === undefined ? 'valid' : 'unknown')
 }
 
@@ -54,6 +58,10 @@ it.each([
   ['items that stay only without faults', 'nonlinearizable', 'w:1 w:2 r:2 0:null', 'w:1 w:2 0:1'],
 ])('a trial with %s is %s', (_, expected, calls, baseline) => {
   expect(outcomeOf(calls, baseline)).toBe(expected)
+})
+
+it('counts a discarded 404 as a stale read', () => {
+  expect(verdictOf('w:1 r:404 w:2 r:2', '').counts.api!.staleness).toMatchObject({ reads: 2, staleReads: 1 })
 })
 
 it('lets `keepsItems` decide whether older items must stay', () => {
