@@ -1,4 +1,4 @@
-/** A real process has left a record unprocessed, although all faults had ended. Recordings hold these fields. */
+/** A service has left a step unprocessed, although all faults had ended. Recordings hold these fields. */
 import type { Millis } from '../src/base/time.ts'
 
 /**
@@ -14,6 +14,8 @@ export interface Stall {
   readonly offset?: number
   /** It is a request, which the service has refused or has not responded to. */
   readonly isRequest?: true
+  /** What new steps still ended with, such as `status 503` or a dead letter. */
+  readonly refusal?: string
   readonly waitedMs: Millis
   /** Absent: the service may be backing off, so the verdict is unknown. */
   readonly evidence?: StallEvidence

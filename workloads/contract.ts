@@ -10,7 +10,7 @@ import type { Subjects } from '../checkers/known-issues/subjects.ts'
 import type { Future, Task } from '../src/base/task.ts'
 import type { Micros } from '../src/base/time.ts'
 import type { MetadataMode } from '../src/config/cluster.ts'
-import type { ServiceFacts } from '../src/config/conditions.ts'
+import type { ConditionName, ServiceFacts } from '../src/config/conditions.ts'
 import type { InModes } from '../src/config/metadata-modes.ts'
 import type {
   InputMove,
@@ -116,6 +116,8 @@ export interface ClientContext {
   /** True while the client process of that host runs and has operations left. */
   isBusy(host: string): boolean
   readonly orchestrator: Orchestrator
+  /** Runs a script on a new machine, which the plan does not have and no fault hits. */
+  addClient?(host: string, script: (env: Env, recorder: ClientRecorder) => Task<void>): void
   /** Only beside real processes: waits until it is known whether the send with this id is wanted. */
   isAsked?(id: number): Task<boolean>
   readonly outside: Outside
@@ -196,8 +198,8 @@ export interface ControlRuns {
   /** A plan without faults that depends only on the workload and this number. */
   baseline(operations: number): Promise<FinishedRun>
   serial(options: SerialRunOptions, given: ReadonlyOutside): Promise<FinishedRun>
-  /** The plan of the trial without its faults. */
-  withoutFaults(): Promise<FinishedRun>
+  /** The plan of the trial without its faults, and without other conditions than those in `kept`. */
+  withoutFaults(given?: ReadonlyOutside, kept?: readonly ConditionName[]): Promise<FinishedRun>
   /** The plan of the trial, with these entries in `outside` from the start. With `IS_ONLY_RUN`: the trial itself. */
   again(given: ReadonlyOutside): Promise<FinishedRun>
 }

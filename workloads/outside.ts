@@ -2,6 +2,7 @@
 import { Future } from '../src/base/task.ts'
 import type { ConditionName, Conditions } from '../src/config/conditions.ts'
 import type { ClockRange } from '../src/base/time.ts'
+import type { PlanOperation, TopicSpec } from '../src/config/workload.ts'
 
 /** One for each trial. Users' workloads get it as a plain map; this package reaches it only through `OutsideKey`. */
 export type Outside = Map<string, unknown>
@@ -79,3 +80,14 @@ export const IS_INPUT_SENT = optionalKey<boolean>('is-input-sent')
  * timeout, so the run proves nothing about them.
  */
 export const EXCEEDED_LIMIT = optionalKey<string>('exceeded-limit')
+
+export interface RecoverablePlan {
+  readonly operations: readonly PlanOperation[]
+  readonly topics: readonly TopicSpec[]
+  readonly rootKey: number
+  /** Why new steps could prove nothing after this run. */
+  readonly obstacle: string | undefined
+}
+
+/** The plan as it has run, if it has `checksRecovery` and a fault or a condition from which a service must recover. */
+export const RECOVERABLE_PLAN = optionalKey<RecoverablePlan>('recoverable-plan')

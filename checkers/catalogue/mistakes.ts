@@ -165,11 +165,11 @@ export const MISTAKES = {
     fix: 'Exit or start the consumer again when it has stopped, or have your framework retry the record.',
   },
   'server-unavailable': {
-    evidence: 'A real process refuses requests or does not respond to them, although all faults have ended.',
+    evidence: 'A service refuses requests or does not respond to them, although all faults have ended.',
     fix: 'Replace a connection that has failed, return it to its pool on every path, and give each call a timeout.',
   },
   'error-repeats': {
-    evidence: 'A real process keeps getting the same error, although all faults have ended.',
+    evidence: 'A service keeps getting the same error or making dead letters, although all faults have ended.',
     fix:
       'Some errors leave a client unusable, such as the error of a fenced producer. Create the client again ' +
       'after such an error, or exit, so that the process is started again.',

@@ -92,7 +92,7 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
     runtime: 'command',
     text: 'one process runs many experiments, so the trial must be told how long to wait',
     instead: 'each trial starts the service anew, and waits for minutes of virtual time',
-    fields: { recoveryMs: VIRTUAL_TIME, ready: VIRTUAL_TIME },
+    fields: { ready: VIRTUAL_TIME },
     ownSettings: ['rounds'],
   },
 ]

@@ -81,6 +81,8 @@ export interface Plan {
   readonly isApplied?: true
   /** The name of a service's input variant; absent: its input as the definition gives it. */
   readonly variant?: string
+  /** A service that has refused its last steps gets new ones, which are generated from `rootKey`. */
+  readonly checksRecovery?: true
   readonly latency: LatencyModel
   readonly fsync: LatencyModel
   /** How tasks are delayed or reordered; see `InterleavingModel` in src/sim. */

@@ -174,6 +174,11 @@ export class ClientProcesses implements Observer {
         settleUs: plan.timing.settleUs,
         isBusy: other => busy.has(other),
         orchestrator: instances,
+        addClient: (added, script) =>
+          world.schedule(0, () => {
+            world.simulation.addMachine(added)
+            world.runClient(added, own => script(own, history.client(added)))
+          }),
       })
       busy.delete(host)
     })

@@ -22,7 +22,7 @@ import { partitionForId } from '../base/java-hash.ts'
 import { partitionName } from '../base/partition-name.ts'
 import { Future } from '../base/task.ts'
 import { type Micros, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
-import { CLOCK_RANGES, EXCEEDED_LIMIT, IS_INPUT_SENT } from '../../workloads/outside.ts'
+import { CLOCK_RANGES, EXCEEDED_LIMIT, IS_INPUT_SENT, RECOVERABLE_PLAN } from '../../workloads/outside.ts'
 import { rejectDatabaseCrash } from '../base/database-failure.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { brokersOf } from '../config/cluster.ts'
@@ -84,6 +84,8 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
     const recovery = await finishAsync(trial)
     await runUserCheck(trial, recovery)
     const hadFaults = (trial.nemesis?.fired.length ?? 0) > 0 || trial.simulation.choicesFired.length > 0
+    if (plan.checksRecovery && (hadFaults || plan.conditions !== undefined))
+      RECOVERABLE_PLAN.set(trial.outside, { ...trial.plan, obstacle: whyNotContinued(trial) })
     // A plan with faults may end before late work, also if none of them fires. The race of a service needs no fault.
     const isCompared = hadFaults || plan.faults.length > 0 || workload.isService === true
     if (workload.compare !== undefined && isCompared && trial.checkers.names.size > 0)
@@ -95,6 +97,11 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
   } finally {
     workload.ended?.()
   }
+}
+
+function whyNotContinued({ backend, plan, isPermanentlyDown }: RunningTrial): string | undefined {
+  if (!backend.isDeterministic) return 'a trial on real brokers cannot be repeated'
+  return bootstrapServersOf(plan).some(isPermanentlyDown) ? 'a broker stayed down' : undefined
 }
 
 async function runUserCheck(trial: RunningTrial, recovery: Recovery | undefined): Promise<void> {

@@ -371,8 +371,11 @@ class ShrinkAttempt {
   private async run(plan: Plan, run: Run): Promise<TrialResult | undefined> {
     this.executions++
     this.options.onExecution?.(this.executions)
+    // The check of a service's recovery takes further runs, which the candidates of other failures can do without.
+    const { checksRecovery: _, ...unchecked } = plan
+    const isChecked = run === this.runSmallest || this.failed.finding.anomaly === 'no-progress'
     try {
-      return await run(plan, this.failed.workload, this.options)
+      return await run(isChecked ? plan : unchecked, this.failed.workload, this.options)
     } catch {
       return undefined
     }

@@ -26,6 +26,7 @@ export function withDeployment(plan: Plan, { seed, draft: { services = [], progr
         ? { ...operation, deployment, ...(isCalm ? { waitsLong: true } : {}) }
         : operation,
     ),
+    checksRecovery: true,
     timing: { ...plan.timing, warmsUp: true },
     swarm: [...plan.swarm, ...(deployment === 'first' ? ['first deployment'] : [])],
   }

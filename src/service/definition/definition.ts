@@ -260,9 +260,9 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    */
   readonly outageMs?: number
   /**
-   * Only with `command`: how long the service may go without progress after a fault. A longer stall is a failure.
-   * The trial always waits at least for the next offset commit that the baseline predicts.
-   * @default a stall fails only with evidence, such as an error that keeps coming, and is otherwise unknown
+   * How long the service may go on refusing requests or making dead letters after a fault. With `command`, this also
+   * limits any other stall, but the trial waits at least for the next offset commit that the baseline predicts.
+   * @default 300000 in virtual time; 63000 for a `command`, whose other stalls then fail only with evidence
    */
   readonly recoveryMs?: number
   /** Topics that the services read, and that the trial fills. May be left out beside `requests` or `api`. */

@@ -232,3 +232,14 @@ export class BrokerConnection implements Subscriber {
     for (const id of abortedIds(records, aborted)) this.traffic.gotAborted(this.program, id)
   }
 }
+
+/** By program and log, from where its running consumers fetch. */
+export function positionsOf(open: readonly BrokerConnection[]): ReadonlyMap<string, ReadonlyMap<string, number>> {
+  const positions = new Map<string, Map<string, number>>()
+  for (const { program, offsets } of open) {
+    let own = positions.get(program)
+    if (own === undefined) positions.set(program, (own = new Map()))
+    for (const [log, offset] of offsets) own.set(log, Math.max(own.get(log) ?? 0, offset))
+  }
+  return positions
+}

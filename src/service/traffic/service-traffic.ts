@@ -15,7 +15,7 @@ import { LogNames } from '../../kafka/wire/tap/log-names.ts'
 import { ConnectionTap } from '../../kafka/wire/tap/tap.ts'
 import type { LogEnd } from '../../../workloads/contract.ts'
 import { CLIENT_SETTINGS, type ClientSettings } from '../../../workloads/user/scripts/client-settings.ts'
-import { BrokerConnection } from './broker-connection.ts'
+import { BrokerConnection, positionsOf } from './broker-connection.ts'
 import type { Sight } from './client-libraries.ts'
 import { Blockages, type UnreadPartition } from './client-stalls.ts'
 import { GroupOffsets } from './group-offsets.ts'
@@ -226,7 +226,9 @@ export class ServiceTraffic {
 
   hasCaughtUp(topics: ReadonlySet<string>): boolean {
     return (
-      (this.checksOnlyCalls || this.isQuiet) && !this.isRebalancing && this.unread(topics, this.positions).length === 0
+      (this.checksOnlyCalls || this.isQuiet) &&
+      !this.isRebalancing &&
+      this.unread(topics, positionsOf(this.open)).length === 0
     )
   }
 
@@ -247,6 +249,14 @@ export class ServiceTraffic {
   /** Ends the wait of `isDone`: somebody else has seen that the services are done. */
   finishes(): void {
     this.hasFinished = this.isOver = true
+  }
+
+  /** The services were done, but have got new input. */
+  resumes(): void {
+    this.noteSilentConnections()
+    this.hasFinished = this.isOver = false
+    this.deadline = undefined
+    this.latestRead = this.latestWork = this.now()
   }
 
   /** Records have made progress lately, and none has been tried again and again since. */
@@ -276,6 +286,10 @@ export class ServiceTraffic {
       return
     }
     this.neverRead = this.hasFinished ? [] : this.unread(topics, this.reached)
+    this.noteSilentConnections()
+  }
+
+  private noteSilentConnections(): void {
     for (const { program, silentSince, waitingLogs, asSilent } of this.open) {
       if (silentSince === undefined || this.now() - silentSince < SILENT_US) continue
       this.saw(program, 'silent connection')
@@ -379,16 +393,5 @@ export class ServiceTraffic {
       const name = partitionName(end.topic, end.partition)
       return end.offset === this.shapes.startOf(name) || log === undefined ? [] : [{ ...end, log, name }]
     })
-  }
-
-  /** By program and log, from where its running consumers fetch. */
-  private get positions(): ReadonlyMap<string, ReadonlyMap<string, number>> {
-    const positions = new Map<string, Map<string, number>>()
-    for (const { program, offsets } of this.open) {
-      let own = positions.get(program)
-      if (own === undefined) positions.set(program, (own = new Map()))
-      for (const [log, offset] of offsets) own.set(log, Math.max(own.get(log) ?? 0, offset))
-    }
-    return positions
   }
 }

@@ -5,6 +5,9 @@ import { ClientBugs } from '../traffic/client-libraries.ts'
 import { type ServiceActivity } from '../service-activity.ts'
 import { type ServiceTraffic } from '../traffic/service-traffic.ts'
 import { NEW_GROUP } from './record-findings.ts'
+import type { ReadonlyOutside } from '../../../workloads/outside.ts'
+import { RECOVERY_VERDICT } from './recovery.ts'
+import type { Finding } from '../../../checkers/contract.ts'
 
 /** Only for findings of the default check. */
 const idOf = (finding: UserFinding): number | undefined => serviceEvidence(finding).id
@@ -28,22 +31,32 @@ interface Observed {
   readonly traffic: ServiceTraffic
   readonly activity: ServiceActivity
   readonly entries: ReadonlyMap<string, string>
+  readonly outside?: ReadonlyOutside
 }
 
 /** @param stalls our own findings: a user's check may yield others with the same name */
 export function attribution(
   ofUser: readonly UserFinding[],
   stalls: readonly UserFinding[],
-  { traffic, activity: { failedPrograms }, entries }: Observed,
+  { traffic, activity: { failedPrograms }, entries, outside = new Map() }: Observed,
 ): NonNullable<Judging['attribute']> {
   const { sights, blockages, abortedIds, neverRead: unread = [], wasRebalancing, livelock } = traffic
   const bugs = new ClientBugs({ entries, sights, blockages: blockages.all, abortedIds })
+  const recovery = RECOVERY_VERDICT.in(outside)
   return (finding, found) => {
     if (stalls.includes(found) && livelock !== undefined) return bugs.mention(finding)
     if (stalls.includes(found)) return bugs.ofStall(finding, { unread, failedPrograms, wasRebalancing })
+    if (recovery.findings.some(one => one === found)) return ofRefusals(finding, recovery.traffic!, entries)
     if (ofUser.includes(found)) return bugs.ofOwnCheck(finding)
     return (found.anomaly === 'handled-twice' || found.anomaly === 'commit-off-by-one') && idOf(found) !== undefined
       ? bugs.ofRepetition(finding, idOf(found)!)
       : bugs.mention(finding)
   }
+}
+
+/** A service cannot accept anything while its client keeps sending on a connection that has gone silent. */
+function ofRefusals(finding: Finding, { sights, blockages, abortedIds }: ServiceTraffic, entries: Observed['entries']) {
+  const bugs = new ClientBugs({ entries, sights, blockages: blockages.all, abortedIds })
+  const failedPrograms = [...sights].flatMap(([program, seen]) => (seen.has('silent connection') ? program : []))
+  return bugs.ofStall(finding, { unread: [], failedPrograms, wasRebalancing: false })
 }

@@ -56,6 +56,8 @@ export interface ServiceComparison {
   /** Absent if the ids already show a failure, or the services did not finish. */
   readonly state?: StateResult
   readonly shortfalls?: readonly TopicShortfall[]
+  /** Only if real processes have gone on refusing steps: whether a reference run accepts the last of them. */
+  readonly acceptsRefusedStep?: boolean
 }
 
 export const COMPARISON = optionalKey<ServiceComparison>('service-comparison')

@@ -20,13 +20,14 @@ import { ownComparison } from './compare-run.ts'
 import { type DefaultVerdict, defaultVerdict } from './default-verdict.ts'
 import { whyNoneAccepted, whyStepsRefused } from './refused-steps.ts'
 import { type UnknownVerdict, whyNotRun } from './unknown-reasons.ts'
-import { noProgress, stallFinding } from './no-progress.ts'
+import { noProgress, provenStalls } from './no-progress.ts'
 import { attribution, breachesById } from './attribution.ts'
 import { Sinks } from '../definition/sinks.ts'
 import { orderedFeedsOf } from '../feeds/options.ts'
 import { hasNoVerdictOnLarge, REJECTED_LARGE } from './large-records.ts'
 import { neverStarted } from './never-started.ts'
 import { withApiVerdict } from './api-verdict.ts'
+import { withRecovery } from './recovery.ts'
 
 /**
  * A request that the cluster cannot read may be the cause of any finding, so only a service that passes all the same
@@ -73,7 +74,7 @@ function checkService(
   // The user must not be advised to accept a loss that a condition may have caused.
   const isPlain = isFaultFree && run.hasConditions !== true
   const ofSinks = defaultVerdict(definition, run, comparison, { waitsForLateWork, isFaultFree: isPlain })
-  const verdict = withApiVerdict(ofSinks, definition, run.calls, { context, outside })
+  const verdict = withRecovery(withApiVerdict(ofSinks, definition, run.calls, { context, outside }), outside)
   const { baseline } = comparison
   const order = checkKeyOrder(definition, outside, isResultOf(run, new Sinks(definition, baseline)))
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
@@ -92,7 +93,7 @@ function checkService(
   const tooEarly = run.isStuck ? traffic.settings.whyTooEarly : undefined
   const allowed = verdict.findings.filter(one => definition.allowed.includes(one.anomaly))
   const builtIn = [
-    ...(run.realTime?.stall?.evidence === undefined ? [] : [stallFinding(run.realTime.stall)]),
+    ...provenStalls(run, comparison),
     ...(tooEarly === undefined ? stalls : []),
     ...order.findings,
     ...limits.findings,
@@ -110,7 +111,7 @@ function checkService(
     requires,
     allowed: definition.allowed,
     written: traffic.writtenTopics,
-    attribute: attribution(isDefault ? ofUser : findings, stalls, { traffic, activity, entries }),
+    attribute: attribution(isDefault ? ofUser : findings, stalls, { traffic, activity, entries, outside }),
     ...(isDefault && { breachesOf: breachesById(traffic, ofUser) }),
   }
   const result = { ...markBuiltIn(judgeFindings(judging, context, outside), builtIn), ...observed }
@@ -127,9 +128,11 @@ function whyNoInput(definition: ResolvedService, refused: string | undefined, { 
 const isResultOf = (run: RunObservation, sinks: Sinks) => (sink: string) =>
   sinks.of(sink).role === 'result' && !run.intermediate.has(sink)
 
-/** Records that a new group has skipped are a finding by themselves, unless a refusal may have led to that. */
+/** Skipped records and a failed recovery are findings by themselves, unless a refusal may have led to them. */
 const whyUnchecked = (verdict: DefaultVerdict, notRun: UnknownVerdict | undefined, { refusal }: ServiceActivity) =>
-  verdict.isAllSkipped && refusal === undefined ? undefined : (notRun ?? verdict.unchecked)
+  (verdict.isAllSkipped || verdict.findings.some(({ anomaly }) => anomaly === 'no-progress')) && refusal === undefined
+    ? undefined
+    : (notRun ?? verdict.unchecked)
 
 /** The reason stays beside findings that `allowed` accepts later, so that the trial is then unknown and not valid. */
 function unlessIncomplete(

@@ -4,6 +4,8 @@ import { timeSpan } from '../../base/words.ts'
 import type { Stall, StallEvidence } from '../../../checkers/stall.ts'
 import { type ServiceActivity } from '../service-activity.ts'
 import { type ServiceTraffic } from '../traffic/service-traffic.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import type { ServiceComparison } from './comparison.ts'
 
 export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): ServiceFinding<'no-progress'> {
   const neverRead = (traffic.neverRead ?? []).map(({ text }) => text)
@@ -39,10 +41,11 @@ const BECAUSE: Readonly<Record<StallEvidence, string>> = {
 
 /** Without evidence, the finding only gives a report its subject. */
 export function stallFinding(stall: Stall): ServiceFinding<'no-progress'> {
-  const { id, partition, offset, waitedMs, evidence, isRequest } = stall
+  const { id, partition, offset, waitedMs, evidence, isRequest, refusal } = stall
   const unread = partition === undefined || offset === undefined ? [] : [{ partition, offset }]
   const where = unread.length === 0 ? '' : `, at offset ${offset} of ${partition},`
-  const what = isRequest === true ? `it has not accepted request ${id}` : `record ${id}${where} still waits`
+  const fate = refusal === undefined ? 'still waits' : `has ended with ${refusal}`
+  const what = isRequest === true ? `it has not accepted request ${id}` : `record ${id}${where} ${fate}`
   return {
     anomaly: 'no-progress',
     title: `The service made no progress for ${timeSpan(waitedMs)}: ${what}.`,
@@ -52,4 +55,13 @@ export function stallFinding(stall: Stall): ServiceFinding<'no-progress'> {
         : `All faults had ended, and the cluster worked; however, ${BECAUSE[evidence]}.`,
     evidence: { id, neverRead: [], unread, failedPrograms: [], stall: { ...stall } },
   }
+}
+
+/** The stall of real processes, if it has evidence. A reference run decides about a step that was refused. */
+export function provenStalls({ realTime }: RunObservation, { acceptsRefusedStep }: ServiceComparison) {
+  const stall = realTime?.stall
+  if (stall === undefined) return []
+  if (stall.refusal === undefined || acceptsRefusedStep === undefined)
+    return stall.evidence ? [stallFinding(stall)] : []
+  return acceptsRefusedStep ? [stallFinding({ ...stall, evidence: 'recovery-time' })] : []
 }

@@ -34,7 +34,11 @@ const completionOf = (outcome: Outcome): Completion => ({
   type: typeof outcome === 'string' || outcome.status >= 500 ? 'info' : isAccepted(outcome.status) ? 'ok' : 'fail',
 })
 
+const byHost = (a: Listener, b: Listener): number => (a.env.node < b.env.node ? -1 : 1)
+
 export class Caller {
+  /** By the id of each operation that bypasses the load balancer, the index of its instance. */
+  readonly instances = new Map<number, number>()
   private readonly context: ClientContext
   private readonly definition: ResolvedService
   /** Routes for which the caller has waited in vain. It does not wait for them again. */
@@ -57,7 +61,9 @@ export class Caller {
     const { route } = operation
     const balanced = call === undefined ? route : apiRouteOf(service)
     const listeners = yield* this.listeners(service, balanced, port)
-    const to = call === undefined ? balancer.next(service, route, port) : call.choose(listeners)
+    const instance = this.instances.get(operation.id)
+    const aimed = instance === undefined ? undefined : listeners.toSorted(byHost)[instance % listeners.length]
+    const to = call === undefined ? (aimed ?? balancer.next(service, route, port)) : call.choose(listeners)
     const id = FIRST_ID + operation.id
     const invoked = recorder.invoke('request', [route, id], call?.extra(to?.env.node ?? null))
     if (to === undefined) {

@@ -64,6 +64,10 @@ import { BASELINE_CALLS } from '../verdict/api-verdict.ts'
 import { drawService, FEEDERS, writtenTopics } from './draw-service.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { resolveService } from '../definition/resolve-service.ts'
+import { RECOVERY_VERDICT } from '../verdict/recovery.ts'
+import { checkServiceRecovery } from './check-recovery.ts'
+import { RECOVERY_INPUT, stepsOf } from './recovery-steps.ts'
+import { awaitsRecoverySteps } from './send-recovery-steps.ts'
 
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
 const OTHER_VERSION = 'the plan was made with another version of the definition'
@@ -218,6 +222,7 @@ function workloadOf(
       if (definition.api !== undefined) BASELINE_CALLS.set(trial.outside, (await references.baseline(runs)).calls)
       REJECTS_LARGE.set(trial.outside, await rejectsLarge(observed, references.of(observed, runs)))
       COMPARISON.set(trial.outside, await compareRun(definition, observed, references.of(observed, runs), stateCheck))
+      RECOVERY_VERDICT.set(trial.outside, await checkServiceRecovery(service, { ...trial, observed }, runs, references))
     },
     repeatSerially: (trial, runs) => references.repeat(observeRun(definition, trial), runs),
     check: (history, context, outside) =>
@@ -278,7 +283,8 @@ function checkSends({ name, feeds }: ResolvedService, { operations }: ClientCont
 }
 
 function* runHost(definition: ResolvedService, runtime: ServiceRuntime, parts: Parts, context: ClientContext) {
-  const surroundings = TrialFeeds.of(definition, parts.schemas, context.allOperations, context.outside)
+  const operations = [...context.allOperations, ...stepsOf(RECOVERY_INPUT.in(context.outside)?.series)]
+  const surroundings = TrialFeeds.of(definition, parts.schemas, operations, context.outside)
   const database = parts.databases.find(({ name: host }) => host === context.env.node)
   checkSends(definition, context)
   if (context.env.node === CALLER_HOST) yield* runCaller(context, definition, surroundings)
@@ -316,6 +322,7 @@ function runProgram(
     sqlite,
     latencyBoundMs: definition.resolvedConditions.bounds.latency ?? 0,
     points: ProcessPoints.of(context, definition),
+    awaitsInput: () => awaitsRecoverySteps(context, definition),
     expected: {
       deployment: run.deployment,
       lateTopics: context.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : [name])),

@@ -60,6 +60,8 @@ export interface ServiceProgram extends StartOptions {
   readonly expected: Expectations
   /** Undefined: the run does not ask for injection points. */
   readonly points: ProcessPoints | undefined
+  /** Called when the services are done. True: they get further input. */
+  awaitsInput(): boolean
 }
 
 /** A service may create its tables when it starts. Their seeded rows are then inserted before it gets a record. */
@@ -169,7 +171,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   const mustGoOn = (): boolean => program.feeders.some(isBusy) || orchestrator.inDeploy.length > 0
   const mayResume = (): boolean => activity.isRecovering(env.now()) || DELAYED_CALLS.in(outside).areAwaited
   const isLost = (): boolean => traffic.livelock !== undefined || hasFailedStore(context)
-  while (!isLost() && (mustGoOn() || !traffic.isDone(program.reads, settleUs, mayResume())))
+  while (!isLost() && (mustGoOn() || !traffic.isDone(program.reads, settleUs, mayResume()) || program.awaitsInput()))
     yield* env.sleep(msToUs(LOOK_EVERY_MS)).wait()
   activity.concludes(env.now())
   process.stop('SIGTERM')

@@ -37,7 +37,7 @@ export class StepSender {
   private readonly feeds: TrialFeeds
   /** Undefined if the plan has only requests. */
   private readonly producer: RecordedProducer | undefined
-  private readonly caller: Caller
+  readonly caller: Caller
   private readonly entities = new Map<number, EntityProgress>()
 
   constructor(context: ClientContext, definition: ResolvedService, feeds: TrialFeeds) {

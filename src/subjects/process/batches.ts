@@ -13,6 +13,8 @@ import { FIRST_ID } from '../../service/traces.ts'
 import { isTarget, sourceOf } from '../../service/injection/input-steps.ts'
 import type { Conditions } from '../../config/conditions.ts'
 import { CallGenerator } from '../../service/api/draw-calls.ts'
+import { sinkName } from '../../base/sink-name.ts'
+import { namedDeadLetters } from '../../service/definition/sinks.ts'
 
 /** The first batch warms the service up; the second shows what is usual. */
 export const BASELINE_BATCHES = 2
@@ -21,8 +23,10 @@ const BEHIND = 2
 /** Of each feed in the first batch, so that each instance gets some. */
 const MIN_FIRST_RECORDS = 6
 const MAX_FIRST_RECORDS = 24
-/** For each route. The pauses between them double, and last a minute together. */
-export const PROBES = 6
+/** For each route and feed. */
+const PROBES = 6
+/** The records of an experiment lie in so many partitions. */
+export const PROBED_PARTITIONS = 2
 const MAX_SPREAD = 4
 const KEYS_OF_PARTITION = 2
 const DELETED_KEY = 'k-deleted'
@@ -38,7 +42,7 @@ export interface Batch {
   readonly targets: readonly number[]
   /** Fed after the faults, to see that the service has recovered. */
   readonly trailers: readonly InputOperation[]
-  /** Requests that are sent one by one to a server that has refused its trailers. */
+  /** Sent at intervals to a service that has refused its last steps, or has made dead letters of them. */
   readonly probes?: readonly InputOperation[]
   /** Fed before the service starts. */
   readonly backlog?: readonly InputOperation[]
@@ -136,7 +140,7 @@ class BatchGenerator {
             ...this.requests(1),
             ...this.entities(ENTITIES.trailers),
           ]
-    const probes = isBaseline ? [] : this.requests(PROBES).flat()
+    const probes = isBaseline ? [] : [...this.requests(PROBES), ...this.recordProbes(index)].flat()
     return {
       records: isBaseline ? records.map(send => ({ ...send, isBaseline })) : records,
       targets: targets.filter(send => isTarget(this.service.definition, send)).map(({ id }) => FIRST_ID + id),
@@ -149,6 +153,13 @@ class BatchGenerator {
   backlog(): readonly InputOperation[] {
     const length = Math.ceil((this.conditions.backlog ?? 0) / Math.max(1, this.service.definition.feeds.length))
     return this.singleRecords(() => Array.from({ length }, (_, at) => (at % 2 === 0 ? 0 : (at + 1) / 2))).flat()
+  }
+
+  private recordProbes(index: number): readonly (readonly InputOperation[])[] {
+    const { definition } = this.service
+    const sinks = [...Object.keys(definition.sinks), ...definition.writes.map(({ name }) => sinkName('topic', name))]
+    if (namedDeadLetters(definition, sinks).length === 0) return []
+    return this.singleRecords(() => Array.from({ length: PROBES }, (_, at) => index + (at % PROBED_PARTITIONS)))
   }
 
   private ofConditions(index: number): readonly (readonly InputOperation[])[] {

@@ -35,10 +35,9 @@ export class Expectations {
     return this.tracker.passed(id).some(({ kind }) => kind === 'write')
   }
 
-  /** Whether the service has accepted each request of this route in the baseline. */
-  acceptsAll(id: number): boolean {
-    const { tracker } = this
-    return this.baselineIds.every(one => tracker.feedOf(one) !== tracker.feedOf(id) || !tracker.hasFailed(one))
+  /** The ids that this feed or route had in the baseline. */
+  baselineOf(source: string): readonly number[] {
+    return this.baselineIds.filter(id => this.tracker.feedOf(id) === source)
   }
 
   isLacking(id: number): boolean {

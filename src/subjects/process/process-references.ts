@@ -18,6 +18,7 @@ import {
 } from './run-reference.ts'
 import { scaledTimeout } from './wait-limits.ts'
 import type { TracedReference } from '../../trial/running-trial.ts'
+import { attemptsIn } from '../../service/verdict/recovery.ts'
 
 /** The repeated baseline that crosses the end of a minute has this much time on each side of it. */
 const AROUND_MINUTE_MS = 4_000
@@ -38,6 +39,12 @@ const serialInput = (steps: readonly ReferenceStep[], changes: Partial<Reference
 
 const isSuspect = (comparison: ServiceComparison | undefined): boolean =>
   (comparison?.state?.differences[0] ?? comparison?.state?.unknown) !== undefined
+
+const sentOrder = ({ steps, writes }: RunObservation): readonly ReferenceStep[] =>
+  commitOrder(
+    steps.filter(({ record, request }) => (record ?? request) !== undefined),
+    writes,
+  )
 
 export class ProcessReferences {
   private readonly workload: Workload
@@ -72,6 +79,13 @@ export class ProcessReferences {
       await this.crossMinute()
       comparison = await compareRun(definition, trial, runs)
     }
+    const stall = trial.realTime?.stall
+    // A condition may last beyond the faults, and the reference run would lack it.
+    if (comparison !== undefined && stall?.refusal !== undefined && trial.hasConditions !== true) {
+      const reference = await runs.serial(sentOrder(trial), 'patient')
+      const same = attemptsIn(definition, reference, comparison.baseline).find(({ id }) => id === stall.id)
+      comparison = { ...comparison, acceptsRefusedStep: same?.isAccepted === true }
+    }
     // Further reference runs would only repeat the warning.
     this.hasWarned = definition.severities.wrongState === 'warning' && (comparison?.state?.differences.length ?? 0) > 0
     this.plain ??= comparison && storable({ baseline: comparison.baseline, exceptions: {} })
@@ -79,10 +93,7 @@ export class ProcessReferences {
   }
 
   private runsFor(trial: RunObservation, source: ReferenceSource): ReferenceRuns {
-    const baseline = async () => {
-      const logged = trial.steps.filter(({ record, request }) => (record ?? request) !== undefined)
-      return (this.baseline ??= { ...(await this.withoutPauses(source, commitOrder(logged, trial.writes))), source })
-    }
+    const baseline = async () => (this.baseline ??= { ...(await this.withoutPauses(source, sentOrder(trial))), source })
     return {
       baseline: async () => (await baseline()).observation,
       repeatedBaseline: async () => {

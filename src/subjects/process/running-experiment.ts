@@ -2,8 +2,7 @@
 import { timeSpan } from '../../base/words.ts'
 import type { Stall } from '../../../checkers/stall.ts'
 import { RESPONSE_TIMEOUT_MS } from '../../service/requests/exchange.ts'
-import { sourceOf } from '../../service/injection/input-steps.ts'
-import { type Batch, PROBES } from './batches.ts'
+import type { Batch } from './batches.ts'
 import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
 import { killOf } from '../../plan/sweep/experiment-faults.ts'
 import { Injection } from './inject.ts'
@@ -17,13 +16,13 @@ import {
   HEARTBEAT_MS,
   OUTAGE_MS,
   RARE_COMMITS_MS,
-  REFUSING_MS,
   scaledTimeout,
   SETTLE_MS,
   STALL_MS,
 } from './wait-limits.ts'
 import { watchStall } from './watch-stall.ts'
 import { KafkaOutage, stopBrokers } from './conditions/outage.ts'
+import { probeRecovery } from './probe-recovery.ts'
 
 export interface ExperimentInput {
   readonly experiment: Experiment
@@ -212,35 +211,26 @@ export class RunningExperiment {
       waits.giveUp(`${after} the service did not respond to request ${timedOut} before its caller gave up`)
       return { id: timedOut, waitedMs: RESPONSE_TIMEOUT_MS, isRequest: true }
     }
-    if (stall === undefined && waits.canGoOn) stall = await this.probeServer()
+    if (stall === undefined && waits.canGoOn) stall = await this.probe()
     if (stall !== undefined) waits.giveUp(`${after} ${stallText(stall)}`)
     else if (!this.isDone && !waits.isReady && !waits.isInLoop)
       waits.giveUp(`${after} an instance did not read again within ${timeSpan(startMs)}`)
     return stall
   }
 
-  /** A refused request owes nothing, so a server that refuses all of them would pass. It may have a circuit breaker. */
-  private async probeServer(): Promise<Stall | undefined> {
-    const { cluster, waits, trailers = [] } = this
-    const { tracker } = cluster
+  /** A refused step owes nothing, so a service that refuses all of them would pass. It may have a circuit breaker. */
+  private async probe(): Promise<Stall | undefined> {
+    const { waits, ids } = this
     const { batch, feed } = this.input
-    const { recoveryMs } = waits.definition
-    const refused = trailers.find(id => tracker.outcomeOf(id) === 'failed' && waits.expected.acceptsAll(id))
-    const probes = (batch.probes ?? []).filter(
-      probe => refused && cluster.masks.hideInName(sourceOf(probe)) === tracker.feedOf(refused),
-    )
-    if (probes.length === 0 || this.injection.count > this.faultsBeforeTrailers) return undefined
-    const waitedMs = recoveryMs ?? REFUSING_MS
-    let id = refused!
-    for (const [at, probe] of probes.entries()) {
-      await cluster.sleep((waitedMs * 2 ** at) / (2 ** PROBES - 1))
-      id = feed([probe])[0]!
-      this.ids.push(id)
+    if (this.trailers === undefined) return undefined
+    const stall = await probeRecovery(waits, ids, batch.probes ?? [], async steps => {
+      const sent = feed(steps)
+      ids.push(...sent)
       await this.settle()
-      if (tracker.outcomeOf(id) === 'accepted') return undefined
-    }
-    if (waits.definition.allowed?.includes('no-progress') === true) return void this.restartInstances()
-    return { id, waitedMs, isRequest: true, ...(recoveryMs !== undefined && { evidence: 'recovery-time' }) }
+      return sent
+    })
+    if (stall !== undefined && waits.definition.allowed.includes('no-progress')) return void this.restartInstances()
+    return stall
   }
 
   /** A request that was sent after all faults had ended, and never got a response. */
@@ -268,8 +258,9 @@ export class RunningExperiment {
   }
 }
 
-function stallText({ id, waitedMs, evidence, isRequest }: Stall): string {
-  const what = isRequest === true ? `did not accept request ${id}` : `record ${id} still waits`
+function stallText({ id, waitedMs, evidence, isRequest, refusal }: Stall): string {
+  const fate = refusal === undefined ? 'still waits' : `ended with ${refusal}`
+  const what = isRequest === true ? `did not accept request ${id}` : `record ${id} ${fate}`
   const text = `the service made no progress for ${timeSpan(waitedMs)}, and ${what}`
   return evidence === undefined
     ? `${text}. It may be backing off: set \`recoveryMs\` to say how long it may take`

@@ -226,6 +226,7 @@ const PLAN = {
   conditions: isOptional(isConditions),
   isApplied: check('absent', value => value === undefined),
   variant: isOptional(isText),
+  checksRecovery: isTrueOrAbsent,
   latency: isLatency,
   fsync: isLatency,
   interleaving: isShaped({

@@ -45,7 +45,11 @@ export function controlRuns(
       if (options.input === 'baseline') return run(serial, given)
       return run(keepingRecords(options.lastsUs > 0 ? withJumpOf(plan, serial) : serial), given)
     },
-    withoutFaults: () => run(keepingRecords(withoutFaults(plan))),
+    withoutFaults(given, kept = []) {
+      const values = Object.entries(plan.conditions ?? {}).filter(([name]) => kept.some(one => one === name))
+      const conditions = values.length > 0 && { conditions: Object.fromEntries(values) }
+      return run(keepingRecords({ ...withoutFaults(plan), ...conditions }), given)
+    },
     again: given => run(plan, given),
   }
 }

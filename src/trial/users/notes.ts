@@ -22,6 +22,7 @@ export const NOTE_LEVELS: Readonly<Record<Note['kind'], 'note' | 'warning'>> = {
   'dead-letter': 'warning',
   sink: 'warning',
   version: 'warning',
+  recovery: 'warning',
 }
 
 const LIMITS: Partial<Record<Note['kind'], string>> = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
@@ -78,7 +79,8 @@ function noteText({ kind, text, amount, isOfBaseline, trials, seed }: Note & Par
   // These texts may end with a line to copy, so nothing follows them.
   const inTrials = seed === undefined ? '' : `in ${count(trials!, 'trial')} (seed ${seed})`
   if (kind === 'dead-letter') return `${`${count(amount, 'record')} excused ${inTrials}`.trim()}: ${text}`
-  if (kind === 'race' || kind === 'state' || kind === 'sink') return inTrials === '' ? text : `${inTrials}: ${text}`
+  if (kind === 'race' || kind === 'state' || kind === 'sink' || kind === 'recovery')
+    return inTrials === '' ? text : `${inTrials}: ${text}`
   const where = seed === undefined ? '' : ` (seed ${seed}; ${count(trials!, 'trial')} with such a note)`
   if (kind === 'setting') return `${text}${where}. List the topic in \`writes\`, so that trials are generated for it.`
   const when =

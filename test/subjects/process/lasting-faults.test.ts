@@ -48,7 +48,7 @@ async function run(env: object, more: object, ...flags: readonly string[]) {
 }
 
 it.each([
-  { entry: MAILER, recoveryMs: 5_000 },
+  { entry: MAILER, recoveryMs: 5 },
   { entry: MAILER, ready: 'up' },
   { command: ['node'], outageMs: 0.5 },
   { command: ['node'], ready: '' },

@@ -1,0 +1,169 @@
+/**
+ * Decides whether a service has recovered. A refused request or a dead letter owes no result, but only if the same
+ * instance or partition accepts a later step of that kind.
+ */
+import type { Note } from '../../../checkers/contract.ts'
+import { OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { partitionName } from '../../base/partition-name.ts'
+import type { Micros, Millis } from '../../base/time.ts'
+import { timeSpan } from '../../base/words.ts'
+import type { History } from '../../history/operation.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
+import { Sinks, withoutCredentials } from '../definition/sinks.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { NO_LISTENER } from '../requests/exchange.ts'
+import type { ServiceFinding } from '../service-finding.ts'
+import type { ServiceTraffic } from '../traffic/service-traffic.ts'
+import { type CheckedStep, checkIds } from './check-ids.ts'
+import type { DefaultVerdict } from './default-verdict.ts'
+
+/** What a service has done with a step. */
+export interface Attempt {
+  readonly id: number
+  /** Its route, its topic, or its name in an entity. */
+  readonly kind: string
+  /** The instance or the partition. Undefined: no instance listened. */
+  readonly place: string | undefined
+  readonly isRequest: boolean
+  readonly time: Micros
+  readonly isAccepted: boolean
+  /** The response, or the dead-letter sink. A record that has no side effect is neither accepted nor refused. */
+  readonly refusal: string | undefined
+}
+
+export interface RecoveryVerdict {
+  readonly findings: readonly ServiceFinding<'no-progress'>[]
+  /** Of the run that has shown the finding. */
+  readonly traffic?: ServiceTraffic | undefined
+  readonly unknown?: { readonly reason: string }
+  readonly warnings: readonly Note[]
+}
+
+export const NO_OBJECTION: RecoveryVerdict = { findings: [], warnings: [] }
+
+/** Only of a simulated trial. */
+export const RECOVERY_VERDICT = new OutsideKey('service-recovery-verdict', () => NO_OBJECTION)
+
+export function withRecovery(verdict: DefaultVerdict, outside: ReadonlyOutside): DefaultVerdict {
+  const { findings, warnings, unknown } = RECOVERY_VERDICT.in(outside)
+  return {
+    ...verdict,
+    findings: [...verdict.findings, ...findings],
+    warnings: [...verdict.warnings, ...warnings],
+    incomplete: verdict.incomplete ?? unknown,
+  }
+}
+
+/** In the order in which the service got them. @param history has the requests for which no instance listened */
+export function attemptsIn(
+  definition: ResolvedService,
+  run: RunObservation,
+  baseline: ServiceBaseline,
+  history: History = [],
+): readonly Attempt[] {
+  const steps = checkIds(run, { baseline, exceptions: {} }, new Sinks(definition, baseline))
+  const unheard = history.flatMap(({ f, error, value, time }): readonly Attempt[] => {
+    if (f !== 'request' || error !== NO_LISTENER) return []
+    const [kind, id] = value as readonly [string, number]
+    if (definition.api?.operations[kind] !== undefined) return []
+    return [{ id, kind, place: undefined, isRequest: true, time, isAccepted: false, refusal: `no response (${error})` }]
+  })
+  return [...steps.flatMap(step => attemptOf(step, baseline) ?? []), ...unheard].sort((a, b) => a.time - b.time)
+}
+
+function attemptOf(step: CheckedStep, { usedBy }: ServiceBaseline): Attempt | undefined {
+  const { id, source, kind = source, request, record, deliveries, outcome, isAcknowledged } = step
+  if (step.checks !== 'all') return undefined
+  const common = { id, kind, time: deliveries[0] ?? Number.MAX_SAFE_INTEGER, isRequest: request !== undefined }
+  const deadLetter =
+    outcome === 'dead-lettered' ? `a dead letter in ${withoutCredentials(step.deadLetters[0]!)}` : undefined
+  if (request !== undefined) {
+    const response = request.response ? `status ${request.response.status}` : `no response (${request.error})`
+    const refusal = isAcknowledged ? deadLetter : response
+    return { ...common, place: request.host, isAccepted: refusal === undefined, refusal }
+  }
+  if (record === undefined || !(step.isRequired || step.isWaiting)) return undefined
+  const isUnfinished = step.isWaiting === true || (outcome === 'lost' && source in usedBy)
+  const place = partitionName(record.topic, record.partition)
+  return { ...common, place, isAccepted: deadLetter === undefined && !isUnfinished, refusal: deadLetter }
+}
+
+const byTarget = (attempts: readonly Attempt[]) => [...groupBy(attempts, one => `${one.kind} ${one.place}`).values()]
+
+const clears = (accepted: Attempt, { kind, place = accepted.place }: Attempt): boolean =>
+  accepted.isAccepted && accepted.kind === kind && accepted.place === place
+
+/**
+ * For each instance or partition, the first of the refusals after which it has accepted no step of that kind.
+ * @param usual those of the baseline. As many equal refusals in a row as it has are a property of the input.
+ */
+export function lastingRefusals(attempts: readonly Attempt[], usual: readonly Attempt[] = []): readonly Attempt[] {
+  const lasting = attempts.filter(
+    (one, at) => one.refusal !== undefined && attempts.findLastIndex(later => clears(later, one)) < at,
+  )
+  const longestRow = ({ kind, refusal }: Attempt): number => {
+    let [longest, length] = [0, 0]
+    for (const one of usual.filter(other => other.kind === kind))
+      longest = Math.max(longest, (length = one.refusal === refusal ? length + 1 : 0))
+    return longest
+  }
+  return byTarget(lasting).flatMap(own => (own.some(one => own.length > longestRow(one)) ? own[0]! : []))
+}
+
+/** The attempts of each instance or partition that has accepted none of that kind. */
+export const neverAccepted = (attempts: readonly Attempt[]): readonly (readonly Attempt[])[] =>
+  byTarget(attempts).filter(([first]) => !attempts.some(one => clears(one, first!)))
+
+interface RecoveryRuns {
+  /** The lasting refusals of the trial itself. */
+  readonly refusals: readonly Attempt[]
+  /** The recovery steps after the trial, and after the same trial without faults. */
+  readonly attempts: readonly Attempt[]
+  readonly reference: readonly Attempt[]
+  /** The ids of the steps that are sent when the time for recovery is over. */
+  readonly final: ReadonlySet<number>
+  readonly recoveryMs: Millis
+}
+
+export function judgeRecovery({ refusals, attempts, reference, final, recoveryMs }: RecoveryRuns): RecoveryVerdict {
+  const accepted = new Set(reference.flatMap(({ id, isAccepted }) => (isAccepted ? id : [])))
+  // If only a leader accepts requests, a fault may rightly make another instance the leader.
+  const isStandby = ({ kind, isRequest }: Attempt): boolean =>
+    isRequest &&
+    neverAccepted(reference).some(([first]) => first!.kind === kind) &&
+    attempts.some(one => one.kind === kind && one.isAccepted)
+  const owed = neverAccepted(attempts).flatMap(own => {
+    const last = own.filter(({ id }) => final.has(id))
+    return (last.length > 0 ? last : own).filter(one => accepted.has(one.id) && !isStandby(one))
+  })
+  if (owed.length === 0) return NO_OBJECTION
+  const refused = owed.find(({ id, refusal }) => final.has(id) && refusal !== undefined)
+  if (refused === undefined) return recoveryUnknown(`it accepted no new step of ${owed[0]!.kind} at ${owed[0]!.place}`)
+  const { kind, place, isRequest, refusal = '' } = refused
+  // The report and shrinking need a step of the trial itself.
+  const { id } = refusals.find(one => one.kind === kind && one.place === place) ?? refusals[0]!
+  const stall = {
+    id,
+    waitedMs: recoveryMs,
+    evidence: 'recovery-time',
+    refusal,
+    ...(isRequest && { isRequest }),
+  } as const
+  const steps = isRequest ? `requests ${kind} to one instance` : `records in ${place}`
+  const finding: ServiceFinding<'no-progress'> = {
+    anomaly: 'no-progress',
+    title: `The service did not recover: it goes on refusing its ${isRequest ? 'requests' : 'records'}.`,
+    because:
+      `All faults had ended; however, ${timeSpan(recoveryMs)} later, new ${steps} still ended with ${refusal}. ` +
+      'Without faults, the service accepts them. If it needs more time, set `recoveryMs`.',
+    evidence: { id, neverRead: [], unread: [], failedPrograms: [], stall },
+  }
+  return { findings: [finding], warnings: [] }
+}
+
+export const recoveryUnknown = (why: string): RecoveryVerdict => ({
+  ...NO_OBJECTION,
+  unknown: { reason: `it is not known whether the service has recovered: ${why}` },
+})

@@ -1,0 +1,84 @@
+/** Generates the new steps that show whether a simulated service has recovered. */
+import { optionalKey, type RecoverablePlan } from '../../../workloads/outside.ts'
+import { type Micros, type Millis, msToUs } from '../../base/time.ts'
+import { type InputOperation, isEntityStep } from '../../config/input.ts'
+import { freshId } from '../../plan/conditions/fresh-ids.ts'
+import { isTarget } from '../injection/input-steps.ts'
+import { hasSingleRecords, type InputDefinition, newEntity } from '../input/generate-entity.ts'
+import { serviceInput } from '../input/service-input.ts'
+import { routeNames } from '../requests/http-messages.ts'
+
+export const RECOVERY_HOST = 'client-recovery'
+
+/**
+ * When the rounds begin, as shares of the time for recovery. There are many, because a correct service may fail once
+ * for each stale connection, and each failure may open its circuit breaker again.
+ */
+const EARLY_ROUNDS = [0, 1 / 128, 1 / 64, 1 / 32, ...Array.from({ length: 15 }, (_, at) => (at + 1) / 16)]
+/** These rounds follow that time. There are several, because a service may refuse a step for its content. */
+const FINAL_ROUNDS_MS = [0, 2_000, 4_000, 6_000]
+/** Above the numbers in the keys of a trial. */
+const FIRST_NEW_KEY = 1_000
+
+/** The steps of one feed, route or kind of entity, for one partition or instance. */
+export interface RecoverySeries {
+  /** The index of that partition or instance. */
+  readonly target: number
+  /** Each has a single step or one entity. Their `at` counts from the first round. */
+  readonly rounds: readonly (readonly InputOperation[])[]
+}
+
+export interface RecoveryInput {
+  readonly series: readonly RecoverySeries[]
+  /**
+   * `accepted`: a series ends at the first round whose requests get a 2xx. Only the final drain shows dead letters,
+   * so a run that has some is repeated with `all` rounds. A list has the ids of the operations to send.
+   */
+  readonly extent: 'accepted' | 'all' | readonly number[]
+}
+
+/** Only in the runs that check the recovery. */
+export const RECOVERY_INPUT = optionalKey<RecoveryInput>('service-recovery-input')
+
+export const stepsOf = (series: readonly RecoverySeries[] = []): readonly InputOperation[] =>
+  series.flatMap(({ rounds }) => rounds.flat())
+
+export function recoverySeries(service: InputDefinition, plan: RecoverablePlan, recoveryMs: Millis): RecoverySeries[] {
+  const { definition } = service
+  const { name, feeds, requests = [], entities = [] } = definition
+  const { operations, topics, rootKey } = plan
+  const timesMs = [...EARLY_ROUNDS.map(share => share * recoveryMs), ...FINAL_ROUNDS_MS.map(ms => recoveryMs + ms)]
+  const partitionsOf = (topic: string): number => topics.find(one => one.name === topic)?.partitions ?? 0
+  const instancesOf = (program: string) => operations.filter(one => one.f === 'run' && one.script === program).length
+  let id = freshId(operations)
+  const seriesFor = (targets: number, generate: (round: number) => readonly InputOperation[]) =>
+    Array.from({ length: targets }, (_, target) => {
+      const placed = (step: InputOperation, at: Micros): InputOperation =>
+        step.f === 'send' ? { ...step, at, partition: target % partitionsOf(step.topic) } : { ...step, at }
+      const rounds = timesMs.map((ms, round) => {
+        const steps = generate(round).filter(step => isEntityStep(step) || isTarget(definition, step))
+        id += Math.max(1, steps.length)
+        return steps.map(step => placed(step, msToUs(Math.ceil(ms))))
+      })
+      return { target, rounds }
+    })
+  const single = (step: InputOperation) => serviceInput(service).generate([step], rootKey) as InputOperation[]
+  const common = { at: 0, client: RECOVERY_HOST }
+  // A service may hold back all records of a key after a dead letter, or it may know only the usual keys.
+  const keyOf = (round: number): string => `k${round % 2 === 0 ? round : FIRST_NEW_KEY + id}`
+  const programs = [name, ...Object.keys(definition.services ?? {})]
+  const widest = Math.max(...feeds.map(feed => partitionsOf(feed.name)), ...programs.map(instancesOf))
+  return [
+    ...feeds.flatMap((feed, size) =>
+      seriesFor(hasSingleRecords(definition, feed) ? partitionsOf(feed.name) : 0, round =>
+        single({ ...common, id, f: 'send', topic: feed.name, partition: null, key: keyOf(round), size }),
+      ),
+    ),
+    ...routeNames(requests).flatMap((route, at) =>
+      seriesFor(instancesOf(requests[at]!.service ?? name), () => single({ ...common, id, f: 'request', route })),
+    ),
+    ...entities.flatMap(entity =>
+      seriesFor(widest, () => newEntity(service, entity, { number: FIRST_NEW_KEY + id, firstId: id, seed: rootKey })),
+    ),
+  ]
+}

@@ -1,0 +1,71 @@
+/** Sends new steps to real processes that have refused their last steps, or have made dead letters of them. */
+import type { Stall } from '../../../checkers/stall.ts'
+import { groupBy } from '../../base/group-by.ts'
+import type { InputOperation } from '../../config/input.ts'
+import { namedDeadLetters, withoutCredentials } from '../../service/definition/sinks.ts'
+import { settingsOf, sourceOf } from '../../service/injection/input-steps.ts'
+import { sentRequests } from '../../service/requests/sent-requests.ts'
+import { PROBED_PARTITIONS } from './batches.ts'
+import type { RecordWaits } from './record-waits.ts'
+import { REFUSING_MS } from './wait-limits.ts'
+
+/** Each pause between two rounds is so many times as long as the one before. */
+const GROWTH = 4
+
+/** Feeds the steps, and waits until they are done. @returns their ids */
+type Send = (steps: readonly InputOperation[]) => Promise<readonly number[]>
+
+/** @param ids the steps of the experiment, in their order */
+export async function probeRecovery(
+  waits: RecordWaits,
+  ids: readonly number[],
+  probes: readonly InputOperation[],
+  send: Send,
+): Promise<Stall | undefined> {
+  const { cluster, expected } = waits
+  const isRefused = (id: number): boolean => refusalOf(waits, id) !== undefined
+  // Steps can only be fed in the order of their ids, so one feed or route follows the other.
+  for (const [source, own] of groupBy(probes, probe => cluster.masks.hideInName(sourceOf(probe)))) {
+    const sent = ids.filter(id => cluster.tracker.feedOf(id) === source)
+    const lastByHost = new Map(sent.map(id => [hostOf(waits, id), id]))
+    if (![...lastByHost.values()].some(isRefused) || expected.baselineOf(source).some(isRefused)) continue
+    const stall = await probeSource(waits, own, send)
+    if (stall !== undefined) return stall
+  }
+  return undefined
+}
+
+async function probeSource(waits: RecordWaits, probes: readonly InputOperation[], send: Send) {
+  const { cluster, definition } = waits
+  const { recoveryMs } = definition
+  const isRequest = probes[0]!.f === 'request'
+  const { service = definition.name } = settingsOf(definition, probes[0]!)
+  // The load balancer gives consecutive requests to different instances.
+  const instances = [...cluster.instances.values()].filter(({ program = service }) => program === service)
+  const width = isRequest ? Math.min(instances.length, probes.length / 2) : PROBED_PARTITIONS
+  const rounds = Math.floor(probes.length / width)
+  const waitedMs = recoveryMs ?? REFUSING_MS
+  const recovered = new Set<string | undefined>()
+  let id: number | undefined
+  for (let round = 0; round < rounds; round++) {
+    if (round > 0) await cluster.sleep((waitedMs * (GROWTH - 1) * GROWTH ** (round - 1)) / (GROWTH ** (rounds - 1) - 1))
+    const sent = await send(probes.slice(round * width, (round + 1) * width))
+    for (const one of sent) if (refusalOf(waits, one) === undefined) recovered.add(hostOf(waits, one))
+    id = sent.find(one => !recovered.has(hostOf(waits, one)))
+    if (id === undefined) return undefined
+  }
+  const evidence = recoveryMs !== undefined && ({ evidence: 'recovery-time' } as const)
+  return { id: id!, waitedMs, refusal: refusalOf(waits, id!)!, ...(isRequest && { isRequest }), ...evidence }
+}
+
+const hostOf = ({ cluster }: RecordWaits, id: number): string | undefined => cluster.tracker.passed(id)[0]?.host
+
+function refusalOf({ cluster, definition, expected }: RecordWaits, id: number): string | undefined {
+  if (cluster.tracker.hasFailed(id)) {
+    const status = sentRequests(cluster.trial.outside).find(one => one.id === id)?.response?.status
+    return status === undefined ? 'no response' : `status ${status}`
+  }
+  const written = cluster.tracker.passed(id).flatMap(({ kind, sink }) => (kind === 'write' && sink) || [])
+  const [sink] = namedDeadLetters(definition, written)
+  return sink === undefined || !expected.isLacking(id) ? undefined : `a dead letter in ${withoutCredentials(sink)}`
+}

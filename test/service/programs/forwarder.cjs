@@ -1,0 +1,45 @@
+// Sends each request, or with CONSUMES each record, to the topic `shipped`. If that fails, it responds with 503 or
+// makes a dead letter, and then refuses all steps for OPEN_MS, as a circuit breaker does.
+// With EVERY_MS it accepts only one step in that time. With LAST_ID it refuses all higher ids.
+const { createServer } = require('node:http')
+const { text } = require('node:stream/consumers')
+const { Kafka, logLevel } = require('kafkajs')
+
+const { CONSUMES, OPEN_MS = 0, EVERY_MS = 0, LAST_ID = Infinity, CLOSES, KAFKA_BROKERS, PORT = 3000 } = process.env
+const kafka = new Kafka({ brokers: KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
+const producer = kafka.producer({ retry: { retries: 0 } })
+const patient = kafka.producer({ retry: { retries: 100, maxRetryTime: 1000 } })
+let [openUntil, limitedUntil] = [0, 0]
+
+async function forward(value) {
+  if (JSON.parse(value).id > Number(LAST_ID)) return 409
+  if (Date.now() < openUntil) return 503
+  if (Date.now() < limitedUntil) return 429
+  limitedUntil = Date.now() + Number(EVERY_MS)
+  try {
+    await producer.send({ topic: 'shipped', messages: [{ key: 'all', value }] })
+    return 202
+  } catch {
+    openUntil = Date.now() + Number(OPEN_MS)
+    if (CLOSES) server.close()
+    return 503
+  }
+}
+
+const server = createServer(async (request, response) => response.writeHead(await forward(await text(request))).end())
+
+async function eachMessage({ message: { value } }) {
+  if ((await forward(value)) !== 202) await patient.send({ topic: 'parked', messages: [{ key: 'all', value }] })
+}
+
+async function start() {
+  await producer.connect()
+  if (!CONSUMES) return server.listen(PORT, '127.0.0.1')
+  const consumer = kafka.consumer({ groupId: 'forwarder' })
+  await patient.connect()
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run({ eachMessage })
+}
+
+setInterval(() => {}, 60_000)
+void start()

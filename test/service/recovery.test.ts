@@ -1,0 +1,135 @@
+/** A service must accept new steps once its faults have ended. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterAll, describe, expect, it } from 'vitest'
+import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
+import { scenarioOf } from '../../src/plan/sweep/scenario.ts'
+import { decodeToken } from '../../src/plan/token/token.ts'
+import type { ServiceOptions } from '../../src/service/definition/definition.ts'
+import { defineService } from '../../src/service/workload/define-service.ts'
+import { RECOVERY_INPUT } from '../../src/service/workload/recovery-steps.ts'
+import { runTrial } from '../../src/trial/run-plan.ts'
+import { shrinkFailure } from '../../src/trial/shrink-failure.ts'
+import { planOfSeed } from '../../src/trial/users/scenario-trial.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import { emptyFolder, ENTRY, removeFolders, trial } from '../cli/run-cli.ts'
+import { LONG, NIGHTLY } from '../long.ts'
+
+const PROGRAM = fileURLToPath(new URL('programs/forwarder.cjs', import.meta.url))
+const SCENARIO = 'refuse before Produce shipped'
+const FAULT = { fault: 'refuse', before: 'Produce shipped', nth: 3 } as const
+const FOR_EVER = { OPEN_MS: 'Infinity' }
+const SERVER = { requests: [{ path: '/orders' }], sinks: { 'topic shipped': {} } }
+const CONSUMER = {
+  feeds: [{ name: 'orders', partitions: 2 }],
+  sinks: { 'topic shipped': {}, 'topic parked': { role: 'dead-letter' } },
+} as const
+const ENTITIES = {
+  entities: [{ name: 'order', steps: [{ path: '/orders', body: (id: number) => ({ id }) }] }],
+  sinks: SERVER.sinks,
+}
+
+afterAll(removeFolders)
+
+const fieldsOf = (input: Partial<ServiceOptions>, env: Record<string, string>) => ({
+  name: 'forwarder',
+  outageMs: 1_000,
+  ...input,
+  env: { ...env, ...(input.feeds && { CONSUMES: '1' }) },
+})
+
+/** `continued` counts the runs with recovery steps. */
+async function tried(input: Partial<ServiceOptions>, env: Record<string, string>) {
+  const defined = defineService({ entry: PROGRAM, records: [12, 12], ...fieldsOf(input, env) })
+  let continued = 0
+  const workload: Workload = {
+    ...defined,
+    drain(context) {
+      if (RECOVERY_INPUT.in(context.outside) !== undefined) continued++
+      return defined.drain(context)
+    },
+  }
+  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: scenarioOf([FAULT]) }
+  const plan = await planOfSeed('a', options, workload)
+  const result = await runTrial(plan, workload)
+  const reason = result.results.find(one => one.reason !== undefined)?.reason
+  const outcome = { verdict: result.verdict, anomalies: result.findings.map(one => one.anomaly), continued }
+  return { workload, plan, result, outcome, reason }
+}
+
+describe('a simulated service', () => {
+  it('fails if it refuses requests for ever, but not with a plan of a release', LONG, async () => {
+    const { workload, plan, result, outcome } = await tried(SERVER, FOR_EVER)
+    expect(outcome).toEqual({ verdict: 'invalid', anomalies: ['no-progress'], continued: 2 })
+    expect(result.findings[0]!.evidence).toMatchObject({ stall: { refusal: 'status 503', waitedMs: 300_000 } })
+    const { checksRecovery: _, ...released } = plan
+    expect(await runTrial(released, workload)).toMatchObject({ verdict: 'valid', digests: result.digests })
+  })
+
+  it('fails if it makes dead letters for ever', LONG, async () => {
+    const { outcome } = await tried(CONSUMER, FOR_EVER)
+    expect(outcome).toEqual({ verdict: 'invalid', anomalies: ['no-progress'], continued: 3 })
+  })
+
+  it.each([
+    ['refuses the steps of entities', ENTITIES, FOR_EVER],
+    ['closes its server', { ...SERVER, instances: 1 }, { CLOSES: '1' }],
+    ['has a check of its own', { requests: SERVER.requests, writes: [{ name: 'shipped' }], check() {} }, FOR_EVER],
+    ['needs more than the usual time', SERVER, { OPEN_MS: '500000' }],
+  ])('does not recover if it %s', NIGHTLY, async (_, input, env) => {
+    expect((await tried(input, env)).outcome).toMatchObject({ verdict: 'invalid', anomalies: ['no-progress'] })
+  })
+
+  it('needs no further run if it has accepted its last steps', LONG, async () => {
+    expect((await tried(SERVER, {})).outcome).toEqual({ verdict: 'valid', anomalies: [], continued: 0 })
+  })
+
+  it('passes with a circuit breaker, and its own check sees no recovery step', LONG, async () => {
+    const counts: number[] = []
+    const input: Partial<ServiceOptions> = { ...SERVER, check: ({ requests }) => void counts.push(requests.length) }
+    const { outcome, reason } = await tried(input, { OPEN_MS: '120000' })
+    expect(outcome, reason).toEqual({ verdict: 'valid', anomalies: [], continued: 1 })
+    expect(counts).toEqual([12])
+  })
+
+  it.each([
+    ['a circuit breaker that makes dead letters', CONSUMER, { OPEN_MS: '120000' }, 2],
+    ['a rate limiter', SERVER, { EVERY_MS: '200', OPEN_MS: '30000' }, 1],
+    ['a longer `recoveryMs`', { ...SERVER, recoveryMs: 600_000 }, { OPEN_MS: '500000' }, 1],
+    ['new steps that it also refuses without faults', SERVER, { OPEN_MS: '30000', LAST_ID: '1000013' }, 2],
+  ])('passes with %s', NIGHTLY, async (_, input, env, continued) => {
+    const { outcome, reason } = await tried(input, env)
+    expect(outcome, reason).toEqual({ verdict: 'valid', anomalies: [], continued })
+  })
+
+  it('shrinks to the request that the fault hits, and its token replays', NIGHTLY, async () => {
+    const failed = await tried(SERVER, FOR_EVER)
+    const shrunk = await shrinkFailure({ ...failed, finding: failed.result.findings[0]! }, { shrinkBudget: 8 })
+    expect(shrunk.plan.operations.filter(({ f }) => f === 'request')).toHaveLength(1)
+    expect(await runTrial(decodeToken(shrunk.token!).plan, failed.workload)).toMatchObject({
+      findings: [{ anomaly: 'no-progress' }],
+      digests: shrunk.result.digests,
+    })
+  })
+})
+
+describe.skipIf(process.platform !== 'linux')('a command', () => {
+  const failure = (code: string) => ({ code: 1, failures: [{ anomaly: 'no-progress', causes: [{ code }] }] })
+  it.each([
+    ['fails if it refuses requests for ever', SERVER, FOR_EVER, failure('server-unavailable')],
+    ['fails if it makes dead letters for ever', { ...CONSUMER, instances: 1 }, FOR_EVER, failure('error-repeats')],
+    ['passes with a circuit breaker', { ...CONSUMER, instances: 1 }, { OPEN_MS: '4000' }, { code: 0, failures: [] }],
+  ])('%s', NIGHTLY, async (_, input, env, expected) => {
+    const folder = emptyFolder()
+    const fields = { ...fieldsOf(input, env), command: [process.execPath, PROGRAM], recoveryMs: 6_000 }
+    writeFileSync(
+      join(folder, 'trial.config.mjs'),
+      `import { defineService } from ${JSON.stringify(ENTRY)}
+      export default { workloads: [defineService(${JSON.stringify(fields)})] }`,
+    )
+    const flags = ['--config', 'trial.config.mjs', '--seed', 'a', '--reporter', 'json', '--no-shrink']
+    const { code, stdout, stderr } = await trial(folder, 'run', ...flags, '--scenario', SCENARIO)
+    expect({ code, ...JSON.parse(stdout) }, stderr).toMatchObject(expected)
+  })
+})

@@ -1,0 +1,47 @@
+/** Which refusals need a proof of recovery, and what the new steps prove. */
+import { expect, it } from 'vitest'
+import { type Attempt, judgeRecovery, lastingRefusals } from '../../../src/service/verdict/recovery.ts'
+
+/** Each word has an instance, or `_` for none, and then `+` if it accepts, `?` if it does nothing, or its refusal. */
+const attempts = (words: string, isRequest = true): Attempt[] =>
+  (words.match(/\S+/g) ?? []).map(([place, outcome], id) => ({
+    id,
+    kind: 'orders',
+    place: place === '_' ? undefined : place,
+    isRequest,
+    time: id,
+    isAccepted: outcome === '+',
+    refusal: '+?'.includes(outcome!) ? undefined : outcome,
+  }))
+
+it.each([
+  ['a5 b5 a+ b+', '', []],
+  ['a+ a5 b+ a5 b+', '', [1]],
+  ['_5 b+', '', []],
+  ['a+ _5', '', [1]],
+  ['a+ a4 a4', 'a4 a4 a+', []],
+  ['a+ a4 a4 a4', 'a4 a4 a+ a4', [1]],
+  ['a+ a4 a5', 'a4 a4 a+', [1]],
+])('in %j, with the baseline %j, lasting refusals begin at %j', (trial, baseline, ids) => {
+  expect(lastingRefusals(attempts(trial), attempts(baseline)).map(({ id }) => id)).toEqual(ids)
+})
+
+it.each([
+  ['an instance refuses to the end', 'a5 b+ a5', 'a+ b+ a+', true, 'no-progress'],
+  ['it accepts the last step', 'a5 b+ a+', 'a+ b+ a+', true, 'valid'],
+  ['the reference run refuses the last step too', 'a5 b+ a4', 'a+ b+ a4', true, 'valid'],
+  ['another instance has become the leader', 'a5 b+ a5', 'a+ b5 a+', true, 'valid'],
+  ['no instance is the leader', 'a5 b5 a5', 'a+ b5 a+', true, 'no-progress'],
+  ['another partition refuses without faults', 'a5 b+ a5', 'a+ b5 a+', false, 'no-progress'],
+  ['new records have no side effect', 'a? b+ a?', 'a+ b+ a+', false, 'unknown'],
+  ['no step came at the end of the time', 'a5 b+', 'a+ b+', true, 'unknown'],
+])('judges the recovery if %s', (_, trial, reference, isRequest, expected) => {
+  const { findings, unknown } = judgeRecovery({
+    refusals: attempts('a5'),
+    attempts: attempts(trial, isRequest),
+    reference: attempts(reference, isRequest),
+    final: new Set([2]),
+    recoveryMs: 1_000,
+  })
+  expect(findings[0]?.anomaly ?? (unknown ? 'unknown' : 'valid')).toBe(expected)
+})
