@@ -4,7 +4,7 @@ import { relayedTopics } from '../../src/init/relayed-topics.ts'
 import { OPERATIONS } from '../../src/service/operation-log.ts'
 import { ROW_WRITES } from '../../src/service/row-writes.ts'
 import { FIRST_ID, idsIn } from '../../src/service/traces.ts'
-import { classifyStatement } from '../../src/sql/classify.ts'
+import { classifyStatement } from '../../src/base/sql/classify.ts'
 
 const SQL: Readonly<Record<string, string>> = {
   store: `INSERT INTO events VALUES (${FIRST_ID})`,
