@@ -29,10 +29,12 @@ export function relayedTopics({ outside, records }: Pick<Observed, 'outside' | '
  * waits there.
  */
 function isRelayed(sends: readonly Send[], changes: readonly RowWrite[], searches: readonly Micros[]): boolean {
-  const followsRow = ({ id, time: sentAt }: Send): boolean => {
-    const storedAt = changes.find(({ transactionIds }) => transactionIds.has(id))?.time ?? Infinity
-    const isFound = searches.some(time => storedAt <= time && time <= sentAt)
-    return isFound && changes.some(({ time, overwrites, isDelete }) => time > storedAt && (overwrites || isDelete))
-  }
-  return sends.every(followsRow) && searches.some(time => time > changes.at(-1)!.time)
+  const storedAt = sends.map(({ id }) => changes.find(({ transactionIds }) => transactionIds.has(id))?.time ?? Infinity)
+  const areFound = sends.every((send, at) => searches.some(time => storedAt[at]! <= time && time <= send.time))
+  const first = Math.min(...storedAt)
+  // A real process may be stopped before it has marked its last row, or has searched again.
+  const marksRows = changes.some(
+    ({ time, overwrites, isDelete }) => (overwrites || isDelete) && time > first && !storedAt.includes(time),
+  )
+  return areFound && marksRows && searches.some(time => time < first || time > changes.at(-1)!.time)
 }

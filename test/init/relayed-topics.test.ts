@@ -17,6 +17,7 @@ const SQL: Readonly<Record<string, string>> = {
 it.each([
   ['store poll send mark poll', true],
   ['store poll send delete poll', true],
+  ['poll store poll send mark', true],
   ['store send mark poll', false],
   ['store lookup send mark poll', false],
   ['store poll send mark', false],
