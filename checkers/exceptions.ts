@@ -24,12 +24,12 @@ export const STEP_EXCEPTIONS = {
     label: 'not acknowledged or kept by Kafka',
     evidence: 'The producer got no acknowledgement, or the final log lacks the record.',
     limit: 'A record that is in the log must take effect, and one that never was there must not.',
-    beyond: '`never-handled`; `handled-uncommitted`',
+    beyond: '`never-handled`, or a warning if the definition is not strict; `handled-uncommitted`',
   },
   refused: {
     label: 'refused',
     evidence: 'The request got a status other than 2xx.',
-    limit: 'The service must accept requests again after the faults. The request has all of its results or none.',
+    limit: 'The service must accept requests again after the faults. After a 5xx, it has all results or none.',
     beyond: '`no-progress`; the risk `partialRequests`',
   },
   'no-response': {
@@ -216,6 +216,34 @@ export const GENERAL_EXCEPTIONS = {
   },
 } as const satisfies Record<string, VerdictException>
 
+/** These apply to the calls of an `api`, and to the check of recovery. */
+export const CALL_EXCEPTIONS = {
+  'failed-call': {
+    label: 'failed',
+    evidence: 'The call got an error or no response, or its `outcome` says that it failed.',
+    limit: 'Each operation succeeds once, the final reads succeed, and a simulated service accepts writes again.',
+    beyond: 'unknown; `no-progress`',
+  },
+  'discarded-read': {
+    label: 'discarded',
+    evidence: '`outcome` makes a read with a 404 a failed call.',
+    limit: 'No write of its key was acknowledged before it.',
+    beyond: 'unknown',
+  },
+  'replaced-item': {
+    label: 'replaced',
+    evidence: 'The baseline finds no older item, a later write may have removed it, or `keepsItems` is false.',
+    limit: 'The newest item of each key is checked.',
+    beyond: '`nonlinearizable`; `not-converged`',
+  },
+  'usual-refusal': {
+    label: 'also refused without faults',
+    evidence: 'A run without faults refuses those steps too, or an instance refuses them as a standby does.',
+    limit: 'A step that the run without faults accepts is accepted by some instance.',
+    beyond: '`no-progress`',
+  },
+} as const satisfies Record<string, VerdictException>
+
 /**
  * Limits on damage that an exception allows. Without its limit, the damage is a risk. With it, a larger amount in one
  * trial is a failure.
@@ -231,7 +259,7 @@ export interface DamageLimits {
   readonly lostRecords?: number
   /** How many records a service may skip at its start although its group has a committed offset. */
   readonly skippedRecords?: number
-  /** How many requests without a 2xx may have only some of their results. */
+  /** How many requests with a 5xx or no response may have only some of their results. */
   readonly partialRequests?: number
 }
 

@@ -91,3 +91,6 @@ export interface RecoverablePlan {
 
 /** The plan as it has run, if it has `checksRecovery` and a fault or a condition from which a service must recover. */
 export const RECOVERABLE_PLAN = optionalKey<RecoverablePlan>('recoverable-plan')
+
+/** The field `readsItems` of the plan. */
+export const READS_ITEMS = new OutsideKey('reads-items', () => false)

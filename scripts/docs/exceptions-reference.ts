@@ -1,5 +1,5 @@
 /** The tables of the exceptions that the verdict on a service makes. */
-import { GENERAL_EXCEPTIONS, STEP_EXCEPTIONS, VALUE_EXCEPTIONS } from '../../checkers/exceptions.ts'
+import { CALL_EXCEPTIONS, GENERAL_EXCEPTIONS, STEP_EXCEPTIONS, VALUE_EXCEPTIONS } from '../../checkers/exceptions.ts'
 import type { VerdictException } from '../../checkers/exceptions.ts'
 import { markdownTable } from '../../src/cli/table.ts'
 
@@ -15,4 +15,5 @@ export const exceptionsReference = (): string =>
     section('Steps', STEP_EXCEPTIONS),
     section('Values that are not compared', VALUE_EXCEPTIONS),
     section('Whole sinks and trials', GENERAL_EXCEPTIONS),
+    section('Calls of an API, and recovery', CALL_EXCEPTIONS),
   ].join('\n\n')

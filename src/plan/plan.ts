@@ -83,6 +83,8 @@ export interface Plan {
   readonly variant?: string
   /** A service that has refused its last steps gets new ones, which are generated from `rootKey`. */
   readonly checksRecovery?: true
+  /** The final reads of an API also cover the older items that its writes have created. */
+  readonly readsItems?: true
   readonly latency: LatencyModel
   readonly fsync: LatencyModel
   /** How tasks are delayed or reordered; see `InterleavingModel` in src/sim. */

@@ -30,6 +30,21 @@ const ENTITIES = {
   sinks: SERVER.sinks,
 }
 
+const API: Partial<ServiceOptions> = {
+  instances: 1,
+  records: [24, 24],
+  writes: [{ name: 'shipped' }],
+  api: {
+    model: 'register',
+    consistency: 'linearizable',
+    keys: ['a'],
+    operations: {
+      write: { argument: id => ({ id }), request: ({ value }) => ({ method: 'PUT', path: '/', body: value }) },
+      read: { request: () => ({ path: '/' }) },
+    },
+  },
+}
+
 afterAll(removeFolders)
 
 const fieldsOf = (input: Partial<ServiceOptions>, env: Record<string, string>) => ({
@@ -65,6 +80,14 @@ describe('a simulated service', () => {
     expect(result.findings[0]!.evidence).toMatchObject({ stall: { refusal: 'status 503', waitedMs: 300_000 } })
     const { checksRecovery: _, ...released } = plan
     expect(await runTrial(released, workload)).toMatchObject({ verdict: 'valid', digests: result.digests })
+  })
+
+  it.each([
+    ['Infinity', { verdict: 'invalid', anomalies: ['no-progress'] }],
+    ['100000', { verdict: 'valid', continued: 1 }],
+  ])('must accept writes of its API again, after refusing them for %s ms', LONG, async (OPEN_MS, expected) => {
+    const { outcome, reason } = await tried(API, { OPEN_MS })
+    expect(outcome, reason).toMatchObject(expected)
   })
 
   it('fails if it makes dead letters for ever', LONG, async () => {

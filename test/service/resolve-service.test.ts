@@ -29,7 +29,10 @@ it('a service that has only an API can be strict without the default check', () 
   expect(resolve({ feeds: [], api, strict: true })).toMatchObject({ strict: true, defaultCheck: false })
 })
 
-it.each<object>([{ strict: 'yes' }, { strict: false, sinks: {} }])('%j is refused', fields => {
-  expect(defineService({ ...BASE, strict: true }).name).toBe('shop')
-  expect(() => defineService({ ...BASE, ...fields })).toThrow(expect.objectContaining({ code: 'config' }))
-})
+it.each<object>([{ strict: 'yes' }, { strict: false, sinks: {} }, { check() {}, limits: { deadLetters: 0 } }])(
+  '%j is refused',
+  fields => {
+    expect(defineService({ ...BASE, strict: true }).name).toBe('shop')
+    expect(() => defineService({ ...BASE, ...fields })).toThrow(expect.objectContaining({ code: 'config' }))
+  },
+)

@@ -99,7 +99,8 @@ export class ServiceApi implements ApiPromise {
 
   /** Leaves out the reads of older items if the service never keeps one. */
   checkedCalls(calls: readonly ApiCall[], baseline: readonly ApiCall[] = []): readonly ApiCall[] {
-    const keepsItems = this.definition.keepsItems ?? !replacesItems([...calls, ...baseline])
+    // A crash may leave one older item behind, so the run without faults decides if it has read any.
+    const keepsItems = this.definition.keepsItems ?? !replacesItems(baseline.some(isItemRead) ? baseline : calls)
     return keepsItems ? calls : calls.filter(call => !isItemRead(call))
   }
 

@@ -31,7 +31,8 @@ import { checkOwnDatabases, withOwnDatabase } from './own-databases.ts'
 import { checkSinks } from './sink-problems.ts'
 import { parseSink } from '../../base/sink-name.ts'
 import { checkApi } from '../api/problems.ts'
-import { resolveService } from './resolve-service.ts'
+import { resolveService, usesDefaultCheck } from './resolve-service.ts'
+import { USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 
 const PROGRAM_FIELDS = [
   'entry',
@@ -169,6 +170,9 @@ function checkVerdictOptions(definition: ServiceDefinition, refuse: Refuse): voi
   if (definition.strict === false && (definition.sinks ?? definition.conditions) !== undefined)
     refuse('has `strict: false`, but `sinks` and `conditions` each switch strict checks on', 'remove `strict: false`')
   if (typeof defaultCheck !== 'boolean') refuse(`has defaultCheck: ${shown(defaultCheck)}`, 'true or false')
+  const limit = Object.keys(definition.limits ?? {}).find(name => name in USUAL_DAMAGE && name !== 'rewoundOffsets')
+  if (limit !== undefined && !usesDefaultCheck(definition))
+    refuse(`has \`limits.${limit}\`, which only the default check measures`, 'set `defaultCheck: true`, or remove it')
   if (!defaultCheck && (check ?? definition.api) === undefined)
     refuse('has `defaultCheck: false` and no `check`', 'write a `check`, or nothing would be checked')
 }

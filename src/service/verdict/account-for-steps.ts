@@ -26,9 +26,9 @@ const FOR_LACK = {
   'no-response': ({ request }) => request !== undefined && request.response === undefined,
   'before-first-fetch': ({ missedBy, hasResult }) => missedBy === 'all' || (missedBy === 'some' && hasResult),
   'consumer-lag': ({ isWaiting, request }, { run }) => isWaiting === true || (run.isStuck && request !== undefined),
+  'own-check': (_, { definition }) => !definition.defaultCheck,
   'dead-letter': ({ deadLetters }, { sinks }) => deadLetters.some(sink => sinks.of(sink).entry !== undefined),
   'guessed-dead-letter': ({ deadLetters }, { sinks }) => deadLetters.length > 0 && !sinks.areDeclared,
-  'own-check': (_, { definition }) => !definition.defaultCheck,
   'allowed-loss': ({ outcome, resetTo }, { definition: { allowed } }) =>
     outcome === 'accepted' ||
     (outcome === 'lost' && allowed.includes(resetTo === undefined ? 'never-handled' : NEW_GROUP)),
@@ -68,7 +68,8 @@ export function accountForSteps(checked: CheckedRun, absences: readonly Absence[
   const steps = checked.steps.filter(({ source, request }) => !request || !checked.definition.api?.operations[source])
   return steps.map(step => {
     const { id, isRequired, outcome, results, repeats } = step
-    const isComplete = isRequired && outcome === 'handled' && results.size > 0 && !absent.has(id)
+    const isComplete =
+      checked.definition.defaultCheck && isRequired && outcome === 'handled' && results.size > 0 && !absent.has(id)
     const accounts = [
       ...(isComplete ? [] : [accountOfLack(step, checked)]),
       ...repeats.map(repeat => accountOfRepeat(repeat, checked)),

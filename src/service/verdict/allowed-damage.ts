@@ -65,6 +65,9 @@ function largestRewind({ backwardCommits = [], steps }: RunObservation): readonl
   return all.sort((a, b) => b.amount - a.amount).slice(0, 1)
 }
 
+/** A service may note an invalid request and do nothing else with it, also without faults. */
+const isRejected = ({ request }: ObservedStep): boolean => (request?.response?.status ?? 500) < 500
+
 function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
   const lacks = (step: AccountedStep) => missedSinks(checked.baseline.required, step).map(withoutCredentials)
   const having = (...accounts: AccountedStep['account'][]) => steps.filter(({ account }) => accounts.includes(account))
@@ -84,7 +87,7 @@ function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, com
     ),
     ...ofSteps(
       'partialRequests',
-      having('refused', 'no-response').filter(one => hasBegun(one) && lacks(one).length > 0),
+      having('refused', 'no-response').filter(one => !isRejected(one) && hasBegun(one) && lacks(one).length > 0),
       one => `got no 2xx, and reached ${withoutCredentials([...one.results.keys()][0]!)} but not ${lacks(one)[0]}`,
     ),
     ...mostCopies(checked),

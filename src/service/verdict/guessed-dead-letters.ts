@@ -6,16 +6,22 @@ import { cellsOf, ITEM_SEPARATOR } from '../observation/rows.ts'
 import { idsIn, type Trace } from '../traces.ts'
 import type { CheckedRun } from './id-findings.ts'
 
+/** Such as `order-1000002`, a path, or a list of these. */
+const isIdentifiers = (text: string): boolean => text.split(ITEM_SEPARATOR).every(item => /^[\w.:/@#-]+$/.test(item))
+
+/** A service may parse a value and write it again. */
+const withoutBlanks = (text: string): string => text.replace(/\s/g, '')
+
 function holdsStep(effect: Trace, { id, record, request }: ObservedStep): boolean {
-  const fields = [...cellsOf(effect)].flatMap(([name, text]) =>
-    name.includes('[]') ? text.split(ITEM_SEPARATOR) : text,
-  )
+  const fields = [...cellsOf(effect).values()]
   const withId = fields.filter(text => idsIn(text).has(id))
   // If no field shows the id, it was found in encoded bytes, a header, or a key that stands for it.
-  if (withId.length === 0 || withId.some(text => !/\s/.test(text))) return true
+  if (withId.length === 0 || withId.some(isIdentifiers)) return true
   const value = record?.value ?? request?.body ?? ''
   const ofInput = [...cellsOf({ place: '', text: '', fields: { value } }).values()]
-  const hasValue = withId.some(text => ofInput.includes(text) || (value !== '' && text.includes(value)))
+  const hasValue = withId.some(
+    text => ofInput.includes(text) || (value !== '' && withoutBlanks(text).includes(withoutBlanks(value))),
+  )
   const position = record && [record.topic, String(record.partition), String(record.offset)]
   return hasValue || position?.every(part => fields.includes(part)) === true
 }

@@ -18,6 +18,7 @@ import type { ServiceFinding } from '../service-finding.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { DefaultVerdict } from './default-verdict.ts'
+import { apiOf } from '../api/service-api.ts'
 
 /** What a service has done with a step. */
 export interface Attempt {
@@ -70,7 +71,20 @@ export function attemptsIn(
     if (definition.api?.operations[kind] !== undefined) return []
     return [{ id, kind, place: undefined, isRequest: true, time, isAccepted: false, refusal: `no response (${error})` }]
   })
-  return [...steps.flatMap(step => attemptOf(step, baseline) ?? []), ...unheard].sort((a, b) => a.time - b.time)
+  const api = apiOf(definition)
+  const writes = api?.functions.filter(f => !api.isRead(f)) ?? []
+  const own = steps.flatMap(step =>
+    step.request && writes.includes(step.source) ? attemptOfWrite(step) : (attemptOf(step, baseline) ?? []),
+  )
+  return [...own, ...unheard].sort((a, b) => a.time - b.time)
+}
+
+/** A write of an API may rightly fail, as a compare-and-set does. Only a status that asks for a retry is a refusal. */
+function attemptOfWrite({ id, source: kind, request, deliveries }: CheckedStep): Attempt {
+  const { host: place, response, error } = request!
+  const isAccepted = response !== undefined && response.status < 500 && response.status !== 429
+  const refusal = isAccepted ? undefined : response ? `status ${response.status}` : `no response (${error})`
+  return { id, kind, place, isRequest: true, time: deliveries[0]!, isAccepted, refusal }
 }
 
 function attemptOf(step: CheckedStep, { usedBy }: ServiceBaseline): Attempt | undefined {

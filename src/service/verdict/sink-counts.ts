@@ -62,7 +62,8 @@ const MAX_NAMED_RECORDS = 5
 /** A check that forgets to return or to assert passes everything. If no result has an id, nothing can be said. */
 export function ownCheckWarnings({ definition, run, steps }: CheckedRun): readonly Note[] {
   const lost = steps.filter(({ outcome, hasResult }) => outcome === 'lost' && !hasResult).map(({ id }) => id)
-  const keepsIds = steps.some(({ results }) => results.size > 0) || run.writes.length === 0
+  const keepsIds =
+    steps.some(({ results, deadLetters }) => results.size + deadLetters.length > 0) || run.writes.length === 0
   if (definition.check === undefined || lost.length === 0 || !keepsIds) return []
   const text =
     `No result has the id of ${count(lost.length, 'record')}, such as ${lost.slice(0, MAX_NAMED_RECORDS).join(', ')}. ` +

@@ -4,7 +4,7 @@ import { whyFinalReadsFail } from '../../../checkers/consistency/check-calls.ts'
 import { openItemReads } from '../../../checkers/consistency/created-items.ts'
 import { waitUntil } from '../../../workloads/clients/client-script.ts'
 import type { ClientContext, ClientRecorder } from '../../../workloads/contract.ts'
-import { OutsideKey } from '../../../workloads/outside.ts'
+import { READS_ITEMS, OutsideKey } from '../../../workloads/outside.ts'
 import { all, type Future, spawned, type Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import type { Json, Operation, OperationType } from '../../history/operation.ts'
@@ -75,8 +75,15 @@ export class ApiCallers {
     yield* this.finalReads()
   }
 
-  call(operation: CallOperation): Task<void> {
-    return this.send({ ...storedCall(operation), f: operation.route, id: FIRST_ID + operation.id })
+  /** @param instance overrides the choice of the plan, and that of a sticky session */
+  call(operation: CallOperation, instance?: number): Task<void> {
+    if (instance !== undefined) this.state.lastListeners.clear()
+    return this.send({
+      ...storedCall(operation),
+      ...(instance !== undefined && { instance }),
+      f: operation.route,
+      id: FIRST_ID + operation.id,
+    })
   }
 
   /** Ends a run without faults, which thereby shows whether the service keeps older items. */
@@ -115,7 +122,8 @@ export class ApiCallers {
     const { env, orchestrator, outside } = this.context
     if (api.finalReads.length === 0 || state.history.length === 0) return true
     const dueAt = env.now() + msToUs(api.convergesWithinMs)
-    let items = EXPERIMENT_STATE.in(outside).readsItems ? state.items.older(api, state.shared) : []
+    const readsItems = READS_ITEMS.in(outside) || EXPERIMENT_STATE.in(outside).readsItems
+    let items = readsItems ? state.items.older(api, state.shared) : []
     for (let pauseUs = ROUND_PAUSE_US.first; ; pauseUs = Math.min(2 * pauseUs, ROUND_PAUSE_US.last)) {
       const targets = api.finalReads.map(f => ({ f, ...this.instancesFor(f) }))
       // An instance that is about to start may be the one that has lost its state.

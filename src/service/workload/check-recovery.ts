@@ -49,7 +49,9 @@ export async function checkServiceRecovery(
   const usual = await references.baseline(runs)
   const baseline = known ?? learnBaseline(definition, [usual], learnEndpoints([usual, observed]))
   const ofTrial = attemptsIn(definition, observed, baseline, history)
-  const refusals = lastingRefusals(ofTrial, attemptsIn(definition, usual, baseline))
+  // The dead letters of the baseline explain none that the same records do not get without faults.
+  const hasGoodDeadLetters = COMPARISON.in(outside)?.goodDeadLetters !== undefined
+  const refusals = lastingRefusals(ofTrial, hasGoodDeadLetters ? [] : attemptsIn(definition, usual, baseline))
   if (refusals.length === 0 || !usual.gotInput) return NO_OBJECTION
   if (plan.obstacle !== undefined) {
     const text = `the service refused its last steps, and its recovery was not checked, because ${plan.obstacle}`

@@ -49,7 +49,7 @@ export class ExperimentState {
   firstCutAt: Micros = Infinity
   /** For each time that final reads were asked for and have ended, whether they succeeded. */
   readonly finalReads: boolean[] = []
-  readsItems = true
+  readsItems = false
   private finalReadsAsked = 0
   private readonly asked = new Set<number>()
   private last = 0

@@ -7,6 +7,7 @@ import { isTarget } from '../injection/input-steps.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from '../input/generate-entity.ts'
 import { serviceInput } from '../input/service-input.ts'
 import { routeNames } from '../requests/http-messages.ts'
+import { apiOf, isCall } from '../api/service-api.ts'
 
 export const RECOVERY_HOST = 'client-recovery'
 
@@ -56,7 +57,10 @@ export function recoverySeries(service: InputDefinition, plan: RecoverablePlan, 
       const placed = (step: InputOperation, at: Micros): InputOperation =>
         step.f === 'send' ? { ...step, at, partition: target % partitionsOf(step.topic) } : { ...step, at }
       const rounds = timesMs.map((ms, round) => {
-        const steps = generate(round).filter(step => isEntityStep(step) || isTarget(definition, step))
+        const steps = generate(round).filter(
+          step =>
+            isEntityStep(step) || (step.f === 'request' && isCall(definition, step)) || isTarget(definition, step),
+        )
         id += Math.max(1, steps.length)
         return steps.map(step => placed(step, msToUs(Math.ceil(ms))))
       })
@@ -68,7 +72,15 @@ export function recoverySeries(service: InputDefinition, plan: RecoverablePlan, 
   const keyOf = (round: number): string => `k${round % 2 === 0 ? round : FIRST_NEW_KEY + id}`
   const programs = [name, ...Object.keys(definition.services ?? {})]
   const widest = Math.max(...feeds.map(feed => partitionsOf(feed.name)), ...programs.map(instancesOf))
+  const api = apiOf(definition)
+  // The final reads show whether reads work again. Nobody reads these writes, so they may repeat values of the plan.
+  const ofWrites = (api?.functions ?? []).flatMap(f => {
+    const planned = operations.filter(one => one.f === 'request' && one.route === f) as InputOperation[]
+    const targets = api!.isRead(f) || planned.length === 0 ? 0 : instancesOf(api!.targetOf(f).service)
+    return seriesFor(targets, round => [{ ...planned[round % planned.length]!, ...common, id }])
+  })
   return [
+    ...ofWrites,
     ...feeds.flatMap((feed, size) =>
       seriesFor(hasSingleRecords(definition, feed) ? partitionsOf(feed.name) : 0, round =>
         single({ ...common, id, f: 'send', topic: feed.name, partition: null, key: keyOf(round), size }),

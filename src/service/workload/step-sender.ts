@@ -54,7 +54,7 @@ export class StepSender {
   *send(operation: InputOperation): Task<boolean> {
     const entity = operation.input?.entity
     if (operation.f === 'request' && isCall(this.definition, operation)) {
-      yield* this.api!.call(operation)
+      yield* this.api!.call(operation, this.caller.instances.get(operation.id))
       return true
     }
     if (entity === undefined) {

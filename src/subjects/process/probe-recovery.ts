@@ -27,8 +27,8 @@ export async function probeRecovery(
   // Steps can only be fed in the order of their ids, so one feed or route follows the other.
   for (const [source, own] of groupBy(probes, probe => cluster.masks.hideInName(sourceOf(probe)))) {
     const sent = ids.filter(id => cluster.tracker.feedOf(id) === source)
-    const lastByHost = new Map(sent.map(id => [hostOf(waits, id), id]))
-    if (![...lastByHost.values()].some(isRefused) || expected.baselineOf(source).some(isRefused)) continue
+    const lastByTarget = new Map(sent.map(id => [targetOf(waits, id), id]))
+    if (![...lastByTarget.values()].some(isRefused) || expected.baselineOf(source).some(isRefused)) continue
     const stall = await probeSource(waits, own, send)
     if (stall !== undefined) return stall
   }
@@ -45,20 +45,31 @@ async function probeSource(waits: RecordWaits, probes: readonly InputOperation[]
   const width = isRequest ? Math.min(instances.length, probes.length / 2) : PROBED_PARTITIONS
   const rounds = Math.floor(probes.length / width)
   const waitedMs = recoveryMs ?? REFUSING_MS
+  // A request that still waits for its response has not been refused yet.
+  const isAccepted = (one: number): boolean =>
+    refusalOf(waits, one) === undefined && (!isRequest || cluster.tracker.outcomeOf(one) === 'accepted')
   const recovered = new Set<string | undefined>()
   let id: number | undefined
   for (let round = 0; round < rounds; round++) {
     if (round > 0) await cluster.sleep((waitedMs * (GROWTH - 1) * GROWTH ** (round - 1)) / (GROWTH ** (rounds - 1) - 1))
     const sent = await send(probes.slice(round * width, (round + 1) * width))
-    for (const one of sent) if (refusalOf(waits, one) === undefined) recovered.add(hostOf(waits, one))
-    id = sent.find(one => !recovered.has(hostOf(waits, one)))
+    for (const one of sent) if (isAccepted(one)) recovered.add(targetOf(waits, one))
+    id = sent.find(one => !recovered.has(targetOf(waits, one)))
     if (id === undefined) return undefined
   }
   const evidence = recoveryMs !== undefined && ({ evidence: 'recovery-time' } as const)
-  return { id: id!, waitedMs, refusal: refusalOf(waits, id!)!, ...(isRequest && { isRequest }), ...evidence }
+  return {
+    id: id!,
+    waitedMs,
+    refusal: refusalOf(waits, id!) ?? 'no response',
+    ...(isRequest && { isRequest }),
+    ...evidence,
+  }
 }
 
-const hostOf = ({ cluster }: RecordWaits, id: number): string | undefined => cluster.tracker.passed(id)[0]?.host
+/** The instance that got a request, or the partition of a record. */
+const targetOf = ({ cluster: { tracker } }: RecordWaits, id: number): string | undefined =>
+  tracker.isRequest(id) ? tracker.passed(id)[0]?.host : tracker.partitionOf(id)
 
 function refusalOf({ cluster, definition, expected }: RecordWaits, id: number): string | undefined {
   if (cluster.tracker.hasFailed(id)) {

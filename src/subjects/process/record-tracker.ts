@@ -120,6 +120,11 @@ export class RecordTracker implements Observer {
     offsets?.set(partition, Math.max(offset, offsets.get(partition) ?? 0))
   }
 
+  /** The first `topic-partition` in which the id was seen. */
+  partitionOf(id: number): string | undefined {
+    return this.records.get(id)?.offsets.keys().next().value
+  }
+
   pass(id: number, passed: Omit<Passed, 'time'>): void {
     const record = this.records.get(id)!
     if (!record.passed.some(({ point }) => point === passed.point)) this.progressAt = this.now()

@@ -227,6 +227,7 @@ const PLAN = {
   isApplied: check('absent', value => value === undefined),
   variant: isOptional(isText),
   checksRecovery: isTrueOrAbsent,
+  readsItems: isTrueOrAbsent,
   latency: isLatency,
   fsync: isLatency,
   interleaving: isShaped({

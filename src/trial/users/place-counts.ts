@@ -125,10 +125,10 @@ function furtherLines(state: readonly SinkCoverage[]): string[] {
   return [...lines, `and ${count(rest.length, 'more sink')}, ${covered} compared; --reporter json lists all`]
 }
 
-/** Accounts for all steps that were sent. Empty if none of them needed an exception. */
+/** Accounts for all steps that were sent. Empty if none of them needed an exception beside a user's check. */
 export function sentParts({ steps = {}, copies }: PlaceCounts): string[] {
   const sent = Object.values(steps).reduce((sum, amount) => sum + amount, 0)
-  if (sent === (steps.checked ?? 0)) return []
+  if (sent === (steps.checked ?? steps['own-check'] ?? 0)) return []
   const parts = ACCOUNTS.flatMap(([code, { label }]) => (steps[code] ? `${steps[code]} ${label}` : []))
   const ofCopies = copies === undefined ? [] : [`${count(copies, 'copy', 'copies')} accepted`]
   return [`${count(sent, 'step')}: ${parts.join(', ')}`, ...ofCopies]

@@ -55,6 +55,7 @@ it.each([
   ['a missing item from after a removal', 'nonlinearizable', 'w:1 w:null w:2 w:3 r:3 0:1 2:null', ''],
   ['an item that cannot be read', 'unknown', 'w:1 w:2 r:2 0:403', ''],
   ['items that are always replaced', 'valid', 'w:1 w:2 r:2 0:410', 'w:1 w:2 0:410'],
+  ['an item that a crash has left behind', 'valid', 'w:1 w:2 w:3 r:3 0:null 1:2', 'w:1 w:2 0:null'],
   ['items that stay only without faults', 'nonlinearizable', 'w:1 w:2 r:2 0:null', 'w:1 w:2 0:1'],
 ])('a trial with %s is %s', (_, expected, calls, baseline) => {
   expect(outcomeOf(calls, baseline)).toBe(expected)

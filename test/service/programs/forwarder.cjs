@@ -26,7 +26,15 @@ async function forward(value) {
   }
 }
 
-const server = createServer(async (request, response) => response.writeHead(await forward(await text(request))).end())
+// A GET returns the last value that was accepted.
+let last = 'null'
+const server = createServer(async (request, response) => {
+  if (request.method === 'GET') return response.end(last)
+  const value = await text(request)
+  const status = await forward(value)
+  if (status === 202) last = value
+  response.writeHead(status).end()
+})
 
 async function eachMessage({ message: { value } }) {
   if ((await forward(value)) !== 202) await patient.send({ topic: 'parked', messages: [{ key: 'all', value }] })

@@ -81,7 +81,8 @@ it('finds the port beside that of metrics, and gives `check` the responses', asy
     [202, 'booked'],
   ])
   expect(JSON.parse(seen[1]!.body)).toEqual({ ticketId: seen[1]!.id, seat: 7 })
-  expect(placeLines(placeCountsOf(results)!)).toEqual([expect.stringContaining('2 of 2 requests')])
+  expect(placeLines(placeCountsOf(results)!)[0]).toContain('2 of 2 requests')
+  expect(placeCountsOf(results)!.steps).toEqual({ refused: 1, 'own-check': 2 })
   expect(verdict).toBe('valid')
 })
 

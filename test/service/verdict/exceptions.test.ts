@@ -123,7 +123,7 @@ const STEPS: Record<StepException, Pair> = {
 
 it.each(Object.entries(STEPS))('the exception %s counts its steps, and has a limit', async (code, pair) => {
   const { outcome, risks, counts } = await verdictOf(...pair[0])
-  const steps = code === 'without-id' ? { [code]: 6 } : { checked: 5, [code]: 1 }
+  const steps = code === 'without-id' || code === 'own-check' ? { [code]: 6 } : { checked: 5, [code]: 1 }
   expect([outcome, risks, counts.steps]).toEqual(['valid', [], steps])
   expect(await told(pair[1])).toBe(pair[2])
 })
@@ -233,6 +233,8 @@ it.each<[string, (id: number) => unknown, string]>([
   ['the value', id => `skipped ${id}: an order`, 'valid'],
   ['the position', id => ({ text: `skipped ${id}`, topic: 'orders', partition: 0, offset: 1 }), 'valid'],
   ['another position', id => ({ text: `skipped ${id}`, topic: 'orders', partition: 0, offset: 2 }), 'unknown'],
+  ['a sentence without blanks', id => `订单${id}处理失败`, 'unknown'],
+  ['a sentence in a list', id => ({ lines: [`could not bill, ${id}`] }), 'unknown'],
   ['a list of ids', id => ({ ids: [7, id] }), 'valid'],
   ['a sentence in a field', id => ({ level: 'error', text: `skipped ${id}` }), 'unknown'],
 ])('a guessed sink that holds %s: %s', async (_, entry, outcome) => {
@@ -241,6 +243,10 @@ it.each<[string, (id: number) => unknown, string]>([
 
 it('a record without an acknowledgement must take effect if it is in the log', async () => {
   expect(await told([billing({ isAcknowledged: false }), DROP])).toBe('never-handled')
+})
+
+it('a request that is rejected on purpose may leave a part of the usual results', async () => {
+  expect(await told([requests(422), DOWN])).toBe('nothing')
 })
 
 it('a limit accepts its amount of damage, and fails for more', async () => {
