@@ -78,8 +78,8 @@ export const STEP_EXCEPTIONS = {
   late: {
     label: 'late',
     evidence: 'The result arrives when the same trial waits longer.',
-    limit: 'It arrives within the wait for late work.',
-    beyond: '`never-handled`',
+    limit: 'It arrives within the wait for late work, and is not repeated then.',
+    beyond: '`never-handled`; unknown, or a warning if repeats are allowed',
   },
   'without-id': {
     label: 'checked only by the final state',
@@ -90,7 +90,7 @@ export const STEP_EXCEPTIONS = {
   'not-expected': {
     label: 'filtered, merged or overwritten',
     evidence: 'The sink also lacks the step in a run without faults.',
-    limit: 'The step has some other result. If a batch has merged it, a later record has its key.',
+    limit: 'The step has some other result. If it was merged in an intermediate topic, a later record has its key.',
     beyond: '`never-handled`; unknown',
   },
   'allowed-repeat': {
@@ -199,7 +199,7 @@ export const GENERAL_EXCEPTIONS = {
   'clock-time': {
     label: 'a time from the clock',
     evidence: 'The column follows the clock in two runs without faults.',
-    limit: 'It is within the tolerance for times.',
+    limit: 'It is within the tolerance for times, which is at least 12 hours.',
     beyond: '`wrong-state`',
   },
   'not-strict': {

@@ -71,7 +71,8 @@ const isRejected = ({ request }: ObservedStep): boolean => (request?.response?.s
 function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
   const lacks = (step: AccountedStep) => missedSinks(checked.baseline.required, step).map(withoutCredentials)
   const having = (...accounts: AccountedStep['account'][]) => steps.filter(({ account }) => accounts.includes(account))
-  const hasBegun = ({ results, source }: AccountedStep): boolean =>
+  const hasBegun = ({ id, results, source }: AccountedStep): boolean =>
+    comparison.state?.begun?.includes(id) === true ||
     checked.baseline.required.some(({ group, sink }) => group === source && results.has(sink))
   return [
     ...ofSteps(
@@ -88,7 +89,7 @@ function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, com
     ...ofSteps(
       'partialRequests',
       having('refused', 'no-response').filter(one => !isRejected(one) && hasBegun(one) && lacks(one).length > 0),
-      one => `got no 2xx, and reached ${withoutCredentials([...one.results.keys()][0]!)} but not ${lacks(one)[0]}`,
+      one => `got no 2xx, and took effect only in part: ${lacks(one)[0]} lacks it`,
     ),
     ...mostCopies(checked),
   ]

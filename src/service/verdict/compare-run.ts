@@ -18,6 +18,7 @@ import { findShortfalls } from './topic-shortfalls.ts'
 import { topicsWithoutRole } from './topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
 import { goodDeadLetters } from './allowed-damage.ts'
+import { findLateRepeat } from './late-repeats.ts'
 
 /** @returns undefined if the verdict needs no comparison */
 export async function compareRun(
@@ -81,7 +82,9 @@ async function compare(
   const state = await compareState(references, sinks, definition, stateCheck === 'full')
   const isSettled = allowed.includes('never-handled') || (checksState && state.differences.length > 0)
   const shortfalls = isSettled || stateCheck !== 'full' ? [] : await findShortfalls(checked, references, sinks)
-  return { ...byIds, state, ...(shortfalls.length > 0 && { shortfalls }) }
+  const isPassing = stateCheck === 'full' && state.differences.length === 0
+  const lateRepeat = isPassing ? await findLateRepeat(checked, references, byIds, sinks) : undefined
+  return { ...byIds, state, ...(lateRepeat && { lateRepeat }), ...(shortfalls.length > 0 && { shortfalls }) }
 }
 
 /** For a run without reference runs, such as a released recording: its own steps before any fault are the baseline. */

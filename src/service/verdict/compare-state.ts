@@ -263,7 +263,27 @@ class StateComparison {
       [this.baseline, reference].every(run => !this.isWritten(sink, run) && comparer.rowsOf(run, sink).length === 0)
     const hasComparedValues = coverage.some(one => this.showsWork(one))
     const unused = [...suspects.keys()].filter(isUnused)
-    return { differences, ...(times.length > 0 && { times }), coverage, hasComparedValues, unused, unknown }
+    const begun = this.begunSteps()
+    return {
+      differences,
+      ...(begun.length > 0 && { begun }),
+      ...(times.length > 0 && { times }),
+      coverage,
+      hasComparedValues,
+      unused,
+      unknown,
+    }
+  }
+
+  private begunSteps(): readonly number[] {
+    const { expected, inOtherOrders, withOtherSteps } = this
+    const effective = new Set(this.references.selection.effective.map(({ id }) => id))
+    return (withOtherSteps.size === 0 ? [] : this.comparer.sinksIn([expected, this.actual])).flatMap(sink => {
+      const runs = [expected, ...inOtherOrders, ...withOtherSteps]
+      const explaining = runs.find(run => this.differencesFrom(run, sink).length === 0)
+      const steps = explaining !== undefined && withOtherSteps.has(explaining) ? explaining.steps : []
+      return steps.flatMap(({ id }) => (effective.has(id) ? [] : id))
+    })
   }
 
   /** The values in these topics are not compared, but a lost record there may explain a difference further on. */

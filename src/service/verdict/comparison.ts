@@ -23,6 +23,8 @@ export interface StateResult {
   readonly differences: readonly StateEvidence[]
   /** Differences in times from the clock, if the definition has no `conditions`. They are only warnings. */
   readonly times?: readonly StateEvidence[]
+  /** Failed steps that have left their id nowhere, but without which no reference run explains some sink. */
+  readonly begun?: readonly number[]
   readonly coverage: readonly SinkCoverage[]
   /** A value that the input changes was compared. */
   readonly hasComparedValues: boolean
@@ -46,6 +48,14 @@ export interface TopicShortfall {
   readonly wasRefused: boolean
 }
 
+/** A sink has a step `length` times if the trial waits longer, which is more often than in the trial. */
+export interface LateRepeat {
+  readonly id: number
+  readonly sink: string
+  readonly length: number
+  readonly isAllowed: boolean
+}
+
 export interface ServiceComparison {
   readonly baseline: ServiceBaseline
   readonly exceptions: IdExceptions
@@ -55,6 +65,7 @@ export interface ServiceComparison {
   readonly goodDeadLetters?: readonly number[]
   /** Absent if the ids already show a failure, or the services did not finish. */
   readonly state?: StateResult
+  readonly lateRepeat?: LateRepeat
   readonly shortfalls?: readonly TopicShortfall[]
   /** Only if real processes have gone on refusing steps: whether a reference run accepts the last of them. */
   readonly acceptsRefusedStep?: boolean

@@ -19,6 +19,7 @@ import { accountForSteps, countSteps, whyUnexcused } from './account-for-steps.t
 import { findDamage } from './allowed-damage.ts'
 import { whyGuessIsWeak } from './guessed-dead-letters.ts'
 import type { AllowedDamage } from '../../../checkers/exceptions.ts'
+import { lateRepeatVerdict } from './late-repeats.ts'
 
 export interface DefaultVerdict {
   readonly findings: readonly UserFinding[]
@@ -60,9 +61,11 @@ export function defaultVerdict(
   const unchecked = whyNothingChecked(checked, state, waitsForLateWork)
   const accounted = accountForSteps(checked, absences)
   const damage = findDamage(accounted, checked, comparison)
+  const late = lateRepeatVerdict(comparison.lateRepeat, definition.allowed)
   const incomplete =
     whyRoleIsNeeded(checked) ??
     whyIncomplete(checked, state) ??
+    late.reason ??
     whyTopicIsShort(shortfalls, sinks) ??
     (isDefault ? (whyGuessIsWeak(checked) ?? whyUnaccounted(absences, isFaultFree)) : undefined) ??
     (found.length === 0 ? whyUnexcused(accounted) : undefined)
@@ -87,7 +90,7 @@ export function defaultVerdict(
       ...(state && { state: state.coverage.map(one => ({ ...one, sink: withoutCredentials(one.sink) })) }),
     },
     warnings: isDefault
-      ? [...sinkWarnings(checked, state), ...shortfallWarnings(shortfalls, sinks)]
+      ? [...sinkWarnings(checked, state), ...late.warnings, ...shortfallWarnings(shortfalls, sinks)]
       : ownCheckWarnings(checked),
   }
 }

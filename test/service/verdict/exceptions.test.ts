@@ -249,6 +249,25 @@ it('a request that is rejected on purpose may leave a part of the usual results'
   expect(await told([requests(422), DOWN])).toBe('nothing')
 })
 
+it('a refused request that has changed a total without its id is a risk', async () => {
+  const handle: Handler = (one, world) => (world.add('accounts', 'ada', -8), one.fault ?? bills(one, world))
+  const model = { ...requests(503), handle }
+  expect([await told([model, DROP]), await told([model, DOWN])]).toEqual(['nothing', 'partialRequests'])
+})
+
+it('a timer that repeats its late work after the end of the trial does not pass silently', async () => {
+  const retrying = (isEmptied: boolean): Model => ({
+    handle: orElse(({ id }, world) => world.memory.push(id)),
+    end(world, hasWaitedLong) {
+      world.now += 60_000_000
+      for (const _ of upTo(hasWaitedLong && !isEmptied ? 2 : 1))
+        for (const id of world.memory) world.put('bills', { id })
+    },
+  })
+  const models = [retrying(true), retrying(false), { ...retrying(false), allowed: ['handled-twice'] }]
+  expect(await Promise.all(models.map(model => told([model, DOWN])))).toEqual(['nothing', 'unknown', 'warning'])
+})
+
 it('a limit accepts its amount of damage, and fails for more', async () => {
   const model = { ...DEAD, limits: { deadLetters: 1 } }
   expect(await told([model, DOWN])).toBe('nothing')
