@@ -4,6 +4,8 @@ import { warningsOn } from '../trial/users/notes.ts'
 import type { CampaignTotals } from '../subjects/totals.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 
+export const NOT_STRICT = 'some violations are only warnings or risks. A config with `strict: true` fails on them'
+
 /** The warnings that limit the verdict on a service. Every reporter shows them. */
 export const warningLines = ({ workloads, withoutTrial = [] }: CampaignOutcome): readonly string[] => [
   ...withoutTrial.map(name => `warning: ${name} got no trial, so it was not tested: raise --seeds`),

@@ -126,11 +126,10 @@ async function check(name: string, replayed: Replayed, expect: string, output: T
 }
 
 /**
- * All available workloads. A workload given as an object takes precedence over a workload of the same name in a config
- * file.
+ * All available workloads. A workload given as an object takes precedence over any other of the same name.
  */
 async function workloadsOf({ workloads = [], config }: ReplayOptions): Promise<readonly Workload[]> {
-  const given = [...BUILT_IN_WORKLOADS, ...workloads.filter(workload => !BUILT_IN_WORKLOADS.includes(workload))]
+  const given = [...workloads, ...BUILT_IN_WORKLOADS.filter(({ name }) => !workloads.some(own => own.name === name))]
   const configured = config === undefined ? [] : await loadConfiguredWorkloads(config)
   return [...given, ...configured.filter(({ name }) => !given.some(other => other.name === name))]
 }

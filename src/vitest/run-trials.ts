@@ -6,7 +6,7 @@ import { type CampaignOutcome, failureText } from '../campaign/campaign-outcome.
 import { CampaignRecord } from '../campaign/campaign-record.ts'
 import type { CampaignRequest } from '../campaign/campaign-request.ts'
 import { riskLines, unreachedBoundLines } from '../campaign/campaign-risks.ts'
-import { campaignWarnings, warningLines } from '../campaign/campaign-warnings.ts'
+import { campaignWarnings, NOT_STRICT, warningLines } from '../campaign/campaign-warnings.ts'
 import { checkRequest, runRequest } from '../campaign/run-request.ts'
 import { isMinor } from '../subjects/simulation/simulated-subject.ts'
 import { missedThresholds } from '../trial/coverage/coverage.ts'
@@ -59,6 +59,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   const hasNeverFired = options.scenario !== undefined && outcome.totals.unknown === outcome.totals.trials
   record.printMistake()
   if (record.exitCode() !== ExitCode.Valid || hasNeverFired) throw new Error(errorText(outcome, output))
+  if (outcome.totals.sideEffects?.isStrict === false) output.warn(`not strict: ${NOT_STRICT}`)
   for (const text of [...output.errors, ...(request.unknown === 'warn' ? unknownLines(outcome) : [])]) output.warn(text)
   return outcome.totals
 }

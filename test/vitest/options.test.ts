@@ -121,3 +121,14 @@ it.each([false, true])('stop when a timer aborts the signal; while shrinking: %s
   // The run in which the timer fires ends, and the smallest plan so far runs once more for its token.
   expect(checks).toBeLessThanOrEqual(fails ? 4 : 3)
 })
+
+it('run the given workload, although a built-in one has its name', LONG, async () => {
+  const workload = defineWorkload({
+    name: 'outbox',
+    topics: [{ name: 'orders' }],
+    clients: { idle: async () => {} },
+    check: () => false,
+  })
+  const trials = runTrials({ workload, seeds: 1, faults: 'none', shrink: false, report: 'never' })
+  await expect(trials).rejects.toThrow('check-failed')
+})

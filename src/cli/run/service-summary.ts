@@ -14,10 +14,10 @@ import { sweepTablesOf } from './sweep-lines.ts'
 import { processSweeps } from './totals-line.ts'
 import { describeWrite, writesThatNeverRan } from '../../base/code-counts.ts'
 import { unreachedBounds } from '../../plan/conditions/condition-totals.ts'
+import { NOT_STRICT } from '../../campaign/campaign-warnings.ts'
 
 const LABEL_WIDTH = 'not checked'.length
 const MAX_WRITES = 3
-const NOT_STRICT = 'some violations are only warnings or risks. A config with `strict: true` fails on them'
 const NO_RACE = 'lost updates (no two inputs wrote the same row or key)'
 
 /** Prints nothing if there are no parts. */

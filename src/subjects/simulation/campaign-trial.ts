@@ -29,7 +29,8 @@ export async function createTrialRunner(
 ): Promise<(job: CampaignJob) => Promise<TrialSummary>> {
   const extra: readonly Workload[] =
     options.configFile === undefined ? [] : await loadConfiguredWorkloads(options.configFile)
-  const workloads = [...BUILT_IN_WORKLOADS, ...extra, ...own]
+  // A workload that a test passes as an object may have the name of another one, such as `outbox`.
+  const workloads = [...own, ...BUILT_IN_WORKLOADS, ...extra]
   const findWorkload = (name: string): Workload => {
     const workload = workloads.find(candidate => candidate.name === name)
     if (workload === undefined)
