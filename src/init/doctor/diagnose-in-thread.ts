@@ -30,9 +30,10 @@ function askForRunningCode(): () => void {
   }
 }
 
-function ofEndlessLoop(service: string, { line }: RunningCode, seconds: number): Diagnosed {
+function ofEndlessLoop(service: string, { line }: RunningCode): Diagnosed {
   const loopsAt = line === undefined ? 'a library' : `${relative('.', line.path)}:${line.line}`
-  const reason = `it does not yield to the event loop. After ${seconds} processor seconds, it was still in ${loopsAt}`
+  const after = `After ${MAX_BUSY_SECONDS} processor seconds`
+  const reason = `it does not yield to the event loop. ${after}, it was still in ${loopsAt}`
   const text = 'Virtual time advances only while the service waits, so a loop must await a timer or a response.'
   const remarks = { unset: [], defaulted: [], readWhileEmpty: [], neverWritten: [], errorsOfEveryRecord: [] }
   const advice = [{ field: 'entry', text }]
@@ -42,7 +43,7 @@ function ofEndlessLoop(service: string, { line }: RunningCode, seconds: number):
   }
 }
 
-export async function diagnoseInThread(request: DoctorRequest, maxBusySeconds = MAX_BUSY_SECONDS): Promise<Diagnosed> {
+export async function diagnoseInThread(request: DoctorRequest): Promise<Diagnosed> {
   // With a copy of the environment, the thread could not change its time zone, as trials of services do.
   const worker = new Worker(programFile('src/init/doctor/doctor-worker.js'), { env: SHARE_ENV, workerData: request })
   const stopAsking = askForRunningCode()
@@ -54,7 +55,7 @@ export async function diagnoseInThread(request: DoctorRequest, maxBusySeconds = 
         if (message.progress !== last?.progress) [last, since] = [message, process.cpuUsage()]
         if (message.line !== undefined) last = message
         const { user, system } = process.cpuUsage(since)
-        if (user + system >= maxBusySeconds * 1e6) resolve(ofEndlessLoop(request.name, last, maxBusySeconds))
+        if (user + system >= MAX_BUSY_SECONDS * 1e6) resolve(ofEndlessLoop(request.name, last))
       })
       // An error loses its class on the way from another thread.
       worker.on('error', (error: TrialError) =>

@@ -17,6 +17,9 @@ import { VariableUses } from '../variable-uses.ts'
 import { Launch, withEnvFiles } from '../../service/runtime/process/launch.ts'
 import { findServices } from '../survey.ts'
 
+/** Without an address, the variables that name the brokers would look empty. */
+const ANY_BROKER = ['broker']
+
 export interface ServiceVariable {
   readonly name: string
   /** Undefined: it was not set. Never shown, since it may be secret. */
@@ -46,7 +49,7 @@ export function variablesOf(observed: Observed, checkout: Checkout): readonly Se
   const cwd = startFolder(service, checkout)
   const values =
     definition.command === undefined
-      ? startOptions(withEnvFiles(definition, folder), folder, [], true).environment
+      ? startOptions(withEnvFiles(definition, folder), folder, ANY_BROKER, true).environment
       : { ...variablesOfFolder(resolve(checkout.root, cwd)), ...new Launch(definition, definition, folder).variables }
   const all = new Map<string, ServiceVariable>()
   const read = new Set<string>()

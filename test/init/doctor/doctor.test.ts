@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { diagnoseInThread } from '../../../src/init/doctor/diagnose-in-thread.ts'
 import type { Diagnosis } from '../../../src/init/doctor/diagnose.ts'
 import { removeFolders, trial } from '../../cli/run-cli.ts'
 import { configIn, type Files, installed, program } from '../projects.ts'
@@ -57,12 +56,8 @@ variants.each(['for (;;);', 'for (;;) await JSON.parse("1")'])(
   'stops the loop %s, and names its line',
   async handler => {
     const cwd = project({ handler })
-    const request = { configFile: join(cwd, 'trial.config.ts'), name: 'parcels', switches: {} }
     const line = readFileSync(join(cwd, 'main.js'), 'utf8').split(handler)[0]!.split('\n').length
-    expect((await diagnoseInThread(request, 2)).diagnosis).toMatchObject({
-      verdict: 'unknown',
-      loopsAt: expect.stringMatching(`main.js:${line}$`),
-    })
+    expect(await doctor(cwd)).toMatchObject({ code: 2, loopsAt: expect.stringMatching(`main.js:${line}$`) })
   },
 )
 
