@@ -118,7 +118,7 @@ it('has no verdict on a service that refuses the field which makes a record larg
 })
 
 it('fails a service that drops a record within its stated `recordSize`', LONG, async () => {
-  const stated = sessions('skips-large', { ...TOPIC, conditions: { recordSize: 600_000 } })
+  const stated = sessions('ignores-large', { conditions: { recordSize: 600_000 } })
   expect((await runUnder(stated, { recordSize: 600_000 })).findings[0]).toMatchObject({ anomaly: 'never-handled' })
 })
 

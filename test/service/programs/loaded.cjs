@@ -38,6 +38,7 @@ function parse(value) {
 }
 
 async function handle({ key, value }) {
+  if (MISTAKE === 'ignores-large' && value.length > 100_000) return
   const event = parse(value)
   if (typeof event?.id !== 'number' || (SINK === 'strict' && Object.keys(event).length > 1)) return
   await post(`${key}`, event)
