@@ -27,6 +27,8 @@ export interface WorkloadGenerator extends InModes {
   readonly given?: GivenSettings
   readonly input?: WorkloadInput
   readonly variant?: string
+  /** Absent for built-in workloads. */
+  readonly userCode?: object
   readonly variants?: { workload(name: string): WorkloadGenerator | undefined }
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
 }
@@ -43,7 +45,7 @@ export interface PlanBasis {
   /** The plan of a service on a typical cluster (service/typical-cluster.ts). */
   readonly isTypical: boolean
   readonly cluster: ClusterConfig
-  /** Name of the workload. */
+  /** The name of a built-in workload, by which scenarios choose. Empty for a user's, which may have the same name. */
   readonly workload: string
   /** What the workload knows of the plan when it draws its topics, clients and operations. */
   readonly shape: WorkloadShape
@@ -101,7 +103,7 @@ export function drawBasis(
   const coordinators = coordinatorsOf(draft, cluster.server)
   return {
     seed,
-    workload: workload.name,
+    workload: workload.userCode === undefined ? workload.name : '',
     options,
     pinned,
     given,

@@ -109,7 +109,7 @@ it.each([false, true])('stop when a timer aborts the signal; while shrinking: %s
   let checks = 0
   const workload = defineWorkload({
     name: 'c',
-    topics: [{ name: 'orders' }],
+    topics: [{ name: 'orders', partitions: 1 }],
     clients: { idle: async () => {} },
     *check() {
       if (++checks === 2) setTimeout(() => controller.abort(new Error('too late')))
@@ -125,10 +125,10 @@ it.each([false, true])('stop when a timer aborts the signal; while shrinking: %s
 it('run the given workload, although a built-in one has its name', LONG, async () => {
   const workload = defineWorkload({
     name: 'outbox',
-    topics: [{ name: 'orders' }],
+    topics: [{ name: 'orders', partitions: 1 }],
     clients: { idle: async () => {} },
-    check: () => false,
+    check: () => [{ anomaly: 'own-check', title: 'This check always fails.' }],
   })
   const trials = runTrials({ workload, seeds: 1, faults: 'none', shrink: false, report: 'never' })
-  await expect(trials).rejects.toThrow('check-failed')
+  await expect(trials).rejects.toThrow('own-check')
 })
