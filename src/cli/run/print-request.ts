@@ -28,6 +28,7 @@ const MAX_NAMED = 5
 /** `--print-config`. */
 export function printConfig(request: RunRequest, output: CliOutput): ExitCode {
   const { workloads, baseSeed, trials, timeMs, jobs, shard, checkers, shrinkBudget, verifyEvery, generate } = request
+  const { failOnClusterBug, isolate, allowRealServers } = request.switches
   const settings = {
     workloads: workloads.map(({ name }) => name),
     baseSeed,
@@ -41,14 +42,14 @@ export function printConfig(request: RunRequest, output: CliOutput): ExitCode {
     verifyEvery,
     maxFailures: request.maxFailures,
     unknown: request.unknown,
-    failOnClusterBug: request.switches.failOnClusterBug,
+    failOnClusterBug,
     requireMarks: request.thresholds,
     report: request.writesReports,
     trace: request.keepsTraces ? 'full' : 'off',
     generate,
     // The words of a command are left out, because they may hold passwords.
     ...(workloads.some(one => supports(one, 'real-processes')) && {
-      commands: { ...request.commands, words: undefined },
+      commands: { ...request.commands, words: undefined, isolate, allowRealServers },
     }),
     ...(request.starter === undefined ? {} : { redis: request.starter.shown }),
     ...(request.kafka?.running !== undefined
