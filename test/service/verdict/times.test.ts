@@ -1,6 +1,7 @@
 /** Tests the tolerance with which times from the clock are compared. */
 import { expect, it } from 'vitest'
 import { EPOCH_MS } from '../../../src/base/time.ts'
+import { ClockTimes } from '../../../src/service/baseline/clock-times.ts'
 import { MachineClock } from '../../../src/sim/clock.ts'
 import { type Delivery, type Handler, type Model, outcomeOf, upTo, verdictOf } from './model-service.ts'
 
@@ -80,4 +81,9 @@ it('does not compare daily totals that a jump of the clock has split', async () 
   }
   expect(await outcomeOf({ handle, ...stepping(DAY) }, WITH_FAULT)).toBe('valid')
   expect(await outcomeOf({ handle, ...stepping(DAY) }, [...SIX, 4])).toBe('wrong-state')
+})
+
+it('takes no amount for a time, since a time would get a tolerance', () => {
+  const { read } = new ClockTimes({ from: EPOCH_MS, until: EPOCH_MS + HOUR })
+  expect(['2500', `${EPOCH_MS / 1_000}`, `${EPOCH_MS}`].map(read)).toEqual([NaN, EPOCH_MS, EPOCH_MS])
 })

@@ -1,0 +1,19 @@
+/** When a large record that the reference run drops too leaves a trial without a verdict. */
+import { expect, it } from 'vitest'
+import type { CheckResult } from '../../../checkers/contract.ts'
+import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
+import { resolveService } from '../../../src/service/definition/resolve-service.ts'
+import { hasNoVerdictOnLarge, REJECTS_LARGE } from '../../../src/service/verdict/large-records.ts'
+import { CONDITIONS } from '../../../workloads/outside.ts'
+
+it.each<[Partial<ServiceOptions>, anomaly: string, isUnknown: boolean]>([
+  [{ conditions: { recordSize: 5_000 } }, 'never-handled', false],
+  [{ conditions: { recordSize: 4_999 } }, 'never-handled', true],
+  [{ conditions: { recordSize: 5_000 } }, 'no-progress', true],
+  [{ conditions: { recordSize: 5_000 }, allowed: ['never-handled'] }, 'never-handled', true],
+])('with %j, %s for 5,000 bytes is unknown: %s', (options, anomaly, isUnknown) => {
+  const service = resolveService({ name: 'shop', entry: 'main.js', feeds: [{ name: 'orders' }], ...options })
+  const outside = new Map([...REJECTS_LARGE.given(true), ...CONDITIONS.given({ recordSize: 5_000 })])
+  const result = { findings: [{ anomaly }] } as unknown as CheckResult
+  expect(hasNoVerdictOnLarge(service, result, outside)).toBe(isUnknown)
+})
