@@ -10,5 +10,5 @@ export interface RunningCode {
 
 export type RunningCodeListener = (code: RunningCode) => void
 
-/** Its message is a `RunningCodeListener`. It is found by name, because a config may load this package a second time. */
+/** Its message is a `RunningCodeListener`. It is found by name, because a config may load this package twice. */
 export const RUNNING_CODE = channel('kafka-trial:running-code')

@@ -1,4 +1,4 @@
-/** Finds the topics to which a relay sends stored rows, as that of an outbox does. A relay cannot avoid copies. */
+/** Finds the topics to which a relay sends stored rows, as an outbox relay does. A relay cannot avoid copies. */
 import { groupBy } from '../base/group-by.ts'
 import { parseSink } from '../base/sink-name.ts'
 import type { Micros } from '../base/time.ts'

@@ -27,7 +27,7 @@ function trustOf(get: FirstSetting): SecureContextOptions {
   const ca = readPem(given, get, 'truststore')
   if (!ca.includes('BEGIN CERTIFICATE'))
     throw errorAt(given.place, `${given.label} has no certificate`, 'it takes PEM, or a PKCS12 file')
-  // Java trusts every certificate of a truststore, also if it is a broker's own or that of an intermediate authority.
+  // Java trusts every certificate of a truststore, even a broker certificate or an intermediate certificate.
   return { ca, allowPartialTrustChain: true }
 }
 

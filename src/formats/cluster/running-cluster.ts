@@ -46,7 +46,7 @@ export function addSnapshot(snapshot: ClusterSnapshot, source: SnapshotSource, f
   if (error !== undefined)
     found.doubt(
       'tool-error',
-      `A tool reports an error in ${placeText(error)}, so its output may be incomplete. Fix the error and run it again.`,
+      `A tool reports an error in ${placeText(error)}, so its output may be incomplete. Fix the error and rerun it.`,
       { canOnlyHarm: true },
     )
   for (const topic of topics) addTopic(topic, file, found)

@@ -1,6 +1,6 @@
 /**
  * Turns the output of kafka-topics, kafka-configs, kafka-broker-api-versions, kafka-metadata-quorum and kafka-features
- * into a snapshot. One file may hold that of several tools.
+ * into a snapshot. One file may hold the output of several tools.
  */
 import { count } from '../../base/words.ts'
 import { errorAt, type FilePlace } from '../places.ts'
@@ -38,7 +38,7 @@ const describesServers = (text: string): boolean =>
 
 export const isToolsOutput = (text: string): boolean => isDescribeOutput(text) || describesServers(text)
 
-/** The client retries after a network error that it logs with a warning. If it gives up, the tool prints another line. */
+/** The client retries after a network error that it logs as a warning. If it gives up, the tool prints another line. */
 const isError = (line: string, previous = ''): boolean =>
   ERROR.test(line.trim()) && !(WARNING.test(previous) && line.startsWith('java.net.'))
 

@@ -215,7 +215,7 @@ export interface SinkDefinition {
    */
   readonly ignore?: readonly string[]
   /**
-   * Only for a topic. `at-least-once` accepts copies of a record that has the id of a step. Their key, value and headers
+   * Only for a topic. `at-least-once` accepts copies of a record with the id of a step. Their key, value and headers
    * must be equal, apart from the fields in `ignore`.
    * @default 'exactly-once'
    */

@@ -1,4 +1,4 @@
-/** A definition as the rest of the program sees it: checked, and with nothing left to a default or an older spelling. */
+/** A definition as the rest of the program sees it: checked, with nothing left to a default or an older spelling. */
 import type { GuaranteeId } from '../../../checkers/guarantees.ts'
 import type { WrittenTopicDefinition } from '../feeds/definition.ts'
 import type { ServiceDefinition, SinkDefinition } from './definition.ts'
@@ -6,7 +6,7 @@ import type { ResolvedConditions } from '../../config/conditions.ts'
 
 /** What a finding does to the verdict of a trial. */
 interface Severities {
-  /** The final state differs from that of the reference run. */
+  /** The trial and the reference run end in different states. */
   readonly wrongState: 'failure' | 'warning'
   /** A time from the clock is beyond its tolerance. */
   readonly wrongTime: 'failure' | 'warning'

@@ -132,7 +132,7 @@ export function resultTopicsOf(definition: WithSinks): readonly string[] {
 /** Kafka Streams keeps its state and its intermediate records there. */
 export const isOwnTopic = (name: string): boolean => /^__|-(?:changelog|repartition)$/.test(name)
 
-/** Those of these sinks that are for dead letters by their role, or by their name if roles are guessed. */
+/** Selects the dead-letter sinks by their role, or by their name if roles are guessed. */
 export function namedDeadLetters(definition: WithSinks, names: readonly string[]): readonly string[] {
   const sinks = new Sinks(definition)
   return names.filter(name => (sinks.areDeclared ? sinks.of(name).role === 'dead-letter' : suggestsDeadLetters(name)))

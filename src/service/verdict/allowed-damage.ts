@@ -1,4 +1,4 @@
-/** Measures the damage that exceptions have allowed. It is a risk, and a failure beyond the `limits` of a definition. */
+/** Measures the damage that exceptions allow. It is a risk, and a failure beyond the `limits` of a definition. */
 import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { count } from '../../base/words.ts'

@@ -44,7 +44,8 @@ export async function findLateRepeat(
 export function lateRepeatVerdict(repeat: LateRepeat | undefined, allowed: readonly string[]) {
   if (repeat === undefined) return { warnings: [] }
   const sink = withoutCredentials(repeat.sink)
-  const text = `the service repeats its late work: if the trial waits longer, ${sink} has ${repeat.id} ${repeat.length} times`
+  const copies = `${sink} has ${repeat.length} copies of ${repeat.id}`
+  const text = `the service repeats its late work: if the trial waits longer, ${copies}`
   const warning: Note = { kind: 'sink', sink, amount: repeat.length, text: `${text}.` }
   return repeat.isAllowed || allowed.includes('handled-twice')
     ? { warnings: [warning] }

@@ -111,7 +111,7 @@ const clears = (accepted: Attempt, { kind, place = accepted.place }: Attempt): b
 
 /**
  * For each instance or partition, the first of the refusals after which it has accepted no step of that kind.
- * @param usual those of the baseline. As many equal refusals in a row as it has are a property of the input.
+ * @param usual the baseline's attempts. The input explains as many consecutive equal refusals as the baseline has.
  */
 export function lastingRefusals(attempts: readonly Attempt[], usual: readonly Attempt[] = []): readonly Attempt[] {
   const lasting = attempts.filter(

@@ -66,7 +66,8 @@ export function ownCheckWarnings({ definition, run, steps }: CheckedRun): readon
     steps.some(({ results, deadLetters }) => results.size + deadLetters.length > 0) || run.writes.length === 0
   if (definition.check === undefined || lost.length === 0 || !keepsIds) return []
   const text =
-    `No result has the id of ${count(lost.length, 'record')}, such as ${lost.slice(0, MAX_NAMED_RECORDS).join(', ')}. ` +
+    `No result has the id of ${count(lost.length, 'record')}, ` +
+    `such as ${lost.slice(0, MAX_NAMED_RECORDS).join(', ')}. ` +
     'Your `check` replaces the default check. Set `defaultCheck: true` to fail on this.'
   return [{ kind: 'sink', amount: lost.length, text }]
 }

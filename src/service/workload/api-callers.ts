@@ -75,7 +75,7 @@ export class ApiCallers {
     yield* this.finalReads()
   }
 
-  /** @param instance overrides the choice of the plan, and that of a sticky session */
+  /** @param instance overrides the instance that the plan or a sticky session has chosen */
   call(operation: CallOperation, instance?: number): Task<void> {
     if (instance !== undefined) this.state.lastListeners.clear()
     return this.send({
