@@ -31,7 +31,8 @@ const ALL = LAYERS.flat()
 export const RULES: readonly Rule[] = [
   {
     name: 'checkers share only the protocol with the cluster, and know nothing of planned faults',
-    folders: ['checkers'],
+    // Otherwise the protocol could pass the code of a broker on to the checkers.
+    folders: ['checkers', 'kafka/protocol'],
     mustNotImport: ['kafka', '!kafka/protocol', 'nemesis', 'trace'],
   },
   {
@@ -41,7 +42,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     name: 'clients, faults and workloads cannot read the state of servers',
-    folders: ['kafka/client', 'kafka/wire', 'nemesis', 'plan', 'workloads', 'service'],
+    folders: ['kafka/rpc', 'kafka/client', 'kafka/wire', 'nemesis', 'plan', 'workloads', 'service'],
     mustNotImport: ['kafka', '!kafka/protocol', '!kafka/rpc', '!kafka/client', '!kafka/wire'],
   },
   {
