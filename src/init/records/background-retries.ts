@@ -1,26 +1,26 @@
 /**
- * Finds a worker that retries a failed record for ever, after its handler has only queued it. That record blocks all
- * later ones, so only a new process gets to them.
+ * Detects, while `trial init` probes a service with records, that a background worker retries a failed record for ever.
+ * The handler has only queued that record, and it blocks all later ones, so the probe must restart the service.
  */
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import type { ProbedProcess } from '../../service/probe.ts'
 import { SERVICE_WATCH } from '../../service/watch.ts'
 
-/** A worker that fails in each of these periods will not give up. */
+/** A worker that fails in each of these periods is assumed to retry for ever. */
 const [PERIODS, PERIOD_US] = [3, msToUs(6_000)]
-/** A service that has given up so often is not watched any more. */
+/** After a service has given up on this many records, the probe no longer waits to see whether it retries. */
 const MAX_GIVEN_UP = 3
 
-/** Times, ids and counts differ from line to line. */
+/** Removes times, ids and counts, so that repetitions of a log line are equal. */
 const withoutNumbers = (line: string): string => line.replace(/\w*\d\w*/g, '')
 
 export class BackgroundRetries {
   private givenUp = 0
-  /** What the service prints without a record. */
+  /** The lines that the service prints while it has no record to handle. */
   private readonly idleLines = new Set<string>();
 
-  /** Waits before the first record of a process. */
+  /** Waits before the first record of a process, and notes what the idle service prints. */
   *warmUp({ env, outside }: ProbedProcess, ms: number): Task<void> {
     const { log } = SERVICE_WATCH.in(outside)!
     const from = log.length
@@ -29,8 +29,8 @@ export class BackgroundRetries {
   }
 
   /**
-   * Call after a record has failed, although its handler has returned as usual. The worker goes on if statements keep
-   * failing, or if the service keeps printing what it has printed for this record.
+   * Returns whether the service keeps retrying a record that failed although its handler returned normally. The signs
+   * are that SQL statements keep failing, or that the service repeats the log lines of this record.
    * @param from the length of the log before the record
    */
   *goOn({ env, outside }: ProbedProcess, from: number): Task<boolean> {

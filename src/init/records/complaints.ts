@@ -1,8 +1,11 @@
-/** Reads what validators miss: the errors of Zod, Joi, Yup, Ajv and class-validator, and JSON Schemas. */
+/**
+ * Translates validation errors (Zod, Joi, Yup, Ajv, class-validator) and JSON Schemas into demands: constraints on the
+ * fields of a record. `trial init` uses them to correct a test record that the service has rejected.
+ */
 import { type Demand, isKnownType } from './demands.ts'
 import { type Path, pathOf } from './shape.ts'
 
-/** Of a library, in any of its versions. */
+/** An object of a third-party library. It is untyped because its structure differs between versions. */
 // oxlint-disable-next-line no-explicit-any
 export type Foreign = any
 
@@ -14,25 +17,27 @@ const below = (base: Path, names: readonly PropertyKey[] = []): Path =>
 const numberOf = (limit: unknown): number | undefined =>
   typeof limit === 'number' || typeof limit === 'bigint' ? Number(limit) : undefined
 
-/** @param said an error, the result of a validation, or a validator that keeps its errors */
-export function complaintsIn(said: Foreign, base: Path): readonly Demand[] {
-  if (typeof said !== 'function' && (typeof said !== 'object' || said === null)) return []
-  const list: unknown = said.issues ?? said.details ?? (said.inner?.length > 0 ? said.inner : said.errors) ?? said
-  if (said.name === 'ValidationError' && 'params' in said && said.inner?.length === 0) return ofYup(said, base)
-  if (!Array.isArray(list)) return said.error === said ? [] : complaintsIn(said.error ?? said.cause, base)
+/** @param report an error, the result of a validation, or a validator that keeps its errors */
+export function complaintsIn(report: Foreign, base: Path): readonly Demand[] {
+  if (typeof report !== 'function' && (typeof report !== 'object' || report === null)) return []
+  const list: unknown =
+    report.issues ?? report.details ?? (report.inner?.length > 0 ? report.inner : report.errors) ?? report
+  if (report.name === 'ValidationError' && 'params' in report && report.inner?.length === 0)
+    return yupDemands(report, base)
+  if (!Array.isArray(list)) return report.error === report ? [] : complaintsIn(report.error ?? report.cause, base)
   return list.flatMap((one: Foreign) => {
     if (typeof one !== 'object' || one === null) return []
-    if ('keyword' in one) return ofAjv(one, base)
-    if (Array.isArray(one.path)) return 'code' in one ? ofZod(one, base) : ofJoi(one, base)
-    return 'params' in one ? ofYup(one, base) : []
+    if ('keyword' in one) return ajvDemands(one, base)
+    if (Array.isArray(one.path)) return 'code' in one ? zodDemands(one, base) : joiDemands(one, base)
+    return 'params' in one ? yupDemands(one, base) : []
   })
 }
 
-function ofZod(issue: Foreign, base: Path): readonly Demand[] {
+function zodDemands(issue: Foreign, base: Path): readonly Demand[] {
   const path = below(base, issue.path)
   if (issue.code === 'unrecognized_keys')
     return issue.keys.map((key: string) => ({ path: pathOf(path, key), isForbidden: true }))
-  // Version 3 gives whole paths for the branches of a union, and version 4 paths from the union.
+  // For the branches of a union, Zod 3 gives whole paths, and Zod 4 gives paths relative to the union.
   const branches: (readonly Demand[])[] =
     issue.unionErrors?.map((error: Foreign) => complaintsIn(error, base)) ??
     issue.errors?.map((issues: Foreign) => complaintsIn(issues, path)) ??
@@ -61,7 +66,7 @@ function ofZod(issue: Foreign, base: Path): readonly Demand[] {
   ]
 }
 
-function ofJoi({ path, type = '', context = {} }: Foreign, base: Path): readonly Demand[] {
+function joiDemands({ path, type = '', context = {} }: Foreign, base: Path): readonly Demand[] {
   const [kind, rule = ''] = String(type).split('.')
   const limit = numberOf(context.limit)
   return [
@@ -77,22 +82,22 @@ function ofJoi({ path, type = '', context = {} }: Foreign, base: Path): readonly
   ]
 }
 
-function ofYup({ path = '', type, params = {} }: Foreign, base: Path): readonly Demand[] {
+function yupDemands({ path = '', type, params = {} }: Foreign, base: Path): readonly Demand[] {
   const names = String(path).match(/[^.[\]]+/g) ?? []
   const { resolved: options, min = params.more, max, regex: pattern } = params
   return [{ path: below(base, names), type: type === 'typeError' ? params.type : type, options, min, max, pattern }]
 }
 
-function ofAjv({ keyword, params = {}, instancePath, dataPath = '' }: Foreign, base: Path): readonly Demand[] {
+function ajvDemands({ keyword, params = {}, instancePath, dataPath = '' }: Foreign, base: Path): readonly Demand[] {
   if (/^(?:anyOf|oneOf|if)$/.test(keyword)) return []
   const name = params.missingProperty ?? params.additionalProperty
   const names = `${instancePath ?? dataPath}/${name ?? ''}`.match(/[^/.[\]']+/g) ?? []
-  const said = params.limit ?? params.allowedValues ?? params.allowedValue ?? params[keyword]
+  const expected = params.limit ?? params.allowedValues ?? params.allowedValue ?? params[keyword]
   const isForbidden = keyword === 'additionalProperties'
-  return [{ ...ofKeywords({ [keyword]: said }, below(base, names)), isForbidden }]
+  return [{ ...keywordDemand({ [keyword]: expected }, below(base, names)), isForbidden }]
 }
 
-function ofKeywords(schema: Foreign, path: Path): Demand {
+function keywordDemand(schema: Foreign, path: Path): Demand {
   const [type] = String(schema.type ?? '')
     .split(',')
     .filter(one => one !== 'null')
@@ -106,7 +111,7 @@ function ofKeywords(schema: Foreign, path: Path): Demand {
   }
 }
 
-/** All that a JSON Schema requires. Of several branches it takes the first. */
+/** Lists all that a JSON Schema requires. Of the branches of `anyOf` or `oneOf`, the first non-null one is used. */
 export function requiredBy(schema: Foreign, path: Path, root = schema, depth = 0): readonly Demand[] {
   if (typeof schema !== 'object' || schema === null || depth > MAX_DEPTH) return []
   const of = (inner: Foreign, at = path): readonly Demand[] => requiredBy(inner, at, root, depth + 1)
@@ -118,13 +123,13 @@ export function requiredBy(schema: Foreign, path: Path, root = schema, depth = 0
   const parts: Foreign[] = [...(schema.allOf ?? []), ...(branch === undefined ? [] : [branch])]
   const required: string[] = Array.isArray(schema.required) ? schema.required : []
   return [
-    ...(parts.length > 0 ? parts.flatMap(part => of(part)) : [ofKeywords(schema, path)]),
+    ...(parts.length > 0 ? parts.flatMap(part => of(part)) : [keywordDemand(schema, path)]),
     ...required.flatMap(name => of(schema.properties?.[name] ?? {}, pathOf(path, name))),
     ...of(schema.items, pathOf(path, 0)),
   ]
 }
 
-/** @param rulesOf the rules of a class: messages may be the project's own, and then do not name the limits */
+/** @param rulesOf returns the rules of a class. They are needed because custom messages may not name the limits. */
 export function ofClassValidator(
   errors: readonly Foreign[],
   base: Path,
@@ -157,7 +162,7 @@ export function ofClassValidator(
   })
 }
 
-/** Of Prisma, Sequelize, and checks that a service has written itself. */
+/** Matches the messages about a missing field from Prisma, Sequelize and handwritten checks. */
 const MISSING = /Argument `(\w+)` is missing|notNull Violation: \w+\.(\w+)|missing required \w+:? [`'"]?(\w+)/gi
 const WRONG = [
   /[Aa]rgument `(\w+)`.*?Expected (?:ISO-8601 )?(\w+)/g,
@@ -165,7 +170,7 @@ const WRONG = [
   /[`'"]?(\w+)[`'"]? (?:must|should) be (?:an? )?(?:valid |positive |non-empty )*(\w+)/g,
 ]
 
-/** Fields that a message of an error names. */
+/** Returns the fields that an error message calls missing or wrong. */
 export const namedInText = (message: string): readonly { name: string; type?: string; isMissing?: true }[] => [
   ...[...message.matchAll(MISSING)].map(([, ...names]) => ({ name: names.find(Boolean)!, isMissing: true as const })),
   ...WRONG.flatMap(pattern => [...message.matchAll(pattern)]).map(({ 1: name, 2: type, groups }) => ({

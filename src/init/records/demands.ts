@@ -1,4 +1,7 @@
-/** Chooses the content of a field: first by its name, then by what the service, a validator or a database demands. */
+/**
+ * Chooses values for the fields of the test records that `trial init` builds. The first guess follows from the name of
+ * a field. Later values satisfy a demand: a constraint that the service, a validator or a database has revealed.
+ */
 import fc from 'fast-check'
 import { uuidOf } from '../../service/feeds/uuid-of.ts'
 import type { Hints } from './hints.ts'
@@ -16,13 +19,13 @@ import {
   text,
 } from './shape.ts'
 
-/** In the words of JSON Schema. With nothing but a path it says that the field is missing, or wrong in some way. */
+/** A constraint on a field, in the terms of JSON Schema. A path alone says that the field is missing or wrong. */
 export interface Demand {
   readonly path: Path
   /** A type or a format, in any library's spelling: `integer`, `isUuid`, `date-time`. */
   readonly type?: string | undefined
   readonly options?: readonly unknown[] | undefined
-  /** Of a number, or of the length of a string. */
+  /** `min` and `max` limit a number, or the length of a string. */
   readonly min?: number | undefined
   readonly max?: number | undefined
   readonly pattern?: RegExp | undefined
@@ -54,7 +57,9 @@ export const isIdentity = (path: Path): boolean => IDENTITY.test(wordsOf(nameOf(
 
 export const isAmount = (path: Path): boolean => isBelow(path, 'value') && NUMBER.test(wordsOf(nameOf(path)))
 
-/** Differs from field to field, so that a value tells where it came from, and from record to record. */
+/**
+ * Makes a string that differs between fields and between records, so that its origin can be told wherever it appears.
+ */
 const marker = (name: string): Field => text(`${wordsOf(name).replace(/-id$/, '')}-${ID}`)
 
 function uuid(name: string): Field {
@@ -79,7 +84,7 @@ function string(name: string): Field {
   return (type === undefined || /\wip$/.test(words) ? undefined : ofType(type, name)) ?? marker(name)
 }
 
-/** The first that fits counts. Types are in lower case, without `is` and punctuation. */
+/** Makes a value for each type; the first match wins. Type names are in lower case, without `is` and punctuation. */
 const TYPES: readonly (readonly [RegExp, (name: string) => Field])[] = [
   [/[ug]uid/, uuid],
   [/mail/, name => text(`${wordsOf(name).replace(/-?e?-?mail.*/, '') || 'user'}${ID}@example.com`)],
@@ -111,14 +116,14 @@ export function ofType(type: string, name: string): Field | undefined {
 
 export const isKnownType = (type: string): boolean => ofType(type, '') !== undefined
 
-/** For a field of which only the name is known. */
+/** Guesses the value of a field of which only the name is known. */
 export function guess(path: Path, hints: Hints): Field {
   const name = nameOf(path)
   const words = wordsOf(name)
   if (!/^(?:value|responses)/.test(path)) return /retr|attempt|version/.test(words) ? constant('1') : string(name)
   if (path.endsWith('\t0')) return /(?:id|tag|mail|name|code|sku|role|url)$/.test(words) ? string(name) : OBJECT
   if (ENVELOPE.test(name) && hints(name).type !== 'array') return OBJECT
-  // A string is right more often, and PostgreSQL says when it wants a number.
+  // An identifier is more often a string, and PostgreSQL reports an error if it needs a number.
   if (IDENTITY.test(words)) return string(name)
   if (NUMBER.test(words) || /version|attempt|retr/.test(words)) return number(name)
   const { type } = hints(name)
@@ -127,7 +132,7 @@ export function guess(path: Path, hints: Hints): Field {
   return /(?:items|lines|ids|tags|products|list)$/.test(words) ? { is: 'list' } : string(name)
 }
 
-/** What a field can be when nothing says what is wrong with it. */
+/** Returns values of many types, to be tried in turn when nothing says what is wrong with a field. */
 export function otherForms(path: Path, hints: Hints): readonly Field[] {
   const name = nameOf(path)
   const forms = [uuid(name), { is: 'id' } as const, text(ID), OBJECT, constant(1), constant(LATER), constant(true)]
@@ -136,7 +141,7 @@ export function otherForms(path: Path, hints: Hints): readonly Field[] {
 
 export const isConstant = (value: unknown): value is Constant => /^(?:string|number|boolean)$/.test(typeof value)
 
-/** Contents that may meet a demand, the most likely first. */
+/** Returns values that may satisfy a demand, the most likely first. */
 export function meeting(demand: Demand, present: Field | undefined, hints: Hints): readonly Field[] {
   const { path, type, options = [], pattern, min, max } = demand
   const name = nameOf(path)
@@ -149,12 +154,12 @@ export function meeting(demand: Demand, present: Field | undefined, hints: Hints
   const typed = type === undefined ? undefined : ofType(type, name)
   const field = (type === 'string' && isString(before) ? before : typed) ?? before ?? guess(path, hints)
   const isVague = before !== undefined && typed === undefined && min === undefined && max === undefined
-  return isVague ? otherForms(path, hints) : [within(field, min, max)]
+  return isVague ? otherForms(path, hints) : [withinLimits(field, min, max)]
 }
 
 const isString = (field: Field | undefined): boolean => typeof (field && leafValue(field, SOME_ID)) === 'string'
 
-function within(field: Field, min = -Infinity, max = Infinity): Field {
+function withinLimits(field: Field, min = -Infinity, max = Infinity): Field {
   const value = leafValue(field, SOME_ID)
   if (typeof value === 'number') {
     if (value >= min && value <= max) return field
@@ -167,10 +172,10 @@ function within(field: Field, min = -Infinity, max = Infinity): Field {
   return value.length > max ? text(ID + padding(String(SOME_ID).length)) : text(field.template + padding(value.length))
 }
 
-/** Strings that match, first those that have room for the id. */
+/** Returns strings that match the pattern, preferring those that can hold the record's id. */
 function matching(pattern: RegExp, name: string, hints: Hints): readonly Field[] {
   const plain = new RegExp(pattern.source, pattern.flags.replace(/[gy]/g, ''))
-  const samples = [...hints(name).samples.slice(0, 4), ...generated(plain)]
+  const samples = [...hints(name).samples.slice(0, 4), ...generatedMatches(plain)]
   const withId = samples.flatMap(sample =>
     Array.from({ length: sample.length + 1 }, (_, at) => [
       sample.slice(0, at) + ID,
@@ -184,11 +189,11 @@ function matching(pattern: RegExp, name: string, hints: Hints): readonly Field[]
     .slice(0, 2)
 }
 
-function generated({ source }: RegExp): readonly string[] {
+function generatedMatches({ source }: RegExp): readonly string[] {
   try {
     return fc.sample(fc.stringMatching(new RegExp(source), { size: 'xsmall' }), { seed: 1, numRuns: 8 })
   } catch {
-    // The library does not know all of the syntax.
+    // fast-check does not support all of the syntax of regular expressions.
     return []
   }
 }

@@ -1,4 +1,7 @@
-/** Learns from MongoDB's commands and mongoose's errors: which documents a record needs, and what its fields must be. */
+/**
+ * Works out, for `trial init`, which MongoDB documents must be seeded before a service can handle a record, and what
+ * their fields must hold. The evidence is the service's commands and the errors of mongoose.
+ */
 import type { EndedStatement } from '../../service/probe.ts'
 import type { Foreign } from './complaints.ts'
 import { type Demand, isKnownType } from './demands.ts'
@@ -6,14 +9,14 @@ import type { Hints } from './hints.ts'
 import { LARGE_SUPPLY } from './quantities.ts'
 import { type Change, constant, type Field, fieldsOf, ID, leafValue, pathOf, type Shape, text } from './shape.ts'
 
-/** The text of a command, up to its filter. */
-const LOOKS = /^(?:find|findAndModify|update|delete|count|aggregate) (\S+) (?:\[\{\$match: )?\{(.*)/s
+/** Matches a command that looks for documents, and captures its collection and the text from its filter onwards. */
+const LOOKUP_COMMAND = /^(?:find|findAndModify|update|delete|count|aggregate) (\S+) (?:\[\{\$match: )?\{(.*)/s
 const VALUE = String.raw`"(?:[^"\\]|\\.)*"|ObjectId\('\w+'\)|-?[\d.]+|true|false`
 const CONDITION = new RegExp(String.raw`^([\w.]+): (?:\{\$(eq|in|gte?): \[?)?(${VALUE})`)
-/** mongoose casts it to a number, a string or an ObjectId. */
+/** mongoose can cast this value to a number, a string or an ObjectId. */
 const ANY_ID = '000000000000000000000001'
 
-/** The conditions at the top level of a filter whose opening brace is gone. */
+/** Splits a filter, given without its opening brace, into its top-level conditions. */
 function partsOf(filter: string): readonly string[] {
   const parts = ['']
   let depth = 0
@@ -27,15 +30,15 @@ function partsOf(filter: string): readonly string[] {
 }
 
 /**
- * A document that would have met a command that has found nothing for this record.
- * @param isReference whether a value without the id is one by which the record refers to something
+ * If a command found nothing for this record, returns the fields of a document that would have matched its filter.
+ * @param isReference tells whether the record refers to something by this value, although the value lacks the id
  */
 export function missedDocument(
   { sql, rows, error }: EndedStatement,
   id: number,
   isReference: (value: string) => boolean = () => false,
 ): readonly Change[] {
-  const [, collection, filter = ''] = rows > 0 || error !== undefined ? [] : (LOOKS.exec(sql) ?? [])
+  const [, collection, filter = ''] = rows > 0 || error !== undefined ? [] : (LOOKUP_COMMAND.exec(sql) ?? [])
   const fieldOf = (value: string | number | boolean): Field =>
     value === id
       ? { is: 'id' }
@@ -60,13 +63,13 @@ export function missedDocument(
 }
 
 export interface MongooseComplaint extends Omit<Demand, 'path'> {
-  /** In the document. */
+  /** The path of the field in the document. */
   readonly names: readonly string[]
-  /** Undefined: it is missing. */
+  /** The rejected value, or undefined if the field is missing. */
   readonly value: unknown
 }
 
-/** Of a ValidationError or a CastError. */
+/** Lists the rejected fields of a mongoose ValidationError or CastError. */
 export function ofMongoose(error: Foreign): readonly MongooseComplaint[] {
   const isList = error?.name === 'ValidationError' && typeof error.errors === 'object' && !Array.isArray(error.errors)
   const all: [string, Foreign][] = isList ? Object.entries(error.errors ?? {}) : [[error?.path, error]]
@@ -88,7 +91,7 @@ export function ofMongoose(error: Foreign): readonly MongooseComplaint[] {
   })
 }
 
-/** mongoose validates all of a document that it has read and saves again, so seeded ones need its required fields. */
+/** Adds required fields to seeded documents, because mongoose validates the whole document when it saves one. */
 export function completedDocuments(shape: Shape, errors: readonly unknown[], hints: Hints): readonly Change[] {
   // The name of a collection is that of its model in the plural.
   const isOf = (collection: string, error: unknown): boolean =>

@@ -1,4 +1,7 @@
-/** Writes shapes as the fields of a feed, as a person would. Several shapes take turns by id. */
+/**
+ * Generates the source code of a feed (`key`, `value`, `headers`, `seed`) for the config that `trial init` writes. The
+ * input is one shape (see shape.ts) for each kind of record. With several shapes, the record's id selects one in turn.
+ */
 import { amountValues, SHARED_NUMBERS } from '../../service/feeds/samples/sample-fields.ts'
 import { keyText, quoted } from '../config-text.ts'
 import type { Code } from '../draft.ts'
@@ -6,11 +9,11 @@ import { dividedRows, type SharedFields } from './entity-rows.ts'
 import type { SeededRow } from './rows.ts'
 import { constant, type Field, fieldsOf, ID, isSame, OBJECT, type Path, type Shape } from './shape.ts'
 
-/** What is left of a line for a field of a feed. */
+/** The columns of a line that remain for a field of a feed. */
 const WIDTH = 108
 const UUID = /^a\{id\}-a000-4000-8000-[\da-f]{12}$/
 
-/** How records differ beside their ids and kinds. */
+/** The fields that vary between records apart from the id: amounts, and references to shared entities. */
 export interface Variety {
   readonly amounts?: readonly Path[] | undefined
   readonly shared?: SharedFields | undefined
@@ -21,7 +24,7 @@ export interface RowCode {
   readonly code: string
 }
 
-/** In its code, `id` is the number of an entity. */
+/** The row of an entity that records share. In the code of its columns, `id` is the number of that entity. */
 export interface EntityRow {
   readonly table: string
   readonly columns: ReadonlyMap<string, ColumnCode>
@@ -29,9 +32,9 @@ export interface EntityRow {
 
 interface ColumnCode {
   readonly code: string
-  /** Whether it has the number of the entity. */
+  /** Whether the value contains the number of the entity. */
   readonly hasId: boolean
-  /** Its value, if that is a constant number. */
+  /** The value of the column, if it is a constant number. */
   readonly number: number | undefined
 }
 
@@ -45,7 +48,7 @@ export class FeedCode {
     this.options = options
   }
 
-  /** @param rows those of each shape */
+  /** @param rows the seeded rows of each shape */
   fields(rows: readonly (readonly SeededRow[])[] = []): Code {
     const { shapes } = this
     const own = shapes.map((shape, at) => dividedRows(shape, rows[at] ?? [], this.options.shared).ofRecord)
@@ -57,27 +60,30 @@ export class FeedCode {
       seedCode([...new Set(all.map(({ table }) => table))], this.rowCodes(all, shapes[at])),
     )
     return {
-      ...(key !== undefined && { key: ofId(key) }),
-      ...(headers !== undefined && { headers: usesId(headers) ? ofId(headers) : headers }),
-      value: ofId(value),
-      ...(own.flat().length > 0 && { seed: ofId(inTurn(seeds, WIDTH - 15)) }),
+      ...(key !== undefined && { key: functionOfId(key) }),
+      ...(headers !== undefined && { headers: usesId(headers) ? functionOfId(headers) : headers }),
+      value: functionOfId(value),
+      ...(own.flat().length > 0 && { seed: functionOfId(inTurn(seeds, WIDTH - 15)) }),
     }
   }
 
-  /** Undefined: `{}` will do for all calls. The first pattern that matches counts, so the longest comes first. */
+  /**
+   * Returns the code of `responses`, or undefined if `{}` will do as the response to every call. The longest pattern
+   * comes first, because the first match wins.
+   */
   responses(): string | undefined {
     const calls = fieldsOf(this.shapes[0]!, 'responses').toSorted(([a], [b]) => b.length - a.length)
     const parts = calls.map(([call, path]) => `${quoted(call)}: ${this.written(path, WIDTH - call.length)}`)
-    return parts.length === 0 ? undefined : listed(parts, '{}', WIDTH - 8)
+    return parts.length === 0 ? undefined : bracketed(parts, '{}', WIDTH - 8)
   }
 
   rowCodes(rows: readonly SeededRow[], shape = this.shapes[0]!): readonly RowCode[] {
     return rows.map(({ table, path }) => ({ table, code: this.written(path, WIDTH - table.length - 6, [shape]) }))
   }
 
-  /** The rows that records share, which belong in the service's `seed`. */
+  /** Returns the rows that records share, which belong in the service's `seed`. */
   entityRows(rows: readonly (readonly SeededRow[])[]): readonly EntityRow[] {
-    // The same UUIDs as in the records.
+    // Generating the records first numbers their UUIDs, so that the rows get the same UUIDs.
     this.fields(rows)
     const found = new Map<string, EntityRow>()
     for (const [at, shape] of this.shapes.entries())
@@ -104,7 +110,7 @@ export class FeedCode {
     return { table, columns }
   }
 
-  /** @param isPlain `id` stands for the number of an entity already */
+  /** @param isPlain whether `id` already stands for the number of an entity in the surrounding code */
   private written(path: Path, width = WIDTH, shapes = this.shapes, isPlain = false): string {
     const fieldIn = (shape: Shape): Field => shape.get(path) ?? (path === 'key' ? constant(null) : OBJECT)
     const namesIn = (shape: Shape): string =>
@@ -128,11 +134,11 @@ export class FeedCode {
       const code = this.written(inner, innerWidth(name, inner), shapes, isPlain)
       return field.is === 'list' ? code : propertyCode(name, code)
     })
-    if (field.is === 'json') return `JSON.stringify(${listed(parts, '{}', width - 16)})`
-    return listed(parts, field.is === 'list' ? '[]' : '{}', width)
+    if (field.is === 'json') return `JSON.stringify(${bracketed(parts, '{}', width - 16)})`
+    return bracketed(parts, field.is === 'list' ? '[]' : '{}', width)
   }
 
-  /** Each kind of record meets each entity. */
+  /** The code that picks a shared entity from the id, such that each kind of record occurs with each entity. */
   private get sharedNumber(): string {
     const turn = this.shapes.length === 1 ? 'id' : `Math.floor(id / ${this.shapes.length})`
     return `${SHARED_NUMBERS[0]} + (${turn} % ${SHARED_NUMBERS.length})`
@@ -159,44 +165,45 @@ export class FeedCode {
 }
 
 interface FeedCodeOptions extends Variety {
-  /** UUIDs are not numbered anew, because a file of samples has the same ones. */
+  /** Keeps the variant numbers of UUIDs instead of renumbering them, because a file of samples has the same UUIDs. */
   readonly keepsUuids?: boolean
 }
 
-/** The rows by table. Each of `shared` stands for one row of each entity. */
+/** Generates a `seed` that lists the rows by table. Each row of `shared` is repeated for every shared entity. */
 export function seedCode(tables: readonly string[], rows: readonly RowCode[], shared: readonly RowCode[] = []): string {
   const entries = tables.map(table => {
     const codesIn = (all: readonly RowCode[]): string[] => all.flatMap(row => (row.table === table ? row.code : []))
     const [plain, each] = [codesIn(rows), [...new Set(codesIn(shared))]]
-    const call = each.length === 1 ? `map(id => (${each[0]}))` : `flatMap(id => ${listed(each, '[]', WIDTH - 50)})`
+    const call = each.length === 1 ? `map(id => (${each[0]}))` : `flatMap(id => ${bracketed(each, '[]', WIDTH - 50)})`
     const ofEntities = each.length === 0 ? [] : [`[${SHARED_NUMBERS.join(', ')}].${call}`]
     const [only, ...others] = [...plain, ...ofEntities]
     const parts = [...plain, ...ofEntities.map(code => `...${code}`)]
-    return `${tableText(table)}: ${others.length === 0 ? only : listed(parts, '[]', WIDTH - 20)}`
+    return `${tableText(table)}: ${others.length === 0 ? only : bracketed(parts, '[]', WIDTH - 20)}`
   })
-  return listed(entries, '{}', WIDTH - 15)
+  return bracketed(entries, '{}', WIDTH - 15)
 }
 
 export function entityRowCode({ table, columns }: EntityRow): RowCode {
   const parts = [...columns].map(([name, { code }]) => propertyCode(name, code))
-  return { table, code: listed(parts, '{}', WIDTH - 50) }
+  return { table, code: bracketed(parts, '{}', WIDTH - 50) }
 }
 
 const propertyCode = (name: string, code: string): string => (code === name ? code : `${keyText(name)}: ${code}`)
 
-/** What is left of a line for the value of a property. */
+/** The columns of a line that remain for the value of a property. */
 const innerWidth = (name: string, path: Path): number => WIDTH - 8 - name.length - 2 * path.split('\t').length
 
 const tableText = (table: string): string => keyText(table.replaceAll('"', ''))
 
 const inTurn = (codes: readonly string[], width: number): string =>
-  new Set(codes).size === 1 ? codes[0]! : `${listed(codes, '[]', width - 10)}[id % ${codes.length}]`
+  new Set(codes).size === 1 ? codes[0]! : `${bracketed(codes, '[]', width - 10)}[id % ${codes.length}]`
 
 const usesId = (code: string): boolean => /\bid\b(?!:)/.test(code.replace(/'(?:[^'\\]|\\.)*'/g, ''))
 
-const ofId = (code: string): string => `${usesId(code) ? 'id' : '()'} => ${code.startsWith('{') ? `(${code})` : code}`
+const functionOfId = (code: string): string =>
+  `${usesId(code) ? 'id' : '()'} => ${code.startsWith('{') ? `(${code})` : code}`
 
-function listed(parts: readonly string[], [open, close]: string, width: number): string {
+function bracketed(parts: readonly string[], [open, close]: string, width: number): string {
   const space = open === '{' && parts.length > 0 ? ' ' : ''
   const line = `${open}${space}${parts.join(', ')}${space}${close}`
   if (line.length <= width && !line.includes('\n')) return line

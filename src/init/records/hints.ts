@@ -1,6 +1,6 @@
 /**
- * What a project says about a field of some name, in its types, producers, tests, samples and README. A hint only
- * decides what is tried first.
+ * Looks up the likely type and sample values of a field by its name, in a project's types, producers, tests, samples
+ * and README. `trial init` uses these hints only to decide which values it tries first in a test record.
  */
 import { nearestFolder } from '../packages.ts'
 import { sourceOf } from '../parsers/code/program-code.ts'
@@ -12,11 +12,14 @@ import { withoutUser } from '../written-values.ts'
 import { quantitiesOf, type Quantity } from './quantities.ts'
 
 interface Hint {
-  /** The most frequent one in the service's package, or else in the repository, as JSON Schema names it. */
+  /** The field's most frequent JSON Schema type in the service's package, or else in the whole repository. */
   readonly type: string | undefined
-  /** Strings that stand there, the most frequent first. */
+  /** The strings that the field holds in the project, the most frequent first. */
   readonly samples: readonly string[]
-  /** For a column with a number. @param others the other columns of its table */
+  /**
+   * Tells how the code computes with a numeric column.
+   * @param others the other columns of its table
+   */
   quantity?(others: readonly string[]): Quantity | undefined
 }
 
@@ -25,7 +28,7 @@ export type Hints = (name: string) => Hint
 export const NO_HINTS: Hints = () => ({ type: undefined, samples: [] })
 
 const FILES = /\.(?:[cm]?[jt]s|json|md|ya?ml|http)$/
-/** Those that say nothing about records, or may hold secrets. */
+/** These files say nothing about records, or may hold secrets. */
 const SKIPPED = /(?:^|\/)(?:package|tsconfig|pnpm-|docker-|compose)[^/]*$|secret|credential|config|settings/i
 const SECRET = /pass|secret|token|auth|credential|key$/i
 const SAMPLE = /^[\w .:/@-]{1,40}$/
@@ -35,7 +38,7 @@ const TYPES: Readonly<Record<string, string>> = {
   Record: 'object',
 }
 
-/** By their first tokens. */
+/** Maps the first token of a JSON value to its type. */
 const JSON_VALUES = new Map(Object.entries({ '[': 'array', '{': 'object', true: 'boolean', false: 'boolean' }))
 
 const hasLogin = (sample: string): boolean => withoutUser(sample) !== sample
@@ -62,7 +65,7 @@ export function hintsOf(project: Project, code: readonly string[] = []): Hints {
   })
 }
 
-/** Reads the files when it is first asked for a name. */
+/** Makes a cached lookup by field name, which searches the files when a name is first asked for. */
 function finder(project: Project, files: readonly string[]): (name: string) => readonly Found[] {
   const known = new Map<string, readonly Found[]>()
   return name => {
@@ -73,7 +76,10 @@ function finder(project: Project, files: readonly string[]): (name: string) => r
   }
 }
 
-/** Without samples, because the settings of a real process may stand in any file, such as `application-prod.yml`. */
+/**
+ * Returns hints about numeric columns only. Sample values are left out because the settings of a service that runs as a
+ * real process may be in any file, such as `application-prod.yml`.
+ */
 export function quantityHintsOf(project: Project, code: readonly string[]): Hints {
   const quantities = quantitiesOf(project, code)
   return name => ({ ...NO_HINTS(name), quantity: others => quantities(name, others) })
@@ -94,7 +100,7 @@ function foundIn(project: Project, file: string, name: string): readonly Found[]
   ]
 }
 
-/** The name of an object type that is written in place has an `@`. */
+/** The parser gives an inline object type a name that contains `@`. */
 const ofType = ({ name, literal = '', literals = [literal] }: TypeUse): Found => [
   name.includes('@') ? 'object' : TYPES[name],
   ...literals,
@@ -106,16 +112,16 @@ function ofValue(value: Expression): Found {
   if (is === 'list') return ['array']
   if (is === 'operation' && text === '+' && items[0]!.is === 'string') return ['string']
   if (calleeOf(value) === 'Date' || calleeOf(value) === 'toISOString') return ['date']
-  // `{ type: String }` describes a field.
+  // An object such as `{ type: String }` declares a field in a schema, and is not the field's value.
   return [is === 'number' || is === 'boolean' || (is === 'object' && [...named.keys()][0] !== 'type') ? is : undefined]
 }
 
-/** The values after `name:` in a piece of JSON. It goes by tokens, because examples are often incomplete. */
+/** Finds the values after `name:` in a piece of JSON. It scans tokens, because examples are often incomplete. */
 function inExample(piece: string, name: string): readonly Found[] {
   const tokens = piece.includes(name) ? tokensOf(piece).filter(({ is }) => is !== 'comment') : []
   const textOf = ({ is, text }: CodeToken): string => (is === 'string' ? stringValue(text) : text)
   return tokens.flatMap((token, at): readonly Found[] => {
-    // The JSON may stand in a string, as in the argument of a command.
+    // The JSON may be inside a string, as in the argument of a command.
     if (textOf(token) !== name) return token.is === 'string' ? inExample(textOf(token), name) : []
     const [colon, first, second] = tokens.slice(at + 1, at + 4)
     const value = first?.text === '-' ? second : first

@@ -1,6 +1,7 @@
 /**
- * Adds calls of the watcher to the functions of a service's own modules, for what no proxy can see: comparisons,
- * lookups, caught errors, and which code has run. The code does what it did, and keeps its lines.
+ * Rewrites the modules of a service so that `trial init` can see how they use a record. The inserted calls tell the
+ * `Watcher` (watcher.ts) what a `Proxy` around the record cannot see: comparisons, lookups, caught errors, and which
+ * code has run. The rewritten code keeps its behaviour and its line numbers.
  */
 import { parseSync } from 'oxc-parser'
 import { Insertions } from '../../base/insertions.ts'
@@ -17,7 +18,7 @@ interface Node {
 }
 
 const FUNCTIONS = /^(?:Arrow)?Function(?:Expression|Declaration)$/
-/** Types, and places where a call would change the meaning. */
+/** Matches the nodes that are left alone: types, and places where an inserted call would change the meaning. */
 const SKIPPED = /^(?:Decorator|JSX|TS(?!As|Satisfies|NonNull|TypeAssertion|Module))/
 const LOOKUPS = /^(?:get|has|includes|indexOf|hasOwnProperty|startsWith|endsWith|test|match|emit)$/
 const VALIDATES = /valid|parse|check|assert|schema/i
@@ -36,7 +37,7 @@ export function instrument(file: string, source: string): string {
 
 class Instrumenter {
   private readonly source: string
-  /** Sets the places of this file apart from those of others. */
+  /** An offset that is added to source positions, so that the positions of different files differ. */
   private readonly base: number
   private readonly insertions = new Insertions()
 
@@ -57,7 +58,7 @@ class Instrumenter {
     for (const child of childrenOf(node)) this.visit(child, node, isInFunction || FUNCTIONS.test(node.type))
   }
 
-  /** `node` becomes the first argument of a method of the watcher, which returns it. */
+  /** Makes `node` the first argument of a call to a method of the watcher, which returns that argument. */
   private wrap(node: Node | null | undefined, method: string, ...more: readonly (string | number)[]): void {
     if (!node || /^(?:SpreadElement|Super|PrivateIdentifier|MetaProperty)$/.test(node.type)) return
     const [open, close] = node.type === 'SequenceExpression' ? ['(', ')'] : ['', '']
@@ -88,7 +89,7 @@ class Instrumenter {
       case 'SwitchCase':
         return this.surround(node['consequent'][0], `${this.ran(node.start)};`, '')
       case 'IfStatement':
-        // What follows an early return.
+        // The code after the `if` gets a coverage point, because an early return may skip it.
         return /^(?:BlockStatement|SwitchCase)$/.test(parent.type)
           ? this.surround(node, '', `;${this.ran(node.end)};`)
           : undefined
@@ -108,7 +109,7 @@ class Instrumenter {
     if (parent.type.startsWith('Function') && parent['params'][0]?.name !== 'this')
       for (const [index, given] of (parent['params'] as Node[]).entries())
         if (given.type === 'ObjectPattern') calls.push(`read(arguments[${index}],${keysOf(given)})`)
-    // Frameworks catch what a handler throws, and pass little of it on.
+    // The body is wrapped in try/catch, because frameworks catch a handler's errors and pass on few details.
     const isBody =
       FUNCTIONS.test(parent.type) && !block['body'].some(({ type }: Node) => type === 'FunctionDeclaration')
     this.insertions.surround(
@@ -170,7 +171,7 @@ class Instrumenter {
     if (container !== undefined) this.wrap(key, 'among', `()=>(${container})`)
   }
 
-  /** The text of an expression that can be evaluated once more without an effect, on one line. */
+  /** Returns the source of an expression on one line, if evaluating it a second time has no side effect. */
   private pure(node: Node | null | undefined): string | undefined {
     if (!node || !isPure(node)) return undefined
     const written = this.textOf(node)
@@ -223,7 +224,7 @@ function isPure(node: Node | null): boolean {
   }
 }
 
-/** On one line, and without what the instrumentation has put into it. */
+/** Returns the message of an error on one line, without colour codes and without the inserted calls. */
 export function textOf(error: unknown): string {
   const { message = error } = Object(error) as { readonly message?: unknown }
   return String(message)

@@ -1,6 +1,7 @@
 /**
- * Reaches into a few packages of a probed service. From Kafka clients it takes the handlers, which then get the probe's
- * records and no others; class-validator and the pipes of NestJS tell it what is wrong, which NestJS would hide.
+ * Patches a few npm packages in a service while `trial init` probes it with test records. The patches capture the
+ * message handlers from Kafka clients, so that the probe can call them directly. Other patches report validation errors
+ * that Zod, class-validator or the pipes of NestJS would hide.
  */
 import { isUserPath } from '../../../workloads/user/scripts/user-place.ts'
 import type { RewriterOf } from '../../service/probe.ts'
@@ -25,10 +26,10 @@ export interface Handler {
   handle(record: ProbedRecord, watcher: Watcher): unknown
 }
 
-const ENDS = `${LIBRARIES}.exit = () => process.exit(1)`
+const SET_EXIT = `${LIBRARIES}.exit = () => process.exit(1)`
 
 const REWRITES: readonly (readonly [RegExp, (source: string) => string])[] = [
-  // Zod 3 does not say which pattern a string has missed.
+  // Zod 3 does not say which pattern a string failed to match.
   [
     /\/zod\w*\/(?:lib|v3|dist\/\w+\/v3)\/(?:types\.c?js|index\.mjs)$/,
     source => source.replace('validation: "regex",', '$& pattern: String(check.regex),'),
@@ -37,11 +38,14 @@ const REWRITES: readonly (readonly [RegExp, (source: string) => string])[] = [
     /\/@nestjs\/common\/pipes\/parse-\w+\.pipe\.js$/,
     source => source.replace(/throw (?=this\.exceptionFactory\()/g, `$&${LIBRARIES}.pipe(this, arguments[0]), `),
   ],
-  [/\/kafkajs\/src\/index\.js$/, source => `${source}\n;${LIBRARIES}.kafkajs(module.exports);${ENDS}`],
+  [/\/kafkajs\/src\/index\.js$/, source => `${source}\n;${LIBRARIES}.kafkajs(module.exports);${SET_EXIT}`],
   [
     /\/@platformatic\/kafka\/dist\/clients\/consumer\/messages-stream\.js$/,
     source =>
-      source.replace(/this\.#keyDeserializer =/, found => `${LIBRARIES}.platformatic(this, options);${ENDS};${found}`),
+      source.replace(
+        /this\.#keyDeserializer =/,
+        found => `${LIBRARIES}.platformatic(this, options);${SET_EXIT};${found}`,
+      ),
   ],
   [
     /\/class-validator\/cjs\/validation\/ValidationExecutor\.js$/,
@@ -56,9 +60,9 @@ export const rewriterOf: RewriterOf = file =>
 
 const nothing = async (): Promise<void> => {}
 
-/** Of one incarnation of the service. */
+/** Holds the message handlers captured from one process of the service. */
 export class Libraries {
-  /** Ends its process. */
+  /** Ends the process of the service. A patched Kafka client sets this function. */
   exit = (): void => {}
   private readonly handlers: Handler[] = []
 
@@ -78,7 +82,7 @@ export class Libraries {
       const { subscribe, run } = consumer
       const topics: (string | RegExp)[] = []
       return Object.assign(consumer, {
-        // The probe's offsets do not exist.
+        // The offsets of the probe's records do not exist on the broker, so commits and seeks are ignored.
         commitOffsets: nothing,
         seek() {},
         subscribe(options: Foreign) {
@@ -86,7 +90,7 @@ export class Libraries {
           return subscribe(options)
         },
         async run(options: Foreign = {}) {
-          // The handler of a probed record may ask another program, and wait for its reply.
+          // Only replies from the broker get through, since a handler may send a request and wait for the reply.
           const eachMessage = async (given: Foreign): Promise<unknown> =>
             given.message.headers?.kafka_correlationId && options.eachMessage?.(given)
           await run({ eachMessage })
@@ -124,7 +128,7 @@ export class Libraries {
     this.handlers.push({ topics, handle })
   }
 
-  /** `ParseIntPipe` or one of its like has refused this value. */
+  /** Is called when a pipe of NestJS, such as `ParseIntPipe`, has rejected this value. */
   pipe({ constructor, enumType = {} }: Foreign, value: unknown): void {
     const watcher = Reflect.get(globalThis, WATCHER) as Watcher
     const type = /^Parse(\w+)Pipe$/.exec(constructor.name)?.[1]

@@ -1,6 +1,6 @@
 /**
- * Runs the searches for all topics inside one run of a service. It hands each record straight to the handler and waits
- * for the end of its work, so a record that fails blocks nothing, and all that happens meanwhile belongs to it.
+ * Runs the record searches of `trial init` (search.ts) for all topics in one run of a service. The probe hands each
+ * record straight to the handler and waits for the work to end, so it can attribute all activity to that record.
  */
 import type { Task } from '../../base/task.ts'
 import { type Micros, msToUs, US_PER_MS } from '../../base/time.ts'
@@ -25,28 +25,28 @@ import { storeTablesIn } from './store-tables.ts'
 import { type ProbedTables, Tables } from './tables.ts'
 import { Watcher } from './watcher.ts'
 
-/** Of virtual time, for all topics. */
+/** The limit of virtual time for all topics together. */
 export const MAX_PROBE_MS = 3_000_000
 const MAX_START_MS = 40_000
 const MAX_HANDLER_MS = 40_000
-/** A start takes much processor time. */
+/** Restarts are limited because each takes much processor time. */
 const MAX_STARTS = 25
-/** What a service begins after its consumer, such as a producer, is ready by then. */
+/** Whatever a service starts after its consumer, such as a producer, should be ready after this time. */
 const WARM_UP_MS = 2_000
-/** Enough for most services that write in batches. */
+/** The first limit on the wait for a side effect. It is enough for most services that write in batches. */
 const PATIENCE_MS = 1_200
 const MAX_PATIENCE_MS = 40_000
 const HANGS = 'the handler did not return'
 const MIN_TO_EXHAUST = 3
 const STEP_MS = 20
 const QUIET_MS = 60
-/** Above the ids of the records that the run itself sends. */
+/** The probe's ids lie above those of the records that the run itself sends. */
 const FIRST_PROBED_ID = FIRST_ID + 500_000
 const NOW = Date.parse('2026-01-01T00:00:00Z')
 
 export interface Learned extends Found {
   readonly rows: readonly SeededRow[]
-  /** `others` with their rows. */
+  /** The shapes of `others`, each with its seeded rows. */
   readonly kinds?: readonly RecordKind[]
 }
 
@@ -56,7 +56,7 @@ interface Running {
   readonly watcher: Watcher
   readonly statements: EndedStatement[]
   readonly seeded: readonly Trace[]
-  /** Lengths of the log and of `sent` at its begin. */
+  /** The lengths of the log and of `sent` when the experiment began. */
   readonly from: { readonly log: number; readonly sent: number }
   readonly cleanups: (() => void)[]
   fatal: string | undefined
@@ -74,12 +74,12 @@ export class Probe implements ServiceProbe {
   private libraries = new Libraries()
   private tables: ProbedTables | undefined
   private process!: ProbedProcess
-  /** Records, calls, and rows of SQLite. */
+  /** The produced records, the HTTP calls, and the writes that cannot be read back from `tables`. */
   private readonly sent: Trace[] = []
-  /** How long a record without a side effect is waited for. It grows when one comes later. */
+  /** How long to wait for a record's first side effect. The time grows when a side effect arrives too late. */
   private patienceMs = PATIENCE_MS
   private wasImpatient = false
-  /** By id, when the handler returned for the records of this topic that had no side effect. */
+  /** Maps the id of each record of this topic that had no side effect to the time at which its handler returned. */
   private readonly silent = new Map<number, Micros>()
   /** Topics whose handler has not returned even in a new process. */
   private readonly hanging = new Set<string>()
@@ -117,7 +117,7 @@ export class Probe implements ServiceProbe {
     }
   }
 
-  /** After the run. A search that it has cut short counts as one without success. */
+  /** Is called after the run. A search that the end of the run has cut short counts as unsuccessful. */
   close(): void {
     this.release()
     const best = this.search?.of.best
@@ -143,9 +143,9 @@ export class Probe implements ServiceProbe {
     for (let options, handled = 0; (options = this.waiting[0]) !== undefined;) {
       if (this.search === undefined && !isReady(options)) this.waiting.shift()
       else {
-        this.search ??= begun(options)
+        this.search ??= startSearch(options)
         const running = yield* this.experiment(options, this.search.next)
-        // Records that failed may have kept all connections of a pool, so this one is tried again in a new process.
+        // Failed records may have used up a connection pool, so this record is tried again in a new process.
         if (running.fatal === HANGS && handled >= MIN_TO_EXHAUST && !this.hanging.has(options.topic)) {
           this.release()
           yield* this.restart()
@@ -181,7 +181,7 @@ export class Probe implements ServiceProbe {
     let responded = this.watch.calls.length
     JSON.parse = (source, reviver) => {
       const { calls } = this.watch
-      // Hosts outside respond with `{}`, so here their response is given the fields that the service wants.
+      // Simulated HTTP hosts respond with `{}`. That response is replaced by the fields that the service needs.
       if (source !== '{}' || source === fed || responded === calls.length)
         return watcher.parsed(source, () => parse(source, reviver), fed)
       responded = calls.length
@@ -256,7 +256,7 @@ export class Probe implements ServiceProbe {
     const outcome = this.outcomeOf(running)
     this.release()
     this.previous = running
-    // What the search has seen so far may belong to other records.
+    // After a late side effect the search starts over, because its outcomes may belong to other records.
     if (this.wasImpatient) return this.forgetSearch(this.patienceMs)
     const step = this.search!.steps.next(outcome)
     if (step.done !== true) return void (this.search!.next = step.value)
@@ -351,7 +351,7 @@ export class Probe implements ServiceProbe {
     return SERVICE_WATCH.in(this.process.outside)!
   }
 
-  /** Work may go on that the handler has not waited for. A timer of the service may never let it rest. */
+  /** Waits, for a limited time, until the service is idle: the handler may have left work running. */
   private *quiet({ watcher }: Running): Task<void> {
     const state = (): number => this.activity + watcher.coverage.size + this.watch.calls.length
     for (let before = -1, rounds = 0; before !== state() && rounds < 20; rounds++) {
@@ -383,13 +383,13 @@ function recordOf(topic: string, shape: Shape, id: number, value: Buffer): Probe
   }
 }
 
-/** As a key of `responses`. */
+/** Returns the pattern of a call, for use as a key of `responses`. */
 function patternOf({ method, url }: OutsideCall): string {
   const { hostname, pathname } = new URL(url)
   return `${method} ${hostname}${pathname.replace(/[^/]*\d{7}[^/]*/g, '*').replace(/\/$/, '')}`
 }
 
-function begun(options: SearchOptions): NonNullable<Probe['search']> {
+function startSearch(options: SearchOptions): NonNullable<Probe['search']> {
   const of = new Search(options)
   const steps = of.run()
   return { of, steps, next: steps.next().value as Experiment }

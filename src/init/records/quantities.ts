@@ -1,4 +1,7 @@
-/** Tells from the arithmetic in a project's code and SQL what a number in a seeded row should start with. */
+/**
+ * Infers from the arithmetic in a project's code and SQL whether a numeric column is a supply, such as stock, or a
+ * counter. `trial init` needs this to choose the column's initial value in a seeded row.
+ */
 import { isName, unquoted } from '../../base/sql/tokens.ts'
 import { isSameName, wordsIn } from '../command/names.ts'
 import { isSourceFile, ProgramCode } from '../parsers/code/program-code.ts'
@@ -9,27 +12,30 @@ import type { Project } from '../project.ts'
 /** Records take from a `supply`, so it must be large. They add to a `counter`, so it starts at zero. */
 export type Quantity = 'supply' | 'counter'
 
-/** @param others the other columns of its table. Undefined: the project does not compute with the column */
+/**
+ * Classifies a column, or returns undefined if the project does not compute with it.
+ * @param others the other columns of its table
+ */
 export type Quantities = (column: string, others: readonly string[]) => Quantity | undefined
 
-/** More than the records of a trial take. */
+/** This is more than all records of a trial take from a supply. */
 export const LARGE_SUPPLY = 1000
 
-/** `<` stands for all comparisons of size. Each side has the names by which it is known, and none if it is a number. */
+/** One operation in the code. `<` stands for any ordering comparison. Each side lists its names; a number has none. */
 interface Arithmetic {
   readonly operator: '+' | '-' | '<'
   readonly left: readonly string[]
   readonly right: readonly string[]
 }
 
-/** With the methods of Java's BigDecimal, and the update operations of Prisma. */
+/** Includes the methods of Java's BigDecimal and the update operations of Prisma. */
 const OPERATORS: ReadonlyMap<string, Arithmetic['operator']> = new Map([
   ...['+', 'add', 'increment'].map(name => [name, '+'] as const),
   ...['-', 'subtract', 'decrement'].map(name => [name, '-'] as const),
   ...['<', '>', '<=', '>=', 'compareTo'].map(name => [name, '<'] as const),
 ])
 
-/** `stock` for `row.stock`, `row.getStock()`, `row['stock']`, `Number(row.stock)` and a variable with that value. */
+/** Returns `stock` for `row.stock`, `row.getStock()`, `row['stock']`, `Number(row.stock)` or a variable set to one. */
 function namesOf(code: ProgramCode, expression: Expression | undefined, isAlias = false): readonly string[] {
   if (expression === undefined) return []
   const { is, text, of, items } = expression
@@ -47,7 +53,7 @@ function inCode(code: ProgramCode): readonly Arithmetic[] {
     // `+` also joins strings.
     if (operator !== undefined && right !== undefined && left?.is !== 'string' && right.is !== 'string')
       return [{ operator, left: namesOf(code, left), right: namesOf(code, right) }]
-    // `stock: { decrement: 2 }`
+    // Prisma writes an update as `stock: { decrement: 2 }`.
     return [...named].flatMap(([name, value]) =>
       [...value.named.keys()].flatMap(key => {
         const update = OPERATORS.get(key)
@@ -61,7 +67,7 @@ function inSql(sql: string): readonly Arithmetic[] {
   const tokens = statementsOf(sql).flatMap(flatTokens)
   const sideOf = (token: ValuedToken | undefined): readonly string[] =>
     token === undefined || token.value !== undefined ? [] : [unquoted(token)]
-  // A message or a name such as `stock-service` has no assignment or condition.
+  // A string without an assignment or a condition is not SQL, but a message or a name such as `stock-service`.
   if (!tokens.some(({ word }) => word === 'SELECT' || word === '=' || word === '?')) return []
   return tokens.flatMap(({ word }, at) => {
     const operator = OPERATORS.get(word)
@@ -83,15 +89,16 @@ export function quantitiesOf(project: Project, files: readonly string[]): Quanti
     return codes.flatMap(code => [...inCode(code), ...code.strings.filter(text => text.includes(' ')).flatMap(inSql)])
   }
   return (column, others) => {
-    const isOwn = (side: readonly string[]): boolean => side.some(name => isSameName(name, column))
-    const isOther = (side: readonly string[]): boolean => others.some(one => side.some(name => isSameName(name, one)))
-    const uses = (all ??= read()).filter(({ left, right }) => isOwn(left) || isOwn(right))
+    const namesColumn = (side: readonly string[]): boolean => side.some(name => isSameName(name, column))
+    const namesOtherColumn = (side: readonly string[]): boolean =>
+      others.some(one => side.some(name => isSameName(name, one)))
+    const uses = (all ??= read()).filter(({ left, right }) => namesColumn(left) || namesColumn(right))
     const has = (wanted: string, fits: (use: Arithmetic) => boolean): boolean =>
       uses.some(use => use.operator === wanted && fits(use))
-    // As in `stock - reserved`.
-    if (has('-', ({ left }) => isOther(left) && !isOwn(left))) return 'counter'
-    if (has('-', ({ left }) => isOwn(left))) return 'supply'
-    if (has('+', ({ left }) => isOwn(left))) return 'counter'
+    // A column that is subtracted from another column, as in `stock - reserved`, is a counter.
+    if (has('-', ({ left }) => namesOtherColumn(left) && !namesColumn(left))) return 'counter'
+    if (has('-', ({ left }) => namesColumn(left))) return 'supply'
+    if (has('+', ({ left }) => namesColumn(left))) return 'counter'
     return has('<', ({ left, right }) => left.length > 0 && right.length > 0) ? 'supply' : undefined
   }
 }

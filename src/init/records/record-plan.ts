@@ -1,34 +1,37 @@
-/** The records that a draft sends to a topic, as data that learners can change, and as the code of a feed. */
+/**
+ * Describes the records that a draft config of `trial init` sends to a topic. Learners change this description as data,
+ * and `feedOf` turns it into the source code of a feed.
+ */
 import { block, quoted } from '../config-text.ts'
 import type { Code, Draft, DraftFeed, Observed } from '../draft.ts'
 import { FeedCode, type Variety } from './feed-code.ts'
 import type { SeededRow } from './rows.ts'
 import { type Field, namesOf, type Path, type Shape } from './shape.ts'
 
-/** One kind of event, with the rows that it must find. */
+/** One kind of event, with the database rows that must exist before the service handles it. */
 export interface RecordKind {
   readonly shape: Shape
   readonly rows: readonly SeededRow[]
-  /** Its position in the file of samples. */
+  /** The position of this kind in the file of samples. */
   readonly sample?: number
 }
 
 export interface RecordPlan extends Variety {
-  /** For people: `the type Order`. */
+  /** Tells the user where the records come from, for example `the type Order`. */
   readonly from: string
-  /** They take turns by id. */
+  /** The id of a record selects one of these kinds in turn. */
   readonly kinds: readonly RecordKind[]
-  /** Kinds that the service seems to know, and that no try has had yet. */
+  /** Kinds that the service seems to handle, but that no run has sent yet. */
   readonly untried?: readonly RecordKind[]
   /** The code of the feed's `schema`. */
   readonly schema?: string | undefined
-  /** The config then refers to this file, and `kinds` only tell what it holds. */
+  /** If this is set, the config refers to a file of sample records, and `kinds` only describes its content. */
   readonly samples?: {
-    /** Relative to the project. */
+    /** The path is relative to the project. */
     readonly file: string
-    /** How many of its samples are for this topic. */
+    /** The number of samples in the file that are for this topic. */
     readonly count: number
-    /** The fields with the id. Those in a string of JSON are no paths of a shape, which has only the string. */
+    /** The fields that get the id. Some may be inside a JSON string, which a shape holds as a single field. */
     readonly ids?: readonly Path[]
     /** The parts that the samples lack and the service needs. */
     readonly added?: Code
@@ -87,13 +90,13 @@ const isInField = (path: Path, field: Path): boolean => namesOf(field).every((na
 
 export const isOfRecord = (path: Path): boolean => ['value', 'key', 'headers'].includes(namesOf(path)[0]!)
 
-/** @param plans by topic */
+/** @param plans the new plans, by topic */
 export const withPlans = (draft: Draft, plans: ReadonlyMap<string, RecordPlan>): Draft => ({
   ...draft,
   feeds: draft.feeds.map(feed => (plans.has(feed.topic) ? feedOf(feed.topic, plans.get(feed.topic)!) : feed)),
 })
 
-/** The records of a try that were of this kind. */
+/** Returns the records of a run that were of this kind. */
 export const recordsOfKind = ({ topic, records }: DraftFeed, kind: number, observed: Pick<Observed, 'records'>) =>
   observed.records.filter(record => record.topic === topic && record.id % records!.kinds.length === kind)
 

@@ -1,5 +1,7 @@
 /**
- * Learns the records of each topic that a service reads, in one run with a probe, and tells what it could not learn.
+ * This learner of `trial init` finds out which records a service accepts on each topic that it reads. It runs the
+ * service with a probe (probe.ts), writes the results into the feeds of the draft config, and tells the user for which
+ * topics it found no working record.
  */
 import { SERVICE_PROBE } from '../../service/probe.ts'
 import { idsIn } from '../../service/traces.ts'
@@ -20,7 +22,7 @@ import type { GivenRecords } from '../given/given-input.ts'
 
 const MAX_PROBES = 4
 const MAX_MISSING_TOPICS = 6
-/** What `ClientKafka.send` of NestJS adds to a request. Without it the result of a handler goes nowhere. */
+/** The headers that `ClientKafka.send` of NestJS adds to a request. Without them a handler sends no reply. */
 const REQUEST: readonly Change[] = [
   [pathOf('headers', 'kafka_correlationId'), text(ID)],
   [pathOf('headers', 'kafka_replyTopic'), constant(REPLIES)],
@@ -34,22 +36,22 @@ interface Source {
 
 interface Probed extends Learned {
   readonly schema: string | undefined
-  /** It is the user's sample, with what was found around it. */
+  /** Whether the record is the user's sample, to which the search has only added headers, rows and the like. */
   readonly isGiven: boolean
 }
 
 export class RecordsLearner implements Learner {
-  /** The topics that samples name. */
+  /** The topics that the user's samples name. */
   private readonly named: readonly (string | undefined)[]
   private readonly source: Source
   private readonly hints: Hints
   private readonly takesRequests: boolean
   private readonly learned = new Map<string, Probed>()
-  /** By topic, the surroundings in which it was probed last. */
+  /** Maps each topic to the draft, without its feeds, with which the topic was last probed. */
   private readonly probed = new Map<string, string>()
   private readonly applications = new WeakSet<Probed>()
   private readonly queries: string[] = []
-  /** Those that the service needs to start. */
+  /** The HTTP responses that the draft had before any probe, which the service needs to start. */
   private responses: { readonly given: string | undefined } | undefined
   private probes = 0
 
@@ -76,7 +78,7 @@ export class RecordsLearner implements Learner {
     const works = (topic: string): boolean =>
       this.learned.get(topic)?.hasEffect ||
       (workingTopics(observed).includes(topic) && !this.learned.get(topic)?.wasRejected)
-    // A sample that names no topic was tried on each, and those for which it is not meant get guesses.
+    // A sample without a topic was tried on every topic. The topics that it does not suit get guessed records.
     const isSampled = (topic: string): boolean =>
       samples.has(topic) &&
       (works(topic) ||
@@ -93,7 +95,7 @@ export class RecordsLearner implements Learner {
     return isSame ? undefined : { draft: next, because: `with the records that it wants in ${named(topics)}` }
   }
 
-  /** JSON first; then the schemas of the project, for topics whose handler does not get along with that. */
+  /** Probes with JSON first, and then with the project's schemas for the topics whose handler rejects JSON. */
   private async search(
     first: Draft,
     topics: readonly string[],
@@ -105,7 +107,7 @@ export class RecordsLearner implements Learner {
     for (let round = -1, left = topics; left.length > 0;) {
       const encoded = new Map(left.map(topic => [topic, encodings.get(topic)![round]]))
       const seen = await this.probe(draft, encoded, run, samples)
-      // A client that creates no topics fails at the first one that it wants to write, whatever the record is.
+      // A client that creates no topics fails at its first write to a missing topic, whatever the record is.
       const missing = left.some(topic => !this.isDone(topic)) ? missingTopics(draft, seen) : []
       if (missing.length > 0 && draft.writes.length < first.writes.length + MAX_MISSING_TOPICS) {
         draft = { ...draft, writes: [...draft.writes, ...missing] }
@@ -118,7 +120,7 @@ export class RecordsLearner implements Learner {
     return draft
   }
 
-  /** The fed topics for whose records the service writes, but without their ids. */
+  /** Returns the input topics whose records make the service write something, but not their ids. */
   withoutIds({ feeds }: Draft, { written, isStuck }: Observed): readonly string[] {
     if (isStuck || written.length === 0) return []
     return feeds.flatMap(({ topic }) => {
@@ -177,7 +179,7 @@ export class RecordsLearner implements Learner {
       const isFurther = schema === undefined || learned.outcome.coverage.size > (known?.outcome.coverage.size ?? 0)
       // The user's sample stays, unless a guess works.
       const isGiven = samples.has(topic)
-      // A guess that also meets an error is rejected like the sample, only in another way.
+      // A guess that also causes an error is no better than the rejected sample.
       if (!isGiven && known?.isGiven && known.wasRejected && learned.outcome.error !== undefined) continue
       if (learned.hasEffect || (known?.hasEffect !== true && isFurther && (isGiven || !known?.isGiven)))
         this.learned.set(topic, { ...learned, schema, isGiven })
@@ -185,7 +187,7 @@ export class RecordsLearner implements Learner {
     return seen
   }
 
-  /** A record that is only moved to a topic whose records get nowhere, as from a retry topic, shows no work. */
+  /** Discounts records that are only forwarded, as from a retry topic, to a topic whose records have no effect. */
   private dropForwarders(): void {
     const isDeadEnd = (place: string): boolean => this.learned.get(place.replace(/^topic /, ''))?.hasEffect === false
     for (const [topic, learned] of this.learned)
@@ -193,7 +195,10 @@ export class RecordsLearner implements Learner {
         this.learned.set(topic, { ...learned, hasEffect: false })
   }
 
-  /** A reply that lists rows carries the ids of other records, and then no reply could be checked. */
+  /**
+   * Drops the feeds of topics that only query data. Their replies may list the ids of other records, and then no reply
+   * could be checked.
+   */
   private withoutQueries(draft: Draft): Draft {
     const working = draft.feeds.flatMap(({ topic }) => (this.learned.get(topic)?.hasEffect ? topic : []))
     const queries = working.filter(topic => {
@@ -216,7 +221,7 @@ export class RecordsLearner implements Learner {
     )
   }
 
-  /** Another learner may have removed what stood in the way, such as a missing table. */
+  /** A topic is probed again if the draft has changed, since another learner may have added a missing table. */
   private isOpen(topic: string, draft: Draft): boolean {
     return !this.isDone(topic) && this.probed.get(topic) !== surroundingsOf(draft)
   }
@@ -268,7 +273,7 @@ export class RecordsLearner implements Learner {
 const textOf = (draft: Draft): string =>
   JSON.stringify(draft, (name, value) => (name === 'records' && typeof value === 'object' ? undefined : value))
 
-/** @param before has the samples, if the probe began with one */
+/** @param before the previous plan, which has the samples if the probe began with a sample */
 function planOf({ shape, rows, kinds = [], schema, isGiven }: Probed, before: RecordPlan | undefined): RecordPlan {
   if (!isGiven || before?.samples === undefined)
     return { from: '', kinds: [{ shape, rows }], schema, ...(kinds.length > 0 && { untried: kinds }) }
@@ -287,7 +292,7 @@ function planOf({ shape, rows, kinds = [], schema, isGiven }: Probed, before: Re
   }
 }
 
-/** Those that the service has asked for, and has neither read nor written. */
+/** Returns the topics whose metadata the service has requested, but that it has neither read nor written. */
 const missingTopics = ({ feeds, writes }: Draft, { topics }: Observed): readonly string[] =>
   [...topics.lookedUp].filter(
     name =>

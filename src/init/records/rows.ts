@@ -1,6 +1,7 @@
 /**
- * Learns from the statements that a record has caused: what PostgreSQL refuses becomes a demand on a field, and a row
- * that is not found, or that a foreign key lacks, becomes a seeded row.
+ * Works out, for `trial init`, what the database needs before a service can handle a test record. It reads the SQL
+ * statements that the record caused. A rejected value becomes a demand (a constraint) on a field of the record. A row
+ * that a query did not find, or that a foreign key requires, becomes a row to seed.
  */
 import type { EndedStatement } from '../../service/probe.ts'
 import { type Demand, isIdentity, meeting } from './demands.ts'
@@ -30,21 +31,21 @@ import type { Column, ProbedTables } from './tables.ts'
 export interface SeededRow {
   readonly table: string
   readonly path: Path
-  /** It has nothing of a record, so one row serves all. */
+  /** Whether all its values are constants, so that a single row serves all records. */
   readonly isShared: boolean
 }
 
 interface Filling extends Pick<SeededRow, 'isShared'> {
-  /** Optional columns get a value, too. */
+  /** Whether optional columns get a value too. */
   readonly isFull: boolean
 }
 
 const MAX_PARENTS = 4
-/** What a job looks at by itself, or what notes that work is done. */
+/** Matches the tables that background jobs poll, or that record finished work. */
 const BOOKKEEPING = /outbox|inbox|job|queue|task|migrat|lock|event|processed|idempot|^"?pg_|information_schema/i
 const STATE = /^(?:status|state)$|_(?:status|state)$|(?:Status|State)$/
 
-/** Parents before their children. A row is named by its table and by the field that refers to it. */
+/** Lists the rows of a shape, parents first. The name of a row is its table and the field that refers to it. */
 export function seededRows(shape: Shape, tables: ProbedTables | undefined): readonly SeededRow[] {
   const depthOf = (table: string, seen: readonly string[] = []): number => {
     const parents = (tables?.columnsOf(table) ?? []).flatMap(({ parent }) => parent?.table ?? [])
@@ -66,9 +67,9 @@ export class StatementReader {
   readonly demands: Demand[] = []
   /** Rows without which the service fails. */
   readonly needed: Change[] = []
-  /** Rows that it has looked for. It may be right that they are missing, as with a table of processed records. */
+  /** Rows that the service looked for in vain. That may be right, as with a table of processed records. */
   readonly missed: (readonly Change[])[] = []
-  /** For a record that gets no further: rows that have nothing of it, and seeded ones with all their columns. */
+  /** Rows to try if the record gets no further: rows unrelated to it, and more columns for rows already seeded. */
   readonly others: (readonly Change[])[] = []
   private readonly shape: Shape
   private readonly id: number
@@ -91,7 +92,7 @@ export class StatementReader {
   }
 
   private take({ sql, rows, error }: EndedStatement): void {
-    // Only PostgreSQL refuses to compare a number with a word.
+    // Only PostgreSQL refuses to compare a number with a word. In MySQL, such a statement just finds no rows.
     if (error === undefined && rows === 0 && this.tables.inTermsOfPostgres !== undefined) this.misfits(sql, '')
     if (error !== undefined) this.refused(sql, this.tables.inTermsOfPostgres?.(sql, error) ?? error)
     else if (rows === 0 || readTable(sql) !== undefined) this.lookedFor(sql, rows > 0)
@@ -114,7 +115,10 @@ export class StatementReader {
     else if (/^(?:22|23514|42883|42804)/.test(code)) this.misfits(sql, message)
   }
 
-  /** The service has passed the record on whole, so it is not known which of its objects lacks the fields. */
+  /**
+   * Handles a NOT NULL violation. The missing fields are demanded of every object in the record, because the service
+   * passed the record on whole and it is not known which object lacks them.
+   */
   private lacks(columns: readonly Column[], sql: string, refused: string | undefined): void {
     const given = new Set(assignmentsOf(sql).map(({ column }) => column))
     const objects = [...this.shape].filter(([path, { is }]) => is === 'object' && path.startsWith('value'))
@@ -145,7 +149,7 @@ export class StatementReader {
     const table = written && this.tables.nameOf(written)
     if (!table || (first === undefined && (isFound || BOOKKEEPING.test(table)))) return
     const own = conditions.filter(one => one.table === written)
-    // `id in (a, b)` asks for two rows. Of other lists the first value will do.
+    // `id in (a, b)` asks for two rows. For lists in other columns, the first value will do.
     const keys = first === undefined ? [] : own.filter(({ column }) => column === first.column)
     const rest = own.filter(one => !keys.includes(one)).toReversed()
     const rows = (first === undefined ? [[]] : keys.map(one => [one])).flatMap(key => {
@@ -155,12 +159,12 @@ export class StatementReader {
     if (first !== undefined && !isFound) this.missed.push(rows)
     else if (!isFound || rows.some(([path]) => this.shape.has(path))) {
       const added = rows.filter(([path]) => !this.shape.has(path))
-      // One column may let the record pass and another one stop it, so each is also tried alone.
+      // One added column may let the record pass while another stops it, so each column is also tried alone.
       this.others.push(added, ...(isFound && added.length > 1 ? added.map(change => [change]) : []))
     }
   }
 
-  /** A row with these values, the first of which is its key, and with all that its table requires. */
+  /** Builds a row from the given values, the first of which is its key, and adds the required columns and parents. */
   private row(table: string, given: ReadonlyMap<string, Field>, depth = 0, isFull = false): readonly Change[] {
     const key = String(leafValue([...given.values()][0] ?? constant(''), this.id))
     const [source] = this.pathsOf(key)
@@ -182,7 +186,7 @@ export class StatementReader {
     })
   }
 
-  /** Undefined: the column may keep its default. */
+  /** Chooses the value of a column, or returns undefined if the column may keep its default. */
   private filled(table: string, column: Column, path: Path, { isShared, isFull }: Filling): Field | undefined {
     const { name, demand, isRequired, isPrimary, isUnique, preset, parent } = column
     const isNumber = /int|numeric|real|double/.test(demand.type!) && !isUnique && parent === undefined
@@ -190,7 +194,7 @@ export class StatementReader {
     const quantity = isNumber ? this.hints(name).quantity?.(others) : undefined
     if (quantity === 'counter') return isRequired ? constant(Math.max(0, demand.min ?? 0)) : undefined
     if (quantity === 'supply') return constant(Math.min(LARGE_SUPPLY, demand.max ?? Infinity))
-    // The service may compare it with other states, and only what is in the shape can be changed.
+    // The default state is made explicit, because the search can only vary values that are in the shape.
     if (STATE.test(name) && preset !== undefined) return constant(preset)
     const isWanted = isFull && parent === undefined && !/^(?:time|day)/.test(demand.type!)
     if (isWanted && demand.type === 'boolean') return constant(true)
@@ -203,7 +207,7 @@ export class StatementReader {
     return isShared ? constant(leafValue(field, 1)!.toString().replace(/^a1-/, 'a0000001-')) : field
   }
 
-  /** The record has this value. A number may be equal by chance, so its field must name something. */
+  /** Returns whether the record has this value. A number may match by chance, so its field must be an identifier. */
   private isReference(value: string): boolean {
     return this.pathsOf(value).some(path => /[a-z]/i.test(value) || isIdentity(path))
   }

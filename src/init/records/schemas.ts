@@ -1,4 +1,7 @@
-/** The Avro and protobuf schemas of a project, as candidates for a topic whose records are no JSON. */
+/**
+ * Finds the Avro and protobuf schemas of a project, and derives a record shape from each. `trial init` tries them on a
+ * topic whose consumer does not accept plain JSON, and registers them for subjects that the service looks up.
+ */
 import { join, posix } from 'node:path'
 import { ProgramCode } from '../parsers/code/program-code.ts'
 import { unlessRefused } from '../parsers/refused.ts'
@@ -28,7 +31,7 @@ import {
 export interface Encoding {
   /** The code of a feed's `schema`. */
   readonly schema: string
-  /** Undefined: the schema allows any fields. */
+  /** The shape that the schema prescribes, or undefined if it allows any fields. */
   readonly fixed: Shape | undefined
 }
 
@@ -43,7 +46,10 @@ const MAX_DEPTH = 6
 const ANY_OBJECT = "{ json: { type: 'object' } }"
 const DECODER = /^(?:avsc|avro-js|protobufjs|google-protobuf|@bufbuild\/protobuf|@protobuf-ts\/runtime)\b/
 
-/** The most likely first. @param files the modules of the service */
+/**
+ * Returns the encodings that a topic may have, the most likely first.
+ * @param files the modules of the service
+ */
 export function encodingsOf(project: Project, files: readonly string[], topic: string): readonly Encoding[] {
   const code = new ProgramCode(project, files)
   const hasRegistry = code.imports(/schema-?registry/) || code.words.some(word => /^\w*SchemaRegistry/.test(word))
@@ -53,7 +59,7 @@ export function encodingsOf(project: Project, files: readonly string[], topic: s
   return hasRegistry ? [...own.slice(0, 1), { schema: ANY_OBJECT, fixed: undefined }] : own
 }
 
-/** By the project's schemas whose names are most like that of the topic. */
+/** Returns encodings for the two schemas of the project whose names are most like that of the topic. */
 export const declaredEncodings = (project: Project, topic: string, hasRegistry: boolean): readonly Encoding[] =>
   declaredLike(project, topic)
     .slice(0, 2)
@@ -94,7 +100,7 @@ function scalar(type: string, path: Path): Field {
   return field !== undefined && isLeaf(field) ? field : constant('x')
 }
 
-/** Undefined for a broken file, which may belong to another service. */
+/** Returns undefined for a broken file, which may belong to another service. */
 function schemaIn(project: Project, file: string): Foreign {
   try {
     return parseSchemaJson(project.text(file) ?? '')
@@ -122,7 +128,7 @@ function avroIn(project: Project): readonly Declared[] {
         const known = named.get(type.split('.').at(-1)!)
         return known && !isDeep ? inner(known) : [[path, type === 'null' ? constant(null) : scalar(type, path)]]
       }
-      // The try reports what is wrong with a broken schema.
+      // A broken schema is skipped here, because running the service reports what is wrong with it.
       if (typeof type !== 'object' || type === null) return []
       if (typeof type.name === 'string') named.set(type.name.split('.').at(-1), type)
       if (type.type === 'record')
@@ -145,7 +151,7 @@ function protobufIn(project: Project): readonly Declared[] {
   const manifests = project.files.filter(file => posix.basename(file) === 'package.json')
   const folders = ['.', ...manifests.map(posix.dirname)].map(one => join(project.folder ?? process.cwd(), one))
   const library = unlessRefused(() => librariesOf(folders)<typeof protobuf>('protobufjs'))
-  // The try then asks for the package.
+  // Without protobufjs the schemas get no fields. The next run then asks the user to install the package.
   if (library === undefined)
     return files.map(file => ({ file, name: posix.parse(file).name, options: [], fields: () => [] }))
   const declaredIn = ({ nestedArray }: protobuf.NamespaceBase): readonly protobuf.ReflectionObject[] =>
@@ -180,7 +186,7 @@ function protobufIn(project: Project): readonly Declared[] {
   )
 }
 
-/** Of a broken file, which may belong to another service, the messages before the error. */
+/** For a broken file, which may belong to another service, this returns the messages before the error. */
 function parseProto(library: typeof protobuf, text: string): protobuf.Root {
   const root = new library.Root()
   const parse = (rewritten: string, options: protobuf.IParseOptions) => library.parse(rewritten, root, options)

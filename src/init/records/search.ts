@@ -1,7 +1,7 @@
 /**
- * Searches for the shape of one topic's records, one experiment after the other. What the service demands is put right
- * at once; what it only suggests, such as another case of a `switch`, is kept if the record then gets further. The best
- * shape is then made short, and must work several times in a row.
+ * Searches, for `trial init`, for a record shape (shape.ts) that makes a service do its work on one topic. Each
+ * experiment sends one record. Demands, such as validation errors, are met at once. Ideas, such as another case of a
+ * `switch`, are kept if the record gets further. The best shape is then shortened, and must work twice in a row.
  */
 import { masked } from '../../base/secrets/secrets.ts'
 import { type Demand, guess, isIdentity, meeting, otherForms } from './demands.ts'
@@ -45,7 +45,7 @@ export interface Tried {
 export interface Found extends Tried {
   readonly hasEffect: boolean
   readonly experiments: number
-  /** The record with which the search began was rejected, as `isRejected` means it. */
+  /** Whether the service rejected the first record of the search (see `isRejected`). */
   readonly wasRejected?: boolean
   /** Other kinds of event that have side effects. */
   readonly others?: readonly Shape[]
@@ -54,11 +54,11 @@ export interface Found extends Tried {
 export interface SearchOptions {
   readonly topic: string
   readonly hints: Hints
-  /** What a schema prescribes: no field is added or removed. */
+  /** The shape that a schema prescribes. The search adds no field to its value and removes none. */
   readonly fixed?: Shape | undefined
-  /** `fixed` is the user's sample, so only what surrounds it is searched for. */
+  /** Whether `fixed` is the user's sample. The search then only adds a key, headers, rows and responses. */
   readonly isGiven?: boolean
-  /** Also looks for other kinds of event. */
+  /** Whether to look for other kinds of event too. */
   readonly wantsKinds?: boolean
   /** Further changes that are worth a try, such as the headers of a request. */
   readonly ideas?: readonly (readonly Change[])[]
@@ -67,7 +67,7 @@ export interface SearchOptions {
 type Steps<T> = Generator<Experiment, T, Outcome>
 
 const MAX_EXPERIMENTS = 220
-/** Once records have a side effect. */
+/** The limit on further experiments once a record has had a side effect. */
 const MAX_IMPROVEMENTS = 45
 const MAX_REPAIRS = 60
 const MAX_DEPTH = 9
@@ -91,15 +91,15 @@ export class Search {
   private readonly wanted = new Set<Path>()
   /** Fields whose type or content is known. */
   private readonly settled = new Set<Path>()
-  /** By field, the words with which the service has compared it. */
+  /** Maps each field to the strings with which the service has compared it. */
   private readonly compared = new Map<Path, Set<string>>()
-  /** The fields that its own code has compared, and not only a validator or a column. */
+  /** The fields that the service's code has compared, and not only a validator or a database constraint. */
   private readonly branches = new Set<Path>()
   private experiments = 0
   private limit = MAX_EXPERIMENTS
   private patienceMs = 0
   private first: Outcome | undefined = undefined
-  /** So far. */
+  /** The best shape so far. */
   best: Tried | undefined = undefined
 
   constructor(options: SearchOptions) {
@@ -150,7 +150,7 @@ export class Search {
     return { shape, outcome }
   }
 
-  /** Meets demands until none is left. @returns the best shape on the way; of equal ones, the latest */
+  /** Changes the shape until no demand is left. Returns the best shape on the way, and the latest in a tie. */
   private *repaired(first: Shape, kept: readonly Change[] = []): Steps<Tried> {
     const made = new Set(kept.map(keyOf))
     let latest = yield* this.attempt(first)
@@ -178,8 +178,8 @@ export class Search {
       .filter(path => !shape.has(path) && !demanded.some(([other]) => other === path || isBelow(path, other)))
       .map((path): Change => [path, guess(path, hints)])
     const repairs = [...missing.filter(isNew), ...demanded, ...outcome.neededRows.filter(isNew)]
-    // A list needs an item, or the code for its items does not run. An object needs a field, or its copies are not
-    // recognised.
+    // A list needs an item, or the code for its items does not run. An object needs a field, or the watcher cannot
+    // recognise its copies.
     const next = changed(shape, repairs)
     const fillings = [...next].flatMap(([path, { is }]): readonly Change[] => {
       if ([...next.keys()].some(other => isBelow(other, path))) return []
@@ -201,7 +201,7 @@ export class Search {
     return before !== undefined && isLeaf(field) && typeof leafValue(field, 1) === typeof leafValue(before, 1)
   }
 
-  /** Follows every idea that leads to code which has not run yet, since a first step is often no better than none. */
+  /** Follows every idea that reaches new code, since an improvement often takes more than one change. */
   private *improved(first: Tried): Steps<Tried> {
     let best = (this.best = first)
     const covered = new Set(first.outcome.coverage)
@@ -223,7 +223,7 @@ export class Search {
       const other = yield* this.repaired(shape, idea)
       const isNew = [...other.outcome.coverage].some(place => !covered.has(place))
       for (const place of other.outcome.coverage) covered.add(place)
-      // A warning about an unexpected value is more code, too.
+      // An expected value gets a bonus, because the warning about an unexpected value also adds coverage.
       const isExpected =
         this.works(other) &&
         idea[0]![1].is === 'constant' &&
@@ -238,7 +238,7 @@ export class Search {
     return best
   }
 
-  /** What the service has suggested, the most promising first. */
+  /** Yields the changes that the service's behaviour suggests, the most promising first. */
   private *ideasOf(tried: Tried): Iterable<readonly Change[]> {
     const { shape, outcome } = tried
     const { hints, ideas = [] } = this.options
@@ -259,7 +259,7 @@ export class Search {
     for (const [path] of fields.filter(([one]) => !isBelow(one, 'rows')).slice(0, 2)) yield [[path, ABSENT]]
   }
 
-  /** For when nothing says what is wrong. */
+  /** Yields blind changes, for when nothing says what is wrong with the record. */
   private *guessesOf({ shape, outcome }: Tried): Iterable<readonly Change[]> {
     if (!outcome.isParsed || outcome.reads.size === 0) yield [['value', text(ID)]]
     const read = [...outcome.reads].filter(path => shape.has(path) && !isBelow(path, 'rows')).toReversed()
@@ -276,7 +276,7 @@ export class Search {
       for (const { path, forms } of leaves) if (index < forms.length) yield [[path, forms[index]!]]
   }
 
-  /** @returns undefined if no variant of the shape works for record after record */
+  /** Shortens the shape. Returns undefined if no variant of it works for consecutive records. */
   private *finished(best: Tried): Steps<Tried | undefined> {
     const isAsGood = (other: Tried): boolean =>
       this.rank(other) >= this.rank(best) && other.outcome.coverage.size >= best.outcome.coverage.size * 0.9
@@ -312,7 +312,7 @@ export class Search {
     for (const shape of variants) {
       const [steady, places] = yield* this.repeated(shape)
       if (steady === undefined || !carriesId(without(shape, [PROBE_HEADER]))) continue
-      // A service may decide by chance, so that its records reach different places.
+      // A service may decide at random, so that its records reach different sinks.
       if (places >= regularPlaces(this.options.topic, best.outcome).length) return steady
       some ??= steady
       if (shape === best.shape) break
@@ -320,7 +320,7 @@ export class Search {
     return some
   }
 
-  /** Records with another word in a field that the service compares, if they work and reach other code or rows. */
+  /** Finds other kinds of event by trying each string with which the service compares a field. */
   private *otherKinds(main: Tried): Steps<readonly Tried[]> {
     const kinds: Tried[] = []
     const covered = new Set(main.outcome.coverage)
@@ -328,12 +328,12 @@ export class Search {
     for (const [path, words] of this.compared) {
       const present = main.shape.get(path)
       if (present?.is !== 'constant' || !isOfRecord(path)) continue
-      // The set grows, since a chain of comparisons ends at the first one that holds.
+      // The set grows during the loop, since each experiment may get further along a chain of comparisons.
       for (const word of words) {
         const change: Change = [path, constant(word)]
         if (word === present.value || !this.mayChange(change) || kinds.length + 1 >= MAX_KINDS) continue
         this.limit = this.experiments + EXPERIMENTS_FOR_KIND
-        // An event that creates a row must not find it.
+        // The first attempt has no seeded rows, because an event that creates a row must not find it there.
         let other = yield* this.repaired(changed(without(main.shape, ['rows']), [change]), [change])
         const missed = other.outcome.missedRows.flat()
         if (main.shape.has('rows') && (!isClean(other) || missed.length > 0))
@@ -350,7 +350,7 @@ export class Search {
     return kinds
   }
 
-  /** Two records, of which the second must not overwrite the first. Without a key of their own they share one. */
+  /** Sends two records, and checks that the second does not overwrite the first. Keyless records get one key. */
   private *repeated(shape: Shape): Steps<readonly [Tried | undefined, number]> {
     const fed = shape.has('key') ? shape : changed(shape, [['key', constant('k1')]])
     const first = yield* this.attempt(fed)
@@ -374,12 +374,12 @@ export class Search {
     const { shape, outcome } = tried
     const base = this.rank(tried) * 10_000 + outcome.coverage.size - outcome.objections.length * OBJECTION_COST
     if (this.works(tried)) return base - fieldsOf(shape, 'rows').length * ROW_COST
-    // The code that turns a record away is code, too: leaving out what the service wants is no progress by itself.
+    // Rejecting a record also adds coverage, so each omitted field that the service reads costs a point.
     return base - [...outcome.reads].filter(path => shape.get(path) === ABSENT).length
   }
 }
 
-/** A feed is refused without it. */
+/** A feed is refused unless some field of its records contains the id. */
 const carriesId = (shape: Shape): boolean =>
   [...shape].some(([path, { is }]) => (is === 'id' || is === 'text') && !isBelow(path, 'rows'))
 
@@ -388,7 +388,7 @@ const keyOf = (changes: Change | readonly Change[]): string => JSON.stringify(ch
 const without = (shape: Shape, paths: readonly Path[]): Shape =>
   new Map([...shape].filter(([path]) => !paths.some(gone => path === gone || isBelow(path, gone))))
 
-/** One for each field, with all that is said of it. */
+/** Merges the demands into a single demand for each field. */
 function merged(demands: readonly Demand[]): readonly Demand[] {
   const byPath = new Map<Path, Demand>()
   for (const demand of demands) {

@@ -1,9 +1,14 @@
-/** Writes the `seed` of the service: the rows without anything of a record, and the rows that records share. */
+/**
+ * Generates the service's `seed` in the config that `trial init` writes. That seed holds the database rows that belong
+ * to no single record: constant rows, and the rows of entities that several records share.
+ */
 import type { Draft } from '../draft.ts'
 import { type EntityRow, entityRowCode, FeedCode, seedCode } from './feed-code.ts'
 import { codeOf, type RecordKind } from './record-plan.ts'
 
-/** @param learned if these need constant rows, they replace the constant rows of the draft */
+/**
+ * @param learned newly learned kinds of record. If they need constant rows, those replace the draft's constant rows.
+ */
 export function withServiceSeed(draft: Draft, learned: readonly RecordKind[] = []): Draft {
   const seededKinds = learned.some(({ rows }) => rows.some(row => row.isShared)) ? learned : draft.seededKinds
   const kinds = seededKinds ?? []
@@ -39,8 +44,8 @@ function mergedRows(earlier: readonly EntityRow[], later: readonly EntityRow[]):
 }
 
 /**
- * A row of two feeds needs the columns of both, and each number must be enough for both. Where other values differ,
- * the feed that takes most from the row decides.
+ * Merges a row that two feeds need. It gets the columns of both, and the larger of two numbers. Where other values
+ * differ, the row with the largest number wins, since its feed takes most from the row.
  */
 function mergedRow(earlier: EntityRow, later: EntityRow): EntityRow {
   const [deciding, other] = largestNumber(later) > largestNumber(earlier) ? [later, earlier] : [earlier, later]
@@ -65,7 +70,7 @@ function isSameRow(one: EntityRow, other: EntityRow): boolean {
   return one.table === other.table && common.length > 0 && agree
 }
 
-/** The rows of each kind have parents before their children, and so has the result. */
+/** Orders the tables so that parents come before their children, as they do in the rows of each kind. */
 function tablesInOrder(kinds: readonly RecordKind[]): readonly string[] {
   const orders = kinds.map(({ rows }) => [...new Set(rows.map(({ table }) => table))])
   const seen = new Set<string>()

@@ -1,21 +1,21 @@
 /**
- * The shape of a topic's records: a flat list of fields by their paths, below the roots `value`, `key`, `headers`,
- * `rows` (what the database must hold for each record, by table and column) and `responses` (of hosts outside, by
- * call).
+ * Defines a shape: the template from which `trial init` builds a test record for any record id. A shape is a flat map
+ * from paths to fields. Its roots are `value`, `key`, `headers`, `rows` (what the database must hold for each record,
+ * by table and column) and `responses` (what external HTTP hosts must answer, by call).
  */
 
 export type Constant = string | number | boolean | null
 
 export type Field =
-  /** `json`: an object inside a string. `absent`: the service reads it, but does better without. */
+  /** `json` is an object encoded in a string. `absent` is a field that the service reads, but that is best omitted. */
   | { readonly is: 'object' | 'list' | 'json' | 'absent' }
-  /** The id, as a number. */
+  /** The record's id, as a number. */
   | { readonly is: 'id' }
   | { readonly is: 'constant'; readonly value: Constant }
   /** A string in which `ID` stands for the id. */
   | { readonly is: 'text'; readonly template: string }
 
-/** Names with a tab between them, since names may have dots. The item of a list has the name `0`. */
+/** The names of a path are joined by tabs, since names may contain dots. The item of a list has the name `0`. */
 export type Path = string
 export type Shape = ReadonlyMap<Path, Field>
 export type Change = readonly [Path, Field]
@@ -30,20 +30,20 @@ export const pathOf = (...names: readonly PropertyKey[]): Path => names.map(Stri
 export const namesOf = (path: Path): readonly string[] => path.split('\t')
 export const parentOf = (path: Path): Path => path.slice(0, Math.max(0, path.lastIndexOf('\t')))
 export const isBelow = (path: Path, above: Path): boolean => path.startsWith(`${above}\t`)
-/** For an item, the name of its list in the singular. */
+/** Returns the last name of a path. For the item of a list, that is the name of the list in the singular. */
 export const nameOf = (path: Path): string =>
   path.endsWith('\t0') ? nameOf(parentOf(path)).replace(/s$/, '') : namesOf(path).at(-1)!
 
 export const isLeaf = ({ is }: Field): boolean => is === 'id' || is === 'constant' || is === 'text'
 export const isSame = (a: Field | undefined, b: Field | undefined): boolean => JSON.stringify(a) === JSON.stringify(b)
 
-/** A response depends on its call only, which need not have the id. */
+/** Replaces the id by a constant. A response depends only on its call, which need not contain the id. */
 function withoutId(field: Field): Field {
   if (field.is !== 'text') return field.is === 'id' ? constant(7) : field
   return constant(field.template.replace(`a${ID}-`, 'a0000007-').replaceAll(ID, '7'))
 }
 
-/** Makes the objects and lists above a field, and removes what was below it. */
+/** Applies changes to a copy of a shape. Missing parents are created, and children that no longer fit are removed. */
 export function changed(shape: Shape, changes: readonly Change[]): Shape {
   const next = new Map(shape)
   const set = (path: Path, field: Field): void => {
@@ -64,7 +64,7 @@ export function changed(shape: Shape, changes: readonly Change[]): Shape {
   return next
 }
 
-/** The fields directly below a path that are not absent, by their names. */
+/** Returns the name and path of each field directly below a path, except for absent fields. */
 export const fieldsOf = (shape: Shape, path: Path): readonly (readonly [string, Path])[] =>
   [...shape].flatMap(([inner, { is }]) =>
     is !== 'absent' && parentOf(inner) === path ? [[inner.slice(path.length + 1), inner] as const] : [],
@@ -75,7 +75,7 @@ export function leafValue(field: Field, id: number): Constant | undefined {
   return field.is === 'id' ? id : field.is === 'constant' ? field.value : undefined
 }
 
-/** What the record with this id holds at a path. */
+/** Returns the value that the record with this id holds at a path. */
 export function valueAt(shape: Shape, path: Path, id: number): unknown {
   const field = shape.get(path) ?? ABSENT
   if (field.is === 'absent' || isLeaf(field)) return leafValue(field, id)
@@ -84,7 +84,7 @@ export function valueAt(shape: Shape, path: Path, id: number): unknown {
   return field.is === 'json' ? JSON.stringify(Object.fromEntries(entries)) : Object.fromEntries(entries)
 }
 
-/** `order.lines[].sku`, `header type` */
+/** Formats a path for the user, as in `order.lines[].sku` or `header type`. */
 export function shownPath(path: Path): string {
   const [root, ...names] = namesOf(path)
   const shown = names.join('.').replace(/\.0(?=\.|$)/g, '[]')

@@ -1,4 +1,7 @@
-/** What a record that works may do without, so that the config stays short. */
+/**
+ * Suggests how to simplify a record shape that already works, so that the config that `trial init` writes stays short.
+ * The search (search.ts) tests each suggestion against the service.
+ */
 import { isIdentity } from './demands.ts'
 import type { Tried } from './search.ts'
 import {
@@ -18,10 +21,12 @@ import {
   type Shape,
 } from './shape.ts'
 
-/** Tells the copies of the headers from other objects. */
+/** This header lets the watcher tell copies of the headers from other objects. */
 export const PROBE_HEADER = pathOf('headers', 'trial-probe')
 
-/** Those that a record may do without. Identities stay: a service may drop duplicates by them. */
+/**
+ * Returns the fields that may be unnecessary. Identifiers that the service reads stay, as it may deduplicate by them.
+ */
 export function spareFields(best: Tried, wanted: ReadonlySet<Path>, isFixed: boolean): readonly Path[] {
   const { shape } = best
   const isNeeded = ([path, field]: Change): boolean =>
@@ -34,7 +39,7 @@ export function spareFields(best: Tried, wanted: ReadonlySet<Path>, isFixed: boo
     )
   const spare = [...shape].filter(([path, field]) => {
     if (path === 'key' || (parentOf(path) === 'headers' && path !== PROBE_HEADER)) return !isNeeded([path, field])
-    // Without a number that it reads, a service goes on with NaN.
+    // Numbers that the service reads stay, because without them it would carry on with NaN.
     if (isBelow(path, 'responses')) return !path.endsWith('\t0') && !holdsReadNumber(path)
     if (parentOf(path) === 'rows') return fieldsOf(shape, path).some(([, one]) => shape.get(one)!.is !== 'constant')
     if (!isBelow(path, 'value') || isFixed || field.is === 'absent' || path.endsWith('\t0')) return false
@@ -44,7 +49,9 @@ export function spareFields(best: Tried, wanted: ReadonlySet<Path>, isFixed: boo
   return spare.slice(0, 60).map(([path]) => path)
 }
 
-/** Strings carry the id so that they are recognised. Those that name nothing can be the same in all records. */
+/**
+ * Turns strings that identify nothing into constants. They only contained the id so that the search could trace them.
+ */
 export function plainTexts({ shape }: Tried): readonly Change[] {
   return [...shape].flatMap(([path, field]): readonly Change[] => {
     const name = nameOf(path)

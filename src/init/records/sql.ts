@@ -1,11 +1,14 @@
-/** Finds tables, columns and values in a statement. It follows no more than comparisons and lists of values. */
+/**
+ * Extracts tables, columns and values from the SQL statements of a service, so that `trial init` can tell which rows a
+ * record needs. Only comparisons and lists of values are understood.
+ */
 import { classifySql, dialectOf } from '../../base/sql/classify.ts'
 import { isName } from '../../base/sql/tokens.ts'
 import type { EndedStatement } from '../../service/probe.ts'
 import { itemsIn, plainName, statementsOf, type ValuedToken } from '../parsers/sql.ts'
 
 export interface Assignment {
-  /** As the statement writes it. */
+  /** The name of the table, as the statement spells it. */
   readonly table: string
   readonly column: string
   readonly value: string
@@ -15,13 +18,13 @@ type Tokens = readonly ValuedToken[]
 
 const statementsIn = (sql: string) => classifySql(sql, dialectOf(sql))
 
-/** The tokens, and those within each pair of parentheses. */
+/** Returns the list of tokens, and the list within each pair of parentheses. */
 const levelsOf = (tokens: Tokens): readonly Tokens[] => [
   tokens,
   ...tokens.flatMap(({ inner }) => (inner ? levelsOf(inner) : [])),
 ]
 
-/** The tables of a statement, each with the names that it has there and the tokens that follow it. */
+/** Returns the tables of a statement, each with its name and alias and the tokens that follow it. */
 const tablesIn = (statement: Tokens) =>
   levelsOf(statement).flatMap(tokens =>
     tokens.flatMap(({ word }, at) => {
@@ -43,22 +46,22 @@ const tablesIn = (statement: Tokens) =>
     }),
   )
 
-/** The first value of an expression. */
+/** Returns the first literal value in an expression. */
 const valueIn = (tokens: Tokens = []): string | undefined =>
   tokens.map(({ value, inner }) => value ?? valueIn(inner)).find(value => value !== undefined)
 
-/** The items of an array such as `{"a","b"}`, or else the value. */
+/** Splits an array literal such as `{"a","b"}` into its items. Any other value is a single item. */
 const itemsOf = (value: string): readonly string[] =>
   /^\{[^:{}]*\}$/.test(value) ? value.slice(1, -1).replaceAll('"', '').split(',') : [value]
 
-/** After an operator: a value, a list, or the arguments of a function such as `ANY` or `lower`. */
+/** Reads the values after an operator: a literal, a list, or the arguments of a function such as `ANY` or `lower`. */
 function comparedIn([first, second]: Tokens): readonly string[] {
   if (first?.value !== undefined) return [first.value]
   const list = first?.inner ?? (isName(first) ? second?.inner : undefined)
   return list === undefined || list[0]?.word === 'SELECT' ? [] : itemsIn(list).flatMap(([item]) => item?.value ?? [])
 }
 
-/** @param isCondition the tokens stand after WHERE, or else only those count that follow one */
+/** @param isCondition whether all tokens are part of a condition. If not, only the tokens after a WHERE count. */
 function equalities(statement: Tokens, tokens: Tokens, isCondition: boolean): readonly Assignment[] {
   const where = isCondition ? 0 : tokens.findIndex(({ word }) => word === 'WHERE')
   return tokens.flatMap(({ word, inner }, at) => {
@@ -77,11 +80,11 @@ function equalities(statement: Tokens, tokens: Tokens, isCondition: boolean): re
   })
 }
 
-/** What a row must hold for a SELECT, UPDATE or DELETE to find it. */
+/** Returns the values that a row must hold for a SELECT, UPDATE or DELETE to find it. */
 export const conditionsOf = (sql: string): readonly Assignment[] =>
   statementsIn(sql)[0]?.verb === 'INSERT' ? [] : statementsOf(sql).flatMap(tokens => equalities(tokens, tokens, false))
 
-/** Every value that a statement gives to a column or compares with one. Of several rows, those of the first. */
+/** Returns each value that a statement assigns to a column or compares with one. Only an INSERT's first row counts. */
 export const assignmentsOf = (sql: string): readonly Assignment[] =>
   statementsOf(sql).flatMap(statement => {
     const inserted = tablesIn(statement).flatMap(({ table, word, rest }) => {
@@ -106,7 +109,7 @@ export const writtenTable = (sql: string): string | undefined =>
     .flatMap(({ writes }) => writes)
     .find(({ name }) => name !== '')?.text
 
-/** What a statement to any database writes. A claim is no side effect. */
+/** Returns the sink that a statement writes to, in any database. A claim, such as taking a lock, is no side effect. */
 export function placeOf({ sql, place, isClaim }: EndedStatement): string | undefined {
   if (place !== undefined) return isClaim === true ? undefined : (place ?? undefined)
   return writtenTable(sql) && `table ${writtenTable(sql)}`

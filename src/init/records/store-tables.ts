@@ -1,4 +1,7 @@
-/** The MySQL or MongoDB of a probed service, in the terms that tables.ts has for PostgreSQL. */
+/**
+ * Lets `trial init` read the columns of a service's MySQL database, and seed rows in MySQL or MongoDB, while it probes
+ * the service with records. tables.ts defines the interface, and implements it for PostgreSQL.
+ */
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { literalOf, quoted, type Row } from '../../service/databases/mysql/values.ts'
 import { STORE_TRIALS } from '../../service/databases/store-host.ts'
@@ -9,7 +12,7 @@ import { idsIn, type Trace } from '../../service/traces.ts'
 import { assignmentsOf } from './sql.ts'
 import type { Column, ProbedTables } from './tables.ts'
 
-/** Of the store that takes the seeds. */
+/** Returns the tables of the database that receives the seeded rows: MySQL if the service has it, or else MongoDB. */
 export function storeTablesIn(outside: ReadonlyOutside): ProbedTables | undefined {
   const [mysql, mongodb] = ['mysql', 'mongodb'].map(name => STORE_TRIALS.in(outside).get(name)?.host)
   return mysql ? new MysqlTables(mysql.server) : mongodb && new Documents(mongodb.server)
@@ -35,7 +38,7 @@ abstract class StoreTables {
       this.server.seed([step])
       return true
     } catch (error) {
-      // By its field: the config may have loaded this package a second time.
+      // `instanceof` would not do, because the config may have loaded this package a second time.
       if (!('mayPass' in (error as Error))) throw error
       if (!/duplicate (?:entry|key)/i.test((error as Error).message)) this.refusal = (error as Error).message
       return false
@@ -43,7 +46,7 @@ abstract class StoreTables {
   }
 }
 
-/** Has no columns, and the commands themselves tell what a record has written. */
+/** MongoDB has no columns to look up, and its commands already tell what a record has written. */
 class Documents extends StoreTables implements ProbedTables {
   readonly hasDocuments = true
   nameOf = (): undefined => undefined
@@ -73,7 +76,7 @@ const TYPES: readonly (readonly [RegExp, string])[] = [
   [/^time/, 'time'],
   [/^(?:json|longtext)/, 'json'],
 ]
-/** A value does not fit its column. */
+/** MySQL reports these error codes when a value does not fit its column. */
 const MISFITS = /^(?:1264|1265|1292|1366|1406|3140|3819|4025)$/
 
 class MysqlTables extends StoreTables implements ProbedTables {
@@ -115,12 +118,12 @@ class MysqlTables extends StoreTables implements ProbedTables {
 }
 
 function columnOf({ name, kind, type, size, nullable, extra, indexed, link, parent, target, ...row }: Row): Column {
-  // MariaDB has the default as SQL, MySQL as its value.
+  // MariaDB gives a column's default as SQL text, and MySQL gives its value.
   const preset = row['preset'] === null || row['preset'] === 'NULL' ? undefined : String(row['preset'])
   const own = TYPES.find(([pattern]) => pattern.test(String(type)))?.[1] ?? 'string'
   const isGenerated = /(?:virtual|stored) generated/i.test(String(extra))
   const labels = kind === 'enum' ? [...String(type).matchAll(/'([^']*)'/g)].map(([, word]) => word) : []
-  // MySQL takes no time that ends with Z.
+  // MySQL rejects a timestamp that ends with Z.
   const options = own === 'timestamp' ? ['2026-01-01 00:00:00'] : labels
   const largest = kind === 'tinyint' ? 127 : kind === 'smallint' ? 32_767 : undefined
   return {

@@ -1,4 +1,7 @@
-/** The PostgreSQL of a probed service: what its catalogue says of columns, and the rows that carry an id. */
+/**
+ * Gives `trial init` access to a service's PostgreSQL database while it probes the service with records. It reads the
+ * constraints of columns from the catalogue, seeds rows, and finds the rows that contain a record's id.
+ */
 import type { POSTGRES_DATABASE } from '../../service/databases/postgres-host.ts'
 import type { Trace } from '../../service/traces.ts'
 import { flatTokens, statementsOf } from '../parsers/sql.ts'
@@ -10,18 +13,18 @@ type PostgresValue = PostgresRow[string]
 
 export interface Column {
   readonly name: string
-  /** What a value for it must be. */
+  /** The constraints on the column's values. */
   readonly demand: Omit<Demand, 'path'>
-  /** NOT NULL without a default. */
+  /** Whether the column is NOT NULL and has no default. */
   readonly isRequired: boolean
   readonly isPrimary: boolean
   readonly isUnique: boolean
-  /** It takes no value. */
+  /** Whether the database computes the value, so that an INSERT cannot give one. */
   readonly isGenerated: boolean
-  /** If it is a string. */
+  /** The column's default, if that is a string. */
   readonly preset: string | undefined
   readonly parent: { readonly table: string; readonly column: string } | undefined
-  /** Names of its constraints. */
+  /** The names of the column's constraints. */
   readonly constraints: readonly string[]
 }
 
@@ -42,10 +45,10 @@ const TABLES = `select c.oid::regclass::text as name from pg_class c join pg_nam
 
 type Constraint = Readonly<Record<'name' | 'kind' | 'text' | 'table' | 'column', string>>
 
-/** The database that takes the seeds of a probed service. */
+/** The database that receives the seeded rows of a probed service. */
 export interface ProbedTables extends Pick<Tables, 'refusal' | 'nameOf' | 'columnsOf' | 'rowsWith' | 'insert'> {
   readonly hasDocuments?: boolean
-  /** The fields that PostgreSQL has for the same error. */
+  /** Translates an error into the fields that PostgreSQL would send for the same error. */
   inTermsOfPostgres?(sql: string, error: ReadonlyMap<string, string>): ReadonlyMap<string, string>
 }
 
@@ -59,7 +62,7 @@ export class Tables {
     this.database = database
   }
 
-  /** The shortest spelling of a table, as SQL; undefined: there is none. */
+  /** Returns the shortest SQL spelling of a table's name, or undefined if there is no such table. */
   nameOf(written: string): string | undefined {
     return (this.query('select to_regclass($1)::text as name', [written])?.[0]?.['name'] as string | null) ?? undefined
   }
@@ -82,7 +85,7 @@ export class Tables {
     return rows.map(({ place, text }) => ({ place: String(place), text: String(text) }))
   }
 
-  /** @returns what removes the row again; undefined: it was refused, or is there already */
+  /** @returns a function that removes the row again, or undefined if the row was refused or already exists */
   insert(table: string, row: Readonly<Record<string, PostgresValue>>): (() => void) | undefined {
     const names = Object.keys(row).map(name => `"${name.replaceAll('"', '""')}"`)
     const values = names.map((_, index) => `$${index + 1}`)
@@ -96,7 +99,7 @@ export class Tables {
     try {
       return this.database.query(sql, values)
     } catch (error) {
-      // By its name: the config may have loaded this package a second time.
+      // `instanceof` would not do, because the config may have loaded this package a second time.
       if ((error as Error).name !== 'PostgresError') throw error
       this.refusal = (error as Error).message
       return undefined
@@ -104,20 +107,20 @@ export class Tables {
   }
 }
 
-/** What CHECK constraints demand, from their text as `pg_get_constraintdef` writes it. */
+/** Extracts limits, allowed values and patterns from CHECK constraints, as `pg_get_constraintdef` prints them. */
 export function checksOf(definitions: readonly string[]) {
   const tokens = definitions
     .flatMap(text => statementsOf(text, 'postgres').flatMap(flatTokens))
     .filter(({ inner }) => inner === undefined)
-  // PostgreSQL writes a cast to a type of text after each string.
+  // PostgreSQL prints a cast to a text type after each string.
   const strings = tokens.flatMap(({ value }, at) =>
     ['TEXT', 'CHARACTER', 'BPCHAR', 'CITEXT'].includes(tokens[at + 3]?.word ?? '') ? (value ?? []) : [],
   )
-  // The lexer gives each sign of an operator as a token.
+  // The lexer makes a separate token of each character of an operator.
   const valuesAfter = (...operator: readonly string[]): readonly string[] =>
     tokens.flatMap(({ value }, at) => {
       const [before, ...signs] = tokens.slice(Math.max(0, at - operator.length - 1), at).map(({ word }) => word)
-      // After one of these, the signs end a longer operator, such as `<>`, `->`, or `~~` for LIKE.
+      // After one of these characters, the match is only the end of a longer operator, such as `<>`, `->` or `~~`.
       return value !== undefined && signs.join() === operator.join() && !'<>!~-'.includes(before!) ? value : []
     })
   const numberAfter = (...operator: readonly string[]): number | undefined =>

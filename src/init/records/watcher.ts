@@ -1,7 +1,7 @@
 /**
- * Watches what a service does with one record: which fields it reads and misses, as what it uses them, and with what it
- * compares them. Instrumented code calls these methods; each returns its first argument. A field is recognised by its
- * value.
+ * Observes what a service does with one test record of `trial init`: which fields it reads or misses, as which types it
+ * uses them, and with what it compares them. The code that instrument.ts inserts calls these methods, and those that
+ * wrap an expression return its value. The watcher recognises a field of the record by its value.
  */
 import { isUserPath } from '../../../workloads/user/scripts/user-place.ts'
 import { complaintsIn, type Foreign, namedInText, requiredBy } from './complaints.ts'
@@ -22,36 +22,36 @@ import {
   valueAt,
 } from './shape.ts'
 
-/** A demand or a content that may lead further, or not. */
+/** A constraint or value that is worth trying. Unlike a demand, it is not known to be required. */
 export type Idea = Demand & { readonly field?: Field }
 
 const MAX_OPTIONS = 40
-/** A larger one is an upper limit, which no made-up string reaches. */
+/** A longer length in a comparison is taken for an upper limit, which no generated string reaches. */
 const MAX_LENGTH = 64
-/** What loggers, promises and conversions ask of any object, and methods by which code tells objects apart. */
+/** These properties are not fields of a record: loggers, promises and type checks look for them on any object. */
 const NO_FIELDS = /^(?:then|toJSON|constructor|length|inspect|stack|get[A-Z]\w*|\d+|[_$].*[_$])$/
-/** Libraries that read the fields which the service names, as in `@Payload('sku')`. */
+/** These libraries read fields on the service's behalf, as in `@Payload('sku')`. */
 const ACCESSORS = /[\\/]node_modules[\\/](?:lodash|ramda|underscore|@nestjs[\\/].*rpc-params-factory)/
 
 export class Watcher {
   readonly demands: Demand[] = []
   readonly ideas: Idea[] = []
-  /** Fields that the service's own code has asked for, also missing ones. */
+  /** The fields that the service's code has read, including missing fields. */
   readonly reads = new Set<Path>()
-  /** Places in the code that ran before anything failed. */
+  /** The code positions that ran before anything failed. */
   readonly coverage = new Set<number | string>()
   readonly errors: unknown[] = []
-  /** Fields of which the service has noted that they are wrong, and has gone on checking. */
+  /** The fields for which the service has added an item to a list of errors. */
   readonly objections: Path[] = []
   isParsed = false
-  /** What a validator was given last. */
+  /** The value that was last passed to a validator. */
   private subject: unknown = {}
   private readonly shape: Shape
   private readonly id: number
-  /** Paths by the values there; strings in lower case, since services normalise them. */
+  /** Maps each value to the paths that hold it. Strings are in lower case, since services normalise them. */
   private readonly leaves = new Map<unknown, Path[]>()
   private readonly objects: (readonly [Path, Foreign])[] = []
-  /** Objects of the record and their copies; undefined: it is neither. */
+  /** Maps the record's objects and their copies to their paths, and other objects to undefined. */
   private readonly paths = new WeakMap<object, Path | undefined>()
   private readonly methods = new Set<Path>()
   private operand: unknown
@@ -78,7 +78,7 @@ export class Watcher {
     return path === undefined ? [] : [path]
   }
 
-  /** The value for the service: it tells of the fields that it lacks. */
+  /** Wraps the objects of a value in proxies, which note when the service reads a missing field. */
   watched(value: Foreign, path: Path): Foreign {
     if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return value
     for (const name of Object.keys(value)) value[name] = this.watched(value[name], pathOf(path, name))
@@ -96,12 +96,15 @@ export class Watcher {
     return given
   }
 
-  /** For a client that gives the headers in a form of its own. */
+  /** Registers an object as a copy of a field, for a client that passes headers in another form, such as a Map. */
   alias(copy: object, path: Path): void {
     this.paths.set(copy, path)
   }
 
-  /** Stands in for `JSON.parse`. @param fed the value of the record */
+  /**
+   * Replaces `JSON.parse` during an experiment.
+   * @param fed the text of the record's value
+   */
   parsed(source: unknown, parse: () => unknown, fed: string): unknown {
     const written = Buffer.isBuffer(source) ? source.toString() : source
     if (typeof written !== 'string') return parse()
@@ -157,7 +160,7 @@ export class Watcher {
     return value
   }
 
-  /** `typeof tested() === type` */
+  /** Observes the comparison `typeof tested() === type`. */
   typed<T>(type: T, tested: () => unknown, place: number): T {
     this.ran(place)
     const value = attempt(tested)
@@ -170,7 +173,7 @@ export class Watcher {
     return (this.operand = value)
   }
 
-  /** The other side of `===` and its like. */
+  /** Observes the right operand of an equality test such as `===`, after `left` has noted the left operand. */
   right<T>(value: T): T {
     this.offerLength(value, [0])
     this.offer(this.operand, [value])
@@ -178,7 +181,7 @@ export class Watcher {
     return value
   }
 
-  /** The other side of `<` and its like. */
+  /** Observes the right operand of an ordering comparison such as `<`. */
   bound<T>(value: T): T {
     this.offerLength(value, [1, -1])
     for (const [one, other] of [
@@ -192,7 +195,7 @@ export class Watcher {
     return value
   }
 
-  /** A key that is looked up in a table, a list, the cases of a `switch`, a pattern or a string. */
+  /** Observes a key that is looked up in an object, a list, the cases of a `switch`, a pattern or a string. */
   among<T>(key: T, container: () => unknown): T {
     const within: Foreign = attempt(container)
     if (within === undefined || within === null) return key
@@ -207,13 +210,13 @@ export class Watcher {
     return key
   }
 
-  /** The result of a function that is named after a format, such as `isEmail`. */
+  /** Observes the result of a function that is named after a format, such as `isEmail`. */
   tested<T>(result: T, given: () => unknown, type: string): T {
     if (result === false) for (const path of this.pathsOf(attempt(given))) this.ideas.push({ path, type })
     return result
   }
 
-  /** An item for a list of errors. Such a check runs more code for a wrong field than for a right one. */
+  /** Observes a push to a list of errors, and blames the field read last. Coverage alone would reward the error. */
   objected<T>(complaint: T): T {
     if (this.latest !== undefined) this.objections.push(this.latest)
     return complaint
@@ -227,7 +230,10 @@ export class Watcher {
     if (complaints.length === 0) this.complained(attempt(() => String((error as Error).message ?? error)) ?? '')
   }
 
-  /** mongoose names the fields of its document, and the driver does not say which value is no ObjectId. */
+  /**
+   * Derives demands from MongoDB errors. mongoose names the fields of its document, not those of the record, and the
+   * driver does not say which value is an invalid ObjectId.
+   */
   private ofDocuments(error: unknown): readonly Demand[] {
     const own = [...this.shape].filter(([path]) => isBelow(path, 'value'))
     if (/\b24[ -](?:character )?hex/.test(String(error)))
@@ -240,7 +246,7 @@ export class Watcher {
     })
   }
 
-  /** Reads a message or a log. An ORM names its own fields there, which most records call the same. */
+  /** Derives demands from an error message or a log. An ORM's field names usually match those of the record. */
   complained(message: string): void {
     for (const { name, type, isMissing } of namedInText(message)) {
       const held = [...this.shape.keys()].filter(path => isBelow(path, 'value') && nameOf(path) === name)
@@ -259,15 +265,16 @@ export class Watcher {
     return (error: unknown) => (this.caught(error), handler(error))
   }
 
-  /** An argument of a function that may be a validator. */
+  /** Observes an argument of a function that may be a validator. */
   checked<T>(value: T, index: number): T {
     if (index === 0 || this.sourceOf(value) !== undefined) this.subject = value
     return value
   }
 
   /**
-   * A validator names places in what it was given: the record, a part of it, or an object that is made of parts.
-   * @param demands with paths below the empty name
+   * Translates the paths in a validator's demands into paths of the record. The validator may have been given the
+   * record, a part of it, or an object assembled from parts.
+   * @param demands their paths are relative to `subject`, and begin with an empty name
    */
   located(demands: readonly Demand[], subject: unknown): readonly Demand[] {
     return demands.flatMap(demand => {
@@ -286,7 +293,10 @@ export class Watcher {
     return paths.find(path => this.reads.has(path)) ?? (typeof value === 'object' ? paths[0] : undefined)
   }
 
-  /** @param involved the validator, and what it was given */
+  /**
+   * Observes the result of a validator.
+   * @param involved returns the validator and its arguments
+   */
   validated<T>(result: T, involved: () => readonly Foreign[]): T {
     const { subject } = this
     const take = (said: Foreign): void => {
@@ -307,7 +317,7 @@ export class Watcher {
     this.ran(name)
   }
 
-  /** Other strings and numbers may equal that of a field by chance. */
+  /** Returns whether a string surely comes from this experiment. Other values may equal a field by chance. */
   private isMarked(value: unknown): boolean {
     if (typeof value !== 'string') return false
     return value.includes(String(this.id)) || (value.endsWith('-7') && this.leaves.has(value))
@@ -323,10 +333,10 @@ export class Watcher {
 
   private offer(value: unknown, others: readonly unknown[]): void {
     if (typeof value === 'object' && !Buffer.isBuffer(value)) return
-    // What has an id in it comes from this record or an earlier one.
+    // A value that contains an id comes from this record or an earlier one, and is not a constant of the service.
     const options = others.filter(isConstant).filter(one => one !== value && one !== '' && !/1\d{6}/.test(String(one)))
     for (const path of this.pathsOf(value)) {
-      // A seeded row is read without a proxy, so only this shows that the service has got further.
+      // A seeded row is read without a proxy, so only this comparison shows that the service has got further.
       if (path.startsWith('rows')) this.ran(path)
       for (const option of options.slice(0, MAX_OPTIONS)) this.ideas.push({ path, field: constant(option) })
     }
@@ -342,7 +352,7 @@ function keysOf(container: Foreign): readonly unknown[] {
   return Object.keys(container)
 }
 
-/** As a spread, a validator or a transformer makes it: with the same values, and with fewer fields or with more. */
+/** Recognises a copy made by a spread or a validator: it shares a value, and has a subset or superset of the fields. */
 function isCopy(value: Foreign, original: Foreign): boolean {
   const valueOf = (name: string): unknown => Object.getOwnPropertyDescriptor(value, name)?.value
   const own = Object.keys(original)
@@ -353,7 +363,7 @@ function isCopy(value: Foreign, original: Foreign): boolean {
   return own.every(name => names.includes(name)) || names.every(name => own.includes(name))
 }
 
-/** What the watcher evaluates on its own must not disturb the service. */
+/** Swallows errors, because an expression that only the watcher evaluates must not disturb the service. */
 function attempt<T>(code: () => T): T | undefined {
   try {
     return code()
@@ -362,7 +372,7 @@ function attempt<T>(code: () => T): T | undefined {
   }
 }
 
-/** The file of the code that has called this function. */
+/** Returns the file of the code that called the given function. */
 function callerOf(called: Function): string {
   const { prepareStackTrace, stackTraceLimit } = Error
   const holder: { stack?: readonly NodeJS.CallSite[] } = {}
