@@ -1,4 +1,8 @@
-/** The first draft for a real process, from its files, and the corrections by which it gets to read its topics. */
+/**
+ * Makes the first draft config of `trial init` for a service that runs as a real process, from the project's files.
+ * After each run of the draft it proposes a correction (databases, tables, topics, ports, a subcommand or variables),
+ * until the service consumes its topics.
+ */
 import type { PortProtocol } from '../../service/definition/definition.ts'
 import type { CommandSurvey, NetworkAbilities } from '../../subjects/process/command-survey.ts'
 import { OTHER_PROTOCOLS } from '../../service/runtime/routes.ts'
@@ -19,16 +23,16 @@ import { type FixedAddress, isLoopback, type Surroundings, surroundingsOf } from
 import { migrationToolsOf, NO_TABLE_SOURCES, type TableSource, tableSourcesOf } from './table-sources.ts'
 
 const MAX_FEEDS = 4
-/** Each costs a start of a process that may end for another reason. */
+/** Guesses are limited because each costs a start of a process that may be crashing for another reason. */
 const MAX_TABLE_GUESSES = 2
-/** Other subcommands are never tried, because one of them may delete data. */
+/** Matches subcommands that start a consumer. Others are never tried, because they may delete data. */
 const CONSUMING = String.raw`((?:(?:run|start)[-_])?(?:consumer?|worker|listen(?:er)?|subscriber?))`
 const SUBCOMMAND = new RegExp(`^${CONSUMING}$`)
-/** In a list of choices, or at the start of an indented line. */
+/** Matches such a subcommand in a usage text: in a list of choices, or at the start of an indented line. */
 const LISTED_SUBCOMMAND = new RegExp(String.raw`(?:[{,|<[']|^[ \t]+)${CONSUMING}(?=[,|}>\]']| {2}|\t|$)`, 'm')
 
 export interface Machine extends NetworkAbilities {
-  /** For `postgres: { server }`. Undefined: PGlite. */
+  /** The value for `postgres: { server }` in the config. If it is undefined, PGlite is used. */
   readonly postgres?: string | undefined
 }
 
@@ -42,10 +46,10 @@ export class CommandStart implements Learner {
   private untried: TableSource | undefined
   private source = 0
   private tableGuesses = 0
-  /** Refusals that other migrations have not changed. */
+  /** Error messages of refused drafts that stayed the same with other migrations, and so have another cause. */
   private readonly otherRefusals = new Set<string>()
   private subcommand: string | undefined
-  /** Each is proposed once: another learner may take it out. */
+  /** The topics that have been proposed. Each is proposed only once, because another learner may remove it. */
   private readonly known = new Set<string>()
   private readonly guessed = new Set<string>()
 
@@ -63,13 +67,13 @@ export class CommandStart implements Learner {
   private findTables(databases: readonly Database[]): void {
     this.sql = databases.find(one => one === 'postgres' || one === 'mysql')
     if (this.sql === undefined) return
-    // A migration tool has settings of its own, which may name the user's database.
+    // A migration tool needs network isolation, because its settings may name the user's real database.
     const isUsable = ({ setup }: TableSource): boolean => this.machine.canIsolate || setup === undefined
     this.sources = tableSourcesOf(this.found, this.surroundings.properties, this.sql, isUsable)
     this.untried = migrationToolsOf(this.found).find(one => !isUsable(one))
   }
 
-  /** A command that seems to create its tables, and that must not be tried without isolation. */
+  /** A command that seems to create the tables, but that must not be run without network isolation. */
   get untriedMigration(): readonly string[] | undefined {
     return this.untried?.setup
   }
@@ -78,7 +82,7 @@ export class CommandStart implements Learner {
     return this.machine.canIsolate
   }
 
-  /** The program that gets the requests of a draft. */
+  /** Returns the program that gets the HTTP requests of a draft. */
   mainOf(_draft: Draft): FoundCommand {
     return this.found
   }
@@ -92,7 +96,7 @@ export class CommandStart implements Learner {
     return this.source === 0 ? this.sources.first : this.sources.others()[this.source - 1]
   }
 
-  /** An address in its code for which a trial cannot stand in. */
+  /** A hard-coded address of another host, which a trial cannot redirect without network isolation. */
   get foreignAddress(): FixedAddress | undefined {
     if (this.machine.canIsolate) return undefined
     const { fixed } = this.surroundings
@@ -101,7 +105,7 @@ export class CommandStart implements Learner {
     )
   }
 
-  /** What the files alone tell. Its feeds have no records yet. */
+  /** Returns the draft that follows from the project's files alone. Its feeds have no records yet. */
   first(): Draft {
     const { name, folder, typedIn = folder } = this.found
     const { env, fixed, properties, databases, written } = this.surroundings
@@ -171,7 +175,7 @@ export class CommandStart implements Learner {
     return { draft: next, because: `with tables from ${this.tables!.from}` }
   }
 
-  /** A refusal has no code for its cause. If it stays the same with other migrations, these were not the cause. */
+  /** Tries other migrations after the draft was refused. If the error stays the same, the change is undone. */
   private afterRefusal(draft: Draft, message: string): Proposal | undefined {
     if ((this.tables!.migrations.length === 0 && !this.tables!.setup) || this.otherRefusals.has(message))
       return undefined
@@ -185,7 +189,7 @@ export class CommandStart implements Learner {
     return { ...this.withNextTables(draft), isKept }
   }
 
-  /** A program that compares the catalogue with its models, as Hibernate does, ends without a failed statement. */
+  /** Tries other tables after a crash, since a schema check such as Hibernate's fails without an SQL error. */
   private guessedTables(draft: Draft, observed: Observed): Proposal | undefined {
     const hasConnected = observed.process!.unusedDatabases?.includes(this.sql!) === false
     const [before, next] = [this.source, this.source + this.tableGuesses + 1]
@@ -227,7 +231,7 @@ export class CommandStart implements Learner {
     return names.length === 0 ? undefined : { draft: { ...draft, env }, because: `with ${names.join(', ')}` }
   }
 
-  /** Nothing shows what a process expects at a closed port of `localhost`. Most often it is another service. */
+  /** Assigns a protocol to each refused port of `localhost`. An unknown port is taken for an HTTP service. */
   private portsFor(draft: Draft, { refused = [] }: CommandSurvey): Draft['ports'] {
     const offered: readonly string[] = ['http', 'kafka', ...this.surroundings.databases]
     const entries = refused.flatMap(({ host, port, protocol }) => {
@@ -262,7 +266,7 @@ const withPorts = (draft: Draft, ports: Draft['ports']): Proposal => ({
   because: `with port ${Object.keys(ports).join(', ')}`,
 })
 
-/** Topics for retries and dead letters get their records from the service. */
+/** Adds feeds for the topics that the service reads, except retry and dead-letter topics, which it fills itself. */
 function withTopics(draft: Draft, reads: readonly string[]): Draft {
   const regular = reads.filter(topic => !isForFailures(topic))
   const fed = (regular.length + draft.feeds.length > 0 ? regular : reads).slice(

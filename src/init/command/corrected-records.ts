@@ -1,4 +1,4 @@
-/** Corrects a record by the errors of a validator such as Zod, as far as a real process has printed them. */
+/** Corrects a test record of `trial init` by the validation errors, such as Zod's, that a real process has printed. */
 import { complaintsIn } from '../records/complaints.ts'
 import { type Demand, isIdentity, meeting } from '../records/demands.ts'
 import type { Hints } from '../records/hints.ts'
@@ -6,14 +6,14 @@ import { type Change, changed, isBelow, isSame, parentOf, type Shape } from '../
 
 export interface Corrected {
   readonly shape: Shape
-  /** Further values of enums, for a rule that concerns several fields. */
+  /** Other values of enums, to try when the validator complains about a combination of fields. */
   readonly untried?: readonly Change[]
 }
 
 const ISSUE = /\{[^{}]*"path"\s*:\s*\[[^\]{}]*\][^{}]*\}/g
 
 function demandsIn(output: string): readonly Demand[] {
-  // The JSON may stand in a string of a logger, or in the lines into which `util.inspect` breaks one.
+  // The JSON may be escaped inside a logged string, or broken into several lines by `util.inspect`.
   const plain = output
     .replace(/\\n["'`] \+\n\s*["'`]/g, ' ')
     .replace(/\\+n/g, ' ')
@@ -22,13 +22,13 @@ function demandsIn(output: string): readonly Demand[] {
     try {
       return complaintsIn([JSON.parse(issue)], 'value')
     } catch {
-      // Lines of two threads, or some other text.
+      // The match is not JSON: the lines of two threads may be interleaved, or it is some other text.
       return []
     }
   })
 }
 
-/** @returns undefined if the output asks for nothing new */
+/** @returns undefined if the output suggests no further change */
 export function corrected(before: Corrected, output: string, hints: Hints): Corrected | undefined {
   const { shape, untried = [] } = before
   const demands = demandsIn(output)
@@ -37,7 +37,7 @@ export function corrected(before: Corrected, output: string, hints: Hints): Corr
     .filter(demand => !isAboutSeveral(demand))
     .map(demand => {
       const { path, type } = demand
-      // A UUID is a string too, which saves a try.
+      // A UUID is a string too, and choosing it now may save another run.
       const wanted = type === 'string' && isIdentity(path) && !shape.has(path) ? { ...demand, type: 'uuid' } : demand
       return meeting(wanted, shape.get(path), hints).map((field): Change => [path, field])
     })
@@ -46,7 +46,8 @@ export function corrected(before: Corrected, output: string, hints: Hints): Corr
     return demands.length > 0 && untried.length > 0
       ? { shape: changed(shape, untried.slice(0, 1)), untried: untried.slice(1) }
       : undefined
-  // With so much missing it was made from the wrong type. What it needs of the old fields, the validator will say.
+  // If so many fields are missing, the record was built from the wrong type. Its old fields are dropped, and the
+  // validator will name those that it needs.
   const isWrong =
     before.untried === undefined &&
     changes.filter(([path]) => parentOf(path) === 'value' && !shape.has(path)).length > 2

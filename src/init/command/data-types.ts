@@ -1,4 +1,7 @@
-/** The classes, records, structs and enums of a program, with the names that their fields have in JSON. */
+/**
+ * Describes the classes, records, structs and enums of a program as they appear in JSON, for Java, Kotlin, Go, Python
+ * and TypeScript. `trial init` builds test records from these descriptions (see record-shapes.ts).
+ */
 import type { ProgramCode } from '../parsers/code/program-code.ts'
 import {
   annotationOf,
@@ -18,20 +21,20 @@ export interface DataField {
   readonly type: TypeUse
   /** A value that an annotation allows, or the default. */
   readonly value?: string | undefined
-  /** A pattern of Java's for dates. */
+  /** A Java date pattern from `@JsonFormat`. */
   readonly pattern?: string | undefined
 }
 
 export interface DataType {
   readonly name: string
-  /** With its package, as Java's class loader names it. */
+  /** The name with its package, as Java's class loader spells it. */
   readonly qualified?: string
-  /** Types whose fields it has, too. */
+  /** The types whose fields this type inherits. */
   readonly bases?: readonly string[]
   readonly fields?: readonly DataField[]
-  /** Of an enum. */
+  /** The values of an enum. */
   readonly constants?: readonly string[]
-  /** It is another name for this type. */
+  /** If this type is an alias, the type for which it stands. */
   readonly alias?: TypeUse
 }
 
@@ -101,14 +104,14 @@ function pythonType(code: ProgramCode, { name, bases = [], fields = [], constant
     if (type === undefined || type.name === 'ClassVar' || own.startsWith('_') || own === 'model_config') return []
     const field = [value, ...annotations].find(one => calleeOf(one) === 'Field')
     const given = field !== undefined && field === value ? argumentOf(field, 'default') : value
-    // Each constant of an optional enum asks for something special, which may be a failure.
+    // An optional enum is left out, because each of its values asks for special handling, which may be a failure.
     if (given?.is === 'other' && given.text === 'None' && isEnum(code, type)) return []
     const camel = own.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase())
     return {
       name:
         code.constantOf(field?.named.get('validation_alias') ?? field?.named.get('alias')) ?? (isCamel ? camel : own),
       type,
-      // A default that the type itself has is right: `event_type: str = "order.created"`.
+      // A default value is known to be valid, as in `event_type: str = "order.created"`.
       value: (given?.is === 'string' && given.text) || undefined,
     }
   })
@@ -125,7 +128,7 @@ function nodeType(code: ProgramCode, { name, bases = [], fields = [], constants,
   }
 }
 
-/** @param isSnake the settings of Jackson turn all names into snake_case */
+/** @param isSnake whether the settings of Jackson turn all names into snake_case */
 export const dataTypesOf = (code: ProgramCode, isSnake: boolean): readonly DataType[] =>
   code.sources.flatMap(source =>
     source.types.map(type => {

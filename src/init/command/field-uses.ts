@@ -1,18 +1,21 @@
-/** Follows a decoded record through variables and calls, and collects the keys that the code reads from it. */
+/**
+ * Finds which JSON keys a program reads from its Kafka records, by following the decoded value through the variables
+ * and calls of its source code. `trial init` puts these keys into its test records.
+ */
 import { functionAround, type ProgramCode } from '../parsers/code/program-code.ts'
 import { annotationOf, calleeOf, dottedName, type Expression } from '../parsers/code/syntax.ts'
 import { type Path, pathOf } from '../records/shape.ts'
 import type { Language } from './found-command.ts'
 import { modelFieldsIn } from './model-fields.ts'
 
-/** With the type that the code around it shows, if any. */
+/** Maps each field that is read to the type that the surrounding code implies, if any. */
 export type FieldUses = ReadonlyMap<Path, string | undefined>
 
-/** They give JSON without a type. */
+/** These functions parse JSON into an untyped value. */
 const DECODER = /(?:json\.loads|JSON\.parse|\.readTree|\.parseString|^JSONObject)$/
 const GETTER = /^(?:get|opt|path$|pop$)/
-/** What a value must be, by the function that takes it, the method that is called on it, or the type it is cast to. */
-const DEMANDS: Readonly<Record<string, readonly string[]>> = {
+/** Lists, by type, the functions, methods and casts that imply that a value has this type. */
+const IMPLIED_TYPES: Readonly<Record<string, readonly string[]>> = {
   number: [
     ...'int float Decimal Number parseInt parseFloat BigInt round abs fromtimestamp float64'.split(' '),
     ...'asLong asInt asDouble getLong getInt getDouble'.split(' '),
@@ -27,28 +30,29 @@ const ARITHMETIC = ['*', '/', '<', '>', '<=', '>=']
 const MAX_DEPTH = 5
 const MAX_PASSES = 5
 
-const demandOf = (name = ''): string | undefined => Object.keys(DEMANDS).find(type => DEMANDS[type]!.includes(name))
+const typeImpliedBy = (name = ''): string | undefined =>
+  Object.keys(IMPLIED_TYPES).find(type => IMPLIED_TYPES[type]!.includes(name))
 
 function typeAround(use: Expression): string | undefined {
   const { parent } = use
-  const own = use.is === 'call' ? (use.items[1]?.is === 'number' ? 'number' : demandOf(calleeOf(use))) : undefined
+  const own = use.is === 'call' ? (use.items[1]?.is === 'number' ? 'number' : typeImpliedBy(calleeOf(use))) : undefined
   if (own !== undefined || parent === undefined) return own
   if (parent.is === 'operation') return ARITHMETIC.includes(parent.text) ? 'number' : undefined
-  if (parent.is === 'cast') return demandOf(parent.types[0]?.name)
+  if (parent.is === 'cast') return typeImpliedBy(parent.types[0]?.name)
   const name = parent.is === 'member' ? parent.text : calleeOf(parent)
   return name === 'str' || name === 'asText'
     ? typeAround(name === 'str' ? parent : (parent.parent ?? parent))
-    : demandOf(name)
+    : typeImpliedBy(name)
 }
 
-/** Names count across functions and files, so a record is also followed through a queue or a field. */
+/** Tracks which names hold parts of a record. Scopes are ignored, so a record is also followed through queues. */
 class RecordFlow {
   private readonly code: ProgramCode
   private readonly hasProperties: boolean
-  /** By the name of a variable, or of a function with `()` for its result. */
+  /** Maps the name of a variable, or `name()` for the result of a function, to the part of the record it holds. */
   private readonly paths = new Map<string, Path>()
 
-  /** @param hasProperties the language reads keys as `a.b` */
+  /** @param hasProperties whether the language reads JSON keys as `a.b` */
   constructor(code: ProgramCode, hasProperties: boolean) {
     this.code = code
     this.hasProperties = hasProperties
@@ -56,7 +60,7 @@ class RecordFlow {
       if (items[0]?.text.toLowerCase() === 'value') this.bind(items[1]?.text, 'value')
     for (const one of code.variables) if (annotationOf(one, 'Payload')) this.bind(one.name, 'value')
     this.spread()
-    // A client or a framework calls a handler that the code only registers.
+    // A function that is only registered, and never called, is taken for a handler that receives the record.
     const called = new Set(code.calls.map(calleeOf))
     const passed = new Set(
       code.expressions.flatMap(({ text, is, parent }) => (parent && (is === 'name' || is === 'member') ? text : [])),
@@ -67,7 +71,7 @@ class RecordFlow {
     this.spread()
   }
 
-  /** The part of the record that an expression stands for. */
+  /** Returns the part of the record that an expression stands for. */
   pathAt(expression: Expression | undefined): Path | undefined {
     if (expression === undefined) return undefined
     const { is, text, of, items } = expression
@@ -92,7 +96,7 @@ class RecordFlow {
         const path = this.pathAt(of)
         const isMethod = expression.parent?.is === 'call' && expression.parent.of === expression
         if (path !== undefined && this.hasProperties && !isMethod && text !== 'length') return pathOf(path, text)
-        // The value of a consumer's record, but not that of a constant such as `Status.PAID`.
+        // `record.value` is the value of a Kafka record, but `.value` of a constant such as `Status.PAID` is not.
         const isOfRecord = of?.is === 'name' && of.text[0] !== of.text[0]!.toUpperCase()
         return text === 'value' && isOfRecord ? 'value' : undefined
       }
@@ -116,7 +120,7 @@ class RecordFlow {
     }
   }
 
-  /** What a function of a library makes of the whole value, as `deserializer(message.value(), context)` does. */
+  /** Recognises a library call that decodes the whole value, such as `deserializer(message.value(), context)`. */
   private decoded(call: Expression): Path | undefined {
     const isDecoder = /deseriali[sz]e|decode|parse/i.test(calleeOf(call))
     return isDecoder && this.pathAt(call.items[0] ?? call.of?.of) === 'value' ? 'value' : undefined
@@ -134,7 +138,7 @@ class RecordFlow {
     for (let pass = 0; pass < MAX_PASSES; pass++) {
       for (const { name, value, isItem } of code.variables) {
         const path = this.pathAt(value)
-        // A loop over the whole value is one over a stream or batch of records.
+        // A loop over the whole value is taken to iterate over a stream or batch of records.
         this.bind(name, path !== undefined && isItem && path !== 'value' ? pathOf(path, 0) : path)
       }
       for (const call of code.calls)
@@ -166,7 +170,7 @@ export function fieldUsesIn(code: ProgramCode, language: Language): FieldUses {
     const isAssigned = parent?.is === 'operation' && parent.text === '=' && parent.items[0] === expression
     const path = isAssigned ? undefined : flow.pathAt(expression)
     if (path !== undefined) use(path, typeAround(expression))
-    // `for key in ("id", "total"): if key not in record`
+    // The keys may come from a list, as in `for key in ("id", "total"): if key not in record`.
     const [owner, key] =
       is === 'operation' && text === 'in'
         ? [items[1], items[0]]

@@ -1,4 +1,7 @@
-/** Looks for programs with a Kafka client that can only run as real processes. */
+/**
+ * Finds, for `trial init`, the JVM, Go and Python programs of a project that have a Kafka client, and ranks them by how
+ * likely each is the service to test. Such programs can only run as real processes.
+ */
 import { posix } from 'node:path'
 import { isNamedLikeConsumer } from '../kafka-clients.ts'
 import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
@@ -11,15 +14,15 @@ import { findJvmPrograms } from './find-jvm.ts'
 import { findPythonPrograms } from './find-python.ts'
 import { type Checkout, exists, type FoundCommand, upFrom, wayFrom } from './found-command.ts'
 
-const ASIDE = /(?:^|\/)(?:examples?|scripts?|tools?|docs?|bench\w*)\//
+const AUXILIARY_FOLDER = /(?:^|\/)(?:examples?|scripts?|tools?|docs?|bench\w*)\//
 
-/** `cmd/worker` and `cmd.worker` have the same parts. */
+/** Normalises a path, so that `cmd/worker` and `cmd.worker` are equal. */
 const partsOf = (path: string): string => ` ${path.split(/\W/).join(' ')} `
 
 /**
  * @param below only programs in this folder count
- * @param needsClient false: also those without a known client
- * @returns the most likely service first
+ * @param needsClient if false, programs without a known Kafka client count too
+ * @returns the programs, the most likely service first
  */
 export function findCommands(checkout: Checkout, below = '', needsClient = true): readonly FoundCommand[] {
   const { project } = checkout
@@ -32,7 +35,7 @@ export function findCommands(checkout: Checkout, below = '', needsClient = true)
   const likelihood = ({ isConsumer, isBuilt, main, folder, name, files }: FoundCommand): number =>
     (isConsumer ? 32 : 0) +
     (isBuilt ? 16 : 0) +
-    (ASIDE.test(wayFrom(below, main)) ? 0 : 8) +
+    (AUXILIARY_FOLDER.test(wayFrom(below, main)) ? 0 : 8) +
     (starts.some(word => word.includes(partsOf(wayFrom(folder, main).replace(/(?:\/main)?\.\w+$/, '')))) ? 4 : 0) +
     (isNamedLikeConsumer(`${name} ${posix.basename(main)}`) ? 2 : 0) +
     (writesData(new ProgramCode(project, files), 'add', 'send', 'produce', 'post') ? 1 : 0)
@@ -47,7 +50,7 @@ export function findCommands(checkout: Checkout, below = '', needsClient = true)
     })
 }
 
-/** A service for Node, started by Node itself: for one with a native add-on. */
+/** Describes how to start a Node service as a real process, as is needed for a service with a native add-on. */
 export function commandOfService(checkout: Checkout, service: FoundService): FoundCommand {
   const { name, entry, folder, files, isConsumer } = service
   const { project } = checkout

@@ -1,4 +1,4 @@
-/** Finds the main packages of Go modules, and their binaries. */
+/** Finds the Go programs of a project for `trial init`: each main package, its built binary and its build command. */
 import { readFileSync, statSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { CONSUMER_APIS, GO_CLIENT } from '../kafka-clients.ts'
@@ -59,7 +59,10 @@ export function findGoPrograms(checkout: Checkout, needsClient: boolean): readon
   })
 }
 
-/** Whatever its name is, a binary holds the import path of its main package, unless it was built from files. */
+/**
+ * Finds the newest binary of a program. A Go binary contains the import path of its main package, whatever the file is
+ * called. Only a binary that was built from a list of files must be recognised by its name.
+ */
 function binaryOf(checkout: Checkout, folders: readonly string[], path: string, name: string): string | undefined {
   return [...new Set(folders)]
     .flatMap(folder => OUTPUTS.flatMap(output => listed(checkout, posix.join(folder, output))))

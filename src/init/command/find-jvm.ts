@@ -1,4 +1,7 @@
-/** Finds the programs of Maven and Gradle projects, and what their builds have left to start. */
+/**
+ * Finds the Java and Kotlin programs of Maven and Gradle projects for `trial init`. For each it works out the build
+ * command, and the `java` command that starts the jars or classes which are already built.
+ */
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { CONSUMER_APIS } from '../kafka-clients.ts'
@@ -21,7 +24,7 @@ import {
 
 const SOURCE = /\.(?:java|kt)$/
 
-/** Spring Cloud Stream makes a consumer of each bean that is a function. */
+/** A bean that is a function counts as a consumer too, because Spring Cloud Stream binds it to a topic. */
 function isConsumer(project: Project, files: readonly string[]): boolean {
   const { sources } = new ProgramCode(project, files)
   const isFunctional = sources.some(
@@ -93,7 +96,7 @@ export function findJvmPrograms(checkout: Checkout, needsClient: boolean): reado
   })
 }
 
-/** Classes of one package need no import, so it goes by the names that the code mentions. */
+/** Finds the files that `main` uses by the class names mentioned, since classes of one package need no import. */
 function reachedFrom({ project }: Checkout, main: string, files: readonly string[]): readonly string[] {
   const reached = new Set([main])
   for (const file of reached) {
@@ -109,7 +112,7 @@ function mainClassOf({ project }: Checkout, main: string): string {
   return [sourceOf(project, main).package ?? [], name].flat().join('.')
 }
 
-/** The arguments of `java`; undefined if nothing that is built has the program with its dependencies. */
+/** Returns the arguments of `java`, or undefined if the program has not been built with its dependencies. */
 function startOf(checkout: Checkout, folder: string, mainClass: string): readonly string[] | undefined {
   const inside = (path: string) => listed(checkout, posix.join(folder, path)).map(one => wayFrom(folder, one))
   const quarkus = ['target', 'build'].map(one => `${one}/quarkus-app/quarkus-run.jar`)
@@ -117,7 +120,7 @@ function startOf(checkout: Checkout, folder: string, mainClass: string): readonl
   if (runner !== undefined) return ['-jar', runner]
   const jars = ['target', 'build/libs'].flatMap(inside).filter(file => /(?<!-sources|-javadoc|-tests)\.jar$/.test(file))
   for (const jar of jars) {
-    // A zip file has the names of its entries as plain text.
+    // A jar can be searched without unpacking it, because a zip file stores its entry names as plain text.
     const bytes = readFileSync(join(checkout.root, folder, jar))
     if (bytes.includes('BOOT-INF/')) return ['-jar', jar]
     if (bytes.includes('org/apache/kafka/clients/')) return ['-cp', jar, mainClass]

@@ -1,4 +1,7 @@
-/** Finds the programs of Python projects: scripts, modules, applications of a server, and Django's commands. */
+/**
+ * Finds the Python programs of a project for `trial init`, with the commands that install and start them. A program may
+ * be a script, a module, an application that a server runs, or a Django management command.
+ */
 import { join, posix } from 'node:path'
 import { CONSUMER_APIS, PYTHON_CLIENT } from '../kafka-clients.ts'
 import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
@@ -23,7 +26,7 @@ const MANIFEST = /(?:^|\/)(?:requirements[\w.-]*\.txt|pyproject\.toml|Pipfile|se
 const importsClient = ({ imports }: SourceFile): boolean =>
   imports.some(({ module }) => PYTHON_CLIENT.test(module.split('.')[0]!))
 
-/** Modules that are only imported make calls, too, but those configure a library. */
+/** Returns whether top-level code starts something. Other top-level calls merely configure a library. */
 const isScript = ({ actions, functions }: SourceFile): boolean =>
   actions.some(action => {
     const name = calleeOf(action)
@@ -34,7 +37,7 @@ const isScript = ({ actions, functions }: SourceFile): boolean =>
     )
   })
 
-/** A variable of the module whose value a server or a worker runs. */
+/** Finds a module-level variable that holds an application for a server or worker, such as `app = FastAPI()`. */
 function applicationIn({ variables, functions }: SourceFile) {
   const kindOf = (maker: string): string | undefined =>
     maker === 'faust.App'
@@ -63,7 +66,7 @@ export function findPythonPrograms(checkout: Checkout, needsClient: boolean): re
     if (!isOfDjango && !isStarted && applicationIn(source) === undefined && script === undefined) return []
     const above = upFrom(folderOf(main))
     const folder = above.find(one => manifests.some(file => folderOf(file) === one)) ?? ''
-    // Imports begin at the folder from which most of them are found.
+    // The import root is taken to be the folder from which the most imports can be resolved.
     const [{ root, files }] = above
       .map(one => ({ root: one, files: reachedFrom(project, sources, main, one) }))
       .filter((one, at) => at > 0 || !source.imports.some(({ module }) => module.startsWith('.')) || one.root === '')
@@ -102,7 +105,7 @@ export function findPythonPrograms(checkout: Checkout, needsClient: boolean): re
       command: [interpreterOf(checkout, folder, above), ...args],
       ...(root !== folder && args[0]!.startsWith('-') && { env: { PYTHONPATH: wayFrom(folder, root) } }),
       build: installOf(checkout, folder),
-      // Packages may be installed anywhere, so only a start shows that one is missing.
+      // Packages may be installed anywhere, so only starting the program shows that a package is missing.
       isBuilt: true,
       isConsumer: all.callsOf(...CONSUMER_APIS.python).length > 0,
       project,
@@ -110,7 +113,7 @@ export function findPythonPrograms(checkout: Checkout, needsClient: boolean): re
   })
 }
 
-/** @returns undefined for a program that starts by itself */
+/** @returns the arguments that run the application in its server, or undefined if the program starts by itself */
 function serverArguments(
   source: SourceFile,
   module: string,
@@ -121,7 +124,7 @@ function serverArguments(
   const runsServer = source.imports.some(one => one.module === 'uvicorn')
   if (kind === 'Faust') return ['-m', 'faust', '-A', module, 'worker', '--without-web', '--datadir={disk}']
   if (kind === 'FastStream' && !isStarted) return ['-m', 'faststream', 'run', `${module}:${name}`]
-  // `uvicorn.run` mostly has a fixed port, which only one instance would get.
+  // `uvicorn.run` usually has a fixed port, which only one instance could bind.
   if (name !== undefined && all.callsOf('FastAPI', 'Starlette').length > 0 && (!isStarted || runsServer))
     return ['-m', 'uvicorn', `${module}:${name}`, '--port', '{port}']
   return undefined
@@ -146,7 +149,7 @@ function interpreterOf(checkout: Checkout, folder: string, above: readonly strin
   return environment === undefined ? 'python3' : `${wayFrom(folder, environment)}/bin/python`
 }
 
-/** Stands in a command for the packages of a project that lists none. */
+/** A placeholder in the install command of a project that does not list its packages. */
 export const UNKNOWN_PACKAGES = 'PACKAGES'
 
 function installOf(checkout: Checkout, folder: string): BuildCommand {

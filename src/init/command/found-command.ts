@@ -1,11 +1,14 @@
-/** A program that runs as a real process, as far as the files of its project tell. */
+/**
+ * Describes a program that `trial init` has found in a project and will run as a real process. Also has the path
+ * helpers that the finders for each language share.
+ */
 import { existsSync, readdirSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { isBelow, type Project } from '../project.ts'
 
 export type Language = 'jvm' | 'python' | 'go' | 'node'
 
-/** A project with its place on disk: what is built lies in folders that `Project` leaves out. */
+/** A project with its path on disk, which is needed because `Project` leaves out the folders with build output. */
 export interface Checkout {
   readonly project: Project
   readonly root: string
@@ -13,32 +16,32 @@ export interface Checkout {
 
 export interface BuildCommand {
   readonly tool: 'maven' | 'gradle' | 'pip' | 'uv' | 'poetry' | 'pipenv' | 'go' | 'npm'
-  /** A line for a shell. */
+  /** A shell command line. */
   readonly command: string
   readonly folder: string
 }
 
 export interface FoundCommand {
-  /** In the form that workloads have. */
+  /** The name is valid as the name of a workload. */
   readonly name: string
   readonly language: Language
-  /** Where it starts, relative to the project. */
+  /** The working directory of the program, relative to the project. */
   readonly folder: string
-  /** The file with its `main`. */
+  /** The file that contains the program's entry point. */
   readonly main: string
-  /** Its source, without tests. */
+  /** The program's source files, without tests. */
   readonly files: readonly string[]
-  /** Its dependencies, as its build files name them. */
+  /** The program's dependencies, as its build files name them. */
   readonly manifest: string
-  /** Paths in it begin at `folder`. */
+  /** The command that starts the program. Its paths are relative to `folder`. */
   readonly command: readonly string[]
-  /** The user has typed the command in this folder, at which its paths begin instead. */
+  /** If the user typed the command, the folder where that happened. Paths in `command` are then relative to it. */
   readonly typedIn?: string
-  /** Of a typed command: the program that starts the command which was found, as a path from `typedIn`. */
+  /** If the user typed the command, the executable of the detected command. A path is relative to `typedIn`. */
   readonly interpreter?: string
-  /** Variables that the command needs. */
+  /** The environment variables that the command needs. */
   readonly env?: Readonly<Record<string, string>>
-  /** How it is built or installed. */
+  /** The command that builds or installs the program. */
   readonly build: BuildCommand
   readonly isBuilt: boolean
   readonly isConsumer: boolean
@@ -51,14 +54,14 @@ export const folderOf = (file: string): string => posix.dirname(file).replace(/^
 
 export const wayFrom = (folder: string, path: string): string => posix.relative(`/${folder}`, `/${path}`) || '.'
 
-/** The folder and those above it, the nearest first. */
+/** Returns the folder and all folders above it, the nearest first. */
 export const upFrom = (folder: string): readonly string[] =>
   folder === '' ? [''] : [folder, ...upFrom(folderOf(folder))]
 
 export const filesIn = (project: Project, folder: string, pattern: RegExp): readonly string[] =>
   project.files.filter(file => isBelow(folder, file) && pattern.test(file) && !TESTS.test(wayFrom(folder, file)))
 
-/** Paths of what a folder holds, relative to the project. */
+/** Lists the entries of a folder on disk, as paths relative to the project. */
 export function listed({ root }: Checkout, folder: string): readonly string[] {
   try {
     return readdirSync(join(root, folder)).map(name => posix.join(folder, name))

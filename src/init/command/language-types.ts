@@ -1,6 +1,9 @@
-/** The types that languages and their standard libraries define, by what they are in JSON. */
+/**
+ * Maps the types of Java, Kotlin, Go, Python and TypeScript to the kinds of JSON value that represent them. `trial
+ * init` uses this to build a test record from the classes of a program.
+ */
 
-/** The keys are words of `ofType`. */
+/** The keys are type names that `ofType` in records/demands.ts understands. */
 const TYPES: Readonly<Record<string, readonly string[]>> = {
   number: [
     // Java's primitive types and their classes, java.math and java.time; Kotlin's basic types
@@ -21,13 +24,13 @@ const TYPES: Readonly<Record<string, readonly string[]>> = {
     // Python's datetime, and pydantic's types for it
     ...'datetime AwareDatetime NaiveDatetime PastDatetime FutureDatetime'.split(' '),
   ],
-  // With Go's database/sql and pydantic
+  // Includes the string types of Go's database/sql and of pydantic.
   string: ['str', 'String', 'NullString', 'constr', 'StrictStr'],
-  // With Jackson's tree model and TypeScript's utility type
+  // Includes Jackson's tree model and TypeScript's `Record`.
   object: ['Map', 'HashMap', 'map', 'dict', 'Dict', 'JsonNode', 'Record'],
 }
 
-/** Of java.util, Kotlin's collections, and Python's builtins and `typing`. */
+/** The list types of java.util, Kotlin's collections, and Python's builtins and `typing`. */
 export const LISTS = 'List Set Collection ArrayList Array MutableList list set Sequence tuple Tuple'.split(' ')
 
 /** Generic types that stand for their first argument, from java.util, Python's `typing` and SQLAlchemy. */
@@ -39,7 +42,10 @@ export const plainTypeOf = (name: string): string =>
 /** Kafka's deserializers that accept any bytes, and Spring's wrapper around another deserializer. */
 const FOR_ANY_KEY = ['String', 'ByteArray', 'ByteBuffer', 'Bytes', 'ErrorHandling']
 
-/** @param name of a class, with or without its package */
+/**
+ * Returns whether a deserializer may reject a plain text key.
+ * @param name a class, with or without its package
+ */
 export function refusesTextKeys(name: string): boolean {
   const kind = /(?:^|\.)([A-Z]\w*)Deserializer$/.exec(name)?.[1]
   return kind !== undefined && !FOR_ANY_KEY.includes(kind)

@@ -1,4 +1,7 @@
-/** Gives the learner what it needs for a service that runs as a real process, and completes what it has learned. */
+/**
+ * Runs the learning loop of `trial init` for a service that runs as a real process. This file assembles the learners,
+ * which correct the draft config after each run, and adds the observed sinks to the final draft.
+ */
 import { parseSink, sinkName } from '../../base/sink-name.ts'
 import type { Draft } from '../draft.ts'
 import type { GivenInput } from '../given/given-input.ts'
@@ -18,23 +21,29 @@ import { withoutUnusedDatabases } from './unused-databases.ts'
 
 const API_FILE = /(?:openapi|swagger|api-docs)[^/]*\.(?:ya?ml|json)$/i
 
-/** What the files alone tell. @param first may have further `programs` */
+/**
+ * Drafts a config from the project's files, without running anything.
+ * @param first the first draft, which may have further `programs`
+ */
 export function surmiseCommand(start: CommandStart, given: GivenInput, first = start.first()): Learned {
   return completed(start, surmise(first, withProjectRoutes(start, given), guessesOf(start)))
 }
 
-/** @param first may have further `programs` */
+/**
+ * Runs and corrects the draft.
+ * @param first the first draft, which may have further `programs`
+ */
 export async function learnCommand(start: CommandStart, learning: Learning, first = start.first()): Promise<Learned> {
   const given = withProjectRoutes(start, learning.given)
   const hints = quantityHintsOf(start.found.project, start.files)
   const ofPort = start.canIsolate ? [fixedPortLearner(draft => start.mainOf(draft))] : []
   const learners = { starting: [new PrerequisitesLearner(), ...ofPort, start], guesses: guessesOf(start), hints }
   const learned = withoutUnusedDatabases(await learn(first, learners, { ...learning, given }))
-  // The routes of the project's OpenAPI file are no sample of the user.
+  // Routes from the project's OpenAPI file are not the user's samples, so their failures are not reported.
   return completed(start, given === learning.given ? learned : { ...learned, failedSamples: [] })
 }
 
-/** A program that reads no topic gets the requests of the project's OpenAPI file. */
+/** A program that reads no topic, and has no input from the user, gets the requests of its OpenAPI file. */
 function withProjectRoutes({ found }: CommandStart, given: GivenInput): GivenInput {
   if (found.isConsumer || given.routes.length + given.records.length > 0) return given
   const { project, folder } = found
@@ -61,7 +70,7 @@ function guessesOf({ found, surroundings }: CommandStart): RecordGuesses {
   }
 }
 
-/** They differ in one word, such as the type of the event. */
+/** Returns whether two shapes differ in exactly one constant, such as the type of the event. */
 function isOtherKind(shape: Shape, other: Shape): boolean {
   const differing = [...other].filter(([path, field]) => !isSame(shape.get(path), field))
   const [[path = '', field] = []] = differing
@@ -71,7 +80,7 @@ function isOtherKind(shape: Shape, other: Shape): boolean {
 function completed({ found }: CommandStart, learned: Learned): Learned {
   const { process: survey, topics } = learned.observed ?? {}
   const { places = [], writes = [], instances } = survey ?? {}
-  // `places` also has the topics that the service reads back, and those are no results.
+  // `places` also lists topics that the service reads back, which are not results.
   const results = [
     ...places.filter(place => parseSink(place).kind !== 'topic'),
     ...writes.map(topic => sinkName('topic', topic)),

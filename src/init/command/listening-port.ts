@@ -1,4 +1,7 @@
-/** Finds the port at which a program listens if it does not take that port from a variable. */
+/**
+ * Lets `trial init` find the port on which a program serves HTTP, if no variable sets that port. The candidates come
+ * from the program's source and output, and are tried in turn.
+ */
 import { OTHER_PROTOCOLS } from '../../service/runtime/routes.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { ProgramCode } from '../parsers/code/program-code.ts'
@@ -8,20 +11,20 @@ import type { FoundCommand } from './found-command.ts'
 import { wordsIn } from './names.ts'
 import { systemAt } from './setting-values.ts'
 
-/** Each wrong port costs the time for which a try waits for a server. */
+/** Few ports are tried, because each wrong port costs the whole time that a run waits for a server. */
 const MAX_PORTS = 2
 const [MIN_PORT, MAX_PORT] = [1024, 65_535]
 
-/** The port of `:8080` or `0.0.0.0:8080`. Only a server takes such an address. */
+/** Returns the port of `:8080` or `0.0.0.0:8080`. Only a server uses such an address. */
 function wildcardPortIn(text: string): number | undefined {
   const address = addressIn(text.startsWith(':') ? `0.0.0.0${text}` : text)
   return address?.host === '0.0.0.0' || address?.host === '[::]' ? address.port : undefined
 }
 
-/** The ports in the source, and those that the process has printed. One that is in both comes first. */
+/** Returns the ports in the source and in the output of the process. A port that is in both comes first. */
 function portsOf({ project, files }: FoundCommand, output: string): readonly number[] {
   const code = new ProgramCode(project, files)
-  // Node's servers, Java's sockets, and the arguments and variables of any language.
+  // Ports are passed to Node's `listen` or Java's sockets, or are held by names that end with `port`.
   const given = [
     ...code.callsOf('listen', 'InetSocketAddress').flatMap(({ items }) => items),
     ...code.valuesNamed(/port$/i),
@@ -39,8 +42,8 @@ function portsOf({ project, files }: FoundCommand, output: string): readonly num
 }
 
 /**
- * Use it only with isolation. Without, a request to a guessed port could reach another server of the user.
- * @param main the program that gets the requests of a draft
+ * Use this learner only with network isolation, or a request to a guessed port could reach another server of the user.
+ * @param main returns the program that gets the requests of a draft
  */
 export function fixedPortLearner(main: (draft: Draft) => FoundCommand): Learner {
   const tried = new Set<number>()

@@ -1,11 +1,14 @@
-/** The columns of Django's and SQLAlchemy's models, for a program that hands a whole record to one of them. */
+/**
+ * Infers the fields of a record from the Django or SQLAlchemy model to which a Python program passes the record. `trial
+ * init` needs this when the code names no keys, as in `Order(**payload)`.
+ */
 import type { ProgramCode } from '../parsers/code/program-code.ts'
 import { calleeOf, dottedName, type Expression, type Variable } from '../parsers/code/syntax.ts'
 import { type Path, pathOf } from '../records/shape.ts'
 
-/** The database or the model fills a column that has one of these. */
+/** A column with one of these options is filled by the database or the model. */
 const GENERATING = ['auto_now', 'auto_now_add', 'default', 'server_default']
-/** Types of columns in the words that `ofType` knows. */
+/** Maps column types to the type names that `ofType` in records/demands.ts understands. */
 const TYPES: Readonly<Record<string, string>> = { Char: 'string', Slug: 'string', Date: 'day', JSON: 'object' }
 
 function columnOf({ name, type: declared, value }: Variable) {
@@ -21,8 +24,8 @@ function columnOf({ name, type: declared, value }: Variable) {
 }
 
 /**
- * @param pathAt the part of the record that an expression stands for
- * @returns the fields that go into columns, each with its type unless its name says more
+ * @param pathAt returns the part of the record that an expression stands for
+ * @returns the fields that go into columns. Strings and objects get no type, since their names say more.
  */
 export function* modelFieldsIn(
   code: ProgramCode,

@@ -1,4 +1,7 @@
-/** Makes the records that a program may expect in a topic, from its types and from the keys that it reads. */
+/**
+ * Guesses the records that a program expects in a topic, from the schemas, types and JSON keys in its source code.
+ * `trial init` tries these guesses in turn on a service that runs as a real process, whose code it cannot instrument.
+ */
 import { FIRST_ID } from '../../service/traces.ts'
 import type { Code } from '../draft.ts'
 import { definitionsOf } from '../find-migrations.ts'
@@ -33,7 +36,7 @@ import type { Property } from './settings.ts'
 import { isSameName, wordsIn } from './names.ts'
 
 export interface RecordGuess extends Corrected {
-  /** For people: `the class Order`. */
+  /** Tells the user where the guess comes from, for example `the type Order`. */
   readonly from: string
   readonly fields: Code
 }
@@ -50,7 +53,7 @@ export class RecordShapes {
   private readonly found: FoundCommand
   private readonly code: ProgramCode
   private readonly properties: readonly Property[]
-  /** The names and strings of the code, and its properties. */
+  /** The names and strings in the code, and the properties as `key=value`. */
   private readonly words: readonly string[]
   private readonly types: readonly DataType[]
   private readonly hints: Hints
@@ -71,7 +74,7 @@ export class RecordShapes {
     ].flatMap(columnsIn)
   }
 
-  /** @returns the most likely first, each once */
+  /** @returns distinct guesses, the most likely first */
   guessesFor(topic: string): readonly RecordGuess[] {
     const hasRegistry = this.has(REGISTRY)
     const encodings =
@@ -80,7 +83,7 @@ export class RecordShapes {
         : []
     const types = this.rootTypes(topic)
     const read = this.readKeys()
-    // Where a type leaves a part open, the keys that are read may fill it.
+    // Where a type has an untyped part, the keys that the code reads may fill that part.
     const ofTypes = types.slice(0, MAX_TYPES).map(type => ({
       from: `the type ${type.name.split('@')[0]}`,
       changes: [...this.fieldsOf(type, 'value', types), ...this.headersOf(type)],
@@ -104,7 +107,7 @@ export class RecordShapes {
     )
   }
 
-  /** @param output what the program printed when it got such records */
+  /** @param output what the program printed when it got the records of `before` */
   correct(before: RecordGuess, output: string): RecordGuess | undefined {
     const next = 'schema' in before.fields ? undefined : corrected(before, output, this.hints)
     return next && { ...next, from: 'the errors of its validator', fields: new FeedCode(next.shape).fields([]) }
@@ -162,7 +165,7 @@ export class RecordShapes {
         return first.name === 'byte' ? [] : [[at, { is: 'list' }], ...valueOf(first, pathOf(at, 0), field, steps + 1)]
       if (word !== undefined) return [[at, constant(word)]]
       if (field.pattern !== undefined) return [[at, constant(dateAs(field.pattern))]]
-      // Jackson refuses a zone here.
+      // Jackson rejects a time zone in a `LocalDateTime`.
       if (name === 'LocalDateTime') return [[at, constant('2026-01-01T00:00:00')]]
       const own = this.typeNamed(name)
       const { constants = [], alias } = own ?? {}
@@ -205,7 +208,7 @@ export class RecordShapes {
     return ofType(isParsed ? 'uuid' : /uuid|timestamp/.test(column) ? column : 'string', name)!
   }
 
-  /** A text that is too long for the column of its name becomes the bare id, or a letter. */
+  /** Replaces a string that is too long for the column of the same name by the bare id, or by one letter. */
   private fitted([path, field]: Change): Change {
     if (field.is !== 'text') return [path, field]
     const column = this.columns.find(({ name, type }) => type.includes('char') && isSameName(name, nameOf(path)))
@@ -216,7 +219,8 @@ export class RecordShapes {
   }
 
   /**
-   * Whether an expression is the field: `a.type`, `a.getType()`, `a["type"]`, `a.get("type").asText()` or `eventType`.
+   * Returns whether an expression reads the named field, as `a.type`, `a.getType()`, `a["type"]`,
+   * `a.get("type").asText()` and `eventType` read `type`.
    */
   private reads(expression: Expression | undefined, name: string): boolean {
     if (expression === undefined) return false
@@ -227,7 +231,7 @@ export class RecordShapes {
     return this.reads(of, name) || this.reads(items[0] ?? of?.of, name)
   }
 
-  /** The strings with which the code compares a field, or among which it switches. */
+  /** Returns the strings with which the code compares a field, including the cases of a switch. */
   private comparedWith(name: string): readonly string[] {
     const constants = this.types.flatMap(type => type.constants ?? [])
     const compared = this.code.expressions.flatMap(one => {
@@ -260,7 +264,7 @@ export class RecordShapes {
     }))
   }
 
-  /** Spring's deserializers take the class of a record from a header, which may hold a short name for it. */
+  /** Returns the headers to send. Spring's deserializers read a record's class, or its alias, from `__TypeId__`. */
   private headersOf(type: DataType | undefined): readonly Change[] {
     if (
       type?.qualified !== undefined &&
@@ -277,12 +281,12 @@ export class RecordShapes {
       .map(name => [pathOf('headers', name), this.stringAt(name)])
   }
 
-  /** The names and strings in what is given as `key.deserializer`, by a property, an argument or an assignment. */
+  /** Returns the names and strings that a property, an argument or an assignment gives for `key.deserializer`. */
   private keyDeserializers(): readonly string[] {
     const key = /key.?deserializer/i
     const beside = this.code.expressions.flatMap(({ text: name, parent }) => {
       const pair = !key.test(name) ? undefined : parent?.is === 'index' ? parent.parent : parent
-      // `Map.of` takes many pairs.
+      // The value is the item after the key, since `Map.of` takes many pairs.
       return pair?.items[pair.items.findIndex(item => item.text === name) + 1 || 1] ?? []
     })
     const parts = [...beside, ...this.code.valuesNamed(key)].flatMap(partsOf)
@@ -292,10 +296,10 @@ export class RecordShapes {
     ]
   }
 
-  /** With a key that the program can read, and with the id somewhere in it. */
+  /** Builds the shape, with a key that the program can read, and with the record's id in at least one field. */
   private completed(changes: readonly Change[]): Shape {
     const isBinaryKey = this.keyDeserializers().some(refusesTextKeys)
-    // A consumer's record is what the code also takes a value from.
+    // `x.key` is the key of a Kafka record only if the code also reads `x.value`.
     const ownersOf = (member: string) =>
       this.code.expressions.flatMap(one => (one.text.toLowerCase() === member && one.of?.text) || [])
     const records = ownersOf('value')
@@ -313,7 +317,7 @@ export class RecordShapes {
     ])
   }
 
-  /** Other forms of its ids, and other values of the fields by which it tells records apart. */
+  /** Varies a shape with other formats of its identifiers, and other values of fields such as `type` or `status`. */
   private variantsOf(shape: Shape): readonly Shape[] {
     const ids = [...shape].flatMap(([path, field]) =>
       field.is === 'text' && isBelow(path, 'value') && isIdentity(path) ? [path] : [],
@@ -336,7 +340,7 @@ export class RecordShapes {
   }
 }
 
-/** The first moment of 2026 in a pattern of Java's. */
+/** Formats the first instant of 2026 with a Java date pattern. */
 const dateAs = (pattern: string): string =>
   pattern.replace(
     /'([^']*)'|([a-zA-Z])\2*/g,

@@ -1,4 +1,7 @@
-/** Finds the types into which a program decodes its records, and the headers that it reads. */
+/**
+ * Finds in a program's source the types into which it decodes Kafka records, and the headers that it reads. `trial
+ * init` builds its test records from them (see record-shapes.ts).
+ */
 import type { ProgramCode } from '../parsers/code/program-code.ts'
 import {
   annotationOf,
@@ -21,7 +24,7 @@ const HANDLERS = [
   'EventPattern',
   'MessagePattern',
 ]
-/** They take the class as an argument, or as a type argument. */
+/** These calls take the target class as an argument or as a type argument. */
 const DECODING_CALLS =
   /^(?:readValue|fromJson|convertValue|treeToValue|parseObject|decodeFromString)$|(?:Deserializer|Serde)(?:\.of)?$/
 const METHODS_OF_MODELS = ['model_validate', 'model_validate_json', 'parse_obj', 'parse_raw', 'from_dict', 'from_json']
@@ -40,7 +43,7 @@ const VALUE_AT: Readonly<Record<string, number>> = {
 const namesIn = (type: TypeUse | undefined): readonly string[] =>
   type === undefined ? [] : [type.name, ...type.arguments.flatMap(namesIn)]
 
-/** The type of the nearest variable with this name above the expression. */
+/** Returns the type of the nearest earlier variable that has the name of this expression. */
 function typeOfVariable({ source, at, text }: Expression): string | undefined {
   const { type, value } =
     source.variables.filter(one => one.name === text && one.at < at && (one.type ?? one.value)).at(-1) ?? {}
@@ -64,7 +67,8 @@ function decodedBy(call: Expression): readonly string[] {
 }
 
 /**
- * @returns names of types: all that are decoded, those that say most first, and the ones that surely are for the topic
+ * @returns the names of types. `decoded` has all that the program decodes, those with the best evidence first. `surest`
+ * has those that are very likely used for this topic.
  */
 export function decodedTypes(code: ProgramCode, properties: readonly Property[], topic: string) {
   const handlers = code.sources.flatMap(({ functions, expressions }) =>
@@ -107,7 +111,7 @@ export function readHeaders(code: ProgramCode): readonly string[] {
     if (name === 'Header' || name === 'lastHeader') return argumentOf(expression, 'name', 'value')
     if (is === 'index' ? of?.text === 'headers' : name === 'get' && of?.of?.text === 'headers') return items[0]
     if (is !== 'operation' || text !== '==') return undefined
-    // Go: `for _, h := range m.Headers { if string(h.Key) == "type"`
+    // Go compares header keys in a loop: `for _, h := range m.Headers { if string(h.Key) == "type"`.
     const key = calleeOf(items[0]) === 'string' ? items[0]!.items[0] : items[0]
     const isOfHeader = (): boolean =>
       expression.source.variables.some(one => one.isItem && one.name === key!.of?.text && one.value?.text === 'Headers')

@@ -1,4 +1,8 @@
-/** Chooses the value of a setting that leads to a server, or that instances must not share. */
+/**
+ * Chooses values for the settings of a program that name a server or a port, in the config that `trial init` writes.
+ * The values contain placeholders such as `{kafka}`, `{postgres.host}` or `{port}`, which a trial fills in with the
+ * addresses of its servers and with a separate port for each instance.
+ */
 import type { PortProtocol } from '../../service/definition/definition.ts'
 import { isBrokerWithHttp } from '../system/addresses.ts'
 import { withoutUserAndQuery } from '../written-values.ts'
@@ -9,9 +13,9 @@ export type System = Database | 'kafka'
 
 export interface Surrounding {
   readonly databases: readonly Database[]
-  /** Of all settings. */
+  /** The names of all settings of the program. */
   readonly names: readonly string[]
-  /** The program takes several brokers in one text. */
+  /** Whether the program accepts a list of brokers in one string. */
   readonly takesList: boolean
 }
 
@@ -54,16 +58,19 @@ const asVariable = (name: string): string => name.replace(/^-+/, '').replaceAll(
 
 export const systemAt = (address: string): System | undefined => firstOf(BY_ADDRESS, address)
 
-/** The server of a setting. `database`: it does not say which one, as `DB_HOST` does not. */
+/** Returns the server that a setting refers to, or `database` if the setting does not say which, as with `DB_HOST`. */
 export const serverOfSetting = (name: string, value: string): System | 'database' | undefined =>
   systemAt(value) ?? firstOf(BY_NAME, asVariable(name)) ?? (SQL.test(asVariable(name)) ? 'database' : undefined)
 
-/** The runtime gives it the port and the login of the trial. Its options may hold secrets, and only some are needed. */
+/**
+ * Rewrites a database URL for a trial, whose runtime adds the port and login. Most options are dropped, because they
+ * may hold secrets.
+ */
 function withoutLogin(url: string, system: Database): string {
   if (url.includes('@tcp(')) return 'root@tcp(mysql)/app?parseTime=true'
   if (!url.includes('://')) return 'host=postgres dbname=postgres'
   const scheme = url.slice(0, url.indexOf('://'))
-  // These change what statements mean.
+  // These options are kept because they change the meaning of statements.
   const options = (url.split('?')[1] ?? '').split('&').filter(one => /^(?:currentSchema|stringtype)=[\w,-]+$/.test(one))
   return scheme.startsWith('jdbc:')
     ? [`{${system}.jdbc}`, ...(system === 'postgres' ? options : [])].join('&')
@@ -73,8 +80,8 @@ function withoutLogin(url: string, system: Database): string {
 }
 
 /**
- * @param known its value in the project's files or source; empty if there is none
- * @returns undefined for a setting of another kind
+ * @param known the value of the setting in the project's files or source, or an empty string
+ * @returns the value for a trial, or undefined if the setting is not about a server
  */
 export function serverValue(setting: Setting, known: string, surrounding: Surrounding): string | undefined {
   const { databases, names, takesList } = surrounding
@@ -93,7 +100,7 @@ export function serverValue(setting: Setting, known: string, surrounding: Surrou
       : systemAt(known)
         ? 'address'
         : firstOf(PARTS, name)
-  if (system === undefined) return ownAddress(name, known)
+  if (system === undefined) return listeningAddress(name, known)
   if (part === undefined || (part !== 'port' && /^(?:\d+|true|false)$/i.test(known))) return undefined
   const hasPort = names.includes(setting.name.replace(/(?:_(?:HOST(?:NAME)?|SERVER|URL|ADDR(?:ESS)?))?$/, '_PORT'))
   const address = `{${system}.host}:{${system}.port}`
@@ -116,11 +123,11 @@ export function serverValue(setting: Setting, known: string, surrounding: Surrou
 }
 
 const ANY_PORT = '127.0.0.1:0'
-/** A server beside the one that takes requests. */
+/** Matches the settings of a secondary server in the program, such as one for metrics. */
 const SIDE_SERVER = /(?:METRICS|PROMETHEUS|HEALTH\w*|GRPC|ADMIN|MANAGEMENT|PPROF)(?:_SERVER)?_[A-Z]+$/
 
-/** Of a server that the program itself has. */
-function ownAddress(name: string, known: string): string | undefined {
+/** Returns the value for a setting that says where the program itself listens. */
+function listeningAddress(name: string, known: string): string | undefined {
   if (/^(?:(?:APP|API|HTTP|WEB|SERVER|SERVICE|HTTP_SERVER)_)?PORT$/.test(name))
     return known.startsWith(':') ? ':{port}' : '{port}'
   if (SIDE_SERVER.test(name) && name.endsWith('_PORT')) return known.startsWith(':') ? ':0' : '0'
@@ -129,8 +136,9 @@ function ownAddress(name: string, known: string): string | undefined {
 }
 
 /**
- * Requests go to `{port}`. Only one server can listen there, so one address gets it, unless it is taken already.
- * @param values of variables and flags
+ * A trial sends its requests to `{port}`. Unless something uses that placeholder already, the first listening address
+ * that is not for a secondary server gets it.
+ * @param values the values of variables and flags, by name
  */
 export function withServedPort(values: ReadonlyMap<string, string>, command: readonly string[]) {
   if ([...values.values(), ...command].some(text => text.includes('{port}'))) return values

@@ -1,4 +1,7 @@
-/** Finds what can be set from outside a program: variables that its source reads, properties, and flags. */
+/**
+ * Finds the settings of a program: its environment variables, flags, and the properties in its configuration files.
+ * `trial init` needs them to point the program at the servers of a trial.
+ */
 import { posix } from 'node:path'
 import { ProgramCode } from '../parsers/code/program-code.ts'
 import { isComposeFile } from '../parsers/compose.ts'
@@ -18,7 +21,7 @@ const BINDS_VARIABLES = /spring-boot|springframework|quarkus|micronaut/
 const LOCAL_PROFILES = ['local', 'dev', 'development']
 /** Spring Boot's names for the files of a profile. */
 const isOfProfile = (file: string): boolean => /(?:application|bootstrap)-[^/]*$/.test(file)
-/** No framework defines these names. Libraries such as Viper and node-config join them from parts at run time. */
+/** No framework defines these file names. Libraries such as Viper and node-config assemble them at run time. */
 const SETTINGS_FILE =
   /(?:^|\/)(?:(?:conf|settings|app)[\w.-]*|conf\w*\/(?:local|dev|default|base)\w*)\.(?:ya?ml|json|toml|ini)$/
 
@@ -26,18 +29,18 @@ const isSettingsFile = (file: string): boolean =>
   (SETTINGS_FILE.test(file) || file.endsWith('alembic.ini')) && !/prod|docker/.test(posix.basename(file))
 
 /**
- * The settings in the files that the program loads, the one that counts most first, and the profile that it needs.
+ * Returns the properties in the files that the program loads, highest precedence first, and the profile that it needs.
  * @throws TrialError('input') if its framework would refuse one of these files
  */
 export function propertiesOf({ project, folder, language, manifest, files: sources }: FoundCommand): {
   readonly properties: readonly Property[]
   readonly profile?: string | undefined
 } {
-  // Only their names suggest that the program loads these.
+  // Only their names suggest that the program loads these files, so a file that cannot be parsed is skipped.
   const guessed = (files: readonly string[]): readonly Property[] =>
     files
       .flatMap(file => unlessRefused(() => documentsIn(file, project.text(file) ?? '').flat()) ?? [])
-      // Outside the frameworks of Java, a fallback is written as in a shell.
+      // Outside Java's frameworks a default is written as in a shell, so `${A:-b}` is converted to `${A:b}`.
       .map(one => ({ ...one, value: one.value.replace(/(?<=\$\{\w+:)-/g, '') }))
   if (language !== 'jvm')
     return {
@@ -59,7 +62,7 @@ export function propertiesOf({ project, folder, language, manifest, files: sourc
       file => !settings.files.has(file) && !isComposeFile(file) && !isOfProfile(file),
     ),
   )
-  // Other resources hold texts, changelogs or descriptions of an API, unless the code or an address says otherwise.
+  // Other resources may be texts or changelogs. They count only if the code names them or they hold a server's address.
   const strings = new ProgramCode(project, sources).strings
   const isNamed = (file: string): boolean =>
     strings.some(text => text.endsWith(posix.basename(file)) || text === posix.parse(file).name)
@@ -70,7 +73,10 @@ export function propertiesOf({ project, folder, language, manifest, files: sourc
   return { properties: [...properties, ...others.filter(({ file }) => loaded.has(file))], profile }
 }
 
-/** The variables that the placeholders of a text stand for. @param own the property that has this text */
+/**
+ * Returns the variables that the placeholders in a text refer to.
+ * @param own the property that has this text
+ */
 function placeholderSettings(
   text: string,
   file: string,
@@ -94,7 +100,7 @@ function placeholderSettings(
 
 export function settingsOf(found: FoundCommand, properties: readonly Property[]): readonly Setting[] {
   const { project, files, manifest, folder } = found
-  // Migrations run with the variables of the service.
+  // Alembic's `env.py` counts too, because migrations run with the variables of the service.
   const ofMigrations = project.files.filter(
     file => isBelow(folder, file) && file.endsWith('/env.py') && /alembic|migrat/.test(folderOf(file)),
   )

@@ -1,4 +1,7 @@
-/** Lets the records of a real process share the rows that they update, since its sweep has no input variants. */
+/**
+ * Proposes, for `trial init`, feeds in which several records update the same database row, such as one account. A
+ * service that runs as a real process needs this in its config, because its experiments do not vary the input.
+ */
 import { cellsOf } from '../../service/observation/rows.ts'
 import { tableOf } from '../../service/row-writes.ts'
 import { idsIn, type Trace } from '../../service/traces.ts'
@@ -19,14 +22,14 @@ import {
   type Path,
 } from '../records/shape.ts'
 
-/** Each costs a try. */
+/** The number of fields to try is limited because each costs a run. */
 const MAX_SELECTORS = 3
-/** It fits into an integer of 32 bits. */
+/** This limit fits into a 32-bit integer. */
 const MAX_SUPPLY = 1_000_000_000
 
 export type SharingPlan = RecordPlan & { readonly shared: SharedFields }
 
-/** The likeliest first, each with the words that tell it from the others. */
+/** Yields plans with shared rows, the most likely first. Each comes with a phrase that describes it to the user. */
 export function* sharingPlans(feed: DraftFeed, observed: Observed): Iterable<readonly [SharingPlan, string]> {
   if (feed.records!.shared !== undefined) return
   for (const shared of selectorsOf(feed, observed).slice(0, MAX_SELECTORS)) {
@@ -37,7 +40,7 @@ export function* sharingPlans(feed: DraftFeed, observed: Observed): Iterable<rea
   }
 }
 
-/** The fields whose values are the keys of updated rows, if another field still tells the records apart. */
+/** Finds the fields whose values are keys of updated rows, provided that another field still tells records apart. */
 function selectorsOf(feed: DraftFeed, { records, updated, state }: Observed): readonly SharedFields[] {
   const carriers = leavesOf(feed).filter(([, { is }]) => is === 'id' || is === 'text')
   const fields = carriers.filter(([path]) => isBelow(path, 'value'))
@@ -46,7 +49,7 @@ function selectorsOf(feed: DraftFeed, { records, updated, state }: Observed): re
   const found = fields.flatMap(([path, field]) => {
     const values = new Set(ids.map(id => String(leafValue(field, id))))
     const rows = state.filter(row => updated.has(tableOf(row.place) ?? '') && keysOf(row, values).length > 0)
-    // All ids that are numbers are equal, so only a copy of a text can be recognised.
+    // All numeric ids of a record are equal, so within its value only the copy of a string can be recognised.
     const isCopy = ([other, one]: readonly [Path, Field]): boolean =>
       other === path || (isSame(one, field) && (field.is === 'text' || !isBelow(other, 'value')))
     const paths = [...new Set([path, ...carriers.filter(isCopy).map(([other]) => other)])]
@@ -59,13 +62,13 @@ function selectorsOf(feed: DraftFeed, { records, updated, state }: Observed): re
   return found.toSorted((a, b) => Number(b.isNamed) - Number(a.isNamed)).map(({ paths, table }) => ({ paths, table }))
 }
 
-/** The columns of a row that have one of these values. */
+/** Returns the columns of a row that hold one of these values. */
 const keysOf = ({ row = {} }: Trace, values: ReadonlySet<string>): readonly string[] =>
   Object.keys(row).filter(column => values.has(String(row[column])))
 
 /**
- * Raises the seeded numbers that a record has lowered. All records take from a shared row, and once it has run out,
- * the service would refuse the rest of them. Undefined: no number is too small.
+ * Raises the seeded numbers that records have lowered, such as a stock. All records take from a shared row, and once it
+ * has run out, the service would refuse the rest. Returns undefined if no number is too small.
  */
 function withSupplies(plan: SharingPlan, { state }: Observed): SharingPlan | undefined {
   const raised = plan.kinds.map(({ shape, rows }) =>
@@ -86,8 +89,8 @@ function withSupplies(plan: SharingPlan, { state }: Observed): SharingPlan | und
 }
 
 /**
- * Whether the shared rows hold what several records have added. If each record only overwrites them, a later record
- * would hide the loss of an earlier one.
+ * Returns whether the shared rows accumulate the effects of several records. If each record only overwrites them, a
+ * later record would hide the loss of an earlier one.
  */
 export function accumulates(table: string, now: Observed, before: Observed): boolean {
   const cellsIn = ({ state }: Observed) =>

@@ -1,4 +1,7 @@
-/** Finds the variables and flags that source code reads: by calls, by the tags of Go, and by pydantic's classes. */
+/**
+ * Finds the environment variables and flags that a program's source code reads, so that `trial init` can set them. It
+ * recognises calls such as `getenv`, the struct tags of Go, and the settings classes of pydantic.
+ */
 import type { ProgramCode } from '../parsers/code/program-code.ts'
 import {
   argumentOf,
@@ -10,14 +13,14 @@ import {
 } from '../parsers/code/syntax.ts'
 
 export interface Setting {
-  /** Of a variable, or of a flag with its dashes. */
+  /** The name of a variable, or of a flag with its dashes. */
   readonly name: string
   readonly file: string
-  /** What the program takes if it is not set; empty if that is computed. */
+  /** The default value. It is empty if the program computes it, and undefined if there is none. */
   readonly fallback: string | undefined
-  /** The program does not start without it. */
+  /** Whether the program fails to start without this setting. */
   readonly isRequired?: boolean
-  /** Its value is read as JSON. */
+  /** Whether the program parses the value as a JSON list. */
   readonly isJsonList?: boolean
 }
 
@@ -25,17 +28,17 @@ export interface Setting {
 export const variableOf = (key: string): string => key.replace(/\W+/g, '_').toUpperCase()
 
 const VARIABLE = /^[A-Z][A-Z\d_]+$/
-/** Projects wrap the reading in functions of their own, so it goes by the name of what is called or indexed. */
+/** Matches the names of functions and objects that read variables. It is loose because projects write wrappers. */
 const READER = /[eE]nv|ENV|^config$|^viper\.(?:Get|SetDefault)|[cC]onfig\w*\.get\w*$/
 const MAX_NESTING = 5
 
-/** Undefined without an expression, and empty for one that is computed. */
+/** Returns the text of a default value: undefined if there is no expression, and empty if it is not a constant. */
 export function fallbackOf(code: ProgramCode, value: Expression | undefined): string | undefined {
   if (value?.is === 'list') return value.items.map(item => fallbackOf(code, item)).join()
   return value && (code.constantOf(value) ?? '')
 }
 
-/** The `b` of `a or b`, `a ?? b` and `Optional.ofNullable(a).orElse(b)`. */
+/** Returns the `b` of `a or b`, `a ?? b` and `Optional.ofNullable(a).orElse(b)`. */
 function alternativeTo(read: Expression): Expression | undefined {
   const { parent } = read
   if (parent?.is === 'operation' && ['or', '||', '??', '?:'].includes(parent.text))
@@ -44,7 +47,7 @@ function alternativeTo(read: Expression): Expression | undefined {
   return calleeOf(outer) === 'orElse' ? outer!.items[0] : undefined
 }
 
-/** The variable that this very expression reads, if any. */
+/** Returns the environment variable that this expression reads directly, if any. */
 export function variableReadBy(code: ProgramCode, read: Expression): Setting | undefined {
   const { is, text, of, items, named, source } = read
   const file = source.path
@@ -74,7 +77,7 @@ function flagOf(code: ProgramCode, call: Expression): Setting | undefined {
 const tagOf = ({ tags }: Variable, ...keys: readonly string[]): string | undefined =>
   keys.map(key => tags?.get(key)).find(value => value !== undefined)
 
-/** A struct within another may have a prefix, and another one where it is used again. */
+/** Returns the prefixes of a Go struct's variables. A nested struct may have a different prefix for each use. */
 function prefixesOf(code: ProgramCode, type: DeclaredType, depth = 0): readonly string[] {
   const uses = code.types.flatMap(owner =>
     (owner.fields ?? []).filter(field => field.type?.name === type.name).map(field => ({ owner, field })),
@@ -91,7 +94,7 @@ function prefixesOf(code: ProgramCode, type: DeclaredType, depth = 0): readonly 
   })
 }
 
-/** As in `env:"PORT, default=80"`. */
+/** Reads an option of a struct tag, such as `default` in `env:"PORT, default=80"`. */
 const optionOf = (field: Variable, name: string): string | undefined => tagOf(field, 'env')?.split(`${name}=`)[1]
 
 function taggedIn(code: ProgramCode, type: DeclaredType, file: string): readonly Setting[] {
@@ -115,7 +118,7 @@ function taggedIn(code: ProgramCode, type: DeclaredType, file: string): readonly
 
 const isSettings = ({ bases = [] }: DeclaredType): boolean => bases.some(base => base.endsWith('Settings'))
 
-/** From `model_config` or `class Config`, of the class or of one that it extends. */
+/** Reads pydantic's `env_prefix` from `model_config` or `class Config`, in the class or in a base class. */
 function envPrefixOf(code: ProgramCode, type: DeclaredType, depth = 0): string | undefined {
   const fieldOf = (owner: DeclaredType | undefined, name: string) =>
     owner?.fields?.find(field => field.name === name)?.value
@@ -125,7 +128,7 @@ function envPrefixOf(code: ProgramCode, type: DeclaredType, depth = 0): string |
   return own ?? (base && envPrefixOf(code, base, depth + 1))
 }
 
-/** The fields of pydantic's `BaseSettings`. */
+/** Returns a setting for each field of a pydantic `BaseSettings` class. */
 function declaredIn(code: ProgramCode, owner: DeclaredType, file: string): readonly Setting[] {
   const prefix = envPrefixOf(code, owner) ?? ''
   return (owner.fields ?? []).flatMap(({ name, type, value, annotations = [] }) => {
@@ -134,7 +137,7 @@ function declaredIn(code: ProgramCode, owner: DeclaredType, file: string): reado
     const field = [value, ...annotations].find(one => calleeOf(one) === 'Field')
     const alias = ['validation_alias', 'alias', 'env'].map(key => field?.named.get(key)).find(Boolean)
     const given = field === undefined || field !== value ? value : argumentOf(field, 'default', 'default_factory')
-    // `...` is no default.
+    // In pydantic, `...` marks a required field.
     const hasDefault = given !== undefined && given.text !== '...'
     return {
       name: code.constantOf(alias?.items[0] ?? alias) ?? variableOf(prefix + name),

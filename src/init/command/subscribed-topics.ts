@@ -1,4 +1,7 @@
-/** The topics that stand in the calls and annotations of a program. They save a try; a try shows if they are right. */
+/**
+ * Finds the topics to which a program subscribes, from the calls and annotations in its source code. `trial init` puts
+ * them into its first draft config to save a run, and that draft's run shows whether they are right.
+ */
 import { ProgramCode } from '../parsers/code/program-code.ts'
 import { calleeOf, dottedName, type Expression } from '../parsers/code/syntax.ts'
 import { propertyAt } from '../../formats/placeholders.ts'
@@ -6,7 +9,7 @@ import type { FoundCommand } from './found-command.ts'
 import { type Property, resolved, settingsOf, variableOf } from './settings.ts'
 import { variableReadBy } from './source-settings.ts'
 
-/** By the name of a call or annotation of a client: the names of its arguments with topics, and their positions. */
+/** For each subscribing call or annotation, lists the names and positions of the arguments that hold topics. */
 const SUBSCRIPTIONS: Readonly<Record<string, readonly (string | number)[]>> = {
   KafkaListener: ['topics'],
   subscribe: ['topics', 0],
@@ -24,7 +27,7 @@ const SUBSCRIPTIONS: Readonly<Record<string, readonly (string | number)[]>> = {
 const LIST_MAKERS = ['of', 'asList', 'singleton', 'singletonList', 'listOf', 'setOf', 'arrayOf']
 const MAX_STEPS = 4
 
-/** The arguments of a call that name topics. */
+/** Returns the arguments of a call that name topics. */
 function subscribedBy(call: Expression): readonly Expression[] {
   const name = calleeOf(call)
   // Only in Python does the constructor take topics.
@@ -34,7 +37,10 @@ function subscribedBy(call: Expression): readonly Expression[] {
   return SUBSCRIPTIONS[name]!.flatMap(key => (typeof key === 'string' ? call.named.get(key) : call.items[key]) ?? [])
 }
 
-/** The topics of one subscription. @param variable gives the value of a variable or flag by its name */
+/**
+ * Returns the topics of one subscription.
+ * @param variable looks up the value of a variable or flag
+ */
 export function topicsOf(
   code: ProgramCode,
   call: Expression,
@@ -52,7 +58,7 @@ export function topicsOf(
     if (is === 'operation') return text === '+' ? [] : each(items).slice(0, 1)
     if (is === 'list' || LIST_MAKERS.includes(calleeOf(expression))) return each(items)
     if (is === 'call' && of!.text.toLowerCase() === 'split') return each([of!.text === 'split' ? of!.of : items[0]])
-    // `settings.getProperty("orders.topic")`
+    // A call may read a property, as in `settings.getProperty("orders.topic")`.
     if (is === 'call') return [propertyAt(properties, code.constantOf(items[0]) ?? '')?.value ?? []].flat()
     if (is !== 'name' && is !== 'member') return []
     const given = variable(variableOf(text))

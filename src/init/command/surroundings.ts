@@ -1,4 +1,7 @@
-/** What a real process needs around it: variables, flags, databases, and ports for the addresses in its code. */
+/**
+ * Works out from a program's files what it needs in order to run in a trial: environment variables, flags, databases,
+ * and servers at the addresses that are hard-coded in it. `trial init` builds its first draft config from the result.
+ */
 import { fileValue, guessedValue, TLS } from '../learners/variable-values.ts'
 import { ProgramCode } from '../parsers/code/program-code.ts'
 import { dataSourceOf } from '../parsers/prisma.ts'
@@ -20,11 +23,11 @@ export interface Surroundings {
   readonly env: Readonly<Record<string, string>>
   readonly flags: readonly string[]
   readonly databases: readonly Database[]
-  /** Addresses that no setting seems to change. */
+  /** Hard-coded addresses that no setting seems to override. */
   readonly fixed: readonly FixedAddress[]
-  /** Those that seem to be only the fallback of a setting. */
+  /** Addresses that seem to be only the default value of a setting. */
   readonly fallbacks: readonly FixedAddress[]
-  /** Variables without a value anywhere, which the program may or may not need. */
+  /** Variables that have no value anywhere in the project, and that the program may or may not need. */
   readonly unset: readonly string[]
   readonly properties: readonly Property[]
   readonly written: WrittenValues
@@ -41,14 +44,14 @@ const DRIVERS: readonly (readonly [Database, RegExp])[] = [
 ]
 /** With these packages, Django reads `DATABASE_URL` although the source does not name it. */
 const READS_DATABASE_URL = /^(?:dj_database_url|environ)$/
-/** What the trial does not have, and what these services go on without. */
+/** By dependency, the variables that switch off an integration which a trial lacks and a service can do without. */
 const SWITCHED_OFF: readonly (readonly [RegExp, Readonly<Record<string, string>>])[] = [
   [/eureka-client/, { EUREKA_CLIENT_ENABLED: 'false' }],
   [/spring-cloud-(?:starter-config|config-client)/, { SPRING_CLOUD_CONFIG_ENABLED: 'false' }],
   [/spring-cloud-starter-consul/, { SPRING_CLOUD_CONSUL_ENABLED: 'false' }],
   [/opentelemetry/, { OTEL_SDK_DISABLED: 'true' }],
 ]
-/** Nothing works while one of these is empty. */
+/** Matches variables that name a topic, group, table or database. A program cannot work while they are empty. */
 const NAMES = /TOPIC|GROUP|COLLECTION|TABLE|(?:DB|DATABASE)(?:_NAME)?$/
 const CONFIG_FILE = /^(?:--config|(?:\w+_)?CONFIG_(?:PATH|FILE))$/
 const ADDRESS = /(?<![\w.:$-])([a-z][\w.-]*|127\.0\.0\.1|\d+\.\d+\.\d+\.\d+):(\d{4,5})\b/gi
@@ -70,7 +73,7 @@ const isSql = (server: string | undefined): boolean => server === 'postgres' || 
 const databasesNamedBy = (names: readonly string[]): readonly Database[] =>
   DRIVERS.flatMap(([database, pattern]) => (names.some(name => pattern.test(name)) ? database : []))
 
-/** A program with the settings of a SQL database and without a driver in its source lets a library load that driver. */
+/** Returns whether a program has SQL settings but names no driver in its source, so that a library must load one. */
 function lacksSqlDriver(drivers: readonly Database[], servers: readonly (string | undefined)[]): boolean {
   if (drivers.some(isSql)) return false
   // A setting such as `DB_HOST` is for MongoDB, unless MongoDB has a setting of its own.
@@ -78,7 +81,7 @@ function lacksSqlDriver(drivers: readonly Database[], servers: readonly (string 
   return servers.some(isSql) || (servers.includes('database') && !isOfMongo)
 }
 
-/** @param variables with their values in the project */
+/** @param variables the program's variables, with the values that they have in the project */
 function databasesOf(
   found: FoundCommand,
   code: ProgramCode,
@@ -86,7 +89,7 @@ function databasesOf(
   properties: readonly Property[],
 ): readonly Database[] {
   const { language, manifest, project, folder } = found
-  // The frameworks of Java bind their properties to variables.
+  // Java's frameworks bind their properties to variables, so `variables` already includes those properties.
   const own = language === 'jvm' ? [] : properties.map(({ key, value }) => [variableOf(key), value] as const)
   const settings = [...variables, ...own]
   const providers = code.mentions('PrismaClient') ? dataSourcesOf(found).map(({ provider }) => provider) : []
@@ -128,7 +131,7 @@ export function surroundingsOf(found: FoundCommand): Surroundings {
       ?.slice(1)
       .find(Boolean)
     if (system !== undefined && !/^\{\w+\.database/.test(server!)) leading.push({ system, file })
-    // The path in a compose file is one inside a container.
+    // A config path from a compose file is only valid inside a container, so the project's file is used.
     const ownFile =
       CONFIG_FILE.test(name) && !fallback && properties[0] ? wayFrom(found.folder, properties[0].file) : undefined
     const isNeeded = isRequired === true || (fallback === undefined && NAMES.test(name))
@@ -191,7 +194,7 @@ const writtenValues = (
     ...properties.map(({ key, value }) => ({ name: key, value, isPrivate: false })),
   ])
 
-/** The strings of a file, and the numbers that it gives to a port. */
+/** Joins the strings of a file, and the numbers that it assigns to ports, into a text to search for addresses. */
 function addressTextOf(code: ProgramCode): string {
   const ofCalls = code.calls.flatMap(({ items: [key, value] }) => (key?.text === 'port' && value) || [])
   const ports = [...code.valuesNamed(/^port$/i), ...ofCalls].map(({ text }) => `port=${text}`)
@@ -216,7 +219,7 @@ function addressesIn(
       host: host!,
       port: Number(port),
     }))
-    // `host="localhost", port=5432`, or a URL without a port.
+    // An address may also be given in parts, as in `host="localhost", port=5432`, or as a URL without a port.
     const parted = [...text.matchAll(/\bport\W{1,5}(\d{4,5})\b/gi)].map(([, port]) => ({
       system: systemAt(`:${port}`),
       host: 'localhost',
@@ -247,14 +250,14 @@ function allSettings(
   return [
     ...settingsOf(found, properties),
     ...ofPrisma.map(name => ({ name, file: '', fallback: undefined })),
-    // A library may read it under a name that the source only has in parts.
+    // A library may assemble a variable's name from parts, so the variables in the project's files count too.
     ...given.names
       .filter(name => language !== 'jvm' && (isReadInParts || strings.includes(name)))
       .map(name => ({ name, file: '', fallback: '' })),
   ]
 }
 
-/** Of the values that source and files have for a setting, the one that says most. */
+/** Returns the most informative value that a setting has in the project, preferring the address of a server. */
 function knownValue(name: string, settings: readonly Setting[], given: Variables): string {
   const fallbacks = settings.flatMap(one =>
     one.name === name && one.fallback && !one.fallback.includes('${') ? one.fallback : [],

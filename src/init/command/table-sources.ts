@@ -1,4 +1,7 @@
-/** The ways in which the SQL database of a real process may get its tables. */
+/**
+ * Lists the ways in which the SQL database of a real process may get its tables: SQL files, a migration tool, or the
+ * service itself. `trial init` tries them in turn, the most likely first.
+ */
 import { posix } from 'node:path'
 import { migratesAtStart, quotedTables, sqlFolders } from '../find-migrations.ts'
 import { propertyAt, resolved } from '../../formats/placeholders.ts'
@@ -8,7 +11,7 @@ import { filesIn, type FoundCommand, wayFrom } from './found-command.ts'
 import type { Property } from './settings.ts'
 
 export interface TableSource {
-  /** For people. */
+  /** Tells the user where the tables come from. */
   readonly from: string
   readonly migrations: readonly string[]
   readonly env?: Readonly<Record<string, string>>
@@ -19,7 +22,7 @@ export interface TableSource {
 /** The ways in which a service may get its tables, the most likely first. */
 export interface TableSources {
   readonly first: TableSource | undefined
-  /** Reads the whole repository. */
+  /** Returns the less likely sources. It is a function because finding them reads the whole repository. */
   others(): readonly TableSource[]
 }
 
@@ -27,7 +30,7 @@ export const NO_TABLE_SOURCES: TableSources = { first: undefined, others: () => 
 
 const OWN: TableSource = { from: 'the service itself', migrations: [] }
 
-/** @param takesQuoted whether SQL in other programs and documents counts as a source */
+/** @param takesQuoted whether SQL that is embedded in other programs and in documents counts as a source */
 export function tableSourcesOf(
   found: FoundCommand,
   properties: readonly Property[],
@@ -37,7 +40,7 @@ export function tableSourcesOf(
 ): TableSources {
   const { project, folder, files, manifest, name } = found
   const isOfSpring = /spring-boot|springframework/.test(manifest)
-  // Two instances would run them side by side, and at each restart.
+  // Spring's own migrations are switched off, because two instances would run them concurrently and at each restart.
   const ofSpring = { ...(/flyway/.test(manifest) && { SPRING_FLYWAY_ENABLED: 'false' }), SPRING_SQL_INIT_MODE: 'never' }
   const mode = resolved(propertyAt(properties, 'spring.jpa.hibernate.ddl-auto')?.value ?? '', properties)
   // `create` would drop the tables at each restart, which nobody does in production.
@@ -76,7 +79,7 @@ export function tableSourcesOf(
   return { first: likely.find(isUsable) ?? all()[0], others: () => all().slice(1) }
 }
 
-/** The tools run with the interpreter of the program, in the folder in which it starts. */
+/** Finds Alembic and Django migrations. They run with the program's interpreter, in its working directory. */
 export function migrationToolsOf(found: FoundCommand): readonly TableSource[] {
   const { project, folder, command, language, main, typedIn = folder } = found
   if (language !== 'python') return []
@@ -84,7 +87,7 @@ export function migrationToolsOf(found: FoundCommand): readonly TableSource[] {
   const python = isPython ? command[0]! : (found.interpreter ?? 'python3')
   const [alembic] = filesIn(project, folder, /(?:^|\/)alembic\.ini$/)
   const [manage] = main.includes('management/commands/') ? filesIn(project, folder, /(?:^|\/)manage\.py$/) : []
-  // What stands before `manage.py`, such as `uv run python`, chooses the environment.
+  // The words before `manage.py`, such as `uv run python`, choose the environment and are kept.
   const typed = command.slice(0, command.findIndex(word => posix.basename(word) === 'manage.py') + 1)
   const django = typed.length > 0 ? typed : manage && [python, wayFrom(typedIn, manage)]
   const tool = (from: string, ...setup: readonly string[]): TableSource => ({ from, migrations: [], setup })
@@ -94,7 +97,7 @@ export function migrationToolsOf(found: FoundCommand): readonly TableSource[] {
   ]
 }
 
-/** The names in its SQL, in lower case. A migration is a file, a folder or SQL itself. */
+/** Returns the names that a source's SQL defines, in lower case. A migration is a file, a folder or SQL text. */
 export const sqlWordsOf = ({ migrations }: TableSource, { project }: FoundCommand): readonly string[] =>
   migrations.flatMap(one => {
     const texts = project.files.flatMap(file => (isBelow(one, file) ? (project.text(file) ?? '') : []))

@@ -1,4 +1,7 @@
-/** Makes a program of the command that the user has typed. The project's files still tell what it needs. */
+/**
+ * Matches a command that the user has given to `trial init` with a program in the project. The user's command starts
+ * the process, and the source files of the matching program tell what the process needs.
+ */
 import { posix } from 'node:path'
 import { isBelow } from '../project.ts'
 import { nameOf } from '../survey.ts'
@@ -14,21 +17,21 @@ function likenessOf(command: readonly string[], program: FoundCommand, folder: s
   return (paths.includes(program.main) ? command.length : 0) + program.command.filter(isShared).length
 }
 
-/** Whether a word is its main file, its package, its module, or a file that its own command starts. */
+/** Returns whether the command names the program's main file, package or module, or a file that starts it. */
 function isNamedIn(command: readonly string[], program: FoundCommand, folder: string): boolean {
   const { main, language } = program
-  // Unrelated programs share an interpreter.
+  // The interpreter is skipped, because unrelated programs share it.
   const files = program.command.slice(language === 'go' ? 0 : 1).filter(word => /[./]/.test(word))
   const own = [main, ...(language === 'go' ? [folderOf(main) || '.'] : []), ...pathsOf(files, program.folder)]
   if (pathsOf(command, folder).some(path => own.includes(path))) return true
   if (language !== 'python' || !isBelow(folder, main)) return false
-  // As in `-m shop.worker`, `--app=app` or `shop.api:app`.
+  // A Python module may be named as in `-m shop.worker`, `--app=app` or `shop.api:app`.
   const module = `.${main.replace(/(?:\/__(?:main|init)__)?\.py$/, '').replaceAll('/', '.')}`
   return command.some(word => module.endsWith(`.${word.split('=').at(-1)!.split(':')[0]}`))
 }
 
 /**
- * @param folder in which the command starts
+ * @param folder the working directory of the command
  * @returns undefined if the command names none of the programs, or fits several equally well
  */
 export function programStartedBy(
@@ -42,8 +45,8 @@ export function programStartedBy(
 }
 
 /**
- * @param programs those of the project, the likeliest first
- * @param folder in which the command was typed
+ * @param programs the programs of the project, the most likely first
+ * @param folder the folder in which the command was typed
  */
 export function typedCommand(
   command: readonly string[],
@@ -52,7 +55,7 @@ export function typedCommand(
   folder: string,
 ): FoundCommand {
   const likeness = (one: FoundCommand): number => likenessOf(command, one, folder)
-  // The user says that it has a client, so its source counts even if that client is not known.
+  // The user's command implies a Kafka client, so a program counts even if its client is not recognised.
   const unknown = (): FoundCommand | undefined => {
     const named = programStartedBy(command, findCommands({ project, root }, folder, false), folder)
     return named && { ...named, isConsumer: true }
@@ -65,10 +68,11 @@ export function typedCommand(
   if (found !== undefined) {
     const [first = ''] = found.command
     const interpreter = first.includes('/') ? wayFrom(folder, posix.join(found.folder, first)) : first
-    // Its variables may hold paths, which begin at its own folder.
+    // The detected variables may hold paths that are only valid in the program's folder.
     return { ...found, ...typed, interpreter, env: found.folder === folder ? (found.env ?? {}) : {} }
   }
-  // A program in another language. It gets the usual variables, and a try shows its topics.
+  // No source was found, as for an unsupported language. The program gets the usual variables, and a run shows its
+  // topics.
   return {
     ...typed,
     name: nameOf(posix.basename(folder || root), ''),

@@ -1,8 +1,11 @@
-/** Takes out a database that only a dependency has suggested. */
+/**
+ * Removes from the final draft config of `trial init` each database that was only guessed from a dependency, and to
+ * which no process connected.
+ */
 import type { Draft } from '../draft.ts'
 import type { Learned } from '../learn.ts'
 
-/** A variable, a flag, a migration or a setup command shows that it may be needed. */
+/** Returns whether a variable, a flag, a migration or a setup command suggests that the database is needed. */
 function isConfigured(draft: Draft, name: string): boolean {
   const { migrations = [] } = (name === 'postgres' ? draft.postgres : draft.stores?.[name as 'redis']) ?? {}
   const programs = [draft, ...(draft.programs ?? [])]
@@ -12,7 +15,7 @@ function isConfigured(draft: Draft, name: string): boolean {
   return migrations.length > 0 || hasOwn || hasSetup || texts.some(text => text.includes(name))
 }
 
-/** Only a try that has worked shows that the programs do not need a database. */
+/** Changes nothing unless the last run was valid, since a failing program may not have reached its database yet. */
 export function withoutUnusedDatabases(learned: Learned): Learned {
   const { draft, observed, assumes } = learned
   const survey = observed?.process
