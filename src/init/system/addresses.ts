@@ -1,21 +1,24 @@
-/** Reads the address in the value of a variable. */
+/**
+ * Parses the server address in the value of a variable, so that `trial init` can tell which server a program means. The
+ * value may be a URL, `host:port`, or a connection string of PostgreSQL or MySQL.
+ */
 import { isKafkaPort } from '../../service/runtime/routes.ts'
 
 const DEFAULT_BROKER_PORT = 9092
 
 export interface NamedAddress {
-  /** Without `jdbc:` and the like. Undefined: the value is no URL. */
+  /** The URL's scheme, without a prefix such as `jdbc:`. It is undefined if the value is not a URL. */
   readonly scheme: string | undefined
   readonly host: string
   readonly port: number | undefined
-  /** Without its slash. In the URL of a database it is the name. */
+  /** The path without its leading slash. In the URL of a database, this is the database's name. */
   readonly path: string
 }
 
-/** @returns the first of several. A single word counts as a host, so the caller must know that host. */
+/** Returns the first address in a value. Any single word counts as a host, so the caller must check that host. */
 export function addressIn(value: string): NamedAddress | undefined {
   const pairs = new Map(value.split(' ').map(pair => pair.split('=', 2) as [string, string]))
-  // The forms of libpq, and of Go's driver for MySQL.
+  // libpq writes `host=a port=1`, and Go's MySQL driver writes `user@tcp(a:1)/name`.
   if (pairs.has('host') && pairs.size > 1)
     return addressIn(`postgres://${pairs.get('host')}:${pairs.get('port') ?? ''}/${pairs.get('dbname') ?? ''}`)
   if (value.includes('@tcp(')) return addressIn(`mysql://${value.split('@tcp(')[1]!.replace(')', '')}`)
@@ -33,8 +36,10 @@ export function addressIn(value: string): NamedAddress | undefined {
 export const isHttp = ({ scheme }: NamedAddress): boolean => scheme === 'http' || scheme === 'https'
 
 /**
- * Kafka's clients ignore the scheme of a broker, so some projects write `http://`. Other servers, such as Prometheus'
- * Alertmanager, use the ports above 9092 too, so with these the name or the container must stand for Kafka.
+ * Returns whether an `http://` address means a Kafka broker, as it does in some projects whose clients ignore the
+ * scheme. Other servers, such as Alertmanager, use the ports above 9092 too, so those ports count only with
+ * `isOfKafka`.
+ * @param isOfKafka whether the name of the variable, or the container at the address, suggests Kafka
  */
 export function isBrokerWithHttp(value: string, isOfKafka: boolean): boolean {
   const address = addressIn(value)

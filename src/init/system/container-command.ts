@@ -1,4 +1,7 @@
-/** The command that Docker would run in a container. */
+/**
+ * Works out the command that Docker would run for a service of a compose file, from that file and the Dockerfile.
+ * `trial init` uses the command to tell which program of the project a container starts.
+ */
 import { posix } from 'node:path'
 import type { ComposeService } from '../../formats/compose-services.ts'
 import { shellWords } from '../../formats/shell-words.ts'
@@ -8,7 +11,7 @@ import type { Project } from '../project.ts'
 interface Stage {
   readonly name: string | undefined
   entrypoint: readonly string[]
-  /** Undefined: the stage has no CMD of its own. */
+  /** The stage's CMD, or undefined if the stage does not set one itself. */
   command: readonly string[] | undefined
   inheritedCommand: readonly string[]
 }
@@ -33,7 +36,7 @@ function stagesIn(dockerfile: string): readonly Stage[] {
   return stages
 }
 
-/** What a base image from a registry would start is not known. */
+/** Returns the entry point followed by the command. Those of a base image from a registry are not known. */
 export function startWordsOf({ words, build }: ComposeService, project: Project): readonly string[] {
   // An `entrypoint` in the compose file also clears the command of the image.
   if (words.entrypoint !== undefined) return [...words.entrypoint, ...(words.command ?? [])]

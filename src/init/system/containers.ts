@@ -1,4 +1,7 @@
-/** The containers of a project's compose file, and which of the trial's servers each stands for. */
+/**
+ * Reads the containers in a project's compose files for `trial init`, and recognises those that a trial replaces with
+ * its own servers: Kafka, the schema registry and the databases.
+ */
 import { posix } from 'node:path'
 import type { ComposeService } from '../../formats/compose-services.ts'
 import { textIfKnown } from '../../formats/places.ts'
@@ -13,10 +16,10 @@ import { startWordsOf } from './container-command.ts'
 type Server = System | 'registry'
 
 export interface Container extends ComposeService {
-  /** Undefined: it is a program of the project, or a server that a trial does not have. */
+  /** The server that replaces this container. It is undefined for a program, or for a server that trials lack. */
   readonly server: Server | undefined
   readonly values: ReadonlyMap<string, string>
-  /** Its entry point and command, from the compose file or else from its Dockerfile. */
+  /** The container's entry point and command, from the compose file or else from its Dockerfile. */
   readonly startWords: readonly string[]
 }
 
@@ -25,7 +28,7 @@ export interface ComposeFile {
   readonly containers: readonly Container[]
 }
 
-/** By a word in the name of an image. The first that fits counts. */
+/** Lists, for each server, the words that identify it in the name of an image. The first match wins. */
 const SERVERS: readonly (readonly [Server, readonly string[]])[] = [
   ['registry', ['registry', 'karapace']],
   ['kafka', ['kafka', 'redpanda', 'cp-server', 'confluent-local']],
@@ -35,7 +38,7 @@ const SERVERS: readonly (readonly [Server, readonly string[]])[] = [
   ['redis', ['redis', 'valkey']],
 ]
 
-/** `elasticsearch` of `docker.elastic.co/elasticsearch/elasticsearch:8.15.0`. */
+/** Returns `elasticsearch` for the image `docker.elastic.co/elasticsearch/elasticsearch:8.15.0`. */
 export const productOf = (image: string): string => posix.basename(image.split('@')[0]!).split(':')[0]!
 
 function containerOf(service: ComposeService, project: Project): Container {
@@ -47,7 +50,7 @@ function containerOf(service: ComposeService, project: Project): Container {
 
 /**
  * @param below only files in this folder count
- * @returns each with its override; the nearest first, and then those with the shortest names
+ * @returns the compose files, each merged with its override file, ordered by depth and then by the length of the path
  */
 export function composeFilesOf(project: Project, below: string): readonly ComposeFile[] {
   const files = project.files.filter(
@@ -58,19 +61,19 @@ export function composeFilesOf(project: Project, below: string): readonly Compos
     .sort((a, b) => depth(a) - depth(b) || a.length - b.length)
     .map(file => ({
       file,
-      // `composeWarnings` tells of a file that Compose would refuse.
+      // A file that Compose would refuse is skipped here, because `composeWarnings` reports it.
       containers: (unlessRefused(() => composeServicesOf(project, withOverride(project, file))) ?? [])
         .filter(({ isOptional }) => !isOptional)
         .map(service => containerOf(service, project)),
     }))
 }
 
-/** The container that the value of a variable leads to. `localhost` leads to the one that publishes the port. */
+/** Returns the container whose address a variable holds. `localhost` means the container that publishes the port. */
 export function containerAt(name: string, value: string, containers: readonly Container[]): Container | undefined {
   const address = addressIn(value)
   if (address === undefined) return undefined
   const { scheme, host, port } = address
-  // `POSTGRES_USER: postgres` and `GROUP_ID: orders` name no host.
+  // A bare word counts as a host only if the variable's name says so, unlike in `POSTGRES_USER: postgres`.
   const lastWord = name.toUpperCase().split('_').at(-1)!
   if (scheme === undefined && port === undefined && !HOST_WORDS.some(word => lastWord.includes(word))) return undefined
   return host === 'localhost' || host === '127.0.0.1'

@@ -1,4 +1,7 @@
-/** Finds the programs of a system in a compose file or a monorepo, and what each of them needs. */
+/**
+ * Finds the programs of a system (several programs that are tested together) in a compose file or a monorepo, with the
+ * variables and databases of each. This is the first step of `trial init` for a system.
+ */
 import { commandOfService, findCommands } from '../command/find-commands.ts'
 import type { Checkout } from '../command/found-command.ts'
 import type { Database } from '../command/setting-values.ts'
@@ -18,7 +21,7 @@ export interface SystemProgram extends Member {
 }
 
 export interface FoundSystem {
-  /** The compose file. Undefined: none starts its programs. */
+  /** The compose file, or undefined if no compose file starts the programs. */
   readonly file: string | undefined
   readonly containers: readonly Container[]
   readonly programs: readonly SystemProgram[]
@@ -28,8 +31,8 @@ const REPLACED_BY: Partial<Record<Database, Database>> = { postgres: 'mysql', my
 
 /**
  * @param below only files in this folder count
- * @param given if there are any, only these programs run
- * @throws TrialError('usage')
+ * @param given the programs that the user has named. If there are any, only these run.
+ * @throws TrialError('usage') if a program is named without a command and is not found
  */
 export function findSystem(checkout: Checkout, below: string, given: readonly GivenProgram[] = []): FoundSystem {
   const { project } = checkout
@@ -53,7 +56,7 @@ function programOf(member: Member, members: readonly Member[], containers: reado
     const server = serverOf(reference)
     return server === undefined || server === 'kafka' || server === 'registry' ? [] : server
   })
-  // A program may have the drivers of several databases, and its container says which one it gets.
+  // A program may have the drivers of several databases. The variables of its container say which is used.
   const ofSource = surroundings.databases.filter(one => !named.some(other => REPLACED_BY[other] === one))
   const databases = [...new Set([...named, ...ofSource])]
   const { env, written } = variablesOf(member, { members, containers, databases, surroundings })

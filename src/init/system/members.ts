@@ -1,4 +1,7 @@
-/** Chooses the programs of a system: those that its compose file starts, and those that the user names. */
+/**
+ * Chooses the programs that `trial init` tests together as a system. It matches the containers of a compose file, and
+ * the programs that the user names with `--program`, to the programs found in the project's source.
+ */
 import { posix } from 'node:path'
 import { groupBy } from '../../base/group-by.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -9,19 +12,19 @@ import { isBelow } from '../project.ts'
 import { nameOf } from '../survey.ts'
 import type { Container } from './containers.ts'
 
-/** From `--program NAME=COMMAND`. */
+/** A program that the user has named with `--program NAME=COMMAND`. */
 export interface GivenProgram {
   readonly name: string
-  /** Undefined: it starts as its files say. */
+  /** If this is undefined, the command is derived from the project's files. */
   readonly command: readonly string[] | undefined
 }
 
 export interface Member {
-  /** Also its host name. */
+  /** The program's name, which is also its host name in a trial. */
   readonly name: string
   readonly found: FoundCommand
   readonly container: Container | undefined
-  /** Further containers with the same command and variables. The instances of the program stand for them. */
+  /** Further containers with the same command and variables. The instances of the program replace them. */
   readonly replicas?: readonly Container[] | undefined
 }
 
@@ -33,7 +36,7 @@ export function givenPrograms(texts: readonly string[]): readonly GivenProgram[]
   return texts.map(text => {
     const [name = '', ...rest] = text.split('=')
     const command = rest.length === 0 ? undefined : shellWords(rest.join('='))
-    // The text is not shown, since a command may have a password.
+    // The error does not quote the text, since a command may contain a password.
     if (name === '' || name.includes(' ') || command?.length === 0)
       throw new TrialError('usage', '--program takes NAME or NAME=COMMAND', EXAMPLE)
     if (names.has(name)) throw new TrialError('usage', `--program names ${name} twice`, 'give each program once')
@@ -45,13 +48,16 @@ export function givenPrograms(texts: readonly string[]): readonly GivenProgram[]
 const plain = (name: string): string => nameOf(name, '')
 const inProject = (path: string): string => (posix.normalize(path) === '.' ? '' : posix.join(path, '.'))
 
-/** The folders that may hold its source, the most exact first. */
+/** Returns the folders that may hold a container's source code, the most specific first. */
 function foldersOf({ build, mounts }: Container): readonly string[] {
   const mounted = mounts.flatMap(({ source }) => source ?? [])
   return (build === undefined ? mounted : [folderOf(build.dockerfile), build.context]).map(inProject)
 }
 
-/** @param candidates the most likely first */
+/**
+ * Finds the program that a container runs.
+ * @param candidates the project's programs, the most likely first
+ */
 function programIn(container: Container, candidates: readonly FoundCommand[]): FoundCommand | undefined {
   const names = [container.name, posix.basename(container.image).split(':')[0]!].map(plain)
   const isNamed = ({ name, folder, main }: FoundCommand): boolean =>
@@ -61,11 +67,11 @@ function programIn(container: Container, candidates: readonly FoundCommand[]): F
     words.includes(posix.parse(main).name) || words.includes(name)
   const within = foldersOf(container).map(folder => candidates.filter(({ main }) => isBelow(folder, main)))
   const own = within.find(some => some.length > 0)
-  // An image that is built elsewhere, as by Jib or a script, has only its name.
+  // An image that is built elsewhere, as by Jib or a script, can only be matched by its name.
   if (own === undefined) return container.build === undefined ? candidates.find(isNamed) : undefined
   const narrowed = [isNamed, isStarted].reduce((rest, fits) => (rest.some(fits) ? rest.filter(fits) : rest), own)
   const [first] = narrowed as [FoundCommand]
-  // A context with several projects may also build a front end, so it says too little by itself.
+  // A build context with several projects may also build a front end, so the context alone is weak evidence.
   const isOwnFolder = foldersOf(container).some(
     folder => isBelow(first.folder, folder) || folderOf(first.folder) === folder,
   )
@@ -79,13 +85,14 @@ export function membersOf(containers: readonly Container[], candidates: readonly
     const found = isServer ? undefined : programIn(container, candidates)
     return found === undefined ? [] : { name: plain(container.name), found, container }
   })
-  // Of the containers that start one program in different ways, such as its migrations, only one is known to fit.
+  // Containers may start one program with different commands, as for its migrations. Only one command is kept,
+  // preferably the image's default.
   const fitting = members.filter(member => {
     const same = members.filter(({ found }) => found === member.found)
     const best = same.find(({ container: { words } }) => !words.entrypoint && !words.command) ?? same.at(-1)!
     return member.container.startWords.join() === best.container.startWords.join()
   })
-  // With other variables, one command may play another role.
+  // Containers are replicas only if their variables are equal too, since variables may select another role.
   const groups = groupBy(fitting, ({ found, container }) => JSON.stringify([found.main, [...container.values].sort()]))
   return [...groups.values()].map(([first, ...others]) => {
     const { name, found } = first!
@@ -97,13 +104,13 @@ export function membersOf(containers: readonly Container[], candidates: readonly
 export const standsFor = ({ container, replicas = [] }: Member, wanted: Container): boolean =>
   container === wanted || replicas.includes(wanted)
 
-/** Without a compose file: the most likely program of each folder that has a build of its own. */
+/** Chooses the programs when no compose file does: the most likely program of each folder that has its own build. */
 export const membersOfFolders = (candidates: readonly FoundCommand[]): readonly Member[] =>
   candidates
     .filter((one, at) => candidates.findIndex(other => homeOf(other) === homeOf(one)) === at)
     .map(found => ({ name: found.name, found, container: undefined }))
 
-/** The programs of one Go module, or the applications of one package for Node, have a folder each. */
+/** One Go module or Node package may hold several programs, which are told apart by their main files' folders. */
 const homeOf = ({ language, folder, main }: FoundCommand): string =>
   language === 'go' || language === 'node' ? folderOf(main) : folder
 
@@ -113,7 +120,11 @@ interface Known {
   readonly candidates: readonly FoundCommand[]
 }
 
-/** @param below the folder in which a command starts whose program is not known @throws TrialError('usage') */
+/**
+ * Finds the programs that the user has named.
+ * @param below the working directory for a command whose program is not found
+ * @throws TrialError('usage') if a program is named without a command and is not found
+ */
 export function givenMembers(given: readonly GivenProgram[], known: Known, checkout: Checkout, below: string) {
   const { project } = checkout
   return given.map(({ name: wanted, command }): Member => {
@@ -153,7 +164,7 @@ export function givenMembers(given: readonly GivenProgram[], known: Known, check
 
 export const hasNoSource = ({ found }: Member): boolean => found.files.length === 0
 
-/** It has no Kafka client, or is in a language whose source is not read. */
+/** Describes a program whose source was not found: it has no Kafka client, or its language is not supported. */
 const unknownProgram = (name: string, folder: string, project: Checkout['project']): FoundCommand => ({
   name,
   language: 'node',

@@ -1,4 +1,7 @@
-/** Names what the programs of a system use and a trial does not have, before anything is started. */
+/**
+ * Lists the servers and containers that the programs of a system use but that a trial does not provide, such as
+ * Elasticsearch. `trial init` tells the user about them before it starts anything.
+ */
 import { posix } from 'node:path'
 import { groupBy } from '../../base/group-by.ts'
 import type { FoundCommand } from '../command/found-command.ts'
@@ -12,16 +15,16 @@ import { standsFor } from './members.ts'
 import { serverOf } from './program-variables.ts'
 
 export interface Unprovided {
-  /** Such as `Elasticsearch`, or the name of a container. */
+  /** The name of a product, such as `Elasticsearch`, or of a container. */
   readonly what: string
   readonly programs: readonly string[]
-  /** What shows it: a variable or a dependency. */
+  /** The variable or dependency that shows the need. */
   readonly evidence: string
-  /** It is built from the project, so a command would start it. */
+  /** Whether the container is built from the project, so that the user could give a command to start it. */
   readonly isOwn: boolean
 }
 
-/** By words in the names of their client libraries and images. A container needs no entry to be named. */
+/** Lists the words that identify a product in the names of libraries and images. Other images keep their own name. */
 const TITLES: Readonly<Record<string, readonly string[]>> = {
   gRPC: ['grpc', 'grpcio'],
   Elasticsearch: ['elasticsearch'],
@@ -38,12 +41,12 @@ const PYTHON_MANIFESTS = ['requirements.txt', 'pyproject.toml', 'Pipfile']
 
 function titleOf(name: string): string | undefined {
   const words = name.toLowerCase().split(/[^a-z\d]+/)
-  // Traces are exported by gRPC, and a program works without them.
+  // OpenTelemetry exports traces by gRPC, but a program works without that.
   if (words.includes('opentelemetry')) return undefined
   return Object.keys(TITLES).find(title => TITLES[title]!.some(word => words.includes(word)))
 }
 
-/** The direct ones, as its manifests name them. */
+/** Returns the direct dependencies of a program, as its manifests name them. */
 function librariesOf({ language, project, folder }: FoundCommand): readonly string[] {
   const among = (names: readonly string[]) =>
     names.map(name => posix.join(folder, name)).filter(file => project.text(file))
@@ -79,7 +82,7 @@ export function notProvided(system: FoundSystem): readonly Unprovided[] {
   })
 }
 
-/** The containers for which nothing runs. One of them may still matter, as a worker of Kafka Connect does. */
+/** Returns the containers that nothing in a trial replaces. They may still matter, as a Kafka Connect worker does. */
 export function notStarted({ containers, programs, file }: FoundSystem): readonly string[] {
   const isReplaced = (container: Container): boolean =>
     container.server !== undefined && ![...container.values.keys()].some(name => name.endsWith('BOOTSTRAP_SERVERS'))
@@ -90,7 +93,7 @@ export function notStarted({ containers, programs, file }: FoundSystem): readonl
     .map(({ name }) => name)
 }
 
-/** The containers with Redis that programs use. A trial has one. */
+/** Returns the Redis containers that the programs use. A trial replaces them all with a single Redis server. */
 export const sharedRedis = ({ programs }: FoundSystem): readonly string[] => [
   ...new Set(
     programs.flatMap(({ references }) => references.flatMap(one => (serverOf(one) === 'redis' ? one.target.name : []))),

@@ -1,4 +1,7 @@
-/** Finds which programs share a database and which have their own, and what creates the tables of each. */
+/**
+ * Works out, for `trial init`, which database each program of a system uses, which programs share a database, and what
+ * creates the tables of each database.
+ */
 import { posix } from 'node:path'
 import type { Database } from '../command/setting-values.ts'
 import { type Property, resolved } from '../command/settings.ts'
@@ -13,20 +16,20 @@ import { type Reference, serverOf } from './program-variables.ts'
 
 export interface UsedDatabase {
   readonly store: Exclude<Database, 'redis'>
-  /** Equal for the programs that share it. */
+  /** This string is equal for all programs that share the database. */
   readonly identity: string
-  /** In production. Empty: it is not known. */
+  /** The name of the database in production, or an empty string if it is not known. */
   readonly name: string
-  /** The scripts of its container, if they run in this database. */
+  /** The init scripts of the server's container, if they run in this database. */
   readonly ownScripts: readonly string[]
-  /** Those that run in another one, and may create this one. */
+  /** The init scripts of the server's container, if they run in another database. They may create this one. */
   readonly serverScripts: readonly string[]
   readonly tables: TableSource | undefined
-  /** The less likely ways to get them. */
+  /** Returns the less likely sources of the tables. */
   otherTables(): readonly TableSource[]
 }
 
-/** The official images run the files in this folder at their first start, in the database that this variable names. */
+/** The official images run the scripts in this folder at their first start, in the database of `FIRST_DATABASE`. */
 const SCRIPTS = '/docker-entrypoint-initdb.d'
 const FIRST_DATABASE = { postgres: 'POSTGRES_DB', mysql: 'MYSQL_DATABASE', mongodb: 'MONGO_INITDB_DATABASE' }
 const STORES = Object.keys(FIRST_DATABASE) as readonly UsedDatabase['store'][]
@@ -36,11 +39,11 @@ export interface DatabaseEvidence {
   readonly surroundings: Pick<Surroundings, 'properties'>
   readonly references: readonly Reference[]
   readonly databases: readonly Database[]
-  /** With placeholders. */
+  /** The program's variables, with placeholders such as `{postgres.database}`. */
   readonly env: Readonly<Record<string, string>>
 }
 
-/** @returns undefined for a program that has none, or only Redis */
+/** @returns undefined for a program that has no database, or only Redis */
 export function usedDatabase(
   evidence: DatabaseEvidence,
   members: readonly Member[],
@@ -60,7 +63,7 @@ export function usedDatabase(
   const server = target?.name ?? (address && `${address.host}:${address.port}`)
   const scripts = target === undefined ? [] : scriptsOf(target, member)
   const isFirst = name === (first ?? 'postgres') || name === ''
-  // Files near another program are that one's, and those that a container runs are its own.
+  // SQL files are not this program's migrations if they are in another program's folder, or if a container runs them.
   const mounted = containers.flatMap(one => scriptsOf(one, member))
   const isUsable = (file: string): boolean =>
     !mounted.some(script => isBelow(file, script)) &&
@@ -87,7 +90,7 @@ export function usedDatabase(
   }
 }
 
-/** Without a container, the program's own settings and `.env` files say where its database is. */
+/** Finds the database URL in the program's settings and `.env` files, for when no container variable has it. */
 function urlInFiles({ found }: Member, properties: readonly Property[], store: string): string | undefined {
   const variables = new Variables(found.project, found.folder)
   const own = variables.names.flatMap(name => variables.values(name)).filter(({ file }) => isBelow(found.folder, file))
@@ -95,7 +98,7 @@ function urlInFiles({ found }: Member, properties: readonly Property[], store: s
   return values.find(value => addressIn(value)?.scheme?.startsWith(store))
 }
 
-/** In the order in which the image runs them. Shell scripts are not run. */
+/** Returns a container's SQL init scripts in the order in which the image runs them. Shell scripts are left out. */
 function scriptsOf({ mounts }: Container, { found: { project } }: Member): readonly string[] {
   const files = mounts.flatMap(({ source, target }) => {
     if (source === undefined || !isBelow(SCRIPTS, target)) return []

@@ -1,4 +1,7 @@
-/** The variables that a compose file gives a program, with the addresses of the trial in place of its containers. */
+/**
+ * Translates the environment variables that a compose file gives a program, for the config that `trial init` writes.
+ * The addresses of containers are replaced by those of the trial's servers and of the other programs.
+ */
 import { posix } from 'node:path'
 import { isEnvFile, isExampleFile } from '../../base/secrets/env-file.ts'
 import { type Database, serverValue, type System, withServedPort } from '../command/setting-values.ts'
@@ -9,14 +12,14 @@ import { addressIn, isBrokerWithHttp, isHttp } from './addresses.ts'
 import { type Container, containerAt } from './containers.ts'
 import { type Member, standsFor } from './members.ts'
 
-/** A container to which a variable leads. */
+/** A variable that holds the address of another container. */
 export interface Reference {
   readonly variable: string
   readonly value: string
   readonly target: Container
 }
 
-/** Shorter values occur in others by chance. */
+/** A shorter secret could occur in another value by chance. */
 const MIN_SECRET_LENGTH = 4
 
 export const referencesOf = ({ container }: Member, containers: readonly Container[]): readonly Reference[] =>
@@ -25,29 +28,29 @@ export const referencesOf = ({ container }: Member, containers: readonly Contain
     return target === undefined || target === container ? [] : { variable, value, target }
   })
 
-/** A server with Kafka in its name may also be a proxy or a worker of Connect, which speak HTTP. */
+/** Returns the server that a variable refers to. An HTTP address of a Kafka image may be a proxy or Kafka Connect. */
 export const serverOf = ({ value, target: { server } }: Reference): Container['server'] =>
   server === 'registry' || !isHttp(addressIn(value)!) || (server === 'kafka' && isBrokerWithHttp(value, true))
     ? server
     : undefined
 
-interface Around {
+interface SystemContext {
   readonly members: readonly Member[]
   readonly containers: readonly Container[]
   readonly databases: readonly Database[]
-  /** What the files of the program alone say. */
+  /** The settings that follow from the program's files alone, without the compose file. */
   readonly surroundings: Pick<Surroundings, 'env' | 'flags' | 'written'>
 }
 
-/** Its `written` also knows the secrets of the container, whose files may be in any folder. */
-export function variablesOf(member: Member, around: Around): Pick<Surroundings, 'env' | 'written'> {
+/** Returns the program's variables. The returned `written` also knows the container's secrets, to keep them out. */
+export function variablesOf(member: Member, around: SystemContext): Pick<Surroundings, 'env' | 'written'> {
   const { container } = member
   const { members, containers, databases, surroundings } = around
   if (container === undefined) return surroundings
   const references = referencesOf(member, containers)
   const names = [...container.values.keys()]
   const written = writtenValuesOf(member, container)
-  // A placeholder for such an address would cut the program off from the other one.
+  // The addresses of other programs must be written as they are, since a placeholder would cut the connection.
   const ofPrograms = new Map<string, string>()
   const translated = [...container.values].flatMap(([name, value]): [string, string][] => {
     const reference = references.find(({ variable }) => variable === name)
@@ -61,7 +64,7 @@ export function variablesOf(member: Member, around: Around): Pick<Surroundings, 
     const leading = (reference && addressOf(reference, known)) ?? portOf(name, value, container, references)
     const setting = { name, file: '', fallback: undefined }
     const chosen = leading ?? serverValue(setting, value, { databases, names, takesList: value.includes(',') })
-    // A path within the container does not exist here.
+    // A path that is mounted into the container does not exist in a trial, so the variable is dropped.
     if (chosen === undefined && container.mounts.some(({ target }) => `${value}/`.startsWith(`${target}/`))) return []
     return [[name, chosen ?? written.setting(name, value)]]
   })
@@ -70,7 +73,7 @@ export function variablesOf(member: Member, around: Around): Pick<Surroundings, 
   return { env, written: surroundings.written.and(written, ofPrograms) }
 }
 
-/** @param known the value by the source of the program, which shows whether it takes a list of brokers */
+/** @param known the value chosen from the program's source, which shows whether it takes a list of brokers */
 function addressOf(reference: Reference, known: string | undefined): string | undefined {
   const [server, { scheme, port }] = [serverOf(reference), addressIn(reference.value)!]
   if (server === undefined) return undefined
@@ -78,11 +81,11 @@ function addressOf(reference: Reference, known: string | undefined): string | un
   if (scheme === undefined && port === undefined) return `{${server}.host}`
   if (server === 'kafka' && known?.includes('{kafka') === true) return known
   if (isHttp(addressIn(reference.value)!)) return 'http://{kafka.host}:{kafka.port}'
-  // The scheme of a URL says enough, whatever its port.
+  // A URL is left to `serverValue`, which recognises the server by the scheme, whatever the port.
   return scheme === undefined ? `{${server}.host}:{${server}.port}` : undefined
 }
 
-/** `ORDERS_DB_PORT` beside `ORDERS_DB_HOST`, or the port of the program's own server. */
+/** Translates a port: one that belongs to a host, as `DB_PORT` does to `DB_HOST`, or that of the program's server. */
 function portOf(name: string, value: string, own: Container, references: readonly Reference[]): string | undefined {
   if (!name.toUpperCase().endsWith('PORT')) return undefined
   const prefix = name.slice(0, -'PORT'.length)
@@ -92,7 +95,7 @@ function portOf(name: string, value: string, own: Container, references: readonl
   return server === undefined || server === 'registry' ? value : `{${server satisfies System}.port}`
 }
 
-/** Compose fills in values from `.env`, which stay as secret as they are there. */
+/** Marks a variable as secret if it comes from a private env file, or if Compose filled a secret into its value. */
 function writtenValuesOf({ found: { project } }: Member, { place, values, variables }: Container): WrittenValues {
   const folder = posix.dirname(place.file)
   const secrets = new Variables(project, folder === '.' ? '' : folder).all.filter(({ isPrivate }) => isPrivate)

@@ -1,4 +1,7 @@
-/** The first draft of a system: its programs, each with its own database. */
+/**
+ * Builds the first draft config of `trial init` for a system of several programs. Each program gets its command and
+ * variables, and a separate database if the programs do not all share one.
+ */
 import { DATABASE_NAME } from '../../service/definition/own-databases.ts'
 import type { Machine } from '../command/command-start.ts'
 import { startWords } from '../command/start-words.ts'
@@ -11,13 +14,14 @@ const unique = <T>(all: readonly T[]): readonly T[] => [...new Set(all)]
 const migrationsOf = ({ ownScripts, tables }: UsedDatabase) => [...ownScripts, ...(tables?.migrations ?? [])]
 const toolOf = ({ found, database }: SystemProgram): string => `${found.folder} ${database?.tables?.from}`
 
-/** By the identity of each database, its name in the trial. Empty: no two programs need separate ones. */
+/** Maps the identity of each database to its name in a trial. It is empty if no programs need separate databases. */
 export function databaseNames(programs: readonly SystemProgram[]): ReadonlyMap<string, string> {
   const used = programs.flatMap(({ name, database }) => (database === undefined ? [] : { ...database, owner: name }))
   const names = new Map<string, string>()
   if (!used.some(one => used.some(other => other.store === one.store && other.identity !== one.identity))) return names
   for (const { identity, name, owner } of used) {
-    // Two servers may each have a database of one name, and `postgres` stands for the shared one.
+    // The program's name is used if two servers have databases of the same name, or if the name is `postgres`, which
+    // stands for the shared database.
     const isTaken = name === 'postgres' || used.some(other => other.name === name && other.identity !== identity)
     if (!names.has(identity))
       names.set(identity, isTaken || !DATABASE_NAME.test(name) ? owner.replaceAll('-', '_') : name)
@@ -25,11 +29,11 @@ export function databaseNames(programs: readonly SystemProgram[]): ReadonlyMap<s
   return names
 }
 
-/** @param programs the first one is the main program */
+/** @param programs the first of them is the main program */
 export function systemDraft(programs: readonly SystemProgram[], machine: Machine): Draft {
   const names = databaseNames(programs)
   const stores = unique(programs.flatMap(({ databases }) => databases))
-  /** The `migrations` of a program's own database go there. */
+  /** The server on which the `migrations` of a program's separate database run. */
   const owning = stores.includes('postgres') ? 'postgres' : 'mysql'
   const isOwn = (database: UsedDatabase): boolean => names.size > 0 && database.store === owning
   const sharedOf = (store: string): readonly string[] =>
@@ -43,11 +47,11 @@ export function systemDraft(programs: readonly SystemProgram[], machine: Machine
   const [main, ...others] = programs.map((program): DraftProgram => {
     const name = names.get(program.database?.identity ?? '')
     const sharing = programs.filter(({ database }) => database?.identity === program.database?.identity)
-    // The migrations of a database run once, however many programs have it.
+    // The migrations of a database run once, however many programs share it.
     const migrates = name !== undefined && sharing[0] === program && isOwn(program.database!)
     const migrations = migrates ? unique(sharing.flatMap(({ database }) => migrationsOf(database!))) : []
-    // A migration tool has settings of its own, which may name the user's database, so it needs isolation.
-    // It runs once for all programs of one project.
+    // A migration tool needs network isolation, because its settings may name the user's real database. It runs once
+    // for all programs of one project.
     const runsTool = machine.canIsolate && sharing.find(one => toolOf(one) === toolOf(program)) === program
     return {
       ...programDraft(program, machine, runsTool),

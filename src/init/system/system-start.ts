@@ -1,4 +1,7 @@
-/** The corrections by which a system gets to work: its topics, the program that takes the requests, and variables. */
+/**
+ * Corrects the draft config of `trial init` for a system of several programs, after each run of the draft. It adds
+ * missing databases, tables, topics and variables, and finds the program that accepts the HTTP requests.
+ */
 import { SENT_REQUESTS } from '../../service/requests/sent-requests.ts'
 import { isOwnTopic } from '../../service/definition/sinks.ts'
 import { CommandStart, type Machine } from '../command/command-start.ts'
@@ -29,7 +32,7 @@ const topicsInSettings = ({ surroundings: { properties } }: SystemProgram): read
     .flatMap(({ key, value }) => (key.toLowerCase().includes('topic') ? resolved(value, properties) : []))
     .filter(value => /^[a-z][\w.-]*$/i.test(value) && value !== 'true' && value !== 'false')
 
-/** @returns the likeliest to get the input first. It becomes the main program. */
+/** Sorts the programs by how likely each is to receive the input. The first becomes the main program. */
 export function byInput(programs: readonly SystemProgram[], { routes, records }: GivenInput): readonly SystemProgram[] {
   const segments = routes.flatMap(({ path }) => path.split(/[/?]/).filter(part => part !== '' && part !== '{id}'))
   const likelihood = (program: SystemProgram): number => {
@@ -45,9 +48,9 @@ export function byInput(programs: readonly SystemProgram[], { routes, records }:
 }
 
 /**
- * Leaves out programs that the input cannot reach, such as a generator of load. One that reads no topic takes part if
- * it gets the requests, is called by another, or shares a database, as the relay of an outbox does.
- * @param programs the first one gets the input
+ * Leaves out programs that the input cannot reach, such as a load generator. A program that reads no topic takes part
+ * if it gets the requests, is called by another program, or shares a database, as the relay of an outbox does.
+ * @param programs the first of them gets the input
  */
 export function takingPart(programs: readonly SystemProgram[], { routes }: GivenInput): readonly SystemProgram[] {
   const reached = new Set(programs.filter(({ found }, at) => found.isConsumer || (at === 0 && routes.length > 0)))
@@ -63,11 +66,11 @@ export class SystemStart extends CommandStart {
   private programs: readonly SystemProgram[]
   private readonly host: Machine
   private readonly given: GivenInput
-  /** How many programs have not known the route of the requests. */
+  /** The number of programs that have been tried as the main program and did not know the route of the requests. */
   private turns = 0
   private hasChosenFeeds = false
 
-  /** @param programs the first one is the main program */
+  /** @param programs the first of them is the main program */
   constructor(programs: readonly SystemProgram[], machine: Machine, given: GivenInput) {
     super(programs[0]!.found, machine)
     this.programs = programs
@@ -83,12 +86,12 @@ export class SystemStart extends CommandStart {
     return [...new Set(this.programs.flatMap(({ found }) => found.files))]
   }
 
-  /** Each program has its own. */
+  /** A system has no single source of tables, because each program has its own. */
   override get tables(): undefined {
     return undefined
   }
 
-  /** A consumer may end, or wait for minutes, while its topic does not exist. */
+  /** Creates all subscribed topics, because a consumer may exit, or wait for minutes, while its topic is missing. */
   override first(): Draft {
     const { programs, turns } = this
     const draft = systemDraft([...programs.slice(turns), ...programs.slice(0, turns)], this.host)
@@ -103,13 +106,13 @@ export class SystemStart extends CommandStart {
     if (observed.refusal !== undefined) return undefined
     const ofTables = this.withMissingDatabases(draft, observed) ?? this.withOtherTables(draft, observed)
     if (ofTables !== undefined) return ofTables
-    // A program may end because a topic is missing, but topics do not make a running one listen.
+    // A missing topic may crash a program, but does not explain why a running program has no HTTP server.
     const ofTopics =
       hasNoServer(draft, observed) && !hasCrashed(observed) ? undefined : this.withTopics(draft, observed)
     return ofTopics ?? this.withNextMain(draft, observed) ?? this.withVariables(draft, observed)
   }
 
-  /** After a change to the programs. It keeps what was learned of the input. */
+  /** Builds the draft again after a change to the programs, and keeps what was learned about the input. */
   private rebuilt({ feeds, writes, fields, requestPort }: Draft): Draft {
     return { ...this.first(), feeds, writes, fields, ...(requestPort !== undefined && { requestPort }) }
   }
@@ -128,7 +131,7 @@ export class SystemStart extends CommandStart {
     return { draft: this.rebuilt(draft), because: `with ${missing.join(', ')}` }
   }
 
-  /** An error does not name its program, so the SQL that names the missing table shows whose it is. */
+  /** An error does not name its program, so this looks for a program with other SQL that defines the missing table. */
   private withOtherTables(draft: Draft, observed: Observed): Proposal | undefined {
     const missing = observed.process?.verdict === 'valid' ? [] : missingNames(observed).map(one => one.toLowerCase())
     for (const program of missing.length === 0 ? [] : this.programs) {
@@ -146,7 +149,10 @@ export class SystemStart extends CommandStart {
     return undefined
   }
 
-  /** Only the input is fed. A topic that stays empty without faults, as for a failed payment, is the programs' own. */
+  /**
+   * Adds missing topics, and feeds the system's input topics. Failure topics, and topics that a program writes, get no
+   * feed unless the user's samples name them.
+   */
   private withTopics(draft: Draft, observed: Observed): Proposal | undefined {
     const { reads, writes, lookedUp } = observed.topics
     const { records, routes } = this.given
@@ -165,7 +171,7 @@ export class SystemStart extends CommandStart {
     const isKnown = (topic: string): boolean =>
       draft.writes.includes(topic) || draft.feeds.some(one => one.topic === topic)
     const isAtWork = workingTopics(observed).length > 0 && observed.process?.verdict === 'valid'
-    // An early program may work while a later one lacks its output topic, and some producers never ask for it by name.
+    // One program may work while the next lacks its output topic, and some producers never ask for a topic by name.
     const wanted = isAtWork ? [] : [...lookedUp, ...(reads.size > 0 ? this.programs.flatMap(topicsInSettings) : [])]
     const missing = [...reads, ...wanted].filter(topic => !isKnown(topic) && !isOwnTopic(topic))
     const changed = [...added, ...missing, ...draft.feeds.filter(one => !feeds.includes(one)).map(({ topic }) => topic)]
