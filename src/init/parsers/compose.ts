@@ -1,4 +1,4 @@
-/** The services of a project's compose files. Their paths begin at the project. */
+/** Reads the services in a project's Docker Compose files for `trial init`. Their paths are relative to the project. */
 import { posix } from 'node:path'
 import { ComposeProject, type ComposeService } from '../../formats/compose-services.ts'
 import type { VariableLookup } from '../../formats/interpolation.ts'
@@ -10,7 +10,7 @@ import { unlessRefused } from './refused.ts'
 
 export const isComposeFile = (file: string): boolean => /(?:^|\/)(?:docker-)?compose[\w.-]*\.ya?ml$/.test(file)
 
-/** The file with the one that `docker compose` loads on top of it by itself. */
+/** Returns the file, followed by the override file that `docker compose` would load on top of it, if any. */
 export const withOverride = (project: Project, file: string): readonly string[] => [
   file,
   ...['yaml', 'yml']
@@ -20,10 +20,10 @@ export const withOverride = (project: Project, file: string): readonly string[] 
 ]
 
 /**
- * @param files as after `-f`: a later one overrides an earlier one
- * @param shell variables that win over `.env`. This process's own do not count, because a config must fit every
- * shell
- * @throws TrialError('input') with file and line, if Compose would refuse them
+ * @param files the files as they would follow `-f`: a later file overrides an earlier file
+ * @param shell variables that take precedence over `.env`. The environment of this process does not count, because the
+ * written config must work in every shell.
+ * @throws TrialError('input') with file and line, if Compose would refuse the files
  */
 export function composeServicesOf(
   project: Project,
@@ -40,7 +40,7 @@ export function composeServicesOf(
   return compose.services()
 }
 
-/** A line for each compose file that `init` leaves out, in the folder or above it. */
+/** Returns a warning for each compose file in, below or above the folder that `trial init` cannot use. */
 export function composeWarnings(project: Project, folder: string): readonly string[] {
   const lines = new Set<string>()
   for (const file of project.files.filter(isComposeFile)) {

@@ -1,12 +1,12 @@
-/** Reads the instructions of a Dockerfile. */
+/** Parses a Dockerfile, from which `trial init` takes the start command and environment variables of a program. */
 import { interpolate } from '../../formats/interpolation.ts'
 import { withPlainLines } from '../../formats/read-text.ts'
 import { shellWords } from '../../formats/shell-words.ts'
 
 export interface Instruction {
-  /** In capitals. */
+  /** The keyword in upper case, such as `CMD`. */
   readonly keyword: string
-  /** Its continued lines are joined. */
+  /** The text after the keyword, with continuation lines joined. */
   readonly rest: string
   readonly line: number
 }
@@ -25,7 +25,7 @@ export function instructionsIn(text: string): readonly Instruction[] {
       if (!isSkipped(at)) whole = whole.slice(0, -1) + lines[at]!.trimEnd()
     const [keyword = ''] = whole.split(/\s/, 1)
     instructions.push({ keyword: keyword.toUpperCase(), rest: whole.slice(keyword.length).trim(), line })
-    // The lines of a here-document are no instructions.
+    // The lines of a here-document are not instructions, and are skipped.
     for (const [, end] of whole.matchAll(/\s<<-?["']?([A-Za-z_]\w*)/g))
       at = Math.max(
         at,
@@ -35,12 +35,12 @@ export function instructionsIn(text: string): readonly Instruction[] {
   return instructions
 }
 
-/** The variables of `ENV`, with those of earlier `ARG` and `ENV` filled in. */
+/** Returns the variables that `ENV` sets, with references to earlier `ARG` and `ENV` values filled in. */
 export function dockerVariablesIn(file: string, text: string) {
   const known = new Map<string, string>()
   return instructionsIn(text).flatMap(({ keyword, rest, line }) => {
     if (keyword !== 'ENV' && keyword !== 'ARG') return []
-    // After a backslash or in single quotes, `$` is a character.
+    // After a backslash or in single quotes, `$` is literal, so it is escaped as `$$` for `interpolate`.
     const escaped = rest.replace(/\\.|'[^']*'|"(?:\\.|[^"\\])*"/g, part =>
       part.replace(part.startsWith("'") ? /\$/g : /\\\$/g, () => '$$'),
     )
@@ -60,7 +60,7 @@ export function dockerVariablesIn(file: string, text: string) {
   })
 }
 
-/** The words of an instruction in the form `["node", "main.js"]`. Undefined: Docker passes its text to a shell. */
+/** Returns the words of the exec form, such as `["node", "main.js"]`, or undefined for the shell form. */
 export function execWordsOf({ rest }: Instruction): readonly string[] | undefined {
   try {
     const words: unknown = JSON.parse(rest)

@@ -1,4 +1,7 @@
-/** Finds the pieces of other languages, such as SQL and JSON, in Markdown, shell scripts and `.http` files. */
+/**
+ * Extracts embedded code, such as SQL and JSON, from Markdown files, shell scripts and `.http` files. `trial init`
+ * looks there for table definitions and example records.
+ */
 import { posix } from 'node:path'
 import type { Project } from '../project.ts'
 import { plainText } from './code/program-code.ts'
@@ -12,7 +15,7 @@ const SHELLS = ['sh', 'bash', 'zsh', 'shell', 'shell-script', 'console', 'shells
 const piecesOfScript = (script: string): readonly string[] =>
   shellCommandsIn(script).flatMap(({ words, inputs }) => [...words, ...inputs])
 
-/** Authors omit the language of a block or name a wrong one, so the first reading that finds something counts. */
+/** Reads each block both directly and as a shell script, until one way finds something, as labels are often wrong. */
 function inMarkdown<T>(text: string, read: (piece: string) => readonly T[]): readonly T[] {
   return codeBlocksIn(text).flatMap(({ language, code }) => {
     const readings = [() => read(code), () => piecesOfScript(code).flatMap(read)]
@@ -22,7 +25,7 @@ function inMarkdown<T>(text: string, read: (piece: string) => readonly T[]): rea
   })
 }
 
-/** @returns what `read` finds in the pieces of the file. Nothing for a file in another format */
+/** @returns what `read` finds in the embedded pieces of the file, or nothing for a file in another format */
 export function inEmbeddedCode<T>(project: Project, file: string, read: (piece: string) => readonly T[]): readonly T[] {
   const text = plainText(project, file)
   switch (posix.extname(file)) {

@@ -1,9 +1,11 @@
-/** Reads `go.mod`, by the grammar in the Go Modules Reference. */
+/**
+ * Parses `go.mod` by the grammar in the Go Modules Reference, to give `trial init` a module's path and dependencies.
+ */
 import { stringValue } from './code/syntax.ts'
 
 export interface GoModule {
   readonly path: string
-  /** The modules that it requires. Only other modules import an indirect one. */
+  /** The required modules. An indirect module is imported only by other dependencies. */
   readonly requires: readonly { readonly path: string; readonly isIndirect: boolean }[]
 }
 

@@ -1,9 +1,12 @@
-/** Reads the requests of an `.http` file, in the format of JetBrains' HTTP Client and of VS Code's REST Client. */
+/**
+ * Extracts the request bodies from an `.http` file, the format of JetBrains' HTTP Client and VS Code's REST Client.
+ * `trial init` uses them as examples of a project's JSON.
+ */
 
-/** Comments, and the definitions of variables. */
+/** Recognises comments and the definitions of variables. */
 const isNoRequest = (line: string): boolean => ['#', '//', '@'].some(mark => line.startsWith(mark))
 
-/** A request has its line, headers, an empty line, a body, and a script after `>`. `###` begins the next one. */
+/** A request has a request line, headers, an empty line, a body, and a script after `>`. `###` separates requests. */
 export function requestBodiesIn(text: string): readonly string[] {
   const bodies: string[] = []
   let part: 'start' | 'headers' | 'body' | 'script' = 'start'

@@ -1,4 +1,7 @@
-/** Reads what the build files of Maven and Gradle say about a module. */
+/**
+ * Reads the name, dependencies, plugins and Java version of a module from its Maven or Gradle build file. `trial init`
+ * uses them to recognise Kafka clients, frameworks and database drivers.
+ */
 import { posix } from 'node:path'
 import { parseXml, XmlElement, XmlError } from '@rgrove/parse-xml'
 import type { TrialError } from '../../base/trial-error.ts'
@@ -12,12 +15,12 @@ import { flattened } from '../../formats/settings-documents.ts'
 import { tomlIn } from './settings-files.ts'
 
 export interface JvmBuild {
-  /** By which other modules depend on it. */
+  /** The name by which other modules depend on this module. */
   readonly name: string
-  /** Its parent, its plugins and the dependencies that are not for tests. Of Gradle, the lines of code. */
+  /** For Maven, the parent, plugins and non-test dependencies. For Gradle, the lines of the build script. */
   readonly uses: readonly string[]
   readonly hasModules: boolean
-  /** Such as `21`. */
+  /** The major version, such as `21`. */
   readonly javaVersion: string | undefined
   /** Why Maven would refuse the file. */
   readonly error?: TrialError
@@ -35,7 +38,7 @@ export function jvmBuildOf(project: Project, file: string): JvmBuild {
   return known.get(file)!
 }
 
-/** @param folders of a module and of those above it, the nearest first */
+/** @param folders the folder of a module and the folders above it, the nearest first */
 export const javaVersionOf = (project: Project, folders: readonly string[]): string | undefined =>
   folders
     .flatMap(folder => JVM_BUILD_FILES.map(name => jvmBuildOf(project, posix.join(folder, name)).javaVersion))
@@ -66,7 +69,7 @@ function usesOf(element: XmlElement, isManaged = false): readonly string[] {
 function pomIn(file: string, text: string): JvmBuild {
   let root: XmlElement
   try {
-    // Maven also knows the entities of HTML.
+    // Unknown entities are allowed, because Maven also accepts those of HTML.
     root = parseXml(text.trimStart(), { ignoreUndefinedEntities: true }).root!
   } catch (error) {
     if (!(error instanceof XmlError || error instanceof RangeError)) throw error
@@ -87,7 +90,7 @@ function pomIn(file: string, text: string): JvmBuild {
   }
 }
 
-/** A build of Gradle is a program, so only its tokens are read. */
+/** A Gradle build file is a program, so it is only scanned for tokens, and not evaluated. */
 function gradleIn(project: Project, file: string, text: string): JvmBuild {
   const tokens = tokensOf(text).filter(({ is }) => is !== 'comment')
   const lines: string[] = []
@@ -106,7 +109,7 @@ function gradleIn(project: Project, file: string, text: string): JvmBuild {
   }
 }
 
-/** What names such as `libs.spring.kafka` stand for. */
+/** Resolves names such as `libs.spring.kafka` through Gradle's version catalog. */
 function fromCatalog(project: Project, code: readonly string[]): readonly string[] {
   return project.files
     .filter(file => posix.basename(file) === 'libs.versions.toml')

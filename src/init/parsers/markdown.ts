@@ -1,15 +1,18 @@
-/** Reads the code of a Markdown file: fenced blocks, indented blocks and spans. */
+/**
+ * Extracts the fenced blocks, indented blocks and inline code of a Markdown file, in which `trial init` looks for SQL
+ * and example records.
+ */
 import type { SyntaxNode } from '@lezer/common'
 import { parser } from '@lezer/markdown'
 
 export interface CodeBlock {
-  /** The first word after the fence, in lower case. Empty: it has none. */
+  /** The first word after the fence, in lower case, or an empty string if there is none. */
   readonly language: string
-  /** Without the indentation of lists and the marks of quotations. */
+  /** The code, without the indentation of lists and the `>` of block quotes. */
   readonly code: string
 }
 
-/** Authors often indent only the first lines of a block. The others are a paragraph without an empty line before it. */
+/** Returns the paragraph that directly follows an indented block, since authors often indent only the first lines. */
 function restOf({ name, to, nextSibling: next }: SyntaxNode, markdown: string): string {
   const isContinued =
     name === 'CodeBlock' && next?.name === 'Paragraph' && markdown.slice(to, next.from).split('\n').length === 2

@@ -1,4 +1,7 @@
-/** Reads the `datasource` of Prisma schemas. `sqlOfPrisma` reads their models. */
+/**
+ * Reads the `datasource` block of a Prisma schema, which tells `trial init` the kind of database and the variables that
+ * hold its URL. The models of a schema are read by `sqlOfPrisma`.
+ */
 import type { Project } from '../project.ts'
 import { stringValue } from './code/syntax.ts'
 import { tokensOf } from './code/tokens.ts'

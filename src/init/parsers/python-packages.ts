@@ -1,4 +1,4 @@
-/** Reads what the manifests of a Python project name: its dependencies and its scripts. */
+/** Reads the dependencies and entry points from the manifests of a Python project, for `trial init`. */
 import type { Project } from '../project.ts'
 import { plainText, sourceOf } from './code/program-code.ts'
 import { unlessRefused } from './refused.ts'
@@ -6,7 +6,7 @@ import { flattened } from '../../formats/settings-documents.ts'
 import { tomlIn } from './settings-files.ts'
 
 export interface PythonPackage {
-  /** As they are written, without those for development. */
+  /** The dependencies as they are written, without those for development. */
   readonly dependencies: readonly string[]
   /** Entry points, such as `shop.worker:main`. */
   readonly scripts: readonly string[]
@@ -15,7 +15,7 @@ export interface PythonPackage {
 const DEPENDENCIES = ['project.dependencies', 'project.optional-dependencies', 'tool.poetry.dependencies', 'packages']
 const SCRIPTS = ['project.scripts', 'tool.poetry.scripts']
 
-/** pip's format: a backslash continues a line, `#` begins a comment only at the start of a word, and `-` an option. */
+/** Parses pip's format: a backslash continues a line, and a word that begins with `#` or `-` ends the requirement. */
 const requirementsIn = (text: string): readonly string[] =>
   text
     .replaceAll('\\\n', '')
@@ -35,7 +35,7 @@ export function pythonPackageOf(project: Project, file: string): PythonPackage {
     const strings = sourceOf(project, file).expressions.flatMap(one => (one.is === 'string' ? one.text : []))
     return { dependencies: strings, scripts: strings.flatMap(one => one.split('=')[1]?.trim() ?? []) }
   }
-  // The packages may be installed already, and then the program starts without this file.
+  // An invalid file is skipped, because the program starts without it if the packages are already installed.
   const pairs = flattened(unlessRefused(() => tomlIn(file, text)) ?? {})
   const below = (keys: readonly string[]) => pairs.filter(([key]) => keys.some(one => `${key}.`.startsWith(`${one}.`)))
   return {

@@ -1,4 +1,7 @@
-/** Reads the directives of a Redis server, from `redis.conf` or from its command line. A later one wins. */
+/**
+ * Parses the directives of a Redis server from `redis.conf` or from its command line, so that `trial init` can see how
+ * a project configures Redis. If a directive is repeated, the last occurrence wins.
+ */
 import { shellWords } from '../../formats/shell-words.ts'
 
 /** The arguments of each directive, by its name in lower case. */
@@ -13,6 +16,6 @@ export const directivesIn = (text: string): Directives =>
     }),
   )
 
-/** `--name` begins a directive. As `redis-server` does, it turns the words into the lines of a file. */
+/** Parses a command line as `redis-server` does: each `--name` begins a new line of a configuration file. */
 export const directivesAmong = (words: readonly string[]): Directives =>
   directivesIn(words.map(word => (word.startsWith('--') ? `\n${word.slice(2)}` : word)).join(' '))

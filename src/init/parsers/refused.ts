@@ -1,4 +1,7 @@
-/** For files that the program may never load, such as a template among the compose files: they must not stop `init`. */
+/**
+ * Lets `trial init` skip a file that a parser refuses. A file that the program may never load, such as a template among
+ * the compose files, must not stop the command.
+ */
 import { LimitError, warnOfSkipped } from '../../base/input-limits.ts'
 import { TrialError } from '../../base/trial-error.ts'
 

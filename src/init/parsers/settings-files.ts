@@ -1,4 +1,7 @@
-/** Reads files of settings in YAML, JSON, TOML, INI and Java's properties as flat keys, such as `kafka.brokers`. */
+/**
+ * Parses configuration files (YAML, JSON, TOML, INI and Java properties) into flat keys such as `kafka.brokers`. `trial
+ * init` looks through them for the addresses, topics and variables of a program.
+ */
 import { posix } from 'node:path'
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { parseJsonFile } from '../../base/file-text.ts'
@@ -20,14 +23,14 @@ export function tomlIn(file: string, text: string): Readonly<Record<string, unkn
   try {
     return withinDepth(parseToml(withPlainLines(text), { integersAsBigInt: 'asNeeded' }), file)
   } catch (error) {
-    // The parser's own message quotes the file, which may hold secrets.
+    // The parser's message is replaced because it quotes the file, which may hold secrets.
     if (error instanceof TomlError)
       throw errorAt({ file, line: error.line }, 'this is not valid TOML', 'check this line')
     throw error
   }
 }
 
-/** As Python's configparser: a line that is indented deeper than its key continues the value. */
+/** Parses INI as Python's configparser does: a line that is indented deeper than its key continues the value. */
 function iniPairs(text: string): readonly SettingEntry[] {
   const pairs: [string, string][] = []
   let [section, depth] = ['', Infinity]
@@ -55,13 +58,13 @@ const READERS: Readonly<Record<string, (file: string, text: string) => readonly 
 }
 
 /**
- * @returns the documents in the order of the file. Of a key that stands twice in one, the last value counts
+ * @returns the documents in the order of the file. If a document repeats a key, the last value wins.
  * @throws TrialError('input') with file and line
  */
 export const documentsIn = (file: string, text: string): readonly (readonly Property[])[] =>
   (READERS[posix.extname(file)]?.(file, withPlainLines(text)) ?? []).map(pairs => documentOf(file, pairs))
 
-/** The function returns undefined for a file that the project lacks. */
+/** Makes a function that reads the documents of a file, and returns undefined if the project lacks that file. */
 export const documentsOfProject = (project: Project) => (file: string) => {
   const text = project.files.includes(file) ? project.text(file) : undefined
   return text === undefined ? undefined : documentsIn(file, text)

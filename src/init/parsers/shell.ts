@@ -1,19 +1,22 @@
-/** Reads a script as its simple commands, by the token rules of the POSIX shell. It expands nothing. */
+/**
+ * Splits a shell script into simple commands by the token rules of the POSIX shell, without expanding or running
+ * anything. `trial init` uses this to read start commands, and to find SQL and JSON in scripts.
+ */
 import { shellWordAt } from '../../formats/shell-words.ts'
 
 export interface ShellCommand {
-  /** With the assignments before the program, and without redirections. */
+  /** The words, including variable assignments before the program, but without redirections. */
   readonly words: string[]
-  /** Its here-documents and here-strings. */
+  /** The command's here-documents and here-strings. */
   readonly inputs: string[]
 }
 
 const SEPARATORS = '\n;&|()'
-/** The longest first. `<<<` and `&>` are Bash's. */
+/** Longer operators come first, so that they match first. `<<<` and `&>` are extensions of Bash. */
 const REDIRECTIONS = ['<<<', '<<-', '&>>', '<<', '>>', '<&', '>&', '&>', '>|', '<>', '<', '>']
 const DELIMITERS = `${SEPARATORS}<>`
 const SHELL = /(?:^|\/)(?:a|ba|da|z)?sh$/
-/** `-c`, also with other options. */
+/** Matches the option `-c`, also when it is combined with others, as in `-ec`. */
 const TAKES_SCRIPT = /^-[a-z]*c[a-z]*$/
 
 function lineEnd(script: string, from: number): number {
@@ -21,7 +24,7 @@ function lineEnd(script: string, from: number): number {
   return end < 0 ? script.length : end
 }
 
-/** Takes the lines up to the delimiter. @returns the offset after them */
+/** Adds the lines up to the delimiter to the command's inputs, and returns the offset after the delimiter. */
 function readHereDocument(script: string, from: number, delimiter: string, into: ShellCommand): number {
   let at = from
   while (at < script.length && script.slice(at, lineEnd(script, at)).trim() !== delimiter) at = lineEnd(script, at) + 1
@@ -30,8 +33,8 @@ function readHereDocument(script: string, from: number, delimiter: string, into:
 }
 
 /**
- * The parentheses of `$(...)` and the braces of `${...}` are part of a word. A substitution that goes on in the next
- * line is read as commands, because it may have a here-document.
+ * Reads one word, including any `$(...)` or `${...}` in it. A substitution that continues on the next line is read as
+ * commands instead, because it may have a here-document.
  */
 function wordAt(script: string, from: number) {
   let { word, end } = shellWordAt(script, from, DELIMITERS)
@@ -49,7 +52,7 @@ function wordAt(script: string, from: number) {
   return { word, end }
 }
 
-/** In the order of the text. Reserved words such as `if` stay among the words. */
+/** Returns the commands in the order of the text. Reserved words such as `if` stay among the words. */
 export function shellCommandsIn(script: string): readonly ShellCommand[] {
   const commands: ShellCommand[] = [{ words: [], inputs: [] }]
   const documents: (readonly [delimiter: string, into: ShellCommand])[] = []
@@ -78,7 +81,7 @@ export function shellCommandsIn(script: string): readonly ShellCommand[] {
   return commands.filter(({ words }) => words.length > 0)
 }
 
-/** The words of each command that a line runs. The script of `sh -c SCRIPT` stands for that command. */
+/** Returns the words of each command that a line runs. `sh -c SCRIPT` is replaced by the commands of its script. */
 export const commandsRunBy = (line: string): readonly (readonly string[])[] =>
   shellCommandsIn(line).flatMap(({ words }) => {
     const script = words.find((_, at) => SHELL.test(words[at - 2] ?? '') && TAKES_SCRIPT.test(words[at - 1]!))

@@ -1,15 +1,18 @@
-/** Reads SQL with its values, and the definitions of tables, with the lexer of `src/base/sql`. */
+/**
+ * Parses SQL for `trial init`: it splits statements into tokens that keep their literal values, and finds the tables
+ * and columns that a script defines. It builds on the lexer of `src/base/sql`.
+ */
 import { dialectOf } from '../../base/sql/classify.ts'
 import { type Dialect, isName, normalizeSql, splitStatements, type Token, unquoted } from '../../base/sql/tokens.ts'
 import { splitScript } from '../../base/sql/psql-script.ts'
 
 export interface ValuedToken extends Token {
-  /** Of a string, a number or a boolean, without quotes. */
+  /** The value of a string, number or boolean literal, without quotes. */
   readonly value?: string
   readonly inner?: readonly ValuedToken[]
 }
 
-/** The lexer takes it for a letter, so with a number it is a word that stands for a value. */
+/** Each literal is replaced by this character and an index. The lexer takes that for one word, and so keeps it. */
 const MARK = '\ue000'
 
 function marked(sql: string, dialect: Dialect) {
@@ -37,7 +40,7 @@ export function statementsOf(sql: string, dialect = dialectOf(sql)): readonly (r
       else if (token.word === 'TRUE' || token.word === 'FALSE') all.push({ ...token, value: token.text })
       else if (literal === undefined) all.push(token)
       else {
-        // The lexer gives the sign and the fraction of a number as tokens of their own.
+        // The lexer makes separate tokens of a number's sign and fraction, so they are joined again here.
         const [before, sign] = [all.at(-2), all.at(-1)?.text]
         const isFraction = sign === '.' && before?.value !== undefined
         const isNegative = sign === '-' && before?.value === undefined && before?.inner === undefined && !isName(before)
@@ -50,7 +53,7 @@ export function statementsOf(sql: string, dialect = dialectOf(sql)): readonly (r
   return splitStatements(text, dialect).map(valued)
 }
 
-/** What stands between the commas of a list. Those within `ARRAY[1, 2]` do not count. */
+/** Splits a list at its commas, except for those inside brackets, as in `ARRAY[1, 2]`. */
 export function itemsIn(tokens: readonly ValuedToken[] = []): readonly (readonly ValuedToken[])[] {
   const items: ValuedToken[][] = [[]]
   let depth = 0
@@ -62,11 +65,11 @@ export function itemsIn(tokens: readonly ValuedToken[] = []): readonly (readonly
   return items
 }
 
-/** A name without quotes is the same in any case. */
+/** Normalises a name: a quoted name loses its quotes, and any other name is put in lower case. */
 export const plainName = (token: Token): string =>
   unquoted(token) === token.text ? token.text.toLowerCase() : unquoted(token)
 
-/** Each begins at CREATE, which may follow a command of a client without a semicolon, such as psql's `\connect`. */
+/** Finds CREATE TABLE anywhere in a statement, since a client command such as `\connect` ends without a semicolon. */
 const tablesIn = (sql: string, dialect: Dialect): readonly (readonly ValuedToken[])[] =>
   statementsOf(sql, dialect).flatMap(tokens =>
     tokens.flatMap(({ word }, at) => {
@@ -77,26 +80,26 @@ const tablesIn = (sql: string, dialect: Dialect): readonly (readonly ValuedToken
     }),
   )
 
-/** The rows after `COPY ... FROM stdin` are no SQL, and a quote in them would hide what follows. */
+/** Removes the data after `COPY ... FROM stdin`, which is not SQL. A quote in it would hide what follows. */
 const withoutRows = (sql: string): string =>
   sql.toLowerCase().includes('stdin') ? [...splitScript(sql)].map(({ tokens }) => tokens.join('')).join('') : sql
 
-/** A file does not say its dialect, and in the wrong one a comment or an escape can hide all that follows. */
+/** Tries both dialects, because in the wrong dialect a comment or an escape can hide all that follows. */
 function createdTables(sql: string): readonly (readonly ValuedToken[])[] {
   if (!sql.toUpperCase().includes('CREATE')) return []
   const [ofPostgres, ofMysql] = [tablesIn(withoutRows(sql), 'postgres'), tablesIn(sql, 'mysql')]
   return ofMysql.length > ofPostgres.length || dialectOf(sql) === 'mysql' ? ofMysql : ofPostgres
 }
 
-/** The tokens, and after each pair of parentheses those within it. */
+/** Flattens nested tokens: each group in parentheses is followed by the tokens inside it. */
 export const flatTokens = (tokens: readonly ValuedToken[]): readonly ValuedToken[] =>
   tokens.flatMap(token => [token, ...flatTokens(token.inner ?? [])])
 
-/** The names in a script, in lower case. INSERT statements are left out. */
+/** Returns the names in a script, in lower case. INSERT statements are left out. */
 export const definedNamesIn = (sql: string): readonly string[] =>
   [...createdTables(sql), ...statementsOf(withoutRows(sql)).filter(([first]) => first?.word !== 'INSERT')]
     .flatMap(flatTokens)
-    // The body of a block is a string.
+    // The body of a DO block is a string that holds more SQL.
     .flatMap((token, at, all) =>
       all[at - 1]?.word === 'DO'
         ? definedNamesIn(token.value ?? '')
@@ -113,7 +116,7 @@ export const insertsRows = (sql: string): boolean =>
 
 export const createsTable = (sql: string): boolean => createdTables(sql).length > 0
 
-/** The tables that the text creates or inserts into, without their schemas. */
+/** Returns the tables that the text creates or inserts into, without their schemas. */
 export const writtenTablesIn = (sql: string): readonly string[] =>
   [...createdTables(sql), ...statementsOf(sql)].flatMap(tokens =>
     tokens.flatMap(({ word }, at) => {
@@ -127,15 +130,15 @@ export const writtenTablesIn = (sql: string): readonly string[] =>
 
 export interface Column {
   readonly name: string
-  /** Its first word, in lower case. */
+  /** The first word of the type, in lower case. */
   readonly type: string
-  /** The first number after the type. */
+  /** The first number after the type, such as the 20 of `varchar(20)`. */
   readonly width: number | undefined
 }
 
 const CONSTRAINTS = ['PRIMARY', 'FOREIGN', 'CONSTRAINT', 'UNIQUE', 'CHECK', 'INDEX', 'LIKE']
 
-/** Of all tables that the text creates. */
+/** Returns the columns of all tables that the text creates. */
 export const columnsIn = (sql: string): readonly Column[] =>
   createdTables(sql)
     .flatMap(tokens => itemsIn(tokens.find(({ inner }) => inner !== undefined)?.inner))
@@ -149,11 +152,12 @@ export const columnsIn = (sql: string): readonly Column[] =>
       }
     })
 
-/** Text after a statement is no SQL, so the lexer gets no more than a statement can need. */
+/** The lexer gets at most this many characters for a definition, since the text that follows it is not SQL. */
 const MAX_DEFINITION = 20_000
 
 /**
- * The statements that create tables and types within a piece of code, each on one line, up to the end of its list.
+ * Finds the CREATE TABLE and CREATE TYPE statements inside source code. Each is returned on one line, up to the closing
+ * parenthesis of its list.
  */
 export const definitionsIn = (text: string): readonly string[] =>
   [...text.matchAll(/\bcreate\s+(?:table|type)\s[\w\s."]{1,120}\(/gi)].flatMap(({ index }) => {
@@ -164,7 +168,7 @@ export const definitionsIn = (text: string): readonly string[] =>
       .slice(0, end + 1)
       .replace(/\s+/g, ' ')
       .split(MARK)
-    // Each value has a space on both sides, which `1.5` must not keep.
+    // `marked` has put spaces around each value, which must be removed again in a number such as `1.5`.
     const whole = parts.reduce((done, part) => {
       const rest = part.slice(part.indexOf(' ') + 1)
       return (

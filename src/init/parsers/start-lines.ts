@@ -1,4 +1,7 @@
-/** The commands with which Dockerfiles, Procfiles and compose files start the programs of a project. */
+/**
+ * Collects the commands with which Dockerfiles, Procfiles and compose files start the programs of a project. `trial
+ * init` uses them as evidence of which file is a service's entry point.
+ */
 import { posix } from 'node:path'
 import { shellWord } from '../../base/shell-word.ts'
 import { withPlainLines } from '../../formats/read-text.ts'
@@ -8,9 +11,9 @@ import { execWordsOf, instructionsIn, isDockerfile } from './dockerfile.ts'
 import { unlessRefused } from './refused.ts'
 
 export interface StartLine extends Place {
-  /** A line for a shell. */
+  /** A shell command line. */
   readonly command: string
-  /** It is a step of the build, such as `go build ./cmd/worker`. */
+  /** Whether the command is a step of the build, such as `go build ./cmd/worker`. */
   readonly isBuild?: boolean
 }
 

@@ -1,4 +1,7 @@
-/** Reads JSON and YAML as the objects, lists and literals that source code has, too. */
+/**
+ * Parses JSON and YAML files into the same objects, lists and literals as source code (see syntax.ts), so that `trial
+ * init` can search data files and code in one way.
+ */
 import { parseJsonFile } from '../../../base/file-text.ts'
 import { parseYamlNodes, type YamlNode } from '../../../formats/yaml-nodes.ts'
 import { unlessRefused } from '../refused.ts'
@@ -6,19 +9,19 @@ import type { Expression, SourceFile } from './syntax.ts'
 import { tokensOf } from './tokens.ts'
 import { readTypeScript } from './typescript.ts'
 
-/** Offsets are one too high. */
+/** Parses JSON as a TypeScript expression. The added parenthesis makes all offsets one too high. */
 export const readJsonData = (text: string, source: SourceFile): void => readTypeScript(`(${text}\n)`, source)
 
-/** The JSON of `tsconfig.json`, which allows comments and a comma after the last item. Undefined: it is broken. */
+/** Parses JSON with comments and trailing commas, as in `tsconfig.json`. Returns undefined if the text is invalid. */
 export function jsonWithCommentsIn(text: string): Readonly<Record<string, unknown>> | undefined {
   const tokens = tokensOf(text).flatMap(token => (token.is === 'comment' ? [] : token.text))
   const json = tokens.filter((token, at) => token !== ',' || !['}', ']'].includes(tokens[at + 1] ?? '')).join('')
   return unlessRefused(() => Object(parseJsonFile(json, 'tsconfig.json')))
 }
 
-/** Its expressions have no offsets. */
+/** Adds the values of a YAML file to `source`. All of them get the offset 0. */
 export function readYamlData(code: string, source: SourceFile): void {
-  // Aliases may repeat a node any number of times.
+  // Each node is converted only once, because YAML aliases may repeat it any number of times.
   const seen = new Map<YamlNode, Expression>()
   const visit = (node: YamlNode): Expression => {
     const { text = '', items, fields = [] } = node

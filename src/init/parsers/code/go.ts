@@ -1,11 +1,11 @@
-/** Reads Go. */
+/** Parses a Go file into the language-neutral `SourceFile` of syntax.ts, which `trial init` searches. */
 import { parser } from '@lezer/go'
 import { type TreeNode, treeOf } from './lezer-tree.ts'
 import { type Expression, type SourceFile, stringValue, type TypeUse, typeUse, type Variable } from './syntax.ts'
 
 const isType = ({ type }: TreeNode): boolean => type === 'TypeName' || type.endsWith('Type')
 
-/** As `reflect.StructTag` reads them. */
+/** Parses the tags of a struct field, as Go's `reflect.StructTag` does. */
 const tagsIn = (text: string): ReadonlyMap<string, string> =>
   new Map([...text.matchAll(/([^\s:"]+):("(?:[^"\\]|\\.)*")/g)].map(([, key, value]) => [key!, stringValue(value!)]))
 
@@ -53,7 +53,7 @@ class GoReader {
         return source.operation(at, children[1]?.text ?? '', ...each([children[0]!, children.at(-1)!]))
       case 'UnaryExp':
       case 'ReturnStatement':
-        // A pointer stands for what it points to.
+        // A dereference is treated as the pointer itself.
         if (children[0]!.type === 'DerefOp') return this.visit(children[1])
         return source.operation(at, children[0]!.text, ...each(children.slice(1)))
       case 'Assignment':
@@ -126,7 +126,7 @@ class GoReader {
         for (const value of child.children.slice(1)) this.source.operation(child.from, '==', subject, this.visit(value))
   }
 
-  /** `a, b T = x, y`, `a, err := f()` or `_, a := range x`. */
+  /** Declares the variables of a form such as `a, b T = x, y`, `a, err := f()` or `_, a := range x`. */
   private variablesOf(node: TreeNode): readonly Variable[] {
     const names = node.all('DefName')
     const written = node.children.find(isType)
@@ -140,7 +140,7 @@ class GoReader {
     )
   }
 
-  /** @param name of a struct that is declared here */
+  /** @param name the name to give to a struct that this node declares */
   private typeOf(node: TreeNode | undefined, name = `struct@${node?.from}`): TypeUse {
     switch (node?.type) {
       case 'TypeName':
@@ -174,7 +174,7 @@ class GoReader {
       const tags = tagsIn(stringValue(field.first('String')?.text ?? '""'))
       for (const text of tags.values()) this.source.add('string', field.from, { text })
       const names = field.all('FieldName').map(({ text }) => text)
-      // With a name in its tag, an embedded struct is a field like any other.
+      // An embedded struct with a name in its JSON tag is serialized like any other field.
       const isEmbedded = names.length === 0 && !tags.get('json')?.split(',')[0]
       if (isEmbedded) bases.push(type.name)
       for (const own of names.length > 0 ? names : [type.name])

@@ -1,4 +1,4 @@
-/** Reads Java. */
+/** Parses a Java file into the language-neutral `SourceFile` of syntax.ts, which `trial init` searches. */
 import { parser } from '@lezer/java'
 import { type TreeNode, treeOf } from './lezer-tree.ts'
 import { type Expression, type SourceFile, stringValue, type TypeUse, typeUse, type Variable } from './syntax.ts'
@@ -154,7 +154,7 @@ class JavaReader {
     })
   }
 
-  /** Of a declaration, which may have several, or of a parameter. */
+  /** Declares the variables of a parameter or of a declaration, which may have several. */
   private variablesOf(node: TreeNode): readonly Variable[] {
     const [annotations, [type]] = [this.annotationsOf(node), this.typesIn(node)]
     const isStatic = node.first('Modifiers')?.first('static', 'transient') !== undefined

@@ -1,6 +1,7 @@
 /**
- * Reads the declarations and simple expressions of Kotlin from its tokens, and skips all else. The grammars for Kotlin
- * need a native add-on or several megabytes of WebAssembly.
+ * Parses a Kotlin file into the language-neutral `SourceFile` of syntax.ts, which `trial init` searches. This
+ * handwritten parser reads declarations and simple expressions and skips all else. It is used because the available
+ * grammars for Kotlin need a native add-on or several megabytes of WebAssembly.
  */
 import { type Expression, type SourceFile, stringValue, type TypeUse, typeUse, type Variable } from './syntax.ts'
 import { type CodeToken, tokensOf } from './tokens.ts'
@@ -43,7 +44,7 @@ class KotlinReader {
     return texts.includes(this.next.text) && this.take() !== ''
   }
 
-  /** Reads up to the closing sign, and skips a token wherever `read` takes none. */
+  /** Calls `read` repeatedly up to the token `end`, and skips a token whenever `read` consumes none. */
   private until<T>(end: string, read: () => T | undefined): T[] {
     const all: T[] = []
     while (this.next.text !== '' && !this.takes(end)) {
@@ -55,7 +56,7 @@ class KotlinReader {
     return all
   }
 
-  /** @returns the variables that it declares */
+  /** Reads statements up to the closing brace, and returns the variables that they declare. */
   block(): readonly Variable[] {
     return this.until('}', () => this.statement())
   }
@@ -74,7 +75,7 @@ class KotlinReader {
       if (MODIFIERS.includes(text) && !after?.startsLine && (after?.is === 'word' || after?.text === '@'))
         words.push(this.take())
       else if (this.takes('@')) {
-        // `@field:JsonProperty`
+        // Skips a use-site target, such as `field:` in `@field:JsonProperty`.
         if (this.tokens[this.position + 1]?.text === ':') this.position += 2
         const of = this.source.dotted(at, this.names())
         annotations.push(this.source.annotate(at, { of, ...(this.takes('(') && this.arguments()) }))
@@ -106,7 +107,7 @@ class KotlinReader {
     const [at, name] = [this.next.at, this.take()]
     const type = this.takes(':') ? this.type() : undefined
     const value = this.takes('=', 'by') ? this.expression() : undefined
-    // A property with a getter has no value of its own.
+    // A property with a getter stores no value, so it does not count as a field.
     return this.source.declare({ name, at, type, value, annotations, isStatic: isStatic || this.next.text === 'get' })
   }
 
@@ -131,7 +132,7 @@ class KotlinReader {
     return type
   }
 
-  /** Empty if `<` compares. */
+  /** Reads type arguments. Returns none if the `<` turns out to be a comparison. */
   private typeArguments(): readonly TypeUse[] {
     if (this.next.text !== '<') return []
     for (let [at, depth] = [this.position, 0]; at < this.tokens.length; at++) {
@@ -201,7 +202,7 @@ class KotlinReader {
     return { items, named }
   }
 
-  /** From left to right: no reader of the result depends on precedence. */
+  /** Reads operators from left to right, since no user of the result depends on their precedence. */
   private expression(): Expression {
     let left = this.operand()
     while (OPERATORS.includes(this.next.text) && (!this.next.startsLine || this.next.text === '?:'))
@@ -227,7 +228,7 @@ class KotlinReader {
         else if (this.takes('{')) this.block()
         else return of
       }
-      // `Order::class.java` is the class, too.
+      // `Order::class.java` is treated like `Order::class`.
       if (of.is === 'member' && of.of?.is === 'class') of = of.of
     }
   }

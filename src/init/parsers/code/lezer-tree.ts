@@ -1,5 +1,6 @@
 /**
- * Turns the tree of a Lezer parser into plain nodes. These parsers go on after an error, so newer syntax costs little.
+ * Turns the syntax tree of a Lezer parser into plain nodes, for the Java, Go and Python readers of `trial init`. Lezer
+ * parsers recover from errors, so syntax that is newer than a grammar spoils only a small part of the tree.
  */
 import type { Parser } from '@lezer/common'
 import type { SourceFile } from './syntax.ts'
@@ -10,7 +11,7 @@ export class TreeNode {
   readonly type: string
   readonly from: number
   readonly to: number
-  /** Without comments. */
+  /** All child nodes except comments. */
   readonly tokens: TreeNode[] = []
   private readonly code: string
 
@@ -25,7 +26,7 @@ export class TreeNode {
     return this.code.slice(this.from, this.to)
   }
 
-  /** Without punctuation. */
+  /** The child nodes without punctuation. */
   get children(): readonly TreeNode[] {
     return this.tokens.filter(({ type }) => !PUNCTUATION.has(type))
   }
@@ -38,14 +39,14 @@ export class TreeNode {
     return this.tokens.find(({ type }) => types.includes(type))
   }
 
-  /** The child that follows the first one of this type. */
+  /** Returns the child that follows the first child of this type. */
   after(type: string): TreeNode | undefined {
     const at = this.tokens.findIndex(token => token.type === type)
     return at < 0 ? undefined : this.tokens.slice(at + 1).find(token => !PUNCTUATION.has(token.type))
   }
 }
 
-/** The nodes between those of a type. */
+/** Splits a list of nodes at each node of the given type, such as a comma. */
 export function splitAt(nodes: readonly TreeNode[], type: string): readonly (readonly TreeNode[])[] {
   const groups: TreeNode[][] = [[]]
   for (const node of nodes)
@@ -54,7 +55,7 @@ export function splitAt(nodes: readonly TreeNode[], type: string): readonly (rea
   return groups.filter(group => group.length > 0)
 }
 
-/** Adds the names of types to `source`, also from places that the readers skip. */
+/** Parses the code. It also notes all type names in `source`, including those in places that the readers skip. */
 export function treeOf(parser: Parser, code: string, source: SourceFile): TreeNode {
   const open = [new TreeNode('', 0, code.length, code)]
   parser.parse(code).iterate({

@@ -1,4 +1,8 @@
-/** Parses each source file of a project once, and looks up names across the files of a program. */
+/**
+ * Lets `trial init` search the source code of a program, in any supported language, for calls, names and constants.
+ * Each file is parsed once into the model of syntax.ts. Names are resolved across files by their spelling, without
+ * scopes.
+ */
 import { posix } from 'node:path'
 import { withPlainLines } from '../../../formats/read-text.ts'
 import type { Project } from '../../project.ts'
@@ -30,12 +34,12 @@ const DATA_READERS: typeof READERS = { '.json': readJsonData, '.yml': readYamlDa
 
 export const isSourceFile = (file: string): boolean => posix.extname(file) in READERS
 
-/** The text to which the offsets of a `SourceFile` refer. */
+/** Returns the text of a file with normalised line ends. The offsets of a `SourceFile` refer to this text. */
 export const plainText = (project: Project, file: string): string => withPlainLines(project.text(file) ?? '')
 
 const parsed = new WeakMap<Project, Map<string, SourceFile>>()
 
-/** It is empty for a file in another language. */
+/** Returns the parsed file from a cache. The result is empty for a file in an unsupported language. */
 export function sourceOf(project: Project, file: string): SourceFile {
   if (!parsed.has(project)) parsed.set(project, new Map())
   let source = parsed.get(project)!.get(file)
@@ -56,7 +60,7 @@ const MAX_STEPS = 6
 export class ProgramCode {
   readonly sources: readonly SourceFile[]
   readonly expressions: readonly Expression[]
-  /** With annotations. */
+  /** All calls, including annotations. */
   readonly calls: readonly Expression[]
   readonly types: readonly DeclaredType[]
   readonly functions: readonly DeclaredFunction[]
@@ -85,13 +89,13 @@ export class ProgramCode {
     return stringsAmong(this.expressions)
   }
 
-  /** What it imports. `from a import b` gives `a` and `a.b`. */
+  /** The imported modules. Python's `from a import b` gives `a` and `a.b`. */
   get modules(): readonly string[] {
     const imports = this.sources.flatMap(source => source.imports)
     return imports.flatMap(({ module, names }) => [module, ...names.map(name => `${module}.${name}`)])
   }
 
-  /** Its modules, and then its names and strings in the order of the files. */
+  /** The imported modules, followed by all names and strings in the order in which the files have them. */
   get words(): readonly string[] {
     const own = this.sources.flatMap(({ names, expressions }) =>
       [...names, ...expressions.filter(({ is }) => is === 'string').map(({ text, at }) => [text, at] as const)]
@@ -105,7 +109,7 @@ export class ProgramCode {
     return this.modules.some(module => pattern.test(module))
   }
 
-  /** Whether the code has one of these names: as a variable, a member, a key, an annotation, a function or a type. */
+  /** Returns whether the code uses one of these names for a variable, member, key, annotation, function or type. */
   mentions(...names: readonly string[]): boolean {
     return (
       this.sources.some(source => names.some(name => source.names.has(name))) ||
@@ -114,7 +118,7 @@ export class ProgramCode {
     )
   }
 
-  /** What is given to variables, keys and named arguments with such a name. */
+  /** Returns the values given to the variables, keys and named arguments whose names match the pattern. */
   valuesNamed(pattern: RegExp): readonly Expression[] {
     const ofVariables = this.variables.flatMap(({ name, value }) => (value && pattern.test(name) ? value : []))
     const ofKeys = this.expressions.flatMap(({ named }) => [...named].filter(([name]) => pattern.test(name)))
@@ -128,10 +132,10 @@ export class ProgramCode {
     )
   }
 
-  /** What may have been assigned to a name such as `Topics.ORDERS`: in that class first, then in the same file. */
+  /** Returns the values that a name such as `Topics.ORDERS` may have, preferring that class and then the same file. */
   valuesOf(expression: Expression): readonly Expression[] {
     const { is, text, of, source } = expression
-    // The value of a constant of an enum.
+    // `Topics.ORDERS.value` is the value of an enum constant.
     if (is === 'member' && text === 'value' && of?.is === 'member') return this.valuesOf(of)
     if (is !== 'name' && is !== 'member') return []
     const owner = this.types.find(({ name }) => name === of?.text)
@@ -142,7 +146,7 @@ export class ProgramCode {
     return is === 'name' && own.length > 0 ? own : all
   }
 
-  /** The text of a literal, of a name that has one as its value, or of strings that are joined. */
+  /** Evaluates a literal, a name whose value is a literal, or a concatenation of strings. Otherwise it is undefined. */
   constantOf(expression: Expression | undefined, steps = 0): string | undefined {
     if (expression === undefined || steps > MAX_STEPS) return undefined
     const { is, text, items } = expression
@@ -159,6 +163,6 @@ export class ProgramCode {
   }
 }
 
-/** The innermost function around an expression. */
+/** Returns the innermost function that contains an expression. */
 export const functionAround = ({ source, at }: Expression): DeclaredFunction | undefined =>
   source.functions.filter(({ from, to }) => from <= at && at < to).sort((a, b) => b.from - a.from)[0]

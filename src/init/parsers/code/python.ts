@@ -1,4 +1,4 @@
-/** Reads Python. */
+/** Parses a Python file into the language-neutral `SourceFile` of syntax.ts, which `trial init` searches. */
 import { parser } from '@lezer/python'
 import { splitAt, type TreeNode, treeOf } from './lezer-tree.ts'
 import { type Expression, type SourceFile, stringValue, type TypeUse, typeUse, type Variable } from './syntax.ts'
@@ -8,7 +8,7 @@ export function readPython(code: string, source: SourceFile): void {
   for (const statement of treeOf(parser, code, source).children) reader.topLevel(statement)
 }
 
-/** What stands between the commas within brackets. */
+/** Splits the content of a pair of brackets at its commas. */
 const partsOf = (node: TreeNode | undefined) => splitAt(node?.tokens.slice(1, -1) ?? [], ',')
 
 class PythonReader {
@@ -21,7 +21,7 @@ class PythonReader {
 
   topLevel(node: TreeNode): void {
     if (['TryStatement', 'WithStatement', 'Body', 'StatementGroup'].includes(node.type)) {
-      // What follows `except` runs only after an error.
+      // The code after `except` runs only after an error, so it does not count as an action of the module.
       const end = node.first('except')?.from ?? Infinity
       for (const child of node.children)
         if (child.from < end) this.topLevel(child)
@@ -73,7 +73,7 @@ class PythonReader {
           named: new Map(partsOf(node).map(part => [this.visit(part[0]).text, this.visit(part.at(-1))])),
         })
       case 'ExpressionStatement':
-        // A string by itself is documentation.
+        // A string that is a statement by itself is a docstring, and is skipped.
         return this.visit(children[0]?.type === 'String' ? undefined : children[0])
       case 'ParenthesizedExpression':
       case 'AwaitExpression':
@@ -94,7 +94,7 @@ class PythonReader {
     }
   }
 
-  /** `f"a{b}"` is `"a" + b`. */
+  /** Turns an f-string such as `f"a{b}"` into the concatenation `"a" + b`. */
   private formatted(node: TreeNode): Expression {
     const { from, text } = node
     const parts = node.all('FormatReplacement')
@@ -184,7 +184,7 @@ class PythonReader {
     return this.source.declare(variable)
   }
 
-  /** `Annotated[T, Field(...)]` has a type and annotations. */
+  /** Reads a type hint. `Annotated[T, Field(...)]` gives both a type and annotations. */
   private declaredBy(definition: TreeNode | undefined): Pick<Variable, 'type' | 'annotations'> {
     if (definition === undefined) return {}
     const written = this.visit(definition.children.at(-1))

@@ -1,20 +1,24 @@
-/** What the source files of all languages are reduced to: their types, functions, variables and expressions. */
+/**
+ * Defines a language-neutral model of a source file: its imports, types, functions, variables and expressions. The
+ * readers in this folder fill it from Java, Kotlin, Go, Python and TypeScript, so that `trial init` can search all of
+ * these languages for topics, settings and record types with the same code.
+ */
 
-/** A type where it is used. Arrays and slices are `List`, and a pointer or a union with null is the type itself. */
+/** A reference to a type. Arrays and slices become `List`. A pointer to T, or a union of T and null, becomes T. */
 export interface TypeUse {
-  /** Without its package. */
+  /** The name without its package. */
   readonly name: string
   readonly arguments: readonly TypeUse[]
-  /** The only value that it has. */
+  /** The value of a literal type. */
   readonly literal?: string
-  /** All strings that a type of TypeScript allows, as in `'open' | 'paid'`. */
+  /** All strings that a TypeScript union allows, as in `'open' | 'paid'`. */
   readonly literals?: readonly string[]
 }
 
 export interface Expression {
   /**
-   * A `call` is also an annotation, `new`, a struct of Go, or a regular expression (of `RegExp`); a `class` is
-   * `Order.class`. Each case of a switch is an `operation` with `==`.
+   * The kind of expression. Annotations, `new`, Go's struct literals and regular expressions (as calls of `RegExp`)
+   * count as `call`. A `class` is a literal such as `Order.class`. Each case of a switch is an `operation` with `==`.
    */
   readonly is:
     | Literal
@@ -30,47 +34,47 @@ export interface Expression {
     | 'other'
   /** The value of a literal, a name, the name of a member, or an operator. */
   readonly text: string
-  /** What is called, indexed or cast, or has the member. */
+  /** The expression that is called, indexed or cast, or whose member is read. */
   readonly of: Expression | undefined
-  /** Arguments, operands, items, or the index. */
+  /** The arguments of a call, the operands of an operation, the items of a list, or the index. */
   readonly items: readonly Expression[]
-  /** Arguments with a name, or the fields of an object. Python's `**values` has the name `**`. */
+  /** The named arguments of a call, or the fields of an object. Python's `**values` has the name `**`. */
   readonly named: ReadonlyMap<string, Expression>
-  /** Of a cast or a class, or the type arguments of a call. */
+  /** The type of a cast or class literal, or the type arguments of a call. */
   readonly types: readonly TypeUse[]
   readonly source: SourceFile
-  /** Its offset in the file. */
+  /** The offset of the expression in its file. */
   readonly at: number
   parent: Expression | undefined
 }
 
 type Literal = 'string' | 'number' | 'boolean'
 
-/** Also a field, a parameter, a constant of an enum, and each assignment to a name. */
+/** A variable, field, parameter or enum constant. Each assignment to a name also counts as a variable. */
 export interface Variable {
   readonly name: string
   readonly at: number
   readonly type?: TypeUse | undefined
   readonly value?: Expression | undefined
-  /** It takes each item of `value` in a loop. */
+  /** Whether this is a loop variable, which takes each item of `value` in turn. */
   readonly isItem?: boolean
   readonly annotations?: readonly Expression[]
-  /** It belongs to the class, or is left out when an object is serialized. */
+  /** Whether the field is static, or is otherwise left out when an object is serialized. */
   readonly isStatic?: boolean
-  /** Those of a field in Go. */
+  /** The struct tags of a field in Go. */
   readonly tags?: ReadonlyMap<string, string>
 }
 
 export interface DeclaredType {
   readonly name: string
-  /** The types around it, the outermost first. */
+  /** The names of the enclosing types, the outermost first. */
   readonly outer?: readonly string[]
   readonly annotations?: readonly Expression[]
   readonly bases?: readonly string[]
   readonly fields?: readonly Variable[]
-  /** Of an enum. */
+  /** The constants of an enum. */
   readonly constants?: readonly Variable[]
-  /** It is another name for this type. */
+  /** If this type is an alias, the type for which it stands. */
   readonly alias?: TypeUse
 }
 
@@ -84,9 +88,9 @@ export interface DeclaredFunction {
 }
 
 export interface Import {
-  /** In Python, with the dots of a relative import. */
+  /** The imported module. In Python it includes the leading dots of a relative import. */
   readonly module: string
-  /** What Python takes from it, which may be modules. */
+  /** The names in Python's `from module import a, b`, which may be modules themselves. */
   readonly names: readonly string[]
 }
 
@@ -94,22 +98,22 @@ export const typeUse = (name: string, ...inner: readonly TypeUse[]): TypeUse => 
 
 const NO_NAMES: ReadonlyMap<string, Expression> = new Map()
 
-/** The reader of a language fills it. */
+/** The model of one file. The reader for the file's language fills it through the methods of this class. */
 export class SourceFile {
   readonly path: string
   package: string | undefined = undefined
   readonly imports: Import[] = []
-  /** The names of variables, members, keys and types that it uses, each with its first offset. */
+  /** The names of the variables, members, keys and types that the file uses, each with its first offset. */
   readonly names = new Map<string, number>()
   readonly types: DeclaredType[] = []
   readonly functions: DeclaredFunction[] = []
   readonly variables: Variable[] = []
-  /** All of them, inner ones before outer ones. */
+  /** All expressions of the file, inner expressions before those that contain them. */
   readonly expressions: Expression[] = []
   readonly annotations: Expression[] = []
-  /** The types that have arguments, wherever they stand. */
+  /** Every use of a type with type arguments. */
   readonly genericTypes: TypeUse[] = []
-  /** What a module of Python does when it is loaded: calls, and `other` for a loop or a test of `__name__`. */
+  /** What a Python module does when it is loaded: its top-level calls, and `other` for a loop or a `__name__` test. */
   readonly actions: Expression[] = []
 
   constructor(path: string) {
@@ -137,7 +141,7 @@ export class SourceFile {
       : this.add('operation', at, { text: operator, items })
   }
 
-  /** `a.b.c` from its names. */
+  /** Builds the expression `a.b.c` from its names. */
   dotted(at: number, names: readonly string[]): Expression {
     const first = this.add('name', at, { text: names[0] ?? '' })
     return names.slice(1).reduce((of, text) => this.add('member', at, { of, text }), first)
@@ -155,13 +159,13 @@ export class SourceFile {
     return variable
   }
 
-  /** `self.topic = x` declares `topic`, too. */
+  /** Adds an assignment. An assignment to a member, such as `self.topic = x`, also declares `topic`. */
   assign(target: Expression, value: Expression): Expression {
     if (target.is === 'name' || target.is === 'member') this.declare({ name: target.text, at: target.at, value })
     return this.operation(target.at, '=', target, value)
   }
 
-  /** `a += b` and `a++` are additions, and `a -= b` and `a--` subtractions. Other operators only assign. */
+  /** Adds `a += b` and `a++` as additions, `a -= b` and `a--` as subtractions, and other updates as assignments. */
   update(operator: string, target: Expression, value = this.add('number', target.at, { text: '1' })): Expression {
     const sign = operator.charAt(0)
     return sign === '+' || sign === '-' ? this.operation(target.at, sign, target, value) : this.assign(target, value)
@@ -175,14 +179,14 @@ export class SourceFile {
   }
 }
 
-/** `os.environ.get`. Calls on the way are left out, so `System.getenv().get(x)` gives `System.getenv.get`. */
+/** Returns a name such as `os.environ.get`. Arguments are left out: `System.getenv().get(x)` is `System.getenv.get`. */
 export function dottedName(expression: Expression | undefined): string {
   if (expression?.is === 'member') return `${dottedName(expression.of)}.${expression.text}`
   if (expression?.is === 'call') return dottedName(expression.of)
   return expression?.is === 'name' ? expression.text : ''
 }
 
-/** The last name of what is called. */
+/** Returns the last name of the called function, or an empty string if the expression is not a call. */
 export const calleeOf = (call: Expression | undefined): string => (call?.is === 'call' ? (call.of?.text ?? '') : '')
 
 export const annotationOf = (
@@ -190,17 +194,17 @@ export const annotationOf = (
   ...names: readonly string[]
 ): Expression | undefined => owner.annotations?.find(annotation => names.includes(calleeOf(annotation)))
 
-/** The first argument with one of these names, or else the first without a name. */
+/** Returns the argument with one of these names, or else the first positional argument. */
 export const argumentOf = (call: Expression | undefined, ...names: readonly string[]): Expression | undefined =>
   names.map(name => call?.named.get(name)).find(Boolean) ?? call?.items[0]
 
-/** The items of a list, or else the expression itself. */
+/** Returns the items of a list, or else the expression itself. */
 export const itemsOf = (one: Expression): readonly Expression[] => (one.is === 'list' ? one.items : [one])
 
 export const stringsAmong = (all: readonly (Expression | undefined)[]): readonly string[] =>
   all.flatMap(one => (one?.is === 'string' ? one.text : []))
 
-/** The expression and all that is inside it. */
+/** Returns the expression and all expressions inside it. */
 export function partsOf(whole: Expression): readonly Expression[] {
   const parts = new Set([whole])
   for (const { of, items, named } of parts) for (const one of [of, ...items, ...named.values()]) if (one) parts.add(one)
@@ -214,10 +218,10 @@ export const isComparison = (one: Expression | undefined): boolean => isOperatio
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', f: '\f', '\n': '' }
 
-/** The value of a string literal, with the escapes that these languages have in common. */
+/** Returns the value of a string literal, decoding the escapes that the supported languages have in common. */
 export function stringValue(literal: string): string {
   const start = literal.search(/["'`]/)
-  // A parser puts an empty token where one is missing.
+  // A parser that recovers from an error inserts an empty token for a missing string.
   if (start < 0) return ''
   const mark = literal[start]!
   const width = literal.length >= start + 6 && literal.startsWith(mark.repeat(3), start) ? 3 : 1

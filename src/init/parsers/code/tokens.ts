@@ -1,5 +1,6 @@
 /**
- * Splits code with the comments and strings of Java's family into tokens, for languages of which we have no grammar.
+ * Splits code that has Java-style comments and strings into tokens. `trial init` uses this where it has no grammar, as
+ * for Kotlin, Gradle builds, Prisma schemas and fragments of JSON.
  */
 
 export interface CodeToken {

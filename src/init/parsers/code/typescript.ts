@@ -1,4 +1,7 @@
-/** Reads TypeScript and JavaScript. */
+/**
+ * Parses a TypeScript or JavaScript file into the language-neutral `SourceFile` of syntax.ts, which `trial init`
+ * searches. `importsIn` is a faster way to get only the imports of a file.
+ */
 import { type Node, parseSync, type TSType } from 'oxc-parser'
 import { type Expression, type SourceFile, stringValue, type TypeUse, typeUse, type Variable } from './syntax.ts'
 import { tokensOf } from './tokens.ts'
@@ -13,7 +16,7 @@ const parse = (path: string, code: string) =>
 export function readTypeScript(code: string, source: SourceFile): void {
   const { program, errors } = parse(source.path, code)
   new TypeScriptReader(source).visit(program)
-  // A loader may accept syntax that the parser refuses, such as Flow. Its names and strings are still of use.
+  // A loader may accept syntax that this parser refuses, such as Flow. The names and strings are still collected.
   for (const { is, text, at } of errors.length > 0 && program.body.length === 0 ? tokensOf(code) : [])
     if (is === 'word') source.mention(text, at)
     else if (is === 'string') source.add('string', at, { text: stringValue(text) })
@@ -23,10 +26,10 @@ const isNode = (value: unknown): value is Node => typeof value === 'object' && v
 
 const childrenOf = (node: Node): readonly Node[] => Object.values(node).flat().filter(isNode)
 
-/** @returns for each import its text, or the texts around the variable parts of a template */
+/** @returns for each import its module specifier or, for a template literal, the texts around the variable parts */
 export function importsIn(path: string, code: string): readonly (readonly string[])[] {
   const parsed = parse(path, code)
-  // Node would refuse the file, but a loader for other syntax, such as Flow, may not.
+  // A file that does not parse is scanned by tokens, since a loader for other syntax, such as Flow, may accept it.
   if (parsed.errors.length > 0 && parsed.program.body.length === 0) {
     const tokens = tokensOf(code).filter(({ is, text }) => is !== 'comment' && text !== '(')
     const isImport = (at: number): boolean => ['from', 'import', 'require'].includes(tokens[at - 1]?.text ?? '')
@@ -37,7 +40,7 @@ export function importsIn(path: string, code: string): readonly (readonly string
     one => one.moduleRequest ?? [],
   )
   const found = new Map(requests.map(({ start, value }) => [start, [value]]))
-  // The whole tree takes much longer to build than the list of imports.
+  // The syntax tree is only built if it is needed, because that takes much longer than listing the static imports.
   const nodes: Node[] = dynamicImports.length > 0 || code.includes('require') ? [parsed.program] : []
   for (const node of nodes) {
     const named = importedBy(node)
@@ -152,7 +155,7 @@ class TypeScriptReader {
     if (node.type !== 'Property') return ['...', this.visit(node)]
     if (node.computed) this.visit(node.key)
     const [name, value] = [keyOf(node.key), this.valueOf(node.value, keyOf(node.key))]
-    // `TOPICS.orders` is looked up by its last name.
+    // The property is declared as a variable, because `TOPICS.orders` is looked up by its last name.
     if (value.is !== 'name') this.source.declare({ name, at: node.start, value, isStatic: true })
     return [name, value]
   }
@@ -211,7 +214,7 @@ class TypeScriptReader {
     for (const child of childrenOf(node)) this.visit(child)
   }
 
-  /** @param name which a function gets from the variable or method that it is the value of */
+  /** @param name if the node is a function, the name that it gets from its variable or method */
   private valueOf(node: Node, name: string, annotations: readonly Expression[] = []): Expression {
     if (
       node.type !== 'FunctionDeclaration' &&
@@ -235,7 +238,10 @@ class TypeScriptReader {
     return annotations
   }
 
-  /** `{ a = 1 } = b` declares `a` with the value `b.a ?? 1`. A pattern itself gets a name that no code can have. */
+  /**
+   * Declares the variables of a binding: `{ a = 1 } = b` declares `a` with the value `b.a ?? 1`. The pattern itself
+   * gets a name that cannot occur in code.
+   */
   private bind(target: Node, value: Expression | undefined): Variable {
     const { source } = this
     const at = target.start
@@ -274,7 +280,7 @@ class TypeScriptReader {
       } else if (member.type === 'StaticBlock' || member.type === 'AccessorProperty') this.visit(member)
   }
 
-  /** @param name of an object type that is declared here */
+  /** @param name the name to give to an object type that this node declares */
   private typeOf(node: TSType, name = `${this.source.path}@${node.start}`): TypeUse {
     switch (node.type) {
       case 'TSTypeReference':
