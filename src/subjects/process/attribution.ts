@@ -1,6 +1,7 @@
 /**
- * Attributes statements, sends and calls that carry no id, such as a child row or a total, to the records that their
- * process is working on. What the service also does while it is idle is periodic work, and belongs to no record.
+ * The trial recognizes the work for a record by the record's id. This file attributes statements, sends and calls that
+ * carry no id, such as a child row or a total, to the records that their process is working on. A message that the
+ * service also sends while it is idle is periodic work, and belongs to no record.
  */
 import { groupBy } from '../../base/group-by.ts'
 import { type Micros, type Millis, US_PER_MS } from '../../base/time.ts'
@@ -9,17 +10,17 @@ import { endpointsOf, withEndpoint } from '../../service/injection/call-names.ts
 import type { Step } from '../../service/injection/step.ts'
 import type { RecordTracker } from './record-tracker.ts'
 
-/** These messages have names of their own, so that `#2` in a token keeps counting only the messages with an id. */
+/** This suffix names messages without an id, so that `#2` in a token keeps counting only the messages with an id. */
 const NO_ID = ' (no id)'
-/** More messages of one name for each record are a loop or periodic work, which must not prolong a wait. */
+/** Beyond this many per record, messages of one name are a loop or periodic work, and must not prolong a wait. */
 const MAX_PER_RECORD = 4
 
-/** What the baseline has shown, for the later runs of a sweep. */
+/** What the baseline has shown about messages without an id. The later runs of a sweep reuse it. */
 export interface AttributionRules {
-  /** The shapes of the messages of the idle service. */
+  /** The shapes (names, or normalized statements) of the messages that the service sends while it is idle. */
   readonly periodic: ReadonlySet<string>
   readonly endpoints: readonly string[]
-  /** By injection point without an id, how often it comes for each record. */
+  /** How often each injection point without an id occurs per record. */
   readonly occurrences: ReadonlyMap<string, number>
 }
 
@@ -42,7 +43,9 @@ export class Attribution {
   private rules: AttributionRules | undefined
   private endpoints: readonly string[]
   private periodic: Set<string>
-  /** The messages without an id, and all calls, until the rules are known. */
+  /**
+   * The messages without an id that the baseline has seen. They and `calls` are collected until the rules are known.
+   */
   private baseline: Attributed[] = []
   private readonly calls: string[] = []
   /** The tables that statements without an id have used, each with its program. */
@@ -68,7 +71,10 @@ export class Attribution {
     this.counts.clear()
   }
 
-  /** Notes a message for its records. @returns it with its final name; undefined: it concerns no record */
+  /**
+   * Adds a request or response to the history of the records that it concerns.
+   * @returns the message with its final name, or undefined if it concerns no record
+   */
   pass(phase: 'before' | 'after', message: Step, host: string): Step | undefined {
     const { tracker, fetchedBy } = this
     const { kind, protocol, acks, sink, program, isInternal, ids, tables = [] } = message
@@ -89,12 +95,12 @@ export class Attribution {
     return this.pollers.length > 0
   }
 
-  /** The programs that do so. */
+  /** The programs that poll such a table. */
   get pollers(): readonly (string | undefined)[] {
     return [...this.polled.values()].filter(({ table }) => this.written.has(table)).map(({ program }) => program)
   }
 
-  /** If a message of the baseline is periodic, it comes again within this time. Undefined: all had ids. */
+  /** A periodic message of the baseline would recur within this time. It is undefined if all messages had ids. */
   get longestPeriodMs(): Millis | undefined {
     const gaps = [...groupBy(this.baseline, ({ shape }) => shape).values()].flatMap(same =>
       same.map(({ time }, at) => time - (same[at - 1]?.time ?? time)),
@@ -102,7 +108,10 @@ export class Attribution {
     return gaps.length === 0 ? undefined : gaps.reduce((a, b) => Math.max(a, b)) / US_PER_MS
   }
 
-  /** @param wait resolves after a time in which the service has no record to work on */
+  /**
+   * Marks all messages without an id that pass during `wait` as periodic work, and detaches them from records.
+   * @param wait resolves after a time in which the service has no record to work on
+   */
   async observeIdle(wait: () => Promise<unknown>): Promise<void> {
     this.isIdle = true
     await wait()
@@ -114,7 +123,7 @@ export class Attribution {
     )
   }
 
-  /** Also renames the calls that have passed. */
+  /** Derives the HTTP endpoints from the calls so far, and renames those calls after their endpoints. */
   learnEndpoints(): void {
     this.endpoints = endpointsOf(this.calls)
     const renamed = (name: string): string => withEndpoint(name, this.endpoints)
@@ -123,7 +132,10 @@ export class Attribution {
     this.tracker.revise(passed => [{ ...passed, point: renamed(passed.point) }])
   }
 
-  /** A message that is missing in one batch of the baseline opens a connection, fills a cache, or is a rare job. */
+  /**
+   * Fixes the rules for later runs. A message that is missing from a batch of the baseline is dropped, because it
+   * probably opens a connection, fills a cache, or belongs to a rare job.
+   */
   endBaseline(): AttributionRules {
     const occurrences = new Map<string, number>()
     for (const [point, same] of groupBy(this.baseline, one => one.point)) {
@@ -150,7 +162,7 @@ export class Attribution {
       const count = (this.counts.get(point) ?? 0) + 1
       this.counts.set(point, count)
       if (count <= MAX_PER_RECORD * this.fetchedBy.size) tracker.progressAt = this.now()
-      // The records of one fetch share these messages, so a second one is no repetition.
+      // The records of one fetch share these messages, so a second message does not mean a record was handled twice.
       for (const id of ids)
         if (!tracker.passed(id).some(passed => passed.point === point))
           tracker.pass(id, { point, kind, protocol, acks, sink, program, isInternal, host, isByTime: true })
@@ -158,7 +170,10 @@ export class Attribution {
     return { ...step, name, ids }
   }
 
-  /** After its commits, a process may still write from a timer. One that has fetched nothing may work for others. */
+  /**
+   * Returns the records that the process on this host is probably working on: its uncommitted records, or else all that
+   * it has fetched (a timer may write after the commit), or else the whole batch (it may work for other processes).
+   */
   private recordsAt(host: string): readonly number[] {
     const all = [...this.fetchedBy.keys()]
     const own = all.filter(id => this.fetchedBy.get(id)!.has(host))

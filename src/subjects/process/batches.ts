@@ -1,4 +1,7 @@
-/** The records and requests that a real process gets: one batch for each baseline run and each experiment. */
+/**
+ * Generates the input for a service that runs as real processes: one batch of records and HTTP requests for each part
+ * of the baseline, and one for each experiment.
+ */
 import type { Random } from 'fast-check'
 import { feederHosts } from '../../../workloads/user/fed-topics.ts'
 import { rootOf } from '../../base/seeded-random.ts'
@@ -16,41 +19,41 @@ import { CallGenerator } from '../../service/api/draw-calls.ts'
 import { sinkName } from '../../base/sink-name.ts'
 import { namedDeadLetters } from '../../service/definition/sinks.ts'
 
-/** The first batch warms the service up; the second shows what is usual. */
+/** The first batch warms the service up, and the second shows its usual behaviour. */
 export const BASELINE_BATCHES = 2
-/** Records behind the one that a fault is aimed at: they come in the same fetch, and their commits pass it. */
-const BEHIND = 2
-/** Of each feed in the first batch, so that each instance gets some. */
+/** This many records follow the target of a fault. They come in the same fetch, and their commits cover the target. */
+const AFTER_TARGET = 2
+/** The first batch has at least this many records of each feed, so that each instance gets some. */
 const MIN_FIRST_RECORDS = 6
 const MAX_FIRST_RECORDS = 24
-/** For each route and feed. */
+/** The number of recovery probes (see `Batch#probes`) for each route and feed. */
 const PROBES = 6
-/** The records of an experiment lie in so many partitions. */
+/** The records of an experiment lie in this many partitions. */
 export const PROBED_PARTITIONS = 2
 const MAX_SPREAD = 4
 const KEYS_OF_PARTITION = 2
 const DELETED_KEY = 'k-deleted'
 const ENTITIES = { baseline: 5, experiment: 3, trailers: 2 }
-/** The calls of an experiment go on while an instance that its fault has killed starts again. */
+/** The API calls of an experiment are spread out, so that they continue while a killed instance restarts. */
 const CALLS = { count: 30, baselineUs: msToUs(500), experimentUs: msToUs(3_000) }
-/** Time for the service to handle a step before the next one arrives on another topic. */
+/** The service gets this time to handle a record of an entity before the next record arrives on another topic. */
 const BETWEEN_TOPICS_US = msToUs(50)
 
 export interface Batch {
   readonly records: readonly InputOperation[]
   /** The ids, as the service sees them, of the records at whose injection points a fault may be injected. */
   readonly targets: readonly number[]
-  /** Fed after the faults, to see that the service has recovered. */
+  /** These records are fed after the faults, to see whether the service has recovered. */
   readonly trailers: readonly InputOperation[]
-  /** Sent at intervals to a service that has refused its last steps, or has made dead letters of them. */
+  /** These are sent at intervals if the service has refused its latest input, or has dead-lettered it. */
   readonly probes?: readonly InputOperation[]
-  /** Fed before the service starts. */
+  /** These records are fed before the service starts. */
   readonly backlog?: readonly InputOperation[]
-  /** The topics of the records are created for them. */
+  /** If this is set, the topics of the records are created only when the batch is due. */
   readonly arrival?: 'late-topics'
 }
 
-/** In the order in which they are fed. A feeder waits at each record until it is known whether that one is wanted. */
+/** Lists all input in the order of feeding. A feeder waits at each record until the run asks for it or skips it. */
 export const sendsOf = (batches: readonly Batch[]): readonly InputOperation[] => [
   ...batches.flatMap(({ backlog = [] }) => backlog),
   ...batches.flatMap(({ records, trailers, probes = [] }) => [...records, ...trailers, ...probes]),
@@ -113,14 +116,15 @@ class BatchGenerator {
   batch(index: number): Batch {
     const isBaseline = index < BASELINE_BATCHES
     const full = isBaseline ? undefined : this.conditions.fullBatches
-    // A feed with its own keys spreads its records over all partitions.
-    const together = (spread: number): number => (full === undefined ? 1 + BEHIND : full * Math.min(spread, MAX_SPREAD))
+    // A feed that defines its keys spreads its records over all partitions, so a full batch needs more records.
+    const together = (spread: number): number =>
+      full === undefined ? 1 + AFTER_TARGET : full * Math.min(spread, MAX_SPREAD)
     const ofFeeds = this.singleRecords((partitions, hasKeys) =>
       index === 0
         ? Array.from({ length: Math.min(Math.max(MIN_FIRST_RECORDS, partitions), MAX_FIRST_RECORDS) }, (_, at) => at)
         : [...Array<number>(together(hasKeys ? partitions : 1)).fill(index), index + 1],
     )
-    const singles = [...ofFeeds, ...this.requests(index === 0 ? MIN_FIRST_RECORDS : 1 + BEHIND)]
+    const singles = [...ofFeeds, ...this.requests(index === 0 ? MIN_FIRST_RECORDS : 1 + AFTER_TARGET)]
     const entities = this.entities(isBaseline ? ENTITIES.baseline : ENTITIES.experiment)
     const others = isBaseline ? [] : this.ofConditions(index)
     const calls = this.calls(isBaseline ? CALLS.baselineUs : CALLS.experimentUs)
@@ -149,7 +153,7 @@ class BatchGenerator {
     }
   }
 
-  /** Half of the records lie in one partition. */
+  /** Generates the records that wait before the service starts. Half of them lie in one partition. */
   backlog(): readonly InputOperation[] {
     const length = Math.ceil((this.conditions.backlog ?? 0) / Math.max(1, this.service.definition.feeds.length))
     return this.singleRecords(() => Array.from({ length }, (_, at) => (at % 2 === 0 ? 0 : (at + 1) / 2))).flat()
@@ -176,7 +180,7 @@ class BatchGenerator {
     ]
   }
 
-  /** Each stands between two good records of its partition, which it must neither block nor take with it. */
+  /** Puts each broken record between two good records of its partition, which the service must still process. */
   private broken(): readonly InputOperation[] {
     const { definition } = this.service
     const { broken } = feedingOf({ ...definition, brokenRecords: definition.brokenRecords || true }, 0)
@@ -250,7 +254,7 @@ class BatchGenerator {
     })
   }
 
-  /** For each topic and route, the steps from a random position on. Otherwise faults would only hit first steps. */
+  /** Picks targets among the steps of entities, from a random position on, so that faults also hit later steps. */
   private laterSteps(entities: readonly (readonly InputOperation[])[]): readonly InputOperation[] {
     const sources = [...this.service.definition.feeds.map(({ name }) => name), ...entities.flat().map(sourceOf)]
     return [...new Set(sources)].flatMap(source => {

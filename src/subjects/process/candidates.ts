@@ -1,4 +1,7 @@
-/** The smaller runs that may show the same failure as a run of many experiments. */
+/**
+ * When a run with many experiments has failed, this file proposes smaller runs (candidates) that may show the same
+ * failure. `confirm.ts` tries them in order.
+ */
 import type { Finding } from '../../../checkers/contract.ts'
 import type { RowWriter } from '../../../checkers/sinks.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
@@ -8,21 +11,25 @@ import { experimentOf, isSharedRow, writersOf } from './run-findings.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { Conditions } from '../../config/conditions.ts'
 
-/** Earlier experiments that are tried alone, beside the one that has the record of the finding. */
+/** At most this many experiments are tried alone. With stored input, `MAX_WITH_INPUT` applies instead. */
 const MAX_SUSPECTS = 3
 const MAX_WITH_INPUT = 8
 
+/** Everything that is needed to run some experiments again. */
 export interface Candidate {
   readonly experiments: readonly Experiment[]
   readonly instances: number
   readonly conditions?: Conditions | undefined
   /** The generated records of the baseline and of these experiments. */
   readonly input?: readonly Batch[] | undefined
-  /** Absent: KRaft. */
+  /** The default is KRaft. */
   readonly metadata?: MetadataMode | undefined
 }
 
-/** The indices of experiments: first those that missed a write, then those in which a writer of the row came again. */
+/**
+ * Orders the indices of experiments by suspicion: first those with a missing write, then those in which a record that
+ * wrote the wrong row was delivered again.
+ */
 function byEvidence(finished: ProcessRun['finished'], writers: readonly RowWriter[]): readonly number[] {
   const weights = finished.map(({ ids, suspicion }) => {
     const own = writers.filter(({ id }) => ids.includes(id))
@@ -31,7 +38,7 @@ function byEvidence(finished: ProcessRun['finished'], writers: readonly RowWrite
   return [...finished.keys()].sort((a, b) => weights[b]! - weights[a]!)
 }
 
-/** Generated records stay with their experiments. */
+/** Splits the experiments into two candidates. Generated records stay with their experiments. */
 export function halvesOf({ experiments, instances, conditions, input }: Candidate): readonly Candidate[] {
   const middle = Math.ceil(experiments.length / 2)
   const part = (from: number, to: number): Candidate => ({
@@ -45,7 +52,7 @@ export function halvesOf({ experiments, instances, conditions, input }: Candidat
     : []
 }
 
-/** All experiments of a run, with their input. */
+/** Returns the candidate that repeats all experiments of a run, with their input. */
 export const wholeRun = ({ finished, input, instances, plan }: ProcessRun): Candidate => ({
   experiments: finished.map(({ experiment }) => experiment),
   instances,
@@ -54,7 +61,7 @@ export const wholeRun = ({ finished, input, instances, plan }: ProcessRun): Cand
   metadata: plan.cluster.metadata,
 })
 
-/** The smallest first. The last one is taken if none fails at its first try. */
+/** Lists the candidates for a finding, smallest first. The last one is reported if none of them fails again. */
 export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boolean): readonly Candidate[] {
   const { finished, input, instances } = found
   const { conditions } = found.plan
@@ -73,13 +80,13 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
     }),
   })
   const all = [...finished.keys()]
-  // The input or the conditions of such a run are all that it tries.
+  // Such a run has no faults and only tries its input or its conditions, so no experiment can be removed.
   const isOfInput = (input ?? conditions) !== undefined && all.length === 1 && finished[0]!.experiment.length === 0
   if (!shrinks || all.length === 0 || isOfInput) return [candidate(all)]
   const at = experimentOf(found, finding)
   const isLocated = at !== undefined && at >= 0
-  // A fault may show only in the records of the next experiment, as a state that was lost does. With generated input,
-  // experiments differ in their records too, and the run may have ended at the one that looked wrong.
+  // A fault may show only in the records of the next experiment, for example if it has lost state. With generated
+  // input, experiments also differ in their records, and the run may have ended at the one that looked wrong.
   const before = isLocated ? all.slice(0, at + 1) : all
   const isShared = !isLocated && isSharedRow(finding)
   const likeliest = isShared
@@ -90,11 +97,11 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
   const suspects = likeliest.slice(0, input ? MAX_WITH_INPUT : MAX_SUSPECTS)
   const first = suspects.slice(0, 1)
   const { experiment } = finished[first[0]!]!
-  // A single instance starts sooner and waits for no rebalance, but has nobody to overtake it in a pause.
+  // A single instance starts sooner and waits for no rebalance, but a pause needs a second instance to take over.
   const isSimple = instances > 1 && experiment.length === 1 && experiment[0]!.fault !== 'pause'
   const smaller = [
     ...(at === -1 || (input && !isLocated) ? [candidate([])] : []),
-    // The values or the conditions alone may be the cause, or a race between the instances.
+    // The cause may need no fault: the input values, the conditions, or a race between the instances.
     ...(input || conditions || (isShared && instances > 1)
       ? [
           candidate(

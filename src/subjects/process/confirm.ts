@@ -1,6 +1,7 @@
 /**
- * Shrinks a failed run to its failing experiment, and runs that again. Real processes cannot be replayed, only given
- * the same fault at the same injection point, so the report says how often that failed.
+ * Confirms a failure of real processes: shrinks the failed run to its failing experiment, and repeats that experiment.
+ * Real processes are not deterministic and can only be given the same fault at the same injection point, so the report
+ * says how many repetitions failed.
  */
 import type { Finding } from '../../../checkers/contract.ts'
 import { callEvidenceOf, serviceEvidence } from '../../../checkers/evidence/evidence.ts'
@@ -29,31 +30,31 @@ export interface Confirmed extends Candidate {
   /** The smallest run that has failed. */
   readonly run: ProcessRun
   readonly finding: Finding
-  /** It has failed again in `failed` of `runs` runs. */
+  /** The experiment has failed again in `failed` of `runs` repetitions. */
   readonly failed: number
   readonly runs: number
   readonly isInterrupted?: true
 }
 
 export interface Confirming {
-  /** True: findings name their records, so one run can hold several repetitions. */
+  /** Whether the built-in check is used. Its findings name their records, so one run can hold several repetitions. */
   readonly isDefaultCheck: boolean
   readonly shrinks: boolean
   readonly shrinkBudget?: number | undefined
   readonly input?: WorkloadInput | undefined
-  /** After this time of the wall clock, a failure that has come back gets no further run. */
+  /** After this wall-clock time, a failure that has recurred gets no further run. */
   readonly deadline?: number
-  /** After this time of the wall clock, the values of conditions are not lowered. */
+  /** After this wall-clock time, the values of conditions are not lowered. */
   readonly lowersUntil?: number
-  /** True: it is enough that the violation comes back once. */
+  /** Whether the violation is only a risk, which needs to recur just once. */
   readonly isRisk?: boolean
-  /** @param comparison takes the place of reference runs */
+  /** @param comparison an earlier state comparison, which replaces new reference runs */
   run(candidate: Candidate, comparison?: ServiceComparison): Promise<ProcessRun>
-  /** Gets the smallest failure once it has come back, if further runs follow. These change only its counts. */
+  /** Receives the smallest failure once it has recurred, if further runs follow. Those runs change only its counts. */
   onConfirmed?(failure: Confirmed): Promise<void>
 }
 
-/** After an interrupt, the result is the smallest failure so far. */
+/** Shrinks and repeats a failure. After an interrupt, the result is the smallest failure so far. */
 export async function confirm(found: ProcessRun, finding: Finding, how: Confirming): Promise<Confirmed> {
   const confirmation = new Confirmation(found, finding, how)
   try {
@@ -74,7 +75,7 @@ class Confirmation {
   private readonly found: ProcessRun
   private readonly candidates: readonly Candidate[]
   private readonly how: Confirming
-  /** Each repetition of a stall takes more than a minute, so one is enough. */
+  /** Each repetition of a stall takes more than a minute, so a stall is repeated only once. */
   private readonly isStall: boolean
 
   constructor(run: ProcessRun, finding: Finding, how: Confirming) {
@@ -125,14 +126,14 @@ class Confirmation {
 
   private failsUnder(conditions: Conditions | undefined): Promise<boolean> {
     const { smallest } = this
-    // Stored input has the records of its conditions, so other conditions need new input.
+    // Stored input contains the records that its conditions have added, so other conditions need new input.
     const fits = [...ADD_RECORDS, 'lateTopics' as const].every(
       name => conditions?.[name] === smallest.conditions?.[name],
     )
     return this.failsWithOneOf([{ ...smallest, conditions, input: fits ? smallest.input : undefined }])
   }
 
-  /** A result lists only its first findings, so a run gets no more repetitions than that list has room for. */
+  /** Puts several repetitions into one run, but no more than fit into the limited list of findings of a result. */
   private async repeatInSharedRuns(experiment: Experiment): Promise<void> {
     const { anomaly } = this.smallest.finding
     const findings = failuresOf(this.smallest.run).filter(one => one.anomaly === anomaly).length
@@ -171,7 +172,7 @@ class Confirmation {
     const { finding } = this.smallest
     const failures = failuresOf(run)
     const same = failures.find(other => other.anomaly === finding.anomaly && kindOf(other) === kindOf(finding))
-    // The timing of the calls decides which of its promises an API breaks.
+    // The timing of the calls decides which guarantee an API breaks, so any violation in its calls counts as the same.
     return same ?? (callEvidenceOf(finding) && failures.find(callEvidenceOf))
   }
 
@@ -194,7 +195,8 @@ class Confirmation {
     const finding = this.sameFailureIn(run)
     const injected = run.finished.filter(({ isInjected }) => isInjected).length
     if (finding === undefined || injected < experiments.length) return false
-    // A smaller value may fail without the fault, as an amount of zero that needs no call. No fix would pass its pin.
+    // A smaller value may fail without the fault, such as an amount of zero that needs no call. Such input is rejected,
+    // because no fix of the service would make its token pass.
     const isNewValue = sendsOf(input).some(send => !sendsOf(smallest.input!).includes(send))
     const withoutFaults = { ...smallest, input, experiments: experiments.map(() => []) }
     if (isNewValue && experiments.flat().length > 0 && this.sameFailureIn(await how.run(withoutFaults))) return false
@@ -203,7 +205,7 @@ class Confirmation {
   }
 }
 
-/** The ids have shown the failure, and reference runs have excused no record, as they would for a filter. */
+/** Whether the ids alone show the failure, and reference runs have excused no record (as they would for a filter). */
 function failsByIdsAlone({ comparison }: ProcessRun): boolean {
   if (comparison === undefined || comparison.state !== undefined) return false
   const { notExpected = {}, uncertain = {}, ...others } = comparison.exceptions
@@ -211,7 +213,10 @@ function failsByIdsAlone({ comparison }: ProcessRun): boolean {
   return excused.every(one => Object.keys(one).length === 0)
 }
 
-/** Undefined if the findings do not tell: a loop names no record, and a result lists only the first findings. */
+/**
+ * Counts the experiments of a run that show the anomaly. Returns undefined if the findings do not tell, because they
+ * name no record or because the result lists only the first of them.
+ */
 function countFailedExperiments(run: ProcessRun, anomaly: string): number | undefined {
   const ids = failuresOf(run)
     .filter(finding => finding.anomaly === anomaly)

@@ -1,12 +1,15 @@
-/** Notices programs that expect separate databases of PGlite, which has one under every name. */
+/**
+ * Detects programs of one service that log in to different PostgreSQL databases. PGlite serves the same database under
+ * every name, so these programs would share tables that are separate in production.
+ */
 import { NEEDS_SERVER } from '../../service/definition/own-databases.ts'
 
-/** The first message of protocol 3 has its length, this number, and then names and values. */
+/** PostgreSQL's startup message has its length, this major version, and then the names and values of parameters. */
 const PROTOCOL_MAJOR = 3
 const PARAMETERS_AT = 8
 
 export class DatabaseNames {
-  /** By database, the first program that has logged in to it. */
+  /** Maps each database to the first program that has logged in to it. */
   private readonly programs = new Map<string, string>()
 
   /** @param bytes a message of the program to PostgreSQL */
@@ -20,7 +23,7 @@ export class DatabaseNames {
     if (name !== undefined && !this.programs.has(name)) this.programs.set(name, program)
   }
 
-  /** Undefined: the programs use one name. */
+  /** Describes the conflict, or is undefined unless different programs use different databases. */
   get problem(): string | undefined {
     if (new Set(this.programs.values()).size < 2) return undefined
     const uses = [...this.programs].map(([name, program]) => `${name} (${program})`).sort()

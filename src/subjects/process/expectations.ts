@@ -1,11 +1,14 @@
-/** Which writes a record should have, by the messages of the baseline. This only decides how long to wait. */
+/**
+ * Predicts which writes a real process should make for a record, from the messages seen in the baseline. The prediction
+ * only decides how long the run waits. The verdict comes from the check at the end of the run.
+ */
 import { type Millis, US_PER_MS } from '../../base/time.ts'
 import type { Passed, RecordTracker } from './record-tracker.ts'
 
-/** By feed, the writes that each of its records has without faults. */
+/** Maps each feed to the writes that all of its records cause without faults. */
 export type UsualWrites = ReadonlyMap<string, readonly string[]>
 
-/** By name, how often a write was confirmed. */
+/** Counts the responses to each write, by the name of its injection point. */
 function writesIn(passed: readonly Passed[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>()
   for (const { point, kind } of passed)
@@ -13,7 +16,7 @@ function writesIn(passed: readonly Passed[]): ReadonlyMap<string, number> {
   return counts
 }
 
-/** A producer with acks=0 gets no response. */
+/** Lists the writes that got a response. A send with acks=0 gets none, so its request counts. */
 const confirmedIn = (passed: readonly Passed[]): readonly string[] =>
   passed.flatMap(({ point, kind, acks }) =>
     kind === 'write' && (acks === 0 || point.startsWith('after')) ? [point] : [],
@@ -21,7 +24,7 @@ const confirmedIn = (passed: readonly Passed[]): readonly string[] =>
 
 const isStored = (name: string): boolean => /^\w+ (?:postgres|mysql|mongodb|redis) /.test(name)
 
-/** Compares the writes for a record with those for the records without faults, which may still be coming. */
+/** Compares the writes for a record with those for the baseline records, whose writes may still be arriving. */
 export class Expectations {
   private readonly tracker: RecordTracker
   private readonly baselineIds: readonly number[]
@@ -40,6 +43,7 @@ export class Expectations {
     return this.baselineIds.filter(id => this.tracker.feedOf(id) === source)
   }
 
+  /** Whether the record still lacks a write that the baseline records of its feed had. */
   isLacking(id: number): boolean {
     if (this.tracker.isCall(id)) return this.tracker.outcomeOf(id) === undefined
     const { done, lacking } = this.compare(id)
@@ -48,8 +52,9 @@ export class Expectations {
   }
 
   /**
-   * It is stored in a database, and only what goes elsewhere is missing: the relay of an outbox may still send it.
-   * @param pollsResults the service searches what it has stored, even if its requests send their records themselves
+   * Whether the record is stored in a database and only writes to other sinks are missing, which the relay of an outbox
+   * may still make.
+   * @param pollsResults whether the service polls a table in which it has stored records
    */
   isHandedOver(id: number, pollsResults: boolean): boolean {
     const { done, lacking } = this.compare(id)
@@ -58,7 +63,7 @@ export class Expectations {
     return done.some(isStored) && lacking.some(name => !isStored(name)) && !lacking.some(name => /commit/i.test(name))
   }
 
-  /** The one of several programs that makes the first write which the record lacks, if it has fetched the record. */
+  /** Returns the program that makes the record's first missing write, if that program has fetched the record. */
   owingConsumer(id: number): string | undefined {
     const [next] = this.compare(id).lacking
     const program = this.modelsOf(id)[0]?.find(({ point }) => point === next)?.program
@@ -67,12 +72,12 @@ export class Expectations {
     return this.tracker.passed(id).some(isFetch) ? program : undefined
   }
 
-  /** All its writes went to databases. A relay may still take it from there. */
+  /** Whether all writes for the record went to databases, from where a relay may still forward it. */
   isOnlyStored(id: number): boolean {
     return confirmedIn(this.tracker.passed(id)).every(isStored)
   }
 
-  /** It has writes without an id, and no commit after them shows that they were all. */
+  /** Whether more writes may follow: the record has a write without an id, and no commit has come after that write. */
   mayWriteWithoutId(id: number): boolean {
     const acknowledgedAt = this.tracker.acknowledgedAt(id) ?? -Infinity
     return this.tracker
@@ -84,7 +89,10 @@ export class Expectations {
     return new Map(this.baselineIds.map(id => [this.tracker.feedOf(id), this.usualFor(id)]))
   }
 
-  /** Records without faults cannot be compared with each other: a relay may be late for all of them. */
+  /**
+   * Whether the record has all writes in `usual`. Comparing the baseline records of a run with each other is not
+   * enough, because a relay may be late for all of them.
+   */
   hasAll(id: number, usual: UsualWrites): boolean {
     const done = confirmedIn(this.tracker.passed(id))
     return (usual.get(this.tracker.feedOf(id)) ?? []).every(name => done.includes(name))
@@ -106,6 +114,7 @@ export class Expectations {
     return { done, lacking: this.usualFor(id).filter(name => !done.includes(name)) }
   }
 
+  /** Whether a write was made more often for this record than for any baseline record of its feed. */
   isRepeated(id: number): boolean {
     if (this.tracker.isCall(id)) return false
     const models = this.modelsOf(id).map(passed => writesIn(passed))
@@ -114,11 +123,11 @@ export class Expectations {
     )
   }
 
-  /** The longest time between two messages of a record, of which the second is a write. */
+  /** The longest delay in the baseline between a write for a record and the record's previous message. */
   get lateMs(): Millis {
     const gaps = this.baselineIds.flatMap(id =>
       this.tracker.passed(id).map(({ kind, time }, at, all) => {
-        // A message without an id may be part of the timer's own work.
+        // Messages without an id are skipped, because they may belong to the same timer job as the write.
         const before = all.slice(0, at).findLast(({ isByTime }) => isByTime !== true)
         return kind === 'write' ? time - (before?.time ?? time) : 0
       }),
@@ -126,6 +135,7 @@ export class Expectations {
     return Math.max(0, ...gaps) / US_PER_MS
   }
 
+  /** Returns the messages of each baseline record that has the same feed and has led to a write. */
   private modelsOf(id: number): readonly (readonly Passed[])[] {
     const { tracker } = this
     return this.baselineIds

@@ -1,4 +1,7 @@
-/** Takes the processes of a run through their start, the experiments and an orderly stop. */
+/**
+ * Drives one run of a service's real processes through its phases: the start, the baseline, the experiments and an
+ * orderly stop. It feeds the records of each phase, and waits until the service has handled them.
+ */
 import { LATE_TOPICS_DUE } from '../../../workloads/outside.ts'
 import { type Millis, msToUs } from '../../base/time.ts'
 import { count } from '../../base/words.ts'
@@ -71,12 +74,12 @@ export class ExperimentRunner {
     return this.waits.unknownReason
   }
 
-  /** Whether any record without faults has led to a write. */
+  /** Whether any baseline record has led to a write. */
   private get hasWrites(): boolean {
     return this.baselineIds.some(id => this.expected.hasWrites(id))
   }
 
-  /** Whether each checked feed has a record that has led to more than a dead letter. A user's check may expect none. */
+  /** Whether each checked feed has led to a write that is no dead letter. With a user's `check`, one feed is enough. */
   private get isAtWork(): boolean {
     const { tracker } = this.cluster
     const sinks = new Sinks(this.definition)
@@ -90,7 +93,7 @@ export class ExperimentRunner {
     )
   }
 
-  /** The service is known to work without conditions, so the first experiment judges a bad start as a stall. */
+  /** A run has conditions only after the service has worked without them, so a bad start is reported as a stall. */
   private get hasConditions(): boolean {
     return Object.keys(this.cluster.conditions).length > 0
   }
@@ -111,8 +114,8 @@ export class ExperimentRunner {
   }
 
   /**
-   * Feeds the batches without faults.
-   * @param known from an earlier run
+   * Feeds the batches without faults, and learns the injection points from them.
+   * @param known the baseline of an earlier run, if any
    * @returns undefined if the service does no work at which a fault could be aimed
    */
   async runBaseline(
@@ -125,7 +128,7 @@ export class ExperimentRunner {
     let batch = batches[0]!
     this.waits.knownLateMs = known?.lateMs ?? 0
     if (known === undefined) await observeIdle(IDLE_MS)
-    // All feeds of the service may be late topics.
+    // The batch is empty if all feeds of the service are late topics.
     if (batch.records.length === 0) return known
     await this.feedBaseline(batch, known)
     const sharing = hasPglite(this.definition) ? cluster.databaseNames.problem : undefined
@@ -148,7 +151,7 @@ export class ExperimentRunner {
     const sources = this.definition.feeds.filter(feed => feed.checked !== false).length + routes.size
     if (!this.isAtWork) return undefined
     const baseline = processBaselineOf(tracker, batch.targets, expected.lateMs, sources > 1, rules)
-    // A program that only waits for a reply now and then is in no group.
+    // Only group members count as readers: a program that just waits for an occasional reply joins no group.
     for (const { program, isReading, isJoining } of cluster.instances.values())
       if (program !== undefined && isReading && isJoining === true) cluster.readers.add(program)
     const points = [
@@ -221,7 +224,7 @@ export class ExperimentRunner {
     await cluster.until(() => isIdle(cluster.trial), scaledTimeout(FIRST_WRITE_MS))
   }
 
-  /** Lets the sender of a reference run begin, and waits for it and for late work. */
+  /** Feeds the records of a reference run, and waits until they are sent and the service has finished its work. */
   async runSerial(
     records: Batch['records'],
     isSent: () => boolean,
@@ -234,7 +237,7 @@ export class ExperimentRunner {
     if (cluster.tracker.readers.size === 0) await cluster.sleep(scaledTimeout(LATE_MS))
     const ids = this.feed(records, true)
     this.baselineIds.push(...ids)
-    // Each wait of the sender has a limit.
+    // This wait needs no limit, because each wait of the sender has a limit.
     await cluster.until(() => isSent() || !this.canGoOn)
     const isDone = (id: number): boolean => cluster.tracker.isCommitted(id) && expected.hasAll(id, usualWrites)
     const isOver = (): boolean => !this.canGoOn || cluster.isQuietFor(commitMs + this.waits.lateMs)
@@ -242,13 +245,13 @@ export class ExperimentRunner {
     await this.waits.forQuiet(SETTLE_MS)
   }
 
-  /** Only what is still missing after an orderly stop is lost. */
+  /** Waits for late writes and stops the processes with SIGTERM. Only a write that is still missing then is lost. */
   async stop(): Promise<void> {
     const { cluster } = this
     const { tracker, instances, trial } = cluster
     const ids = this.checkedIds
     if (this.canGoOn && (this.hasWrites || this.baselineIds.length === 0)) await this.waits.forWrites(ids)
-    // The wire shows neither what a user's check looks at, nor how many writes without an id are still to come.
+    // The traffic shows neither what a user's check looks at, nor how many writes without an id are still to come.
     const mayGoOn = this.definition.check !== undefined || ids.some(id => this.expected.mayWriteWithoutId(id))
     if (this.canGoOn && mayGoOn) await this.waits.forQuiet(this.waits.lateMs)
     cluster.enter(['heal'])
@@ -274,7 +277,7 @@ export class ExperimentRunner {
     return writes.length === 0 || writes.some(name => this.cluster.topics.writes.has(name))
   }
 
-  /** @returns the ids of those that must have side effects */
+  /** Registers the records with the tracker and sends them. @returns the ids of those that must have side effects */
   private feed(records: Batch['records'], isBaseline: boolean): number[] {
     const { tracker, masks } = this.cluster
     for (const steps of inputGroups(records))
@@ -282,8 +285,8 @@ export class ExperimentRunner {
         const isRequest = step.f === 'request'
         const follows = at === 0 ? undefined : FIRST_ID + steps[at - 1]!.id
         const isOfApi = isCall(this.definition, step)
-        // The route becomes a part of the names of injection points. Concurrent calls need no id, so a message cannot
-        // be traced to one operation of the API.
+        // The route is masked because it becomes a part of the names of injection points. All API calls share one
+        // route, because concurrent calls need no id, so a message cannot be traced to one operation of the API.
         const source = isOfApi ? API_ROUTE : isRequest ? masks.hideInName(step.route) : step.topic
         tracker.add(FIRST_ID + step.id, source, { isRequest, isCall: isOfApi, follows })
         if (!isTarget(this.definition, step) || 'isAborted' in step) this.unchecked.add(FIRST_ID + step.id)

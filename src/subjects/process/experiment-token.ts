@@ -1,4 +1,7 @@
-/** The token of a failure of real processes. It holds the experiments to run again, and no command, path or secret. */
+/**
+ * Encodes and decodes the replay token for a failure of real processes. The token holds the experiments to run again,
+ * and contains no command, path or secret.
+ */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { TrialError } from '../../base/trial-error.ts'
 import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../plan/sweep/fault-catalogue.ts'

@@ -1,4 +1,7 @@
-/** How each fault is injected into a run of real processes, while the message of its injection point is held. */
+/**
+ * Defines how each kind of fault is injected into a run of real processes. A procedure starts while the request or
+ * response at its injection point is held back.
+ */
 import { type Millis, msToUs, US_PER_MS } from '../../base/time.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import type { FaultAction } from '../../nemesis/fault.ts'
@@ -11,36 +14,36 @@ import type { LiveSimulation } from './live-simulation.ts'
 import { refusalOf } from '../../plan/sweep/refusals.ts'
 import { scaledTimeout } from './wait-limits.ts'
 
-/** Until a successor starts. */
+/** The time between the end of a process and the start of its successor. */
 const RESTART_US = msToUs(50)
 const BROKER_DOWN_US = msToUs(1_000)
-/** A process has noticed SIGTERM by then. */
+/** A process notices SIGTERM within this time. */
 const SIGNAL_MS = 1_000
-/** The controller has elected the new leaders by then, and the brokers know them. */
+/** Within this time the controller elects the new leaders, and the brokers learn of them. */
 const ELECTION_MS = 300
-/** After its own limit a client needs a moment to notice that a request has timed out. */
+/** A client needs this much time beyond its timeout to notice that a request has timed out. */
 const BEYOND_TIMEOUT_MS = 1_000
 
-/** A fault lasts until the process has reacted to it. */
+/** Lets a procedure wait for the reaction of the process, because a fault lasts until the process has reacted. */
 export interface Reactions {
-  /** @returns whether the process has since sent the request of this message again */
+  /** @returns a function that tells whether the process has since sent the request of this message again */
   watchForRetry(): () => boolean
-  /** @returns whether the process has since given up on its work, or has finished it */
+  /** @returns a function that tells whether the process has since finished its work, or given up on it */
   watchForEnd(): () => boolean
   /** Lets the other threads of the process go on while the message is held. */
   beforeKill(): Promise<void>
-  /** Waits until these instances have taken over the work of a paused one. */
+  /** Waits until these instances have taken over the work of the paused instance. */
   awaitTakeOver(others: readonly string[]): Promise<void>
 }
 
 export interface AimedMessage extends PassingMessage {
   readonly cluster: LiveSimulation
   readonly reactions: Reactions
-  /** How long a lasting fault goes on at most. */
+  /** The longest duration of a lasting fault. */
   readonly outageMs: Millis
   /** Injects the actions, and counts the fault unless the nemesis refuses the first of them. */
   inject(...actions: readonly FaultAction[]): void
-  /** The fault was injected, but has hit nothing. */
+  /** Reports that the fault was injected but had no effect. */
   missed(): void
   /** Lets the message pass before the procedure has ended. */
   release(): void
@@ -51,7 +54,7 @@ const otherBrokers = ({ trial }: LiveSimulation, peer: string | undefined): read
 
 export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMessage) => Promise<void>>> = {
   async kill({ cluster, step, host, reactions, inject, release }) {
-    // A process that is killed after its fetch has got the records.
+    // The fetch response is delivered first, so that the process has the records when it is killed.
     if (step.kind === 'fetch') await letPass(release)
     await reactions.beforeKill()
     inject(killOf({ host }))
@@ -81,14 +84,14 @@ export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMes
 
   async crash({ peer, cut, inject, step, name }) {
     inject(killOf({ host: peer! }, BROKER_DOWN_US))
-    // An acknowledgement of the leader alone is believed, although the records are gone.
+    // With acks=1 the response still arrives, so that the producer trusts a write that the crash has lost.
     if (step.acks !== 1 || name.startsWith('before')) cut()
   },
 
   async refuse({ cluster, step, peer, host, outageMs, reactions, inject, missed, release }) {
     const errors = (): number => DEPENDENCIES.in(cluster.trial.outside).failures.length
     const errorsBefore = errors()
-    // The errors of brokers and of hosts outside are injected at their clients, and any instance may get the record.
+    // Errors of brokers and external hosts are injected at the client, and any instance may get the record.
     const isOfClients = step.protocol === 'kafka' || step.protocol === 'http'
     const hosts = isOfClients ? [...new Set([host, ...cluster.hostsOf(step.program)])] : [peer!]
     const hasGivenUp = reactions.watchForEnd()
@@ -137,7 +140,7 @@ export function injectActions(cluster: LiveSimulation, [first, ...others]: reado
   return true
 }
 
-/** Resolves when the message has been written. */
+/** Releases the held message, and resolves when it has been written to its socket. */
 function letPass(release: () => void): Promise<void> {
   release()
   return new Promise(resolve => setImmediate(resolve))

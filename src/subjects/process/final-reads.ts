@@ -1,4 +1,7 @@
-/** Makes the final reads of an API after an experiment, so that the next experiment cannot hide a loss. */
+/**
+ * Reads the final state of a service's HTTP API after each experiment, so that the writes of the next experiment cannot
+ * hide a loss.
+ */
 import { callsIn } from '../../../checkers/consistency/calls.ts'
 import { checkCalls } from '../../../checkers/consistency/check-calls.ts'
 import { apiOf } from '../../service/api/service-api.ts'

@@ -1,4 +1,7 @@
-/** Why a sweep of real processes that has found no failure is not valid either. */
+/**
+ * Explains why a sweep of real processes that found no failure still cannot be called valid, for example because its
+ * faults never reached their injection points. Each function returns its reasons, or an empty list.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { count } from '../../base/words.ts'
 import type { Scheduler } from '../core/scheduler.ts'
@@ -22,7 +25,7 @@ export function whyIncomplete({ faults, rounds, only, scenario }: SweepOptions, 
   const { waiting, shard } = ended.scheduler
   const { allTried: tried = [], own = [], plan } = planned ?? {}
   const hasWrites = points.some(({ kind }) => kind === 'write')
-  // A shard may get no fault that must fire. `trial merge` checks that the other shards have tried them.
+  // A shard may have only experiments that are allowed to miss. `trial merge` checks that other shards tried the rest.
   const mayMiss = (one: Experiment): boolean => one.length > 1 || aimsAt(one, optionalPoints(points))
   const isLeftToOthers = own.length < (plan?.experiments.length ?? 0) && own.every(mayMiss)
   const wantsFaults = !isLeftToOthers && ((faults.length > 0 && rounds !== 0) || own.flat().length > 0)
@@ -36,7 +39,7 @@ export function whyIncomplete({ faults, rounds, only, scenario }: SweepOptions, 
     ...(!hasWrites && faults.length + (only?.experiments.length ?? 0) > 0
       ? ['no write for a record was seen on the wire, so no fault could be aimed']
       : []),
-    // The few records of a pin need not reach every point to which its fault is moved.
+    // The few records of a token need not reach every injection point to which its fault is moved.
     ...(pinned === undefined ? [...whyTooFew(tried, points), ...whyWriteUntested(tried, points, shard.of > 1)] : []),
     ...(waiting.length > 0 && !isTimeOver
       ? [`${count(waiting.length, 'experiment')} could not run, since the service did no work`]
@@ -44,7 +47,10 @@ export function whyIncomplete({ faults, rounds, only, scenario }: SweepOptions, 
   ]
 }
 
-/** A sweep says little if most of its points never came. Pairs do not count: the first fault often ends the work. */
+/**
+ * A sweep proves little if most faults never reached their injection points. Pairs of faults do not count, because the
+ * first fault often ends the work.
+ */
 export function whyTooFew(
   tried: readonly ExperimentResult[],
   points: readonly InjectionPoint[] = [],
@@ -60,8 +66,8 @@ export function whyTooFew(
 }
 
 /**
- * The baseline may use up what later records need to get as far as a write, such as a stock. A loss at that write
- * would then pass, however many faults have hit other points.
+ * Finds a write that no fault has hit. The baseline may use up something, such as a stock, that later records need to
+ * reach that write. A loss there would then go unnoticed, however many faults have hit other points.
  */
 export function whyWriteUntested(
   tried: readonly ExperimentResult[],
@@ -73,7 +79,7 @@ export function whyWriteUntested(
   )
   const [untested] = [...groupBy(writes, ({ name }) => name.slice(name.indexOf(' ') + 1))].flatMap(([write, own]) => {
     const aimed = tried.filter(({ experiment }) => experiment.length === 1 && aimsAt(experiment, own))
-    // A single miss may be an accident, but a shard does not know of the misses of the others.
+    // A single miss may be an accident. In a shard it counts, since a shard does not know the misses of the others.
     return aimed.length > (isShard ? 0 : 1) && !aimed.some(({ isInjected }) => isInjected) ? write : []
   })
   if (untested === undefined) return []

@@ -1,4 +1,7 @@
-/** Watches the messages of one experiment, and starts the procedure of each fault at its injection point. */
+/**
+ * Watches the requests and responses of real processes during one experiment. When a message is the injection point of
+ * the next fault, it holds the message back and starts the procedure of that fault.
+ */
 import { type Millis, msToUs } from '../../base/time.ts'
 import { hasStoredInput } from '../../config/input.ts'
 import type { FaultAction } from '../../nemesis/fault.ts'
@@ -12,8 +15,8 @@ import type { LiveCluster, PassingMessage } from './live-cluster.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { recordReactions } from './record-reactions.ts'
 
-/** Longer than the session of a broker, so that a follower leads before the delayed records arrive. */
-const CLOG_US = msToUs(3_500)
+/** Replication stalls for longer than a broker's session, so that a follower leads before it gets the records. */
+const REPLICATION_STALL_US = msToUs(3_500)
 
 export interface InjectionPlan {
   readonly experiment: Experiment
@@ -25,13 +28,13 @@ export interface InjectionPlan {
 export class Injection {
   /** Number of faults that were injected. */
   count = 0
-  /** False: one of them has had no effect. */
+  /** This becomes false if an injected fault has had no effect. */
   hasHit = true
   /** Number of faults whose procedure is running. */
   private running = 0
   /** Whether the next fault waits for its injection point. */
   private isArmed = true
-  /** By record and injection point, how often it has come since the last fault. */
+  /** How often each injection point has occurred for each record since the last fault. */
   private readonly seen = new Map<string, number>()
   private readonly cluster: LiveCluster
   private readonly plan: InjectionPlan
@@ -90,14 +93,20 @@ export class Injection {
       .find(id => this.nameFor(id, message) === point)
   }
 
-  /** Followers fetch within a millisecond, so otherwise no crash would show what acks=1 risks. */
+  /** Stalls replication before a crash. Followers fetch within a millisecond, so otherwise acks=1 would never lose. */
   private delayReplication(wanted: string, { name, step, peer }: PassingMessage): void {
     const isAimed = name.startsWith('before') && wanted.split(/ #| for /)[0] === `after ${step.name}`
     if (!isAimed || step.acks !== 1 || !step.ids.some(id => this.targetsAt(wanted).includes(id))) return
-    this.cluster.enter(['fault', { kind: 'stall-replication', target: { host: peer! }, durationUs: CLOG_US }])
+    this.cluster.enter([
+      'fault',
+      { kind: 'stall-replication', target: { host: peer! }, durationUs: REPLICATION_STALL_US },
+    ])
   }
 
-  /** With generated input, the batch has already chosen targets that may take different paths. */
+  /**
+   * Returns the records at which a fault may hit this point. If only some records reach the point, all are targets,
+   * unless the input is generated: then the batch has already chosen targets that may take different paths.
+   */
   private targetsAt(point: string): readonly number[] {
     const { batch, baseline } = this.plan
     const isBranch = baseline.points.find(({ name }) => name === point)?.isBranch === true

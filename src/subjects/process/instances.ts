@@ -1,4 +1,7 @@
-/** Waits until the instances of a service read their feeds, and finds out whether they can run side by side. */
+/**
+ * Waits until the instances of a service (its real processes) have started and read their feeds. It also finds out
+ * whether several instances can run side by side.
+ */
 import type { Millis } from '../../base/time.ts'
 import { isIdle } from '../../trial/cluster-health.ts'
 import type { ResolvedService } from '../../service/definition/resolved-service.ts'
@@ -16,13 +19,13 @@ import {
 
 export interface InstanceProblem {
   readonly reason: string
-  /** A single instance would work. */
+  /** Whether the problem only concerns a second instance, so that a single instance would work. */
   readonly isOfSecond: boolean
 }
 
 interface StartListener {
   onSilence(): void
-  /** A wait that tells the user what it is for. */
+  /** Waits for the condition, and tells the user `what` is awaited if that takes long. */
   wait(what: string, condition: () => boolean, limitMs: Millis): Promise<void>
 }
 
@@ -33,7 +36,7 @@ export function isReady(cluster: LiveCluster, definition: ResolvedService): bool
   const { instances, tracker, trial } = cluster
   const all = [...instances.values()]
   if (all.some(one => one.isRunning && (one.awaitsReadyLine || one.closedPorts.size > 0))) return false
-  // Such processes come and go, and may never all be there at once.
+  // Processes that exit when they are idle may never all run at the same time.
   if (cluster.endsWhenIdle) return all.some(one => one.isReading) && !tracker.isRebalancing && isIdle(trial)
   if (all.some(one => cluster.mustRead(one) && !one.isReading)) return false
   // A program beside the main one may be a server that reads no topic.
@@ -43,7 +46,10 @@ export function isReady(cluster: LiveCluster, definition: ResolvedService): bool
   return (areReading || onlyServes) && all.every(one => one.isRunning) && !tracker.isRebalancing && isIdle(trial)
 }
 
-/** @param feeds without any, the topics do not exist, so the service may get no further than to ask for them */
+/**
+ * Waits for the start, and returns what went wrong, if anything.
+ * @param feeds if it is empty, the topics do not exist, so the service may get no further than asking for them
+ */
 export async function awaitStart(
   cluster: LiveCluster,
   definition: ResolvedService,
@@ -83,7 +89,7 @@ export async function awaitStart(
     await wait('all instances to read', isDecided, scaledTimeout(STALL_MS))
   if (hasFailed()) return ofAll('the command ends as soon as it has started')
   const failed = all().find(one => one.ends >= MAX_FAILED_STARTS)
-  // `awaitPrograms` tells of a program that has no instance left.
+  // `awaitPrograms` reports a program all of whose instances have ended.
   if (cluster.isSystem && failed && all().every(one => one.program !== failed?.program || one.ends > 0))
     return undefined
   if (hasOneFailed()) return ofSecond('a second instance ends as soon as it has started')
@@ -110,13 +116,18 @@ async function awaitListeners(cluster: LiveCluster, onSilence: () => void): Prom
   return ofAll(`${who} never listened for HTTP; it must take its port from PORT, or the request needs a \`port\``)
 }
 
-/** A service that is deployed with several instances may be wrong in just the way that has left one of them out. */
+/**
+ * Warns if the run fell back to one instance, since whatever stopped the second instance may be a bug in production.
+ */
 export const singleInstanceWarnings = (whyAlone: string | undefined): readonly string[] =>
   whyAlone === undefined
     ? []
     : [`the verdict holds only for a single instance: ${whyAlone}. Set \`instances\` to the number that you run`]
 
-/** Instances that assign their partitions themselves, or have a group each, would do all work twice. */
+/**
+ * Detects instances that cannot share the work. Instances that assign their partitions themselves, or have a group
+ * each, would handle every record twice.
+ */
 export function sharingProblem(cluster: LiveCluster, definition: ResolvedService, ids: readonly number[]) {
   const { tracker, instances } = cluster
   const records = ids.filter(id => !tracker.isRequest(id) || tracker.consumersOf(id).size > 0)

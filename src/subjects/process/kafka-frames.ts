@@ -1,4 +1,7 @@
-/** Decodes the bytes between a real process and a broker for a reader of frames. */
+/**
+ * Decodes the raw bytes between a real process and a broker into Kafka requests and responses, and passes them to a
+ * reader that finds the injection points in them.
+ */
 import type { Frame } from '../../sim-api/network.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { decodeRequest, decodeResponse } from '../../kafka/protocol/frame-bytes.ts'
@@ -17,7 +20,7 @@ export class KafkaFrames implements StepReader {
 
   request(bytes: Uint8Array): readonly Step[] {
     const frame = unlessMalformed(() => decodeRequest(bytes.slice(), true))
-    // The response may have another version.
+    // ApiVersions is skipped, because its response may have another version than its request.
     if (frame === undefined || frame.apiKey === ApiKey.ApiVersions) return []
     this.asked.set(frame.correlationId, frame)
     return this.steps.request(frame)

@@ -1,4 +1,7 @@
-/** Chooses the topics to feed when the definition has no `feeds`. */
+/**
+ * Chooses the topics to feed when a service's definition has no `feeds`, from the topics that its real processes were
+ * seen to request.
+ */
 import type { ResolvedService } from '../../service/definition/resolved-service.ts'
 import { suggestsDeadLetters } from '../../service/definition/released-roles.ts'
 import type { RequestedTopics } from '../../service/traffic/requested-topics.ts'
@@ -15,7 +18,10 @@ export function guessedFeeds(topics: RequestedTopics): readonly string[] {
   return regular.length > 0 ? regular : all
 }
 
-/** With declared roles, names mean nothing. Otherwise a service gets the same feeds as in earlier releases. */
+/**
+ * If the definition declares the roles of its sinks, all input topics but its sinks are fed. Otherwise the feeds are
+ * guessed from the topic names, as in earlier releases.
+ */
 export const learnedFeeds = (
   topics: RequestedTopics,
   { sinks, roles }: Pick<ResolvedService, 'sinks' | 'roles'>,

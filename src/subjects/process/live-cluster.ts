@@ -1,4 +1,7 @@
-/** A run of a service in progress: its real processes, and the gates at which their messages pass or are held. */
+/**
+ * Holds the state of a running trial with real processes: the simulated cluster, the status of each process, and the
+ * gates. Every request and response of a process passes a gate, where it is tracked and may be held for a fault.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServiceDriver } from '../../backend/served/service-backend.ts'
 import { GeneratedIds } from '../../base/generated-ids.ts'
@@ -34,26 +37,26 @@ import type { Conditions } from '../../config/conditions.ts'
 
 /** A request or response that is about to pass. */
 export interface PassingMessage {
-  /** Such as `before OffsetCommit`. */
+  /** The name of the injection point, such as `before OffsetCommit`. */
   readonly name: string
   readonly step: Step
   readonly host: string
-  /** Undefined: a host outside. */
+  /** The simulated machine at the other end, or undefined for an external host. */
   readonly peer: string | undefined
   cut(): void
 }
 
 export interface Instance extends KafkaProcess {
-  /** Undefined: the definition has only one. */
+  /** The name of the program, or undefined if the definition has only one program. */
   readonly program: string | undefined
-  /** When it started, or last wrote a line or opened a connection. */
+  /** When the process started, or last wrote a line or opened a connection. */
   heardAt: Micros
   isRunning: boolean
-  /** Its program has a `ready` line, which this process has not written yet. */
+  /** Whether the program defines a `ready` line that this process has not written yet. */
   awaitsReadyLine: boolean
-  /** The ports for the requests of the trial at which it does not listen yet. */
+  /** The ports at which the process must take the trial's requests, but does not listen yet. */
   readonly closedPorts: Set<number>
-  /** How often a process of this machine has ended by itself, other than in good order after reading. */
+  /** How often a process of this machine has exited by itself. A clean exit after reading does not count. */
   readonly ends: number
 }
 
@@ -66,10 +69,10 @@ interface Readiness extends Pick<Instance, 'program'> {
 }
 
 const KINDS: readonly ObservationKind[] = ['process-started', 'process-stopped', 'became-leader', 'service-requested']
-/** A request of the trial counts as the fetch of a record does. */
+/** An HTTP request from the trial is tracked like the fetch of a record. */
 const REQUEST = { name: 'Request', kind: 'fetch', protocol: 'http' } as const
 const MAX_FAILED_STATEMENTS = 3
-/** So many slow calls in a row may show no progress, because they name no record or repeat an earlier call. */
+/** This many slow calls in a row may show no progress, because they name no record or repeat an earlier call. */
 const UNSEEN_CALLS = 4
 
 export class LiveCluster extends LiveSimulation implements LiveSession, Observer {
@@ -81,35 +84,35 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   readonly activity = new ProcessActivity(() => this.now)
   /** The injection points of requests that belong to no record, in the order in which they first came. */
   readonly startPoints = new Map<string, InjectionPoint>()
-  /** Of several programs, those that are known to read topics. */
+  /** The programs that are known to read topics. It is only filled for a service with several programs. */
   readonly readers = new Set<string>()
-  /** Of several programs, those that have written something after they had fetched records. */
+  /** The programs that have written after fetching records. It is only filled for a service with several programs. */
   readonly workers = new Set<string>()
   readonly topics = noRequestedTopics()
   readonly databaseNames = new DatabaseNames()
   readonly instances = new Map<string, Instance>()
-  /** The first ones, each with its error. */
+  /** The first few statements that have failed, each with its error. */
   readonly failedStatements = new Set<string>()
-  /** Called at each injection point. */
+  /** This hook is called at each injection point, and may hold the message back. */
   aim: (message: PassingMessage) => Hold = () => undefined
   /** When a process last sent something to a database. */
   queriedAt: Micros = -Infinity
-  /** A process has read its topics and then ended in good order by itself: it relies on being started again. */
+  /** Whether a process has read its topics and then exited cleanly by itself, relying on being restarted. */
   endsWhenIdle = false
-  /** True: the user waits for a diagnosis, so a crash at the start gets little time to be put right by a restart. */
+  /** If true, a process that crashes at its start gets little time to recover, since the user awaits a diagnosis. */
   endsAtFirstCrash = false
   onOutput: ((line: string) => void) | undefined = undefined
   /** When a process first ended with an error. */
   private crashedAt: Micros = Infinity
-  /** A process has begun to work on a record or a request. */
+  /** Whether a process has begun to work on a record or a request. */
   private hasInput = false
   private readonly topicNames = new Map<string, string>()
   readonly masks: Masks
   private readonly hasApi: boolean
   private readonly readiness: ReadonlyMap<string, Readiness>
-  /** By the machine of each first instance for which others wait. */
+  /** Maps the machine of each program's first instance to the state that holds back its other instances. */
   private readonly startOrders = new Map<string, StartOrder>()
-  /** Only for several programs, which often know a record by a UUID that the first one has made. */
+  /** Follows generated ids, because one program often passes a record to the next under a UUID that it has made. */
   private readonly follow: FollowIds | undefined
 
   constructor(readiness: ReadonlyMap<string, Readiness>, masks: Masks, rules?: AttributionRules, hasApi = false) {
@@ -142,7 +145,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     if (hasEnded && !wasIdle) this.activity.fails(event.reason, true)
     if (hasEnded && !wasIdle) this.crashedAt = Math.min(this.crashedAt, this.now)
     this.newInstance(host, event.kind === 'process-started', hasEnded && !wasIdle ? ends + 1 : ends)
-    // Nobody waits for the session of a dead member.
+    // The group session of the dead process is expired at once, so that the run need not wait for its timeout.
     if (event.kind === 'process-stopped') setImmediate(() => this.enter(['expire', host]))
   }
 
@@ -154,7 +157,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     })
   }
 
-  /** A request in a version that the cluster does not serve. */
+  /** Describes a request that a process has sent in a version that the cluster does not serve. */
   get unsupported(): string | undefined {
     return SERVICE_ACTIVITY.in(this.trial.outside).unsupported
   }
@@ -172,14 +175,14 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     return [...this.readiness.values()].some(({ program }) => program !== undefined)
   }
 
-  /** Whether the instance on this machine is taken to end each time that it starts. */
+  /** Whether the instance on this machine seems to exit each time that it starts. */
   failsToStart(host: string): boolean {
     if (this.instances.get(host)!.ends >= MAX_FAILED_STARTS) return true
     const isOver = this.endsAtFirstCrash && this.now - this.crashedAt >= msToUs(RESTART_MS)
     return isOver && [...this.instances].every(([own, one]) => !one.isReading && (one.ends > 0 || this.startsLate(own)))
   }
 
-  /** Whether the instance of one of several programs is ready only when it reads. */
+  /** Whether this instance, in a service with several programs, counts as ready only once it reads a topic. */
   mustRead({ program, isJoining }: Instance): boolean {
     return program !== undefined && (isJoining === true || this.readers.has(program))
   }
@@ -259,7 +262,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     )
   }
 
-  /** Adds an event that a replay only looks up. With the time of the input before, it changes nothing there. */
+  /** Records an event that a replay only looks up. It gets the time of the previous input, so timing is unchanged. */
   private keep(host: string, event: unknown): void {
     const last = this.inputs.at(-1)
     this.inputs.splice(last?.[1] === 'end' ? -1 : this.inputs.length, 0, [last?.[0] ?? 0, 'service', host, event])
@@ -281,7 +284,9 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     return holds.length === 0 ? undefined : Promise.all(holds).then(() => undefined)
   }
 
-  /** The conditions `jitter` and `latency`. They spare the start, whose migrations may have many statements. */
+  /**
+   * Applies the conditions `jitter` and `latency`. The start is exempt, because migrations may have many statements.
+   */
   private delayOf(phase: 'before' | 'after', steps: readonly Step[]): Millis {
     if (!this.hasInput || !steps.some(({ protocol, isInternal }) => protocol !== 'kafka' && !isInternal)) return 0
     const { jitter = 0, latency = 0 } = this.conditions

@@ -1,4 +1,7 @@
-/** Runs a plan with new real processes, a new cluster and empty databases, from their start to their orderly stop. */
+/**
+ * Runs a plan with new real processes, a new cluster and empty databases, from their start to their orderly stop. Both
+ * the runs of a sweep and its reference runs use this class.
+ */
 import { INTERRUPTED } from '../core/subject.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { brokersOf, type MetadataMode } from '../../config/cluster.ts'
@@ -21,13 +24,13 @@ import { LiveCluster } from './live-cluster.ts'
 import { mayMigrate } from './start-order.ts'
 
 export interface LiveOptions {
-  /** Empty, for a service without requests: the run only learns which topics the service asks for. */
+  /** If this is empty and the service takes no requests, the run only learns which topics the service asks for. */
   readonly feeds: readonly FedTopicDefinition[]
   readonly network: NetworkChoice
   readonly metadata?: MetadataMode | undefined
-  /** From an earlier run; undefined: this one learns them. */
+  /** The baseline of an earlier run. If it is undefined, this run learns the baseline. */
   readonly baseline: ProcessBaseline | undefined
-  /** True: the run only has to show that the service works. */
+  /** Whether the run only has to show that the service works, as for `trial init` and `trial doctor`. */
   readonly isSurvey?: boolean | undefined
   /** Gets each line that a process writes. */
   readonly onOutput?: ((line: string) => void) | undefined
@@ -44,7 +47,7 @@ export class LiveRun {
   connections: Connections = { used: new Set(), refused: [], refusedUsers: [] }
   private readonly real: RealProcesses
   private readonly options: LiveOptions
-  /** Those that exist when the service starts. */
+  /** The feeds whose topics exist when the service starts. */
   private readonly firstFeeds: readonly string[]
   private readonly backlog: Batch['records']
 

@@ -1,4 +1,7 @@
-/** A simulation on a real clock, beside real processes. Everything that enters it is recorded. */
+/**
+ * Runs the simulated cluster on a real clock, so that real processes can talk to it. Every input to the simulation is
+ * recorded, so that the run can be replayed without the processes.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LiveClock } from '../../backend/served/live-clock.ts'
 import type { ServiceDriver } from '../../backend/served/service-backend.ts'
@@ -11,12 +14,12 @@ import { type ExperimentEvent, RUNNER_HOST } from '../../service/workload/experi
 type Rest<T> = T extends readonly [unknown, ...infer R] ? R : never
 
 const LOOK_EVERY_MS = 20
-/** The wall clocks of the cluster are set when they are off by more. */
+/** The wall clocks of the cluster are corrected when they lag behind real time by more than this. */
 const CLOCK_ERROR_MS = 1_000
 
 export abstract class LiveSimulation {
   readonly inputs: SessionInput[] = []
-  /** By host, its current process. A new process has a new entry. */
+  /** Maps each host to its current process. A restart replaces the entry with a new object. */
   abstract readonly instances: ReadonlyMap<string, { readonly program: string | undefined }>
   /** Set by `attach`. */
   trial!: RunningTrial
@@ -57,6 +60,7 @@ export abstract class LiveSimulation {
     return [...this.instances].flatMap(([host, one]) => (one.program === program ? host : []))
   }
 
+  /** Records an input with the current time, and applies it to the simulation. */
   enter(input: Rest<SessionInput>): void {
     this.clock?.enter(() => {
       const dated = [this.now - this.start, ...input] as unknown as SessionInput
@@ -78,9 +82,9 @@ export abstract class LiveSimulation {
   }
 
   /**
-   * Waits in virtual time, which is paused while this process does not get the processor.
+   * Waits for a condition in virtual time, which is paused while the harness does not get the processor.
    * @returns false if the time is over first
-   * @throws what has ended the run
+   * @throws the error that has ended the run
    */
   async until(condition: () => boolean, limitMs: Millis = Infinity): Promise<boolean> {
     const end = this.now + limitMs * 1_000

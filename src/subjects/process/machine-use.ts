@@ -1,10 +1,15 @@
-/** Measures what the runs of a sweep use of this machine, and derives how many of them fit on it at once. */
+/**
+ * Measures how much processor time and memory the runs of a sweep of real processes use, and derives how many runs fit
+ * on this machine at once.
+ */
 import { readFileSync } from 'node:fs'
 import { availableParallelism, cpus } from 'node:os'
 import { ownUse } from '../../backend/processes/process-table.ts'
 import type { Millis } from '../../base/time.ts'
 
-/** A run needs more memory while it replaces a process or checks its result. */
+/**
+ * A run is allowed this multiple of its measured memory, since it needs more to replace a process or check a result.
+ */
 const MEMORY_RESERVE = 2
 
 export interface MeasuredUse {
@@ -34,9 +39,9 @@ export class MachineUse {
   private freeBytes = Infinity
 
   /**
-   * The use since this object was made.
-   * @param furtherMs how long the runs of other threads have lasted, in sum
-   * @returns undefined if the system does not report it
+   * Returns the use since this object was created.
+   * @param furtherMs the total duration of the runs in other threads
+   * @returns undefined if the operating system does not report the use
    */
   measure(furtherMs: Millis): MeasuredUse | undefined {
     const { first } = this
@@ -56,7 +61,7 @@ export class MachineUse {
   }
 }
 
-/** Node 20 counts the processors of the host, also in a container that may use only some of their time. */
+/** Reads the container's processor quota. Node 20 ignores it, and counts all processors of the host. */
 function containerQuota(): number {
   try {
     const [quota, period] = readFileSync('/sys/fs/cgroup/cpu.max', 'latin1').split(' ')

@@ -1,6 +1,6 @@
 /**
- * The experiments of a token, on code that may have changed. A fault that does not reach its injection point tests
- * nothing, so it is moved to each point that the service has now.
+ * Adapts the experiments of a replay token to a service whose code may have changed. A fault that no longer reaches its
+ * injection point would test nothing, so it is moved to each applicable point that the service has now.
  */
 import type { ExperimentResult } from './sweep-results.ts'
 import type { Candidate } from './candidates.ts'
@@ -32,7 +32,7 @@ export class PinnedExperiments {
     return this.moved.size > 0
   }
 
-  /** The experiments to begin with. */
+  /** Returns the experiments with which the replay begins. */
   first(): readonly Experiment[] {
     // A stored record may reach a point that no record of the baseline does.
     if (this.hasInput) return this.experiments
@@ -42,7 +42,7 @@ export class PinnedExperiments {
     })
   }
 
-  /** Further experiments, in place of pinned ones that did not reach their points. */
+  /** Returns further experiments, which replace the pinned experiments that did not reach their injection points. */
   after(finished: readonly { readonly experiment: Experiment; readonly isInjected: boolean }[]): readonly Experiment[] {
     const missed = finished.flatMap(({ experiment, isInjected }) =>
       !isInjected && experiment.length > 0 && this.experiments.includes(experiment) && !this.moved.has(experiment)
@@ -60,7 +60,7 @@ export class PinnedExperiments {
     })
   }
 
-  /** A sentence for each pinned experiment that was injected nowhere. */
+  /** Returns a message for each pinned experiment that was injected nowhere. */
   unfired(tried: readonly Pick<ExperimentResult, 'experiment' | 'isInjected'>[]): readonly string[] {
     const wasInjected = (one: Experiment): boolean =>
       tried.some(({ experiment, isInjected }) => isInjected && isSameExperiment(experiment, one))

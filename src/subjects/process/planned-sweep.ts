@@ -1,4 +1,7 @@
-/** The experiments that the baseline of a service has led to, and what the finished ones have covered. */
+/**
+ * Tracks the experiments of a sweep of real processes once they are planned: which are waiting, which are lent to
+ * other threads, and which were tried. It also produces the progress line and the coverage summary.
+ */
 import { below, draw32 } from '../../base/random.ts'
 import type { Millis } from '../../base/time.ts'
 import { timeSpan } from '../../base/words.ts'
@@ -16,16 +19,16 @@ import type { FinishedExperiment } from './running-experiment.ts'
 import { asReported, type ExperimentResult } from './sweep-results.ts'
 import { OUTAGE_MS } from './wait-limits.ts'
 
-/** Fewer brief experiments are not worth the start of further processes. */
+/** A thread's share must last as long as this many brief experiments to be worth the start of further processes. */
 const MIN_SHARE = 5
-/** `--rounds` may plan far more experiments than all threads take at once. */
+/** Only this many experiments are divided among threads at a time, since `--rounds` may plan far more. */
 const MAX_DIVIDED = 400
-/** A few experiments that ended at once say little about those that restart a process. */
+/** Estimates assume at least this duration, since a few quick experiments say little about those with a restart. */
 const MIN_EXPERIMENT_MS = 500
-/** The progress line gives no estimate before so many experiments have ended. */
+/** The progress line gives no estimate before this many experiments have ended. */
 const MIN_FOR_ESTIMATE = 6
 
-/** The points that may never come again, such as a write that only the first records cause beside other writes. */
+/** Lists the injection points that may never recur, such as an extra write that only the first records cause. */
 export function optionalPoints(points: readonly InjectionPoint[]): readonly InjectionPoint[] {
   const hasCertainWrites = points.some(({ kind, isUncertain }) => kind === 'write' && isUncertain !== true)
   return points.filter(point => hasCertainWrites && point.isUncertain === true && !isOfStart(point))
@@ -44,12 +47,12 @@ export class PlannedSweep {
   private readonly outageMs: Millis
   /** How long each experiment of this thread has taken, apart from its lasting faults. */
   private readonly durations: Millis[] = []
-  /** The experiments that another thread has not passed. They are not lent again. */
+  /** The experiments that came back from another thread without passing. They are not lent again. */
   private readonly returned = new Set<Experiment>()
-  /** The experiment that has last seemed to fail in another thread. */
+  /** The latest experiment that seemed to fail in another thread. */
   private suspect: Experiment | undefined = undefined
   private readonly added: ExperimentResult[] = []
-  /** The results of other threads. `tried` keeps the positions of the sweep's own runs. */
+  /** The results of other threads. They are kept apart, so that positions in `tried` match this thread's runs. */
   private readonly triedElsewhere: ExperimentResult[] = []
 
   constructor(
@@ -79,7 +82,10 @@ export class PlannedSweep {
     this.durations.push(Math.max(MIN_EXPERIMENT_MS, 1000 * seconds - this.lastingMs(experiment)))
   }
 
-  /** Takes a share for each of at most `threads` other threads. @param leastMs no share is expected to take less */
+  /**
+   * Takes a share of the waiting experiments for each of at most `threads` other threads.
+   * @param leastMs the shortest expected duration of a share
+   */
   lend(threads: number, leastMs: Millis): readonly (readonly Experiment[])[] {
     if (threads <= 0) return []
     const { scheduler, briefMs } = this
@@ -98,7 +104,10 @@ export class PlannedSweep {
     return shares.map(share => scheduler.takeAll(share.map(({ experiment }) => experiment)))
   }
 
-  /** Experiments that have not passed, or need a second try, return to their places. A suspect comes next. */
+  /**
+   * Takes the result of a share. Experiments that have not passed, or need a second try, return to their places in the
+   * queue. An experiment that seems to have failed goes to the front.
+   */
   takeBack(share: readonly Experiment[], { tried, suspect }: ShareResult): void {
     const { own, scheduler } = this
     this.lent -= share.length
@@ -136,7 +145,7 @@ export class PlannedSweep {
     this.planned += experiments.length
   }
 
-  /** Batches and threads differ from run to run, so an injection point that did not come gets a second try. */
+  /** Gives an experiment that missed its injection point a second try, since batching and threads vary between runs. */
   retryMissed(finished: readonly FinishedExperiment[]): void {
     const times = (one: Experiment, among: readonly ExperimentResult[]): number =>
       among.filter(({ experiment }) => isSameExperiment(experiment, one)).length
@@ -172,8 +181,8 @@ export class PlannedSweep {
   }
 
   /**
-   * The baselines of two machines may differ, so the shard follows from the experiment and not from its position.
-   * Each shard runs a scenario, and the faults at its optional points, which the other shards may not have.
+   * Assigns an experiment to a shard by its text, because baselines, and thus positions, may differ between machines.
+   * Every shard runs a scenario, and the faults at its optional points, which the other shards may not have.
    */
   private shardOf(experiment: Experiment): number {
     const { index, of } = this.scheduler.shard

@@ -1,4 +1,7 @@
-/** Sends new steps to real processes that have refused their last steps, or have made dead letters of them. */
+/**
+ * Checks whether real processes recover after they have refused or dead-lettered the last input of an experiment. It
+ * sends further records or requests (probes) at growing intervals, and reports a stall if those are refused too.
+ */
 import type { Stall } from '../../../checkers/stall.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { InputOperation } from '../../config/input.ts'
@@ -9,13 +12,13 @@ import { PROBED_PARTITIONS } from './batches.ts'
 import type { RecordWaits } from './record-waits.ts'
 import { REFUSING_MS } from './wait-limits.ts'
 
-/** Each pause between two rounds is so many times as long as the one before. */
+/** Each pause between two rounds of probes is this many times as long as the previous pause. */
 const GROWTH = 4
 
-/** Feeds the steps, and waits until they are done. @returns their ids */
+/** Feeds records or requests, and waits until the service has handled them. @returns their ids */
 type Send = (steps: readonly InputOperation[]) => Promise<readonly number[]>
 
-/** @param ids the steps of the experiment, in their order */
+/** @param ids the ids of the experiment's records and requests, in the order in which they were sent */
 export async function probeRecovery(
   waits: RecordWaits,
   ids: readonly number[],
@@ -24,7 +27,7 @@ export async function probeRecovery(
 ): Promise<Stall | undefined> {
   const { cluster, expected } = waits
   const isRefused = (id: number): boolean => refusalOf(waits, id) !== undefined
-  // Steps can only be fed in the order of their ids, so one feed or route follows the other.
+  // Input can only be fed in the order of its ids, so the feeds and routes are probed one after the other.
   for (const [source, own] of groupBy(probes, probe => cluster.masks.hideInName(sourceOf(probe)))) {
     const sent = ids.filter(id => cluster.tracker.feedOf(id) === source)
     const lastByTarget = new Map(sent.map(id => [targetOf(waits, id), id]))

@@ -1,19 +1,22 @@
-/** What real processes do apart from their records. It tells a consumer that has stopped from one that backs off. */
+/**
+ * Tracks the fetches, heartbeats and errors of real processes. When a service makes no progress, this evidence
+ * distinguishes a consumer that has stopped from a consumer that is backing off.
+ */
 import { messageOf } from '../../base/log-message.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import type { Micros } from '../../base/time.ts'
 
-/** An error that comes so often is no longer the echo of a fault. */
+/** An error that occurs this often is more than the passing effect of a fault. */
 const MIN_REPEATS = 3
 const MAX_SHAPES = 1_000
 const MAX_LENGTH = 300
-/** A program says no more about the meaning of a line than its words do. */
+/** Log lines have no common format, so an error is recognized by its words. */
 const NAMES_ERROR = /error|exception|fail|fatal/i
 
 export interface RepeatedError {
   readonly text: string
   readonly times: number
-  /** The process has ended with it. */
+  /** Whether the process has exited with this error. */
   readonly isExit: boolean
 }
 
@@ -23,16 +26,16 @@ interface Occurrences {
   readonly times: Micros[]
 }
 
-/** Times, ids and counts differ between the repetitions of one error. */
+/** Returns the shape of an error: its text without the times, ids and counts that differ between repetitions. */
 const shapeOf = (text: string): string => text.replace(/[\da-f-]*\d[\da-f-]*/gi, '#')
 
 export class ProcessActivity {
   private readonly now: () => Micros
   private fetchedAt: Micros = -Infinity
-  /** By group, when a member last joined it or sent a heartbeat. */
+  /** When a member of each group last joined it or sent a heartbeat. */
   private readonly heardAt = new Map<string, Micros>()
   private readonly errors = new Map<string, Occurrences>()
-  /** The shapes of errors that are no evidence. Undefined until the baseline has ended. */
+  /** The shapes of errors that do not count as evidence. It is undefined until the baseline has ended. */
   private usual: Set<string> | undefined = undefined
   /** The shapes of the errors that only a line of output has shown. */
   private readonly logged = new Set<string>()
@@ -55,7 +58,7 @@ export class ProcessActivity {
     if (/^\S/.test(message) && NAMES_ERROR.test(message)) this.logged.add(this.fails(message))
   }
 
-  /** @returns the shape of the error */
+  /** Records an error. @returns the shape of the error */
   fails(text: string, isExit = false): string {
     const { errors } = this
     const short = masked(text).slice(0, MAX_LENGTH)
@@ -66,7 +69,7 @@ export class ProcessActivity {
     return shape
   }
 
-  /** The errors of the baseline are usual. So is each earlier line, which may be periodic and no error at all. */
+  /** Excludes from the evidence the errors of the baseline, and all log lines so far, which may be harmless. */
   beginExperiment(): void {
     this.usual ??= new Set(this.errors.keys())
     for (const shape of this.logged) this.usual.add(shape)
@@ -74,20 +77,21 @@ export class ProcessActivity {
   }
 
   /**
-   * A member that backs off keeps sending heartbeats. Its program may also fetch for other groups, as a worker of Kafka
-   * Connect does, so fetches only count for a consumer without a group.
+   * Whether the consumers were active since this time. A member that backs off keeps sending heartbeats. Its program
+   * may also fetch for other groups, as a Kafka Connect worker does, so fetches only count for a consumer without a
+   * group.
    */
   hasConsumedSince(time: Micros, groups: Iterable<string>): boolean {
     const heard = [...groups].flatMap(group => this.heardAt.get(group) ?? [])
     return heard.length === 0 ? this.fetchedAt >= time : heard.every(at => at >= time)
   }
 
-  /** How often processes have ended with an error. */
+  /** Counts how often processes have exited with an error. */
   exitsSince(from: Micros): number {
     return [...this.errors.values()].flatMap(({ isExit, times }) => times.filter(at => isExit && at >= from)).length
   }
 
-  /** The error that has come most often since `from`, and was still coming after `recently`. */
+  /** Returns the error that has occurred most often since `from`, and has still occurred after `recently`. */
   repeatedError(from: Micros, recently: Micros): RepeatedError | undefined {
     return [...this.errors]
       .filter(([shape, { times }]) => this.usual?.has(shape) !== true && times.at(-1)! >= recently)

@@ -1,4 +1,7 @@
-/** What the baseline shows of a service: the injection points of a record, and how long its work takes. */
+/**
+ * Derives the baseline of a service from the messages that its real processes exchanged without faults: the injection
+ * points of a record, and how long the work on a record takes. Experiments are planned and timed from it.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { type Millis, US_PER_MS } from '../../base/time.ts'
 import type { AttributionRules } from './attribution.ts'
@@ -8,24 +11,23 @@ import type { Passed, RecordTracker } from './record-tracker.ts'
 
 export interface ProcessBaseline {
   readonly points: readonly InjectionPoint[]
-  /** The service has several feeds, so the name of each point ends with its feed. */
+  /** Whether the service has several feeds, so that the name of each point ends with its feed. */
   readonly namesFeeds: boolean
-  /** From the last write for a record to its commit, at most. Undefined: the service commits no offsets. */
+  /** The longest time from a record's last write to its commit, or undefined if the service commits no offsets. */
   readonly commitMs: Millis | undefined
-  /** A commit was sent while a write for its record had no response yet. */
+  /** Whether a commit was sent while a write for its record had no response yet. */
   readonly commitsEarly: boolean
-  /** Records were left without their writes or a commit, as by a service that waits for a full batch. */
+  /** Whether records were left without their writes and a commit, as by a service that waits for a full batch. */
   readonly holdsRecords: boolean
-  /** As in `Expectations`. */
+  /** The longest delay between a write for a record and the record's previous message. */
   readonly lateMs: Millis
-  /** As in `Expectations`. */
   readonly usualWrites: UsualWrites
   readonly rules: AttributionRules | undefined
-  /** Of several programs, those that read topics. */
+  /** The programs that read topics. It is only set for a service with several programs. */
   readonly readers?: readonly string[]
-  /** Of several programs, those that have written something after they had fetched records. */
+  /** The programs that have written after fetching records. It is only set for a service with several programs. */
   readonly workers?: readonly string[]
-  /** Says which programs share a database although they name different ones. */
+  /** A warning that names the programs that share one database although they ask for different databases. */
   readonly sharing?: string | undefined
 }
 
@@ -54,7 +56,7 @@ function pointsOf(
   })
 }
 
-/** The points of the targets, and the writes of other kinds of record. */
+/** Collects the injection points of the target records, and the writes that only other records of their feeds cause. */
 function injectionPoints(
   tracker: RecordTracker,
   targets: readonly number[],
@@ -77,7 +79,7 @@ function injectionPoints(
       }
     }
   }
-  // A request that is cut off before it arrives leaves nothing to check.
+  // The arrival of an HTTP request is no injection point: a request that never arrives leaves nothing to check.
   return [...found.values()].filter(({ kind, protocol }) => kind !== 'fetch' || protocol === 'kafka')
 }
 
@@ -107,7 +109,7 @@ export function processBaselineOf(
   }
 }
 
-/** The messages for each record. Of several programs each has its own list, and a new one when it fetches again. */
+/** Lists the messages of each record. With several programs, each program gets a separate list for each fetch. */
 function turnsOf(tracker: RecordTracker): readonly (readonly Passed[])[] {
   return tracker.ids.flatMap(id =>
     [...groupBy(tracker.passed(id), ({ program }) => program)].flatMap(([program, passed]) => {
@@ -121,7 +123,7 @@ function turnsOf(tracker: RecordTracker): readonly (readonly Passed[])[] {
   )
 }
 
-/** The first commit of a record says nothing of the programs that get it later. */
+/** Measures the commit delay of each program, since a record's first commit says nothing about later programs. */
 function commitDelaysOfPrograms(tracker: RecordTracker): readonly Millis[] {
   return turnsOf(tracker).flatMap(passed => {
     const at = passed.findIndex(({ kind, program }) => kind === 'commit' && program !== undefined)
@@ -129,7 +131,10 @@ function commitDelaysOfPrograms(tracker: RecordTracker): readonly Millis[] {
   })
 }
 
-/** A timer may have been about to fire, so its period counts: the time since the commit before. */
+/**
+ * Estimates how long the service takes to commit a record. A commit timer may have been just about to fire, so after a
+ * long delay the time since the previous commit counts too.
+ */
 export function commitMsOf(tracker: RecordTracker, targets: readonly number[]): Millis {
   const times = tracker.ids.flatMap(id => tracker.committedAt(id) ?? [])
   const delays = tracker.ids.map(id => {

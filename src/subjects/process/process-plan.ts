@@ -1,4 +1,7 @@
-/** The plan of one run: the cluster, the instances, and the records that its experiments may ask for. */
+/**
+ * Builds the plan for one run of real processes: the simulated cluster, the instances of the service, and all records
+ * that the run's experiments may ask for.
+ */
 import { consumerSpec } from '../../../workloads/draft-parts.ts'
 import { feederHosts, feederSpec, userTopicSpec } from '../../../workloads/user/fed-topics.ts'
 import { servedPlan } from '../../backend/served/served-plan.ts'
@@ -19,14 +22,14 @@ const BROKERS = 3
 export interface RunShape {
   readonly seed: string
   readonly feeds: readonly FedTopicDefinition[]
-  /** Of each program, at most. */
+  /** The largest number of instances of each program. */
   readonly instances: number
-  /** With those that have no faults. */
+  /** The number of batches, including those of the baseline. */
   readonly experiments: number
   readonly metadata?: MetadataMode | undefined
   readonly inputSeed?: number
   readonly conditions?: Conditions | undefined
-  /** Stored input, in place of new batches. */
+  /** Stored input, which replaces newly generated batches. */
   readonly input?: readonly Batch[] | undefined
 }
 
@@ -37,7 +40,7 @@ export interface ProcessPlan {
   readonly hosts: readonly string[]
 }
 
-/** When the first run of each service began. */
+/** When the first run of each service began. All of its runs use this as the time of their migrations. */
 const migrationTimes = new WeakMap<CommandService, number>()
 
 export function processPlan(service: CommandService, wanted: RunShape): ProcessPlan {
@@ -54,7 +57,7 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
   const base = { ...served, cluster: onGivenCluster(served.cluster, cluster) }
   if (!migrationTimes.has(service)) migrationTimes.set(service, service.setup?.ranAtMs ?? base.served!.epochMs)
   const shape = { ...shapeOf({ ...base, conditions }), cluster }
-  // The runner says when it is created. A client that names it may create it first, with the broker's default.
+  // The experiment runner creates a late topic. A client may auto-create it first, with the broker's default size.
   const asLate = { createdAt: 0, partitions: shape.server.numPartitions }
   const [feeder = ''] = feederHosts(1)
   const starts = programs.flatMap(({ name, hosts }) =>
@@ -110,7 +113,7 @@ export function shapeOf({ cluster, conditions }: Plan): WorkloadShape {
     clientTimeouts: {
       requestTimeoutMs: 5_000,
       deliveryTimeoutMs: 60_000 + (conditions?.kafkaOutage ?? 0),
-      // The records of an experiment arrive as one batch.
+      // The feeder lingers, so that the records of an experiment arrive as one batch.
       lingerMs: 5,
       bootstrapServers: brokers.map(({ host }) => host),
     },

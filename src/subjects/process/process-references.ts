@@ -1,4 +1,7 @@
-/** Compares the runs of a sweep with reference runs. Each of those starts a process, so they are shared. */
+/**
+ * Compares the state after a run of real processes (the trial) with the state after reference runs, which get the same
+ * input without faults. Each reference run starts a process, so its result is cached for the whole sweep.
+ */
 import type { Workload } from '../../../workloads/contract.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { msToUs } from '../../base/time.ts'
@@ -20,9 +23,9 @@ import { scaledTimeout } from './wait-limits.ts'
 import type { TracedReference } from '../../trial/running-trial.ts'
 import { attemptsIn } from '../../service/verdict/recovery.ts'
 
-/** The repeated baseline that crosses the end of a minute has this much time on each side of it. */
+/** When the baseline is repeated across the end of a minute, it gets this much time on each side of that instant. */
 const AROUND_MINUTE_MS = 4_000
-/** Shrinking tries many inputs, and each run keeps all its rows. */
+/** The cache is limited, because shrinking tries many inputs, and each run keeps all its rows. */
 const MAX_KEPT_RUNS = 20
 
 const serialInput = (steps: readonly ReferenceStep[], changes: Partial<ReferenceInput> = {}): ReferenceInput => ({
@@ -48,28 +51,28 @@ const sentOrder = ({ steps, writes }: RunObservation): readonly ReferenceStep[] 
 
 export class ProcessReferences {
   private readonly workload: Workload
-  /** The serial run of the first trial. */
+  /** The reference run that got the records of the first trial one at a time. */
   private baseline: (ReferenceRun & { readonly source: ReferenceSource }) | undefined = undefined
-  /** What the baseline has shown, without the exceptions of any trial. */
+  /** A comparison that holds only what the baseline has shown, without the exceptions of any trial. */
   plain: ServiceComparison | undefined = undefined
-  /** By their order, the serial runs of the latest trial. The second of a pair has other generated values. */
+  /** The serial runs of the latest trial, keyed by their input order. The two of a pair generate different values. */
   private readonly pairs = new Map<string, [TracedReference?, TracedReference?]>()
   private repeated: ReferenceRun | undefined = undefined
   private hasCrossedMinute = false
   private hasWarned = false
-  /** A confirmation often has the records and the order of the run before it. */
+  /** Caches reference runs, because a confirmation often has the same records and order as the run before it. */
   private readonly kept = new Map<string, ReferenceRun>()
 
   constructor(workload: Workload) {
     this.workload = workload
   }
 
-  /** For the report of the latest trial: two reference runs with the same input, or none. */
+  /** Two reference runs with the same input, or none, for the report of the latest trial. */
   get traced(): readonly TracedReference[] {
     return [...this.pairs.values()].flatMap(([first, second]) => (first && second ? [first, second] : [])).slice(0, 2)
   }
 
-  /** @returns JSON without secrets. Undefined: the verdict needs only the trial itself */
+  /** @returns the comparison as JSON without secrets, or undefined if the verdict needs only the trial itself */
   async compare(definition: ResolvedService, trial: RunObservation, source: ReferenceSource) {
     this.pairs.clear()
     if (this.hasWarned) return undefined
@@ -80,7 +83,7 @@ export class ProcessReferences {
       comparison = await compareRun(definition, trial, runs)
     }
     const stall = trial.realTime?.stall
-    // A condition may last beyond the faults, and the reference run would lack it.
+    // A reference run shows whether the refused input is acceptable. It lacks conditions, so they rule this out.
     if (comparison !== undefined && stall?.refusal !== undefined && trial.hasConditions !== true) {
       const reference = await runs.serial(sentOrder(trial), 'patient')
       const same = attemptsIn(definition, reference, comparison.baseline).find(({ id }) => id === stall.id)
@@ -104,7 +107,7 @@ export class ProcessReferences {
       serial: async (order, pace, move) => {
         const how = pace === 'at-once' ? { stepUs: undefined, followsRows: false } : { move }
         if (order.length > 0 && pace !== 'as-trial') return (await this.withoutPauses(source, order, how)).observation
-        // The idle service also runs as long as the trial, so that the same jobs have their turn.
+        // The reference run lasts as long as the trial, even without input, so that the same periodic jobs run.
         const from = order[0]?.at ?? 0
         const steps = order.map(step => ({ ...step, at: step.at - from }))
         const changes = { skipsGeneratedKeys: order.length > 0, endsAt: trial.endedAt - from }
@@ -124,7 +127,7 @@ export class ProcessReferences {
 
   private async once(source: ReferenceSource, steps: readonly ReferenceStep[], changes: Partial<ReferenceInput>) {
     const { kept } = this
-    // Runs with the same batches repeat an experiment, so their times are close enough.
+    // The key ignores times: runs with the same batches repeat an experiment, so their times are close enough.
     const order = steps.map(({ id, partition }) => [id, partition])
     const key = JSON.stringify([source.batches, order, { ...changes, endsAt: 0 }])
     if (!kept.has(key)) source.note?.(`reference run with ${count(steps.length, 'record')}, without faults`)
@@ -139,8 +142,8 @@ export class ProcessReferences {
   }
 
   /**
-   * Repeats the baseline across one more end of a minute, which shows the sinks that have a row for each window of the
-   * wall clock. A real clock cannot be set, so this wait is only spent on a suspicion.
+   * Repeats the baseline across one more end of a minute, to reveal sinks that have a row for each wall-clock window. A
+   * real clock cannot be set, so this wait is only spent when the comparison has found something suspicious.
    */
   private async crossMinute(): Promise<void> {
     const { observation, source, endedMinutes } = this.baseline!
@@ -153,7 +156,7 @@ export class ProcessReferences {
   }
 }
 
-/** The names of sinks in the baseline stay, because the verdict looks them up. Calls are masked already. */
+/** Masks the secrets in a comparison. Sink names stay, because the verdict looks them up. Calls are already masked. */
 function storable({ baseline, state, ...rest }: ServiceComparison): ServiceComparison {
   const { problem, notes } = baseline
   const safe = { ...rest, baseline: { ...baseline, ...masked({ problem, notes }) }, state: masked(state) }

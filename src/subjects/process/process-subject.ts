@@ -1,6 +1,7 @@
 /**
- * The real processes of a service as the subject of a campaign. One run serves many experiments. Only its end is
- * checked, so it ends early when the wire suggests a failure.
+ * Runs the sweep of a service with a `command`, as the subject (the system under test) of a campaign. It learns the
+ * baseline, plans the experiments, runs them and confirms their failures. One run of the processes serves many
+ * experiments and is checked only at its end, so it ends early when the traffic suggests a failure.
  */
 import type { Workload } from '../../../workloads/contract.ts'
 import type { Sweep } from '../../plan/sweep/sweep.ts'
@@ -40,28 +41,28 @@ import { cutShortBy, verdictOf, whyTooShort } from './sweep-results.ts'
 
 /** The first runs are short, since most failures show early. */
 const EXPERIMENTS_PER_RUN = [6, 16, 40]
-/** A thread that joins the others later must gain more time than its start and its reference runs take. */
+/** A share for a thread that joins later must last this long to outweigh the thread's start and reference runs. */
 const MIN_LATER_SHARE_MS = 20_000
-/** After so many runs that a suspicion has ended in vain, it ends no further one. */
-const MAX_VAIN = { lacking: 3, repeated: 1 }
-/** A duplicate that does not come back gets a second try in another run that has shown one. */
+/** After this many false alarms of a kind, that suspicion no longer ends a run early. */
+const MAX_FALSE_ALARMS = { lacking: 3, repeated: 1 }
+/** A duplicate that does not recur gets a second try, from another run that has shown a duplicate. */
 const MAX_DUPLICATES = 2
 
 export class ProcessSubject implements Subject<Experiment> {
   readonly name: string
   readonly capabilities = []
-  /** The confirmation of each failure takes several runs. */
+  /** The sweep stops at the first failure by default, because each confirmation takes several runs. */
   readonly defaultMaxFailures = 1
-  /** Without the runs that confirm a failure. */
+  /** The runs of this thread, except those that confirm a failure. */
   readonly runs: ProcessRun[] = []
   readonly failures: SweepFailures
   readonly helpers: SweepHelpers
-  /** About refused connections and unused databases. */
+  /** Warnings for the user, for example about refused connections and unused databases. */
   readonly warnings: string[] = []
   sweep: Sweep = { moments: [], planned: 0, tried: [], isComplete: false, untried: [] }
-  /** Undefined for a token, and without a baseline. */
+  /** This is undefined when a token is replayed, and when there is no baseline. */
   conditions: SweepConditions | undefined = undefined
-  /** The conditions of each valid run, also of a confirmation. */
+  /** The conditions of each valid run, including the runs of a confirmation. */
   readonly passed: Conditions[] = []
   feeds: readonly FedTopicDefinition[]
   instances: number
@@ -73,7 +74,7 @@ export class ProcessSubject implements Subject<Experiment> {
   private network!: NetworkChoice
   private readonly connections: Connections[] = []
   private readonly vain = { lacking: 0, repeated: 0 }
-  /** They are confirmed last, so that they cannot keep the sweep from finding a loss. */
+  /** Duplicates are confirmed last, so that they cannot keep the sweep from finding a loss. */
   private readonly duplicates: Suspect[] = []
   private withdrawDuplicate: (() => void) | undefined = undefined
   private whyAlone: string | undefined = undefined
@@ -94,17 +95,17 @@ export class ProcessSubject implements Subject<Experiment> {
     this.instances = options.only?.instances ?? Math.max(...this.service.programs.map(({ hosts }) => hosts.length))
   }
 
-  /** @throws TrialError('config') also if the processes could reach real servers, and are not allowed to */
+  /** @throws TrialError('config'), for example if the processes could reach real servers and are not allowed to */
   async run(scheduler: Scheduler<Experiment>): Promise<void> {
     this.scheduler = scheduler
     const canGoOn = await (this.runs.length === 0 ? this.begin() : this.search())
-    // Each basic fault comes first: most mistakes need no condition, and `--time` gives no verdict without them.
+    // Conditions wait until each basic fault was tried: most mistakes need none, and a verdict needs those faults.
     const areBoundsDue = scheduler.isTimeUp || whyTooShort(this.planned?.allTried ?? [], scheduler.waiting).length === 0
     if (areBoundsDue && scheduler.limit !== 'unknown') await this.conditions?.tryBounds()
     // Without a baseline there are no experiments, and `whyIncomplete` decides whether any were needed.
     if (this.planned === undefined) scheduler.plan([])
     else if (!canGoOn && scheduler.limit === undefined) scheduler.giveUp()
-    // Other threads may still return experiments. After the time limit, theirs have begun in time.
+    // Other threads may still return experiments. They are awaited after the time limit too, as they began in time.
     while (scheduler.ended !== undefined && this.helpers.isBusy) {
       this.options.note?.(`waiting for ${count(this.planned!.lent, 'experiment')} in other runs`)
       await (scheduler.isStopped ? this.helpers.stop() : this.helpers.nextResult())
@@ -145,7 +146,7 @@ export class ProcessSubject implements Subject<Experiment> {
     return `${this.name}: ${this.planned!.progress(experiment, progress)}`
   }
 
-  /** Makes the first run, and the runs without faults before and after it. @returns whether another can follow */
+  /** Makes the first run, and the runs without faults before and after it. @returns whether another run can follow */
   private async begin(): Promise<boolean> {
     const { service, options } = this
     this.began = performance.now()
@@ -189,18 +190,18 @@ export class ProcessSubject implements Subject<Experiment> {
     this.scheduler.unknown(`no topic was seen that the service reads; name it with --feed: ${whyUnknown(run.result)}`)
   }
 
-  /** A second instance would hide that the one which a fault has hit at its start does not recover. */
+  /** A fault at the start gets a single instance, since a second one would hide that the first does not recover. */
   private get nextInstances(): number {
     return this.options.only === undefined && this.planned?.isAtStartPoint === true ? 1 : this.instances
   }
 
-  /** What all runs of other threads have in common. Undefined: none may begin. */
+  /** The settings that all runs in other threads share, or undefined if no such run may begin. */
   private get commonShare() {
     const { seed, only, conditions, metadata, switches } = this.options
     const { failures, unknownReason, deadline, limit } = this.scheduler
     if ((only ?? limit) !== undefined || this.instances < 2 || !canRunTwice(this.service, this.network))
       return undefined
-    // Such a service would fail there as well, and all those experiments would run again here.
+    // After a failure or an unknown verdict, other threads would fail too, and their experiments would run again here.
     if (failures > 0 || unknownReason !== undefined) return undefined
     const feeds = this.feeds.map(({ name }) => name)
     return { seed, conditions, metadata, switches, deadline, feeds, baseline: this.baseline! }
@@ -253,13 +254,13 @@ export class ProcessSubject implements Subject<Experiment> {
     })
   }
 
-  /** Makes one run. @returns whether another can follow */
+  /** Makes one run with the next experiments, and checks it. @returns whether another run can follow */
   private async search(): Promise<boolean> {
     const { only, note, conditions = only?.conditions } = this.options
     if (this.runs.length > 0) this.lendExperiments(this.helpers.isBusy ? MIN_LATER_SHARE_MS : 0)
     const { runs, nextInstances: instances } = this
     const isFirstOfPin = only !== undefined && runs.length === 0
-    // The baseline must be free of conditions, and a token whose feeds are all late topics has no records for one.
+    // A separate run learns the baseline if this run has conditions, or its token has only records for late topics.
     const onlyLearns =
       this.baseline === undefined && (hasConditions(conditions) || only?.input?.[0]?.records.length === 0)
     const run = await this.start({
@@ -289,7 +290,7 @@ export class ProcessSubject implements Subject<Experiment> {
     return run.finished.length >= needed && !isHopeless
   }
 
-  /** @param isAdded the run tries conditions, beside the planned experiments */
+  /** @param isAdded whether the run tries conditions, in addition to the planned experiments */
   private async check(run: ProcessRun, isAdded = false): Promise<void> {
     const { scheduler } = this
     const { finished } = run
@@ -304,7 +305,7 @@ export class ProcessSubject implements Subject<Experiment> {
     const duplicate = this.options.only === undefined ? found.find(isDuplicate) : undefined
     const isFirst = duplicate !== undefined && this.duplicates.push({ run, finding: duplicate, firstTried }) === 1
     if (isFirst) this.withdrawDuplicate = scheduler.fail({ isDuplicate: true })
-    // The other threads would show the duplicate too, and so could pass nothing.
+    // The other threads would show the duplicate too, so none of their runs could pass.
     if (isFirst) await this.helpers.stop()
     if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
     if (isFirst && !scheduler.isStopped)
@@ -319,7 +320,7 @@ export class ProcessSubject implements Subject<Experiment> {
     if (only === undefined && (rounds === undefined || scenario !== undefined)) this.planned?.retryMissed(finished)
   }
 
-  /** A topic that was only learned is no feed if the service fills it itself. */
+  /** Drops learned feeds that the service turns out to write itself. @returns whether any feed was dropped */
   private dropsFeeds({ topics }: ProcessRun): boolean {
     const feeds = this.feeds.filter(({ name }) => !topics.writes.has(name))
     const isLearned = this.service.definition.feeds.length === 0
@@ -364,10 +365,10 @@ export class ProcessSubject implements Subject<Experiment> {
     const planned = this.plan(baseline)
     const mayEndEarly = this.pinned?.isMoved !== false && this.options.only?.input === undefined
     const suspicion = mayEndEarly ? finished.at(-1)?.suspicion : undefined
-    const isSuspect = suspicion !== undefined && this.vain[suspicion] < MAX_VAIN[suspicion]
+    const isSuspect = suspicion !== undefined && this.vain[suspicion] < MAX_FALSE_ALARMS[suspicion]
     const needsOtherRun = finished.length > 0 && this.nextInstances !== instances
     if (isSuspect || needsOtherRun) return undefined
-    // While this run was starting, another thread may have returned experiments that need other instances.
+    // While this run was starting, another thread may have returned experiments that need another number of instances.
     return planned.take(this.options.only === undefined && this.instances > 1 ? instances === 1 : undefined)
   }
 

@@ -1,4 +1,7 @@
-/** Waits until each program of a system is at work, and tells of those that no fault can hit. */
+/**
+ * Supports a service that consists of several programs. It waits until each program has started, and reports the
+ * programs whose work no fault can hit.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { msToUs } from '../../base/time.ts'
 import type { Program } from '../../service/definition/programs.ts'
@@ -10,10 +13,10 @@ const instancesByProgram = (cluster: LiveCluster): ReadonlyMap<string | undefine
   groupBy([...cluster.instances.values()], ({ program }) => program)
 
 /**
- * A consumer that begins at the end of its topic would miss the first records if it were still starting. Nothing says
- * that a program will read, so in the first run one that has fallen silent counts as started.
- * @param readers the programs that have read in an earlier run
- * @returns why the system cannot work
+ * Waits for all programs, because a consumer that begins at the end of its topic would miss the first records if it
+ * were still starting. The first run does not know which programs read, so a silent program counts as started.
+ * @param readers the programs that have read topics in an earlier run
+ * @returns why the service cannot work, or undefined if all programs have started
  */
 export async function awaitPrograms(cluster: LiveCluster, readers?: readonly string[]): Promise<string | undefined> {
   for (const program of readers ?? []) cluster.readers.add(program)
@@ -24,7 +27,7 @@ export async function awaitPrograms(cluster: LiveCluster, readers?: readonly str
   const hasStarted = (one: Instance): boolean =>
     one.isReading ||
     (one.isRunning && !cluster.mustRead(one) && ((readers !== undefined && !isLate(one)) || isSilent(one)))
-  // A program may end a few times because it needs another one, which is still starting.
+  // A program may exit a few times because it needs another program that is still starting.
   const hasFailed = (one: Instance): boolean => !hasStarted(one) && one.ends >= 3 * MAX_FAILED_STARTS
   const isDecided = (): boolean => [...cluster.instances.values()].every(one => hasStarted(one) || hasFailed(one))
   await cluster.until(isDecided, scaledTimeout(START_MS))
@@ -35,7 +38,7 @@ export async function awaitPrograms(cluster: LiveCluster, readers?: readonly str
 const programsWithPoints = ({ points }: ProcessBaseline): ReadonlySet<string | undefined> =>
   new Set(points.flatMap(({ kind, program }) => (kind === 'start' ? [] : program)))
 
-/** Such a program is on the way of the records, but nothing waits for its writes, so their loss would pass. */
+/** Reports a program that handles records, but whose writes cannot be traced, so that their loss would go unnoticed. */
 export function whyProgramUnchecked(baseline: ProcessBaseline | undefined): readonly string[] {
   const program = baseline?.workers?.find(one => !programsWithPoints(baseline).has(one))
   if (program === undefined) return []

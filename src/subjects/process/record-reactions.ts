@@ -1,4 +1,7 @@
-/** How a service reacts to a fault, as the messages of the record at which the fault is aimed show it. */
+/**
+ * Tells a fault procedure how the service's real processes have reacted to the fault (by a retry, a commit or a
+ * takeover), by watching the messages for the record at which the fault is aimed.
+ */
 import type { Millis } from '../../base/time.ts'
 import { PERIODIC_MS } from '../../config/injection-point.ts'
 import { HELD_WRITE } from '../../sim-api/observations/service.ts'
@@ -7,16 +10,16 @@ import type { LiveCluster, PassingMessage } from './live-cluster.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { scaledTimeout } from './wait-limits.ts'
 
-/** Other threads of the process go on for this time while a write is held. */
+/** Before a kill, the other threads of the process may run for this time while its write is held back. */
 const HOLD_MS = 1_000
-/** A longer time between two commits is not waited for. */
+/** A write is held back for at most this time, even if the service commits more rarely. */
 const MAX_COMMIT_HOLD_MS = 7_000
 /** Another instance learns of a rebalance by its next heartbeat, and may have to restore a state. */
 const TAKE_OVER_MS = 15_000
-/** It may then wait for a lock that the paused one holds. */
+/** The instance that takes over gets this further time, as it may be waiting for a lock of the paused instance. */
 const LOCKED_MS = 1_500
 
-/** A commit by a timer, or by a thread that does not wait, passes a record whose write is still on its way. */
+/** Returns how long to hold a write back, so that a timer or another thread can commit the record before the write. */
 function holdMsOf({ commitMs = 0, commitsEarly }: ProcessBaseline): Millis {
   const waitMs = commitsEarly ? Infinity : commitMs > PERIODIC_MS ? commitMs : 0
   return Math.min(waitMs + scaledTimeout(HOLD_MS), MAX_COMMIT_HOLD_MS)
@@ -44,7 +47,7 @@ export function recordReactions(
     },
     async beforeKill() {
       const isHeld = step.kind === 'write' && name.startsWith('before') && !isAcknowledged()
-      // The request never enters the simulation, so a report would not know of it otherwise.
+      // The held request never enters the simulation, so it is recorded here for the report.
       if (isHeld && (await cluster.until(isAcknowledged, holdMsOf(baseline))))
         cluster.tell({ cut: host, fault: HELD_WRITE, text: `the request ${step.name} of ${host} has not arrived yet` })
     },
@@ -52,7 +55,7 @@ export function recordReactions(
       const pausedAt = cluster.now
       const ofOthers = () => tracker.passed(target).filter(one => others.includes(one.host) && one.time >= pausedAt)
       const isPassed = (): boolean => tracker.isCommitted(target)
-      // Nobody sends a request again.
+      // An HTTP request is not sent again, so another instance can only take over work that came through Kafka.
       const comesAgain = [host, ...others].some(one => tracker.consumersOf(target).has(one))
       if (others.length > 0 && (comesAgain || !tracker.isRequest(target)))
         await cluster.until(() => isPassed() || ofOthers().length > 0, scaledTimeout(TAKE_OVER_MS))

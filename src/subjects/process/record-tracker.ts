@@ -1,6 +1,7 @@
 /**
- * Follows the records of a run through the service: the messages that have concerned each, and
- * whether its offsets are committed. It only decides when to inject a fault and how long to wait, and judges nothing.
+ * Follows the records of a run through the real processes: which requests and responses have concerned each record, and
+ * whether its offsets are committed. This only decides when to inject a fault and how long to wait, and gives no
+ * verdict. HTTP requests of the input are tracked like records.
  */
 import { partitionName } from '../../base/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
@@ -9,8 +10,9 @@ import type { PortProtocol } from '../../service/definition/definition.ts'
 import type { Step } from '../../service/injection/step.ts'
 import type { RequestOutcome } from '../../service/workload/experiment-state.ts'
 
+/** A request or response that concerned a record, and has passed between a process and a server. */
 export interface Passed extends Pick<Step, 'program' | 'isInternal'> {
-  /** Such as `before OffsetCommit`. */
+  /** The name of the injection point, such as `before OffsetCommit`. */
   readonly point: string
   readonly kind: Step['kind']
   readonly protocol: PortProtocol
@@ -18,23 +20,23 @@ export interface Passed extends Pick<Step, 'program' | 'isInternal'> {
   readonly sink?: string | undefined
   readonly host: string
   readonly time: Micros
-  /** The message has no id, and came while the record was being processed. */
+  /** Set if the message has no id, and was attributed to the record because it came during the record's processing. */
   readonly isByTime?: true
 }
 
-/** How a step of the input is sent, if it is no single record. */
+/** Describes input that is not a plain record: an HTTP request, or a step in the life of an entity. */
 export interface StepOrigin {
   readonly isRequest?: boolean
-  /** It is a call of the API, which needs no write. */
+  /** Whether the request is a call of the definition's `api`, which need not cause a write. */
   readonly isCall?: boolean
-  /** The id of the step of its entity that must succeed first. */
+  /** The id of the earlier step of the same entity that must succeed first. */
   readonly follows?: number | undefined
 }
 
 interface TrackedRecord extends StepOrigin {
   readonly feed: string
   passed: Passed[]
-  /** By `topic-partition` the last offset that has its id. */
+  /** The last offset that contains the record's id, for each `topic-partition`. */
   readonly offsets: Map<string, number>
   committedAt?: Micros
   respondedAt?: Micros
@@ -51,13 +53,13 @@ export class RecordTracker implements Observer {
   /** By topic, the groups that have subscribed to it or have committed offsets of it. */
   readonly readers = new Map<string, Set<string>>()
   private readonly records = new Map<number, TrackedRecord>()
-  /** By group and `topic-partition`. */
+  /** The committed offsets, keyed by group and `topic-partition`. */
   private readonly committed = new Map<string, number>()
-  /** By the id of a producer, the offsets of its open transaction. */
+  /** The offsets in each producer's open transaction, keyed by the producer id. */
   private readonly pending = new Map<number, Map<string, number>>()
   private readonly rebalancing = new Set<string>()
   private readonly now: () => Micros
-  /** Undefined until the request has ended. */
+  /** Returns the outcome of an HTTP request, or undefined until the request has ended. */
   readonly outcomeOf: (id: number) => RequestOutcome | undefined
 
   constructor(now: () => Micros, outcomeOf: RecordTracker['outcomeOf'] = () => undefined) {
@@ -72,7 +74,7 @@ export class RecordTracker implements Observer {
   observe(event: Observation): void {
     if (event.kind === 'service-responded') {
       this.progressAt = this.now()
-      // Final reads are not followed.
+      // The final reads of an API are not tracked, so their ids are unknown here.
       if (this.has(event.id)) this.records.get(event.id)!.respondedAt ??= this.now()
     } else if (event.kind === 'group-state') {
       if (SETTLED_GROUP.test(event.to)) this.rebalancing.delete(event.groupId)
@@ -144,7 +146,7 @@ export class RecordTracker implements Observer {
     return this.records.get(id)!.feed
   }
 
-  /** When the first offset after it was committed. */
+  /** When a commit first covered the record. */
   committedAt(id: number): Micros | undefined {
     return this.records.get(id)?.committedAt
   }
@@ -154,8 +156,8 @@ export class RecordTracker implements Observer {
   }
 
   /**
-   * When the service acknowledged what it is working on: a request, or a record that has come of it.
-   * @param program one of several: the commits of the programs before it say nothing of its work
+   * When the service acknowledged its work: by the response to a request, or by the commit of a record.
+   * @param program limits this to one of several programs, since the commits of the others say nothing of its work
    */
   acknowledgedAt(id: number, program?: string): Micros | undefined {
     if (program === undefined)
@@ -166,23 +168,23 @@ export class RecordTracker implements Observer {
     return own.slice(fetch + 1).find(({ point }) => COMMITTED.test(point))?.time
   }
 
-  /** The hosts that have fetched it from Kafka. */
+  /** The hosts that have fetched the record from Kafka. */
   consumersOf(id: number): ReadonlySet<string> {
     const fetches = this.passed(id).filter(({ kind, protocol }) => kind === 'fetch' && protocol === 'kafka')
     return new Set(fetches.map(({ host }) => host))
   }
 
-  /** It is a request that has arrived at an instance, and whose caller still waits. */
+  /** Whether this is a request that has arrived at an instance, and whose caller still waits. */
   awaitsResponse(id: number): boolean {
     return this.isRequest(id) && this.passed(id).length > 0 && this.outcomeOf(id) === undefined
   }
 
-  /** The service does not try again. After it has accepted a request, it may still do so in the background. */
+  /** Whether the service is finished with this input. It may still work on an accepted request in the background. */
   isFinal(id: number): boolean {
     return this.isCommitted(id) && (!this.isRequest(id) || this.hasFailed(id) || this.committedAt(id) !== undefined)
   }
 
-  /** The records that a commit of this offset would pass for the first time. */
+  /** The records that a commit of this offset would cover for the first time. */
   passedBy(group: string, partition: string, offset: number): readonly number[] {
     const from = this.committed.get(`${group} ${partition}`) ?? 0
     return this.ids.filter(id => {
@@ -199,14 +201,17 @@ export class RecordTracker implements Observer {
     return this.records.get(id)!.isCall === true
   }
 
-  /** It is a request that was not accepted, or a later step of that entity, which is then not sent. */
+  /** Whether this is a request that was not accepted, or a later step of the same entity, which is then not sent. */
   hasFailed(id: number): boolean {
     const { follows, passed } = this.records.get(id)!
     const isRefused = (this.outcomeOf(id) ?? 'accepted') !== 'accepted'
     return isRefused || (follows !== undefined && passed.length === 0 && this.hasFailed(follows))
   }
 
-  /** Also in the topics that the service writes for itself: Kafka Streams commits its input before it has a result. */
+  /**
+   * Whether the record is committed in every topic in which its id was seen. Internal topics count too, because Kafka
+   * Streams commits its input before it has a result.
+   */
   isCommitted(id: number): boolean {
     const read = [...this.records.get(id)!.offsets].flatMap(([partition, offset]) =>
       [...(this.readers.get(topicOf(partition)) ?? [])].map(group => [`${group} ${partition}`, offset] as const),

@@ -1,4 +1,7 @@
-/** The waits for what real processes do with their records. A wait that fails leaves the run without a verdict. */
+/**
+ * Waits for real processes to fetch, write and commit the records of a run. If the service does not get there in time,
+ * the run's verdict becomes unknown.
+ */
 import { type Millis, msToUs } from '../../base/time.ts'
 import { timeSpan } from '../../base/words.ts'
 import type { ResolvedService } from '../../service/definition/resolved-service.ts'
@@ -22,12 +25,12 @@ import {
   SUBSCRIBE_MS,
 } from './wait-limits.ts'
 
-/** 0: the commits are too rare to wait for, or there are none. */
+/** Returns how long to wait for a commit, or 0 if the service commits too rarely or never. */
 export const commitWaitMs = ({ commitMs }: ProcessBaseline): Millis =>
   commitMs === undefined || commitMs > RARE_COMMITS_MS ? 0 : commitMs + LATE_MS
 
 export class RecordWaits {
-  /** Why the work of the service cannot be waited for. */
+  /** Why the run has given up waiting for the service. */
   unknownReason: string | undefined = undefined
   /** `lateMs` of the baseline of an earlier run. */
   knownLateMs: Millis = 0
@@ -69,7 +72,7 @@ export class RecordWaits {
   readonly isFetched = (id: number): boolean =>
     this.cluster.tracker.passed(id).length > 0 || this.cluster.tracker.hasFailed(id)
 
-  /** A record without a commit is done if it has all its writes, and the commit is overdue. */
+  /** Whether the service has finished these records. An uncommitted record counts once the service is quiet. */
   isDone(ids: readonly number[], baseline: ProcessBaseline): boolean {
     const { cluster, expected } = this
     const open = ids.filter(id => !cluster.tracker.isCommitted(id))
@@ -78,12 +81,12 @@ export class RecordWaits {
     if (open.length === 0) return !isUnderWay
     if (!this.isReady) return false
     if (!open.some(id => expected.isLacking(id))) return cluster.isQuietFor(commitWaitMs(baseline))
-    // The service may have skipped it, and only the commit of a later record would show that.
+    // The service may have skipped a record, which only the commit of a later record would show.
     const skippedMs = Math.max(FIRST_WRITE_MS, (baseline.commitMs ?? 0) + this.lateMs)
     return open.every(this.isFetched) && cluster.isQuietFor(skippedMs)
   }
 
-  /** @returns a sentence if the service has left out a feed */
+  /** Waits until the service has fetched these records. @returns a message if it has left out a whole feed */
   async forFetches(ids: readonly number[]): Promise<string | undefined> {
     const { cluster, isFetched } = this
     const { tracker, topics } = cluster
@@ -107,7 +110,7 @@ export class RecordWaits {
     // The relay of an outbox may wait for its next turn, or for the lease of a dead process.
     const isPolled = (): boolean =>
       lacking().some(id => expected.isHandedOver(id, cluster.attribution.pollsResults) && this.mayPoll(id))
-    // A successor may find work that its predecessor has left.
+    // A restarted process may find work that its predecessor has left.
     await this.forInstances(() => lacking().length === 0)
     const readyAt = cluster.now
     const isOverdue = (ms: Millis): boolean => cluster.isQuietFor(ms) && cluster.now - readyAt >= msToUs(LATE_MS / 3)
@@ -117,7 +120,10 @@ export class RecordWaits {
     )
   }
 
-  /** If one of several programs has fetched the record and owes its next write, the relays of others do not count. */
+  /**
+   * Whether polling may still produce a write for the record. If one of several programs has fetched the record and
+   * must make its next write, the polling of the other programs does not count.
+   */
   private mayPoll(id: number): boolean {
     const { cluster, expected } = this
     const program = expected.owingConsumer(id)
@@ -137,10 +143,13 @@ export class RecordWaits {
     return this.until('the service to come to rest', isQuiet)
   }
 
-  /** @param limitMs absent: the condition has a limit of its own, and the run has no verdict if that fails */
+  /**
+   * Waits until `isOver`, and tells the user `what` is awaited if that takes long.
+   * @param limitMs if it is absent, a generous default applies, and exceeding that makes the verdict unknown
+   */
   readonly until = async (what: string, isOver: () => boolean, limitMs?: Millis): Promise<void> => {
     const { cluster } = this
-    // Both faults of a pair may last.
+    // Both faults of a pair may last for `outageMs`.
     const allMs = limitMs ?? scaledTimeout(MAX_WAIT_MS) + 2 * (this.definition.outageMs ?? 0) + this.addedMs
     if (await cluster.until(isOver, Math.min(allMs, LONG_WAIT_MS))) return
     this.note?.(`waiting for ${what}${limitMs === undefined ? '' : `, for at most ${timeSpan(limitMs)}`}`)

@@ -1,4 +1,7 @@
-/** What the user must know of a recording, whatever its verdict is. */
+/**
+ * Finds warnings for the user in the recording of a run of real processes, whatever its verdict is: features that the
+ * trial does not support, and secrets that the recording contains.
+ */
 import { distinctiveCredentialsIn } from '../../base/secrets/credentials.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { NO_HTTP2 } from '../../service/runtime/process/calls.ts'
@@ -9,11 +12,13 @@ import type { CommandService } from '../../service/workload/command-workload.ts'
 const eventsOf = ({ served }: Plan): readonly ProcessEvent[] =>
   [...served!.inputs].flatMap(input => (input[1] === 'service' ? [input[3] as ProcessEvent] : []))
 
-/** The limits of a trial that its processes have met. Their own output may have pushed these lines out of sight. */
+/** Lists the limits of the harness that the processes have hit, since their later output may hide those lines. */
 export const limitsMet = (plan: Plan): readonly string[] =>
   eventsOf(plan).some(event => event.kind === 'line' && event.text === NO_HTTP2) ? [NO_HTTP2] : []
 
-/** Records and statements are recorded as they are, because the service reads them back. */
+/**
+ * Warns of secrets in Kafka records and database statements. Those stay unmasked, since the service reads them back.
+ */
 export function secretsInData(plan: Plan, service: Pick<CommandService, 'definition' | 'folder'>): readonly string[] {
   const { settings, ofSamples } = projectSecrets(service.definition, service.folder)
   const data = Buffer.concat(

@@ -1,4 +1,7 @@
-/** The findings of one run of real processes, and the experiments to which they belong. */
+/**
+ * A run of real processes contains several experiments, but is checked only once. This file works out to which
+ * experiment each finding belongs, and so gives each experiment its own verdict.
+ */
 import type { Finding } from '../../../checkers/contract.ts'
 import { builtInEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { RowWriter } from '../../../checkers/sinks.ts'
@@ -9,20 +12,22 @@ import { type Experiment, isSameExperiment } from '../../plan/sweep/experiment.t
 import type { ProcessRun } from './run-processes.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 
-/** Undefined: the finding is not one of the state comparison. */
+/** Returns the records that wrote the wrong row, or undefined if the finding is not from the state comparison. */
 export const writersOf = (finding: Finding): readonly RowWriter[] | undefined => builtInEvidence(finding).writers
 
-/** A total has the records of many experiments, and a row that a timer writes has none. */
+/** Whether the wrong row has no single writer: a total has many, and a row that a timer writes has none. */
 export const isSharedRow = (finding: Finding): boolean => (writersOf(finding)?.length ?? 1) !== 1
 
-/** Equal for two findings that a sweep reports only once. */
+/** Returns a key that is equal for findings that a sweep reports only once. */
 export const kindOf = (finding: Finding): string => (isDuplicate(finding) ? 'handled-twice' : finding.anomaly)
 
-/** The last experiment with this record: an uncommitted record also belongs to the experiment after its own. */
+/** Finds the last experiment that has this record. An uncommitted record also belongs to the following experiment. */
 export const experimentWith = ({ finished }: ProcessRun, id: number): number =>
   finished.findLastIndex(({ ids }) => ids.includes(id))
 
-/** The first experiment with a record of the finding. Undefined: its records do not tell; -1: the baseline. */
+/**
+ * Returns the index of the finding's first experiment, -1 for the baseline, or undefined if the records do not tell.
+ */
 export function experimentOf(run: ProcessRun, finding: Finding): number | undefined {
   const { stored, faultFree } = EXPERIMENT_STATE.in(run.outside)
   // A violation in the calls of an API shows at its last call, but may name a write of any earlier experiment.
@@ -38,21 +43,21 @@ export function experimentOf(run: ProcessRun, finding: Finding): number | undefi
   return found.length > 0 ? Math.min(...found) : ids.some(id => faultFree.has(id)) ? -1 : undefined
 }
 
-/** A result keeps only the first findings of each anomaly. */
+/** Whether the result lists every finding of this anomaly. A result keeps only the first few. */
 export const listsAll = (run: ProcessRun, anomaly: string): boolean =>
   run.result.results.reduce((sum, { bad }) => sum + (bad?.[anomaly] ?? 0), 0) <=
   failuresOf(run).filter(finding => finding.anomaly === anomaly).length
 
 /**
- * The outcome of each experiment of a run.
- * @param verdict of the whole run
+ * Returns the outcome of each experiment of a run.
+ * @param verdict the verdict of the whole run
  */
 export function triedIn(run: ProcessRun, verdict: ExperimentResult['verdict']): readonly ExperimentResult[] {
   const located = failuresOf(run).map(finding => ({ finding, at: experimentOf(run, finding) }))
   // A failure that names no experiment is shown at the last one, until `withConfirmation` knows better.
   const failureAt = (index: number): Finding | undefined =>
     located.find(({ at = run.finished.length - 1 }) => at === index)?.finding
-  // The others have passed if the check was complete, and each of its findings belongs to one experiment.
+  // The other experiments have passed if the check was complete, and each finding belongs to a single experiment.
   const areOthersValid =
     run.result.results.every(({ reason }) => reason === undefined) &&
     located.every(({ finding, at }) => at !== undefined && at >= 0 && listsAll(run, finding.anomaly))
@@ -72,10 +77,11 @@ export function triedIn(run: ProcessRun, verdict: ExperimentResult['verdict']): 
 }
 
 /**
- * A fault may show only in the records of a later experiment, so the confirmation decides which one has failed.
+ * Corrects the outcomes after a confirmation. A fault may show only in the records of a later experiment, so the
+ * confirmation decides which experiment has failed.
  * @param tried the result of `triedIn` for the run that has failed
- * @param suspect the index of the experiment at which that shows the failure
- * @param failing the experiments that have failed again; empty if the failure needs none, or never came back
+ * @param suspect the index of the experiment at which `tried` shows the failure
+ * @param failing the experiments that have failed again; empty if the failure needs none, or never recurred
  * @param confirmed the anomalies that were confirmed before, and keep their experiments
  */
 export function withConfirmation(

@@ -1,4 +1,7 @@
-/** One run of a sweep: a new cluster and new processes, the baseline, some experiments, and the check. */
+/**
+ * Performs one run of a sweep of real processes. It starts a new cluster and new processes, feeds the baseline, runs
+ * some experiments, and checks the result.
+ */
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
 import type { FinishedRun, Workload } from '../../../workloads/contract.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -31,17 +34,17 @@ export interface ProcessRunOptions extends LiveOptions {
   readonly instances: number
   readonly references: ProcessReferences
   readonly maxExperiments: number
-  /** They hold for the whole run, which needs the `baseline` of a run without them. */
+  /** Conditions hold for the whole run, so `baseline` must come from an earlier run without them. */
   readonly conditions?: Conditions | undefined
-  /** True: a violation is only a risk. */
+  /** Whether a violation in this run is only a risk, which does not change the verdict. */
   readonly seeksRisks?: boolean | undefined
   /** Runs with different numbers generate different values. */
   readonly inputSeed?: number
   /** Stored input, which also limits the number of experiments. */
   readonly input?: readonly Batch[] | undefined
-  /** @returns undefined: the run ends */
+  /** Chooses the next experiment. @returns undefined to end the run */
   next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[]): Experiment | undefined
-  /** True: `next` does not look at suspicions. */
+  /** Whether `next` ignores suspicions, so that an experiment need not wait for missing writes. */
   readonly isBlind?: boolean
   /** The comparison of an earlier run, which takes the place of reference runs. */
   readonly comparison?: ServiceComparison | undefined
@@ -50,17 +53,17 @@ export interface ProcessRunOptions extends LiveOptions {
 }
 
 export interface ProcessRun {
-  /** With the recording. */
+  /** The plan, including the recording of the run. */
   readonly plan: Plan
   readonly result: TrialResult
-  /** Of each program, at most. */
+  /** The largest number of instances of each program. */
   readonly instances: number
   readonly baseline: ProcessBaseline | undefined
   readonly finished: readonly FinishedExperiment[]
   readonly comparison?: ServiceComparison | undefined
   /** The reference runs of the comparison that a report can show. */
   readonly references?: readonly TracedReference[]
-  /** Undefined: all experiments get records of the same form, so a token need not hold them. */
+  /** The input for a token. It is undefined if all experiments get records of the same form, so no token needs them. */
   readonly input: readonly Batch[] | undefined
   readonly topics: RequestedTopics
   readonly whyAlone: string | undefined
@@ -68,7 +71,7 @@ export interface ProcessRun {
   readonly output: readonly string[]
   readonly outside: Outside
   readonly connections: Connections
-  /** Those of which a record has led to a write. */
+  /** The feeds of which a record has led to a write. */
   readonly busyFeeds: ReadonlySet<string>
   /** The records that were fed and must have side effects. */
   readonly checkedRecords: readonly { readonly id: number; readonly topic: string }[]
@@ -86,7 +89,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
   const state: Progress = { baseline: options.baseline, finished: [] }
   const references: TracedReference[] = []
   const serve = (trial: RunningTrial) => {
-    // If the baseline fails, its diagnosis needs this.
+    // The watch collects what is needed to diagnose a failing baseline.
     if (options.baseline === undefined) SERVICE_WATCH.set(trial.outside, newWatch())
     return live.serve(trial, async () => {
       options.onPhase?.('baseline')
@@ -117,7 +120,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
   const { output, connections } = live
   const { outside } = cluster.trial
   const { tracker } = cluster
-  // A definition chooses the kinds of broken record and the late topics, and a pin must not change with it.
+  // The definition chooses broken records and late topics. They are stored, so that a token survives its changes.
   const isChosen = (plan.conditions?.brokenRecords && service.definition.brokenRecords) || plan.conditions?.lateTopics
   return {
     ...state,
@@ -146,7 +149,7 @@ function needsReferences(
   const messages = runner.checkedIds.map(id => cluster.tracker.passed(id))
   if (runner.whyAlone !== undefined || messages.every(passed => passed.length === 0)) return false
   const checksState = LEARNED.in(cluster.trial.outside)!.severities.wrongState === 'failure'
-  // The wire has shown no write, but a function of the database may have made one.
+  // The traffic has shown no write, but a database function may have written something.
   if (baseline === undefined) return checksState && isSurvey !== true && runner.unknownReason === undefined
   if (isSurvey !== true) return true
   const writes = messages.map(passed => passed.filter(({ kind }) => kind === 'write'))

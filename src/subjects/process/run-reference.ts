@@ -1,4 +1,7 @@
-/** One reference run of real processes: a single instance gets the records of a trial without faults. */
+/**
+ * Performs one reference run with real processes: a single instance gets the records of a trial without faults. The
+ * state that it leaves is what the trial's state is compared with.
+ */
 import type { FinishedRun, Workload } from '../../../workloads/contract.ts'
 import { EXCEEDED_LIMIT, IS_INPUT_SENT } from '../../../workloads/outside.ts'
 import type { Millis } from '../../base/time.ts'
@@ -21,7 +24,7 @@ export const MINUTE_MS = 60_000
 /** The trial that a reference run repeats. */
 export interface ReferenceSource extends LiveOptions {
   readonly seed: string
-  /** Also those that were not fed, because the database has their seeded rows. */
+  /** All batches of the trial, including those that were not fed, because the database has their seeded rows. */
   readonly batches: readonly Batch[]
 }
 
@@ -73,7 +76,7 @@ export async function runReference(
   }
   let finished!: FinishedRun
   const trace = new ColumnarTrace()
-  // Nothing of the run that asks for this one may stay in the thread.
+  // The trial that asked for this reference run may have left state in this thread, which must be cleared first.
   workload.ended?.()
   await workload.prepare?.(planned.plan.served!.migratedAtMs)
   await runServed(

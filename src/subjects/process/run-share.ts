@@ -1,4 +1,7 @@
-/** A share of the experiments of a sweep, which runs in another thread with a cluster and processes of its own. */
+/**
+ * Runs a share (a subset of the experiments) of a sweep in a worker thread, with a separate cluster and separate
+ * processes. Only a valid result counts: the main thread repeats the experiments of any other run.
+ */
 import type { Workload } from '../../../workloads/contract.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
 import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
@@ -15,7 +18,7 @@ import type { Conditions } from '../../config/conditions.ts'
 import type { Switches } from '../../config/switches.ts'
 import { type Candidate, wholeRun } from './candidates.ts'
 
-/** Plain data, so that it can be sent to a thread. */
+/** A share is plain data, so that it can be sent to a thread. */
 export interface Share {
   readonly switches: Switches
   readonly seed: string
@@ -32,13 +35,13 @@ export interface Share {
 }
 
 export interface ShareResult {
-  /** The first experiments of the share, if their run was valid. */
+  /** The results of the experiments that ran, in the order of the share. It is empty unless the run was valid. */
   readonly tried: readonly ExperimentResult[]
   readonly result?: TrialResult
-  /** What repeats the run of `result`. */
+  /** The experiments and input that repeat the run of `result`. */
   readonly candidate?: Candidate
   readonly connections?: Connections
-  /** What was wrong with its run. It keeps the sweep from being valid, even if it does not come again. */
+  /** What was wrong with the run. This keeps the sweep from being valid, even if the problem does not recur. */
   readonly unknownReason?: string
   /** The position of the experiment that seems to have failed. */
   readonly suspect?: number
@@ -54,7 +57,7 @@ export function shareRunner(workload: Workload): ShareRunner {
     const run = await runProcesses(workload, {
       ...share,
       signal,
-      // The first run of a thread gives its baseline, which must have no broken records.
+      // The first run of a thread supplies the baseline for its state comparisons, which must have no broken records.
       references: share.conditions?.brokenRecords === undefined ? references : new ProcessReferences(workload),
       network: await chooseNetwork(service, share.switches, () => {}),
       feeds: share.feeds.map(name => service.definition.feeds.find(feed => feed.name === name) ?? { name }),
@@ -66,7 +69,7 @@ export function shareRunner(workload: Workload): ShareRunner {
     const [failure] = failuresOf(run)
     if (result.verdict === 'valid')
       return { tried: triedIn(run, 'valid'), result, candidate: wholeRun(run), connections }
-    // Processes that cannot start beside those of the sweep say nothing about the service.
+    // Processes that cannot start beside those of the main thread say nothing about the service.
     if (finished.length === 0 || verdictOf(run).verdict === 'valid') return { tried: [], connections }
     const what = failure
       ? `showed ${failure.anomaly}, unconfirmed: ${failure.title}`

@@ -1,4 +1,7 @@
-/** One experiment with real processes. It feeds its records, injects its faults, and checks the recovery. */
+/**
+ * Runs one experiment on real processes that have already started. It feeds the experiment's records, injects its
+ * faults, and checks that the service recovers.
+ */
 import { timeSpan } from '../../base/words.ts'
 import type { Stall } from '../../../checkers/stall.ts'
 import { RESPONSE_TIMEOUT_MS } from '../../service/requests/exchange.ts'
@@ -28,9 +31,9 @@ export interface ExperimentInput {
   readonly experiment: Experiment
   readonly batch: Batch
   readonly baseline: ProcessBaseline
-  /** False: missing writes are waited for only at the end of the run. */
+  /** Whether to wait for missing writes after the experiment. Otherwise only the end of the run waits for them. */
   readonly waitsLate: boolean
-  /** True: a violation is only a risk. */
+  /** Whether a violation in this run is only a risk, which does not change the verdict. */
   readonly seeksRisks?: boolean | undefined
   /** Sends records. @returns the ids of those that must have side effects */
   feed(records: Batch['records']): readonly number[]
@@ -39,10 +42,10 @@ export interface ExperimentInput {
 export interface FinishedExperiment {
   readonly experiment: Experiment
   readonly ids: readonly number[]
-  /** The last of them, if their commit was not waited for. The next fault may hit them too. */
+  /** The trailing records whose commit was not waited for. The fault of the next experiment may hit them too. */
   readonly uncommitted: readonly number[]
   readonly isInjected: boolean
-  /** What the wire suggests. Only the check at the end of the run decides. */
+  /** Whether the traffic suggests missing or repeated writes. Only the check at the end of the run decides. */
   readonly suspicion: 'lacking' | 'repeated' | undefined
   readonly stall?: Stall | undefined
   readonly seconds: number
@@ -55,7 +58,7 @@ export class RunningExperiment {
   private readonly injection: Injection
   private readonly outage: KafkaOutage | undefined
   private readonly ids: number[] = []
-  /** Undefined until they are fed. */
+  /** The ids of the records that are fed after the faults to test the recovery, or undefined until they are fed. */
   private trailers: readonly number[] | undefined = undefined
   private faultsBeforeTrailers = 0
 
@@ -111,7 +114,7 @@ export class RunningExperiment {
     return this.cluster.isQuietFor(CRASH_LOOP.ms) && activity.exitsSince(tracker.progressAt) >= CRASH_LOOP.exits
   }
 
-  /** An outage comes after the faults, which need brokers that run. */
+  /** A Kafka outage begins only after the faults, because the faults need running brokers. */
   private get areFaultsOver(): boolean {
     const { length } = this.input.experiment
     return length === 0 || (this.injection.count === length && !this.injection.isBusy && this.waits.isReady)
@@ -127,7 +130,7 @@ export class RunningExperiment {
     await this.settle()
     if (outage?.begin() !== undefined) await this.settle()
     const isCommitted = ids.every(id => cluster.tracker.isCommitted(id))
-    // Clients do not repeat a commit that has failed, but the next one covers it.
+    // Clients do not retry a failed commit, so more records are fed, whose commit covers the earlier records.
     if (!isCommitted && commitWaitMs(baseline) > 0 && !cluster.isQuietFor(STALL_MS) && !this.isInCrashLoop) {
       this.feedTrailers()
       await this.settle()
@@ -162,7 +165,9 @@ export class RunningExperiment {
     cluster.tracker.progressAt = cluster.now
   }
 
-  /** The records are done before a rare commit, a heartbeat or the turn of a relay, unless the fault aims at that. */
+  /**
+   * Waits for an injection point that comes after the records are done: a rare commit, a heartbeat or a relay's turn.
+   */
   private async awaitLatePoint(): Promise<void> {
     const { waits, cluster, injection, ids } = this
     const kind = this.firstPoint?.kind
@@ -175,7 +180,9 @@ export class RunningExperiment {
     await waits.until('a commit of offsets', () => hasCome() || waits.isInLoop || isOver())
   }
 
-  /** A consumer may stop after its last record, and the kill of a later experiment would hide that. */
+  /**
+   * Checks that the service still works. A consumer may have stopped, and a later experiment's kill would hide that.
+   */
   private async checkRecovery(): Promise<Stall | undefined> {
     const { waits } = this
     const { experiment } = this.input
@@ -195,7 +202,7 @@ export class RunningExperiment {
       recoveryMs: recoveryMs && Math.max(recoveryMs, commitMs),
     }
     let stall = await watchStall(waits, watch)
-    // Whoever accepts a stall relies on a liveness probe.
+    // A definition that allows stalls relies on a liveness probe, so the instances are restarted as that probe would.
     if (stall !== undefined && waits.definition.allowed?.includes('no-progress') === true) {
       this.restartInstances()
       stall = await watchStall(waits, watch)
@@ -207,7 +214,7 @@ export class RunningExperiment {
     const after = `after '${experimentText(experiment)}'`
     const timedOut = stall === undefined ? this.timedOutTrailer : undefined
     if (timedOut !== undefined) {
-      // Nobody sends a request again, so the trial cannot see whether the service recovers later.
+      // The request is not sent again, so the trial cannot see whether the service recovers later.
       waits.giveUp(`${after} the service did not respond to request ${timedOut} before its caller gave up`)
       return { id: timedOut, waitedMs: RESPONSE_TIMEOUT_MS, isRequest: true }
     }
@@ -218,7 +225,10 @@ export class RunningExperiment {
     return stall
   }
 
-  /** A refused step owes nothing, so a service that refuses all of them would pass. It may have a circuit breaker. */
+  /**
+   * Sends more input to a service that refuses its input, perhaps because a circuit breaker is open. Refused input
+   * requires no side effects, so without this test a service that refuses everything would pass.
+   */
   private async probe(): Promise<Stall | undefined> {
     const { waits, ids } = this
     const { batch, feed } = this.input
@@ -245,8 +255,8 @@ export class RunningExperiment {
   }
 
   /**
-   * A record that was fetched may have been skipped, or may wait for a full batch. Only a service that otherwise
-   * commits all its records shows a stall by leaving several of them.
+   * Returns a record or request that shows a stall. A fetched record may just have been skipped, or wait for a full
+   * batch. So fetched records count only if several wait, and the service otherwise commits all its records.
    */
   private get stuckRecord(): number | undefined {
     const { waits, waiting } = this

@@ -1,11 +1,11 @@
-/** The ports at which real processes get the requests of the input. */
+/** Finds the ports at which a service's real processes must listen to get the HTTP requests of the trial's input. */
 import { groupBy } from '../../base/group-by.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { ServiceDefinition } from '../../service/definition/definition.ts'
 import { OWN_PORT } from '../../service/runtime/process/served-requests.ts'
 import { settingsOf } from '../../service/injection/input-steps.ts'
 
-/** By the name of each program that takes requests, the ports at which it must listen. */
+/** Maps the name of each program that takes requests to its ports. */
 export function servedPorts(
   definition: ServiceDefinition,
   operations: readonly PlanOperation[],

@@ -1,4 +1,7 @@
-/** Shrinks the generated input of a failed experiment. Each candidate needs new processes, so the limits are low. */
+/**
+ * Shrinks the generated input of a failed experiment with real processes, by removing records and simplifying their
+ * values. Each candidate needs new processes, so the number of runs and the time are tightly limited.
+ */
 import type { InputOperation, WorkloadInput } from '../../config/input.ts'
 import { type FailingInput, shrinkValues } from '../../plan/shrink/shrink-values.ts'
 import { removeGroups } from '../../plan/shrink/shrink-with-input.ts'
@@ -15,7 +18,7 @@ export async function shrinkBatches(
   budget: number,
   fails: (candidate: readonly Batch[]) => Promise<boolean>,
 ): Promise<void> {
-  // A failure that needs no fault has only the records of the baseline, whose first batch runs in every run.
+  // A failure that needs no fault has only baseline batches. Then the first is shrunk, since every run feeds it.
   const isShrunk = (index: number): boolean =>
     index >= BASELINE_BATCHES || (index === 0 && batches.length === BASELINE_BATCHES)
   const deadline = Date.now() + MAX_MS

@@ -1,4 +1,7 @@
-/** What the token and the report need of a run that has ended with a stall, and without a verdict. */
+/**
+ * Describes a run of real processes in which the service stopped making progress (a stall) without enough evidence for
+ * a verdict. The description is used for the run's report and replay token.
+ */
 import { findingOf } from '../../../workloads/user/scripts/finished-trial.ts'
 import { stallFinding } from '../../service/verdict/no-progress.ts'
 import { type Candidate, candidatesOf } from './candidates.ts'
@@ -11,7 +14,7 @@ export function describeStall(run: ProcessRun) {
   const subject = findingOf(run.plan.workload, stallFinding(stall!))
   const isAlone = ({ experiments, instances }: Candidate): boolean =>
     experiments.length === 1 && experiments[0] === experiment && instances === run.instances
-  // If its fault never came, an earlier experiment has stalled the service.
+  // If the fault of the last experiment was never injected, an earlier experiment has stalled the service.
   const candidates = candidatesOf(run, subject, isInjected)
   return { subject, experiment, candidate: candidates.find(isAlone) ?? candidates.at(-1)! }
 }

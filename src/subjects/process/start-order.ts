@@ -1,30 +1,30 @@
 /**
- * Holds back the further instances of a program until its first one has started. Otherwise all of them would migrate an
- * empty database at once, which only happens in a first deployment. Only the real process starts later, so a recording
- * needs nothing for this.
+ * Holds back the further instances of a program until its first instance has started. Otherwise all of them would
+ * migrate an empty database at once, which only happens in a first deployment. Only the start of the real process is
+ * delayed, so the recording is not affected.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { ServiceDefinition } from '../../service/definition/definition.ts'
 import type { Instance } from './live-cluster.ts'
 import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTING_MS } from './wait-limits.ts'
 
-/** A program may migrate while it reads or listens already. The next statement of that comes within this time. */
+/** A program that is ready may still be migrating. The next statement of a migration comes within this time. */
 const MIGRATING_MS = 500
 const MAX_WORDS = 10_000
 
 export interface FirstInstance extends Pick<Instance, 'heardAt' | 'ends'> {
-  /** It reads its topics, listens for requests, or has written its `ready` line. */
+  /** Whether the instance reads its topics, listens for requests, or has written its `ready` line. */
   readonly isReady: boolean
 }
 
 export const mayMigrate = ({ postgres, mysql, mongodb }: ServiceDefinition): boolean =>
   (postgres ?? mysql ?? mongodb) !== undefined
 
-/** The start of one program. */
+/** Decides when the further instances of one program may start. */
 export class StartOrder {
   /** Whether the further instances may start. It never changes back. */
   isReleased = false
-  /** A migration names new tables and columns, while a poll or a health check repeats its words. */
+  /** The words of all statements so far. A migration brings new words, while a poll or a health check repeats them. */
   private readonly words = new Set<string>()
   private newStatementAt: Micros | undefined = undefined
   private beganAt: Micros | undefined = undefined
@@ -35,7 +35,7 @@ export class StartOrder {
     this.scaled = scaled
   }
 
-  /** The first instance sends these bytes to a database. */
+  /** Notes the bytes that the first instance sends to a database. */
   queries(bytes: Uint8Array, now: Micros): void {
     const { words } = this
     const known = words.size
@@ -47,11 +47,11 @@ export class StartOrder {
     if (words.size > known) this.newStatementAt = now
   }
 
-  /** @returns `isReleased` */
+  /** @returns whether the further instances may start now */
   update({ isReady, heardAt, ends }: FirstInstance, now: Micros): boolean {
     const beganAt = (this.beganAt ??= now)
     const hasPassed = (ms: number, since: Micros): boolean => now - since >= msToUs(this.scaled(ms))
-    // Nothing says that a program will ever read or listen, so silence counts too.
+    // A program may never read or listen, so it also counts as started once it has been silent for a while.
     const hasStarted = isReady
       ? hasPassed(MIGRATING_MS, this.newStatementAt ?? -Infinity)
       : hasPassed(STARTING_MS, this.newStatementAt ?? Math.max(heardAt, beganAt))

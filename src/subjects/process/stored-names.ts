@@ -1,14 +1,17 @@
-/** Finds the injection points that a token names. Released tokens have names from before secrets were masked. */
+/**
+ * Translates the names of injection points in a replay token into the names in the current baseline. Tokens of earlier
+ * releases have names without programs, or with secrets that are now masked.
+ */
 import { isSecretName } from '../../base/secrets/env-file.ts'
 import { type InjectionPoint, inProgram, isOfStart, pointName } from '../../config/injection-point.ts'
 import type { ProjectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
 import { withEndpoint } from '../../service/injection/call-names.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 
-/** Without ` #2` and ` for orders`. */
+/** Strips suffixes such as ` #2` (the occurrence) and ` for orders` (the feed) from the name of an injection point. */
 const messageOf = (name: string): string => name.replace(/(?: #\d+)?(?: for \S+)?$/, '')
 
-/** Released tokens name no program, and count the messages of all programs together. */
+/** Maps old names to current names. Old tokens name no program, and count the messages of all programs together. */
 function namesWithoutPrograms(points: readonly InjectionPoint[]): ReadonlyMap<string, string> {
   const counts = new Map<string, number>()
   const current = new Map<string, string>()
@@ -37,7 +40,10 @@ export function inBaseline(
   )
 }
 
-/** @param known the injection points of the baseline */
+/**
+ * Masks the secrets in stored names as this release does.
+ * @param known the injection points of the baseline
+ */
 export function withCurrentNames(
   experiments: readonly Experiment[],
   known: readonly string[],
@@ -45,7 +51,7 @@ export function withCurrentNames(
   endpoints: readonly string[] = [],
 ): readonly Experiment[] {
   const messages = new Set(known.map(messageOf))
-  // In the path of a call, that release wrote the bare name of such a variable in place of its value.
+  // In the path of a call, an earlier release wrote the name of a secret variable in place of its value.
   const named = settings
     .filter(({ name, isPrivate }) => isPrivate && isSecretName(name))
     .sort((a, b) => b.name.length - a.name.length)
@@ -56,7 +62,7 @@ export function withCurrentNames(
     )
     const spellings = [message, ...[message, ...expanded].map(one => masks.hideInName(one))]
     const found = [...spellings, ...spellings.map(one => withEndpoint(one, endpoints))].find(one => messages.has(one))
-    // An unknown path may be a secret that the project has replaced since, or that only the token's author has.
+    // An unknown path is hidden: it may be a secret that was replaced since, or that only the token's author has.
     return (found ?? masks.hideInName(message).replace(/ \/.+/, ' /…')) + stored.slice(message.length)
   }
   return experiments.map(experiment => experiment.map(({ fault, point }) => ({ fault, point: current(point) })))

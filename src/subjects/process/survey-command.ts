@@ -1,4 +1,7 @@
-/** Runs a service with a `command` without faults, and tells what it did. */
+/**
+ * Runs a service with a `command` once without faults, and summarises what it read, wrote and rejected. `trial init`
+ * and `trial doctor` use this survey to propose or diagnose a definition.
+ */
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { runSubjects } from '../core/run-subjects.ts'
@@ -32,7 +35,7 @@ export async function surveyCommand(workload: Workload, options: SurveyOptions):
   return surveyOf(subject, (await runSubjects([subject], { signal: options.signal }))[0]!)
 }
 
-/** What the last run of a subject has shown. */
+/** Summarises the last run of the service. */
 export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectResult): CommandSurvey {
   const { sweep, runs, instances, warnings } = subject
   const feeds = subject.feeds.map(({ name }) => name)

@@ -12,7 +12,7 @@ const SUCCESS_COLUMN = /^(?:is_?|was_?)?(?:success(?:ful)?|succeeded)$/i
 const RETRIES = /^topic .*retr(?:y|ies)/i
 const MAX_QUOTED = 300
 
-/** What a row of a log says of a failure. A status such as `DECLINED` is a result like any other. */
+/** Describes the error that a row of a log table records. A status such as `DECLINED` is an ordinary result. */
 function errorIn({ place, row = {} }: Trace): string | undefined {
   const columns = Object.entries(row)
   const found =
@@ -21,9 +21,12 @@ function errorIn({ place, row = {} }: Trace): string | undefined {
   return found && `${place} with ${found[0]} ${shortened(String(found[1]).replace(/\s+/g, ' '), MAX_QUOTED)}`
 }
 
-/** @param traces all side effects of one record */
+/**
+ * Describes where a record was rejected, if it was.
+ * @param traces all side effects of that record
+ */
 function failureIn(traces: readonly Trace[]): string | undefined {
-  // A row in an inbox, or a record in a topic for retries, may have come before.
+  // A dead letter decides alone, since a row in an inbox or a record in a retry topic may have come before it.
   const deadLetter = traces.find(({ place }) => place.startsWith('topic ') && isNamedDeadLetterTopic(place))
   const failures = traces.map(trace => (RETRIES.test(trace.place) ? trace.place : errorIn(trace)))
   return deadLetter?.place ?? (failures.includes(undefined) ? undefined : failures[0])
@@ -33,15 +36,16 @@ type FedRecords = readonly { readonly id: number; readonly topic: string }[]
 
 const isForFailures = (feed: string): boolean => isNamedDeadLetterTopic(feed) || RETRIES.test(`topic ${feed}`)
 
-/** @returns their ids */
+/** Returns the ids of the records that the service seems to have rejected. */
 export const rejectedRecords = (records: FedRecords, traces: readonly Trace[]): readonly number[] =>
   records.flatMap(({ id, topic }) =>
     isForFailures(topic) || failureIn(traces.filter(({ text }) => idsIn(text).has(id))) === undefined ? [] : id,
   )
 
 /**
- * Most records count as all: the first of equal records may get past a unique key.
- * @returns by feed, where one of its records has ended
+ * Finds the feeds most of whose records were rejected. A majority is enough, since the first of several equal records
+ * may get past a unique key.
+ * @returns for each such feed, the sink in which one of its records has ended
  */
 export function rejectedFeeds(records: FedRecords, traces: readonly Trace[]): ReadonlyMap<string, string> {
   const rejected = new Map<string, string>()

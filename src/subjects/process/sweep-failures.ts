@@ -1,4 +1,7 @@
-/** The failures of a sweep of real processes: which findings are new, and which of them come back. */
+/**
+ * Collects the failures of a sweep of real processes. It decides which findings of a run are new, and confirms them by
+ * running their experiments again.
+ */
 import type { Finding } from '../../../checkers/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../../workloads/contract.ts'
@@ -17,17 +20,18 @@ import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 import type { Candidate } from './candidates.ts'
 
+/** A finding that is not confirmed yet. */
 export interface Suspect {
   readonly run: ProcessRun
   readonly finding: Finding
-  /** The position of the experiments of its run among all that were tried. */
+  /** The index of the run's first experiment among all experiments that the sweep has tried. */
   readonly firstTried: number
 }
 
-/** What differs between the runs of one sweep. */
+/** The options that differ between the runs of one sweep. */
 export type RunRequest = Pick<ProcessRunOptions, 'maxExperiments' | 'next'> & Partial<ProcessRunOptions>
 
-/** Runs exactly these experiments. */
+/** Builds the request for a run with exactly these experiments. */
 export const requestFor = ({ experiments, instances, conditions, input }: Candidate): RunRequest => ({
   instances,
   conditions,
@@ -39,7 +43,7 @@ export const requestFor = ({ experiments, instances, conditions, input }: Candid
 })
 
 export class SweepFailures {
-  /** One for each anomaly and cause. A duplicate comes last. */
+  /** Holds one failure for each anomaly and cause. A duplicate comes last. */
   readonly confirmed: Confirmed[] = []
   private readonly workload: Workload
   private readonly options: SweepOptions
@@ -49,7 +53,7 @@ export class SweepFailures {
     this.options = options
   }
 
-  /** An anomaly that is confirmed already is new only with another cause. */
+  /** Returns the new findings of a run. An anomaly that is already confirmed is new only if it has another cause. */
   async newIn(run: ProcessRun, scheduler: Scheduler<unknown>): Promise<readonly Finding[]> {
     const found: Finding[] = []
     for (const [kind, [finding]] of groupBy(failuresOf(run), kindOf)) {
@@ -60,7 +64,7 @@ export class SweepFailures {
     return found
   }
 
-  /** @param tried gets the outcomes of the confirmation */
+  /** @param tried the results of the sweep's experiments, which are updated with the outcome of the confirmation */
   async confirm(
     { run, finding, firstTried }: Suspect,
     tried: ExperimentResult[],
@@ -118,7 +122,9 @@ export class SweepFailures {
 
 const reasonFor = ({ finding }: Confirmed, cause = 'an unknown cause'): string => `${kindOf(finding)} by ${cause}`
 
-/** The few records of the baseline cannot show every path that generated records take through the service. */
+/**
+ * Whether the failure may only mean that a generated record takes a path that the few baseline records did not take.
+ */
 const takesOtherPath = ({ input, experiments, run, finding }: Confirmed): boolean =>
   run.plan.conditions === undefined &&
   hasStoredInput(sendsOf(input ?? [])) &&

@@ -1,6 +1,7 @@
 /**
- * Lends experiments to other threads, because an experiment mostly waits. A thread can only pass them: after any other
- * outcome they return to the queue, so the sweep itself finds and confirms each failure.
+ * Lends experiments of a sweep to worker threads, which saves time because an experiment with real processes mostly
+ * waits. Only a valid result of a thread counts. After any other outcome the experiments return to the queue, so the
+ * main thread finds and confirms each failure.
  */
 import { availableParallelism } from 'node:os'
 import type { Millis } from '../../base/time.ts'
@@ -13,12 +14,15 @@ import type { SweepOptions } from './sweep-options.ts'
 import { passThroughOf } from '../../service/definition/isolation.ts'
 import type { CommandService } from '../../service/workload/command-workload.ts'
 
-/** A sweep has too few experiments for more runs at a time. */
+/** The most runs at a time. A sweep has too few experiments to use more. */
 export const MAX_RUNS = 8
-/** `--jobs` is often chosen for simulated trials, which need far less than real processes. */
+/** This also caps `--jobs`, which is often chosen for simulated trials that need far less than real processes. */
 const MAX_UNMEASURED_RUNS = 4
 
-/** How many runs may go on at a time. @param jobs undefined: the user has not chosen a number */
+/**
+ * Returns how many runs may go on at a time.
+ * @param jobs undefined if the user has not chosen a number
+ */
 export function concurrentRuns(
   jobs: number | undefined,
   { kind, reachesServers }: Pick<NetworkChoice, 'kind' | 'reachesServers'>,
@@ -62,7 +66,7 @@ export class SweepHelpers {
     if (this.jobs === undefined && this.idle.length > 0) this.use = new MachineUse()
   }
 
-  /** @param leastMs as in `PlannedSweep#lend` */
+  /** @param leastMs the shortest expected duration of a share (the experiments of one thread) */
   lend(
     planned: PlannedSweep,
     network: NetworkChoice,
@@ -78,7 +82,10 @@ export class SweepHelpers {
     }
   }
 
-  /** Runs a share beside the planned experiments. @returns undefined if no further run fits on the machine */
+  /**
+   * Runs a share in addition to the planned experiments.
+   * @returns whether it passes, or undefined if no further run fits on the machine
+   */
   passes(planned: PlannedSweep, share: Share, network: NetworkChoice): Promise<boolean> | undefined {
     if (this.room(network) <= 0) return undefined
     return this.start(share, result => {
@@ -100,7 +107,7 @@ export class SweepHelpers {
 
   private start<T>(share: Share, onResult: (result: ShareResult) => T): Promise<T> {
     const runner = this.idle.pop()!
-    // The sweep meets the same error itself, unless it came from running beside the sweep.
+    // An error is dropped: the main thread will meet it too, unless it only came from running side by side.
     const done: Promise<T> = runner(share, this.signal)
       .catch((): ShareResult => ({ tried: [] }))
       .then(result => {
@@ -118,7 +125,7 @@ export class SweepHelpers {
     await Promise.race(this.running.keys())
   }
 
-  /** A failure is confirmed without the load of other runs. */
+  /** Stops all threads' runs, for example so that a failure is confirmed without their load. */
   async stop(): Promise<void> {
     this.stopped.abort()
     await Promise.all(this.running.keys())

@@ -1,4 +1,4 @@
-/** What a sweep of real processes is asked to do. Its limits belong to the campaign. */
+/** Declares the options for a sweep of real processes. Limits of time and failures are options of the campaign. */
 import type { Finding } from '../../../checkers/contract.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
@@ -14,35 +14,35 @@ export interface SweepOptions {
   readonly switches: Switches
   readonly seed: string
   readonly faults: readonly ExperimentFault[]
-  /** The number of experiments. Absent: each single fault at each of its injection points, and a few pairs. */
+  /** The number of experiments. The default is each single fault at each of its injection points, and a few pairs. */
   readonly rounds?: number | undefined
-  /** The only experiment, which the user has written. */
+  /** An experiment that the user has written. If it is set, no other experiment runs. */
   readonly scenario?: Experiment | undefined
-  /** The conditions of every run, whatever the bounds. Absent: the sweep chooses them. */
+  /** Conditions for every run, whatever the definition's bounds are. By default the sweep chooses them. */
   readonly conditions?: Conditions | undefined
-  /** True: other workloads get the part of `--time` that this sweep leaves. */
+  /** Whether other workloads get the part of `--time` that this sweep leaves. */
   readonly sharesTime?: boolean | undefined
   readonly metadata?: MetadataMode | undefined
   /** Other threads that can run experiments. */
   readonly helpers?: readonly ShareRunner[]
-  /** The number of runs at a time, at most. Absent: as many as fit on the machine. */
+  /** The most runs at a time. The default is as many as fit on the machine. */
   readonly jobs?: number | undefined
-  /** The code of the cause of a finding. Absent: failures differ only by their anomaly. */
+  /** Returns the code of a finding's cause. Without this function, failures differ only by their anomaly. */
   readonly causeOf?: ((run: ProcessRun, finding: Finding) => Promise<string | undefined>) | undefined
-  /** For `trial init` and `trial doctor`, which only ask what the service does without faults. */
+  /** This is set by `trial init` and `trial doctor`, which only ask what the service does without faults. */
   readonly isSurvey?: boolean
   readonly shrinks?: boolean
-  /** Limit of candidates for shrinking generated input. */
+  /** The most candidates to try when shrinking generated input. */
   readonly shrinkBudget?: number
-  /** Runs only this, once. A fault that does not reach its injection point is moved to the other points. */
+  /** Runs only these experiments, as for a token. A fault that misses its injection point is moved to other points. */
   readonly only?: Candidate | undefined
   readonly signal?: AbortSignal | undefined
-  /** Gets each line that a process writes, with its secrets. */
+  /** Receives each line that a process writes. Secrets are not masked. */
   readonly onOutput?: (line: string) => void
   readonly note?: (sentence: string) => void
-  /** Gets what the user must see also in a quiet run, before any process starts. */
+  /** Receives the warnings that the user must see even in a quiet run. */
   readonly warn?: (sentence: string) => void
-  /** Gets a new failure once it has come back and is shrunk. Further repetitions change only its counts. */
+  /** Receives a new failure once it has recurred and is shrunk. Further repetitions change only its counts. */
   readonly onConfirmed?: ((failure: Confirmed) => Promise<void>) | undefined
   readonly onExperiment?: (text: string) => void
 }

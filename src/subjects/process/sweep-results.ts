@@ -24,26 +24,26 @@ export const asReported = ({ experiment, name, ...outcome }: ExperimentResult): 
   ...outcome,
 })
 
-/** The findings about the processes. */
+/** Returns the findings against the processes under test, without bugs of the simulated cluster. */
 export const failuresOf = ({ result }: CheckedRun): readonly Finding[] =>
   result.findings.filter(({ status, isClusterBug }) => status === 'bad' && isClusterBug !== true)
 
 export const clusterBugOf = ({ result }: CheckedRun): Finding | undefined =>
   result.findings.find(({ status, isClusterBug }) => status === 'bad' && isClusterBug === true)
 
-/** The verdict on the processes alone, with the reason if it is unknown. */
+/** Returns the verdict on the processes, ignoring cluster bugs, with the reason if the verdict is unknown. */
 export function verdictOf({ result }: CheckedRun): { readonly verdict: Verdict; readonly reason: string } {
   const { verdict, reason = whyUnknown(result) ?? '' } = besideClusterBugs(result) ?? { verdict: result.verdict }
   return { verdict, reason }
 }
 
-/** Why a sweep is incomplete. A failure of the baseline ends it without reaching any limit. */
+/** Names what has cut a sweep short. A failure of the baseline ends a sweep without reaching any limit. */
 export function cutShortBy(ended: SubjectEnding, scheduler: Scheduler<unknown>): NonNullable<Sweep['cutShort']> {
   if (ended !== 'complete' && ended !== 'unknown') return ended
   return scheduler.failures > 0 && scheduler.unknownReason === undefined ? 'failures' : 'unknown'
 }
 
-/** Why a sweep that its time limit has ended has no verdict. */
+/** Gives the reason for an unknown verdict if the time limit has ended the sweep before each basic fault was tried. */
 export function whyTooShort(tried: readonly ExperimentResult[], waiting: readonly Experiment[]): readonly string[] {
   const missing = BASIC_FAULTS.filter(fault => {
     const isAlone = (one: Experiment): boolean => one.length === 1 && one[0]!.fault === fault

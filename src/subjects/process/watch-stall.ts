@@ -1,4 +1,7 @@
-/** Waits for a service that leaves records unprocessed after its faults have ended, and collects the evidence. */
+/**
+ * Waits for a service whose real processes leave records unprocessed after the faults have ended. If it does not
+ * recover, this file collects the evidence of the stall, such as exits, repeated errors or missing fetches.
+ */
 import { masked } from '../../base/secrets/secrets.ts'
 import { type Millis, US_PER_MS } from '../../base/time.ts'
 import { isIdle } from '../../trial/cluster-health.ts'
@@ -11,11 +14,11 @@ import { CERTAIN_STALL_MS, MAX_WAIT_MS, scaledTimeout, STALL_MS } from './wait-l
 const SETTLE_CLUSTER_MS = 5_000
 
 export interface StallWatch {
-  /** The first record that waits. Undefined: the service has recovered. */
+  /** Returns the id of the first record that still waits, or undefined if the service has recovered. */
   stuckRecord(): number | undefined
-  /** True: the stall needs no further wait. */
+  /** Whether the stall is already certain, and needs no further wait. */
   isCertain(): boolean
-  /** As the user has set it. */
+  /** The time to recover that the definition allows, if it states any. */
   readonly recoveryMs: Millis | undefined
 }
 
@@ -24,10 +27,10 @@ export async function watchStall({ cluster, until }: RecordWaits, watch: StallWa
   const { recoveryMs } = watch
   const after = async (ms: Millis): Promise<Stall | undefined> => {
     const isOver = (): boolean => watch.stuckRecord() === undefined || watch.isCertain() || cluster.isQuietFor(ms)
-    // A service that moves its records round a retry topic is never quiet.
+    // The wait needs a limit, because a service that cycles its records through a retry topic is never quiet.
     await until('the service to recover', isOver, scaledTimeout(ms + MAX_WAIT_MS))
     const isQuiet = watch.isCertain() || cluster.now - cluster.tracker.progressAt >= ms * US_PER_MS
-    // A process that ends again and again is down for a part of the time.
+    // The cluster gets time to become idle, because a process in a crash loop is down for a part of the time.
     await cluster.until(() => watch.stuckRecord() === undefined || isIdle(cluster.trial), SETTLE_CLUSTER_MS)
     const id = watch.stuckRecord()
     if (id === undefined) return undefined
@@ -49,7 +52,7 @@ function stallAt(id: number, cluster: LiveCluster, recoveryMs: Millis | undefine
   const needsConsumer = groups.length > 0 || !tracker.isRequest(id)
   const hasStopped = isRunning && needsConsumer && !activity.hasConsumedSince(middle, groups)
   const seen = error?.isExit === true ? 'exits' : hasStopped ? 'stopped-fetching' : error && 'repeats-error'
-  // A cluster that has not recovered itself would explain all of this.
+  // The evidence only counts if the cluster has recovered, since a broken cluster would explain all of it.
   const evidence = isIdle(trial) ? (seen ?? (recoveryMs === undefined ? undefined : 'recovery-time')) : undefined
   const last = tracker.passed(id).at(-1)?.point
   return masked({

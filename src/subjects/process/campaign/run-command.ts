@@ -1,4 +1,7 @@
-/** Adds threads, output and reports to the sweep of a service that has a `command`, and sums it up as one trial. */
+/**
+ * Connects the sweep of a service with a `command` to `trial run`. It adds worker threads, terminal output and reports,
+ * and summarises the whole sweep as one trial of the campaign.
+ */
 import type { Finding } from '../../../../checkers/contract.ts'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { causeCodeOf, type ReportedFailure } from '../../../replay/run-store/report-failure.ts'
@@ -29,11 +32,11 @@ import { wholeRun } from '../candidates.ts'
 
 export interface CommandRun
   extends Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'onConfirmed' | 'helpers' | 'causeOf'>, SweepReports {
-  /** Gets a failure before its further repetitions. The summary has it again, with the final counts. */
+  /** Receives a failure early, before it is repeated further. The summary has it again, with the final counts. */
   readonly onFailure?: (failure: ReportedFailure) => void
-  /** Gets what a service has done that does not work without faults, in place of the last lines of its output. */
+  /** Receives the survey of a service that fails without faults. If it is set, the service's output is not printed. */
   readonly onFailedBaseline?: ((workload: Workload, survey: CommandSurvey) => void) | undefined
-  /** Gets the result of the failing run, or else of the last run. */
+  /** Receives the result of the failing run, or else of the last run. */
   readonly onResult?: (result: ProcessRun['result']) => void
 }
 
@@ -73,14 +76,17 @@ export function processSubject(
   })
 }
 
-/** Runs a campaign that has only this service and no limits, as a token needs it. @throws TrialError */
+/** Runs a campaign with only this service and no limits, to replay a token. @throws TrialError */
 export async function runCommand(workload: Workload, run: CommandRun, output: CampaignOutput): Promise<SweepSummary> {
   const subject = processSubject(workload, run, output)
   const [result] = await runSubjects([subject], { signal: run.signal, onProgress: line => output.progress(line, true) })
   return summarise(subject, result!, run, output)
 }
 
-/** @param told the findings that were reported before their further repetitions */
+/**
+ * Writes the reports of a finished sweep, and returns its summary.
+ * @param told the findings that were already reported early
+ */
 async function summarise(
   swept: ProcessSubject,
   result: SubjectResult,
@@ -102,7 +108,7 @@ async function summarise(
     const { finding, failed, runs: repetitions } = failure
     const isTold = told.has(finding)
     reports.push(await reportConfirmed(failure, workload, run, output, isTold ? 'renewed' : 'final'))
-    // One replay that passes proves no fix for a failure that does not always come.
+    // If a failure is intermittent, the user must know that one passing replay does not prove a fix.
     if (isTold && (failed < repetitions || output.verbose === true))
       output.note(`${name}: ${finding.anomaly} came back in ${failed} of ${count(repetitions, 'run')}`)
   }
@@ -164,7 +170,7 @@ function sumOf({ runs, helpers }: ProcessSubject) {
     return sums
   }
   const [places, ...further] = all.flatMap(({ sideEffects }) => sideEffects ?? [])
-  // Notes about waits and early crashes would depend on the load of the machine.
+  // Notes about waits and early crashes are left out, because they would depend on the load of the machine.
   const notes = mergeTrialNotes(all.flatMap(one => one.notes ?? [])).filter(
     ({ kind }) => kind === 'race' || NOTE_LEVELS[kind] === 'warning',
   )

@@ -1,4 +1,7 @@
-/** Makes the reports of a sweep. Each replays a recording with a trace, which gives the same verdict again. */
+/**
+ * Writes the reports for the failures, risks and stalls that a sweep of real processes has found. Each report replays
+ * the run's recording with tracing on, which gives the same verdict again.
+ */
 import { resolve } from 'node:path'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { type ReportRequest, traceRun } from '../../../replay/failure-report.ts'
@@ -29,7 +32,7 @@ export interface SweepReports {
   readonly keepsTraces: boolean
   readonly configFile: string | undefined
   readonly switches: Switches
-  /** Those that define the service on the command line. */
+  /** The command-line arguments that define the service, if no config file does. */
   readonly words?: readonly string[] | undefined
 }
 
@@ -51,7 +54,10 @@ export async function writeReport(
   return output.attempt(isRenewed ? () => void write() : write) ? failure : { ...failure, report: null }
 }
 
-/** @param stage `early`: further repetitions follow; `renewed`: they have followed an early report */
+/**
+ * Reports a failure that was confirmed by running its experiment again.
+ * @param stage `early` if more repetitions follow, `renewed` to replace an early report, and otherwise `final`
+ */
 export async function reportConfirmed(
   confirmed: Confirmed,
   workload: Workload,
@@ -87,7 +93,7 @@ export async function reportRisk(
 ): Promise<Risk> {
   const { reported } = await reportConfirmed(risk, workload, options, output, 'final')
   const { anomaly, title, token, command, report, causes: [cause] = [] } = reported
-  // The command shares its line with the risk, and a token may hold all records.
+  // The command is printed on the line of the risk, so it uses a short id: a token may hold all records.
   const out = resolve(options.out) === resolve(DEFAULT_OUT) ? [] : ['--out', pathHere(options.out)]
   const short = report === null ? undefined : trialCommand('replay', shortIdOf(token!), ...out)
   const faults = risk.experiments.flat().length > 0 && { faults: textOf(risk) }
@@ -103,7 +109,7 @@ export async function reportRisk(
   }
 }
 
-/** For a run whose last experiment has ended with a stall that is no failure. */
+/** Reports a run whose last experiment has stalled the service, without enough evidence for a failure. */
 export async function reportStall(
   run: ProcessRun,
   workload: Workload,
@@ -126,7 +132,7 @@ export async function reportStall(
   }
 }
 
-/** The token that repeats these experiments, and the command that replays it. */
+/** Returns the token that repeats these experiments, and the command that replays the token. */
 export function replayOf(
   { experiments, instances, input, metadata, conditions }: Candidate,
   anomaly: string,

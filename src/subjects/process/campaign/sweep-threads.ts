@@ -1,4 +1,7 @@
-/** The threads that help with the sweep of a service. Each starts at its first share. */
+/**
+ * Manages the worker threads that run shares (subsets of the experiments) of a service's sweep. A thread is started
+ * when it gets its first share.
+ */
 import { SHARE_ENV, Worker } from 'node:worker_threads'
 import { IS_COMPILED, programFile } from '../../../base/package-folder.ts'
 import type { ShareResult, ShareRunner } from '../run-share.ts'
@@ -11,7 +14,7 @@ export class SweepThreads {
   readonly runners: readonly ShareRunner[]
   private readonly workers: Worker[] = []
 
-  /** @param configFile undefined: no other thread can load the workload */
+  /** @param configFile if it is undefined, no other thread can load the workload, so there are no runners */
   constructor(workload: string, configFile: string | undefined) {
     const length = configFile === undefined || !IS_COMPILED ? 0 : MAX_RUNS - 1
     this.runners = Array.from({ length }, () => this.runner({ workload, configFile: configFile! }))
@@ -33,7 +36,7 @@ export class SweepThreads {
     }
   }
 
-  /** The experiments of a thread that dies, at any time, return to the sweep. */
+  /** If the thread dies, `ended` reports that nothing was tried, so its experiments return to the sweep. */
   private start(workerData: SweepWorkerData) {
     const worker = new Worker(SCRIPT, { env: SHARE_ENV, workerData }).on('error', () => {})
     this.workers.push(worker)

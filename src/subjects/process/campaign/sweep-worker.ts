@@ -1,4 +1,7 @@
-/** A worker thread that runs shares of the sweep of one service with a `command`. */
+/**
+ * This is the entry point of a worker thread that helps with the sweep of a service with a `command`. It receives
+ * shares (subsets of the experiments) from the main thread, runs them, and posts their results back.
+ */
 import { parentPort, workerData } from 'node:worker_threads'
 import { type Share, type ShareResult, shareRunner } from '../run-share.ts'
 import { loadConfiguredWorkloads } from '../../../trial/input/load-config.ts'

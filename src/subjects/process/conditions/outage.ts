@@ -1,4 +1,7 @@
-/** Stops all brokers during one experiment: while the service starts, or while it works on a record. */
+/**
+ * Simulates an outage of Kafka for real processes. It stops all brokers during one experiment, either while the service
+ * starts or while it works on a record.
+ */
 import type { Millis } from '../../../base/time.ts'
 import type { Hold } from '../../../service/runtime/process/contract.ts'
 import { EXPERIMENT_STATE } from '../../../service/workload/experiment-state.ts'
@@ -20,7 +23,10 @@ export async function stopBrokers(cluster: LiveCluster, ms: Millis, onDown: () =
   cluster.tracker.progressAt = cluster.now
 }
 
-/** The condition `kafkaOutage`. It begins at a send of the service, or at any write if the service sends nothing. */
+/**
+ * Applies the condition `kafkaOutage`. The outage begins when the service produces a record, or at any write if the
+ * service produces none.
+ */
 export class KafkaOutage {
   isBusy = false
   private hasBegun = false
@@ -42,7 +48,7 @@ export class KafkaOutage {
     return isWanted && step.ids.some(id => this.ids.includes(id)) ? this.begin() : undefined
   }
 
-  /** @returns resolves when the brokers are down; undefined if the outage has begun before */
+  /** @returns a promise that resolves when the brokers are down, or undefined if the outage has already begun */
   begin(): Hold {
     if (this.hasBegun) return undefined
     this.hasBegun = this.isBusy = true
@@ -62,7 +68,7 @@ export class KafkaOutage {
   private async run(onDown: () => void): Promise<void> {
     const { cluster, ids, ms } = this
     const { stored } = EXPERIMENT_STATE.in(cluster.trial.outside)
-    // A record on which the feeder has given up would look like a record that the service leaves waiting.
+    // Feeding must end first: a record that the feeder fails to send would look like one that the service ignores.
     await cluster.until(() => ids.every(id => stored.has(id) || cluster.tracker.isRequest(id)), LATE_MS)
     await stopBrokers(cluster, ms, onDown)
   }

@@ -1,6 +1,7 @@
 /**
- * Makes the runs with conditions that a sweep has beside its experiments. Runs within the bounds count like any other.
- * Runs beyond them come last and are kept apart, so that they change neither the verdict nor another experiment.
+ * Adds runs under conditions (such as a backlog or a Kafka outage) to a sweep of real processes. Runs within the bounds
+ * that the definition states count for the verdict. Runs beyond the bounds only look for risks. They come last and are
+ * kept apart, so that they change neither the verdict nor another experiment.
  */
 import type { Millis } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
@@ -33,13 +34,13 @@ import { failuresOf, verdictOf } from '../sweep-results.ts'
 
 /** No search for a risk begins once conditions have taken this share of the time of the other experiments. */
 const SHARE_OF_TIME = 0.5
-/** The search gets this time also after a short sweep. */
+/** The search for risks gets at least this time, even after a short sweep. */
 const MIN_RISK_MS = 30_000
 
 type PlannedRun = ConditionCase & { readonly instances: number }
 
 interface SweptService {
-  /** With the feeds that the sweep has learned. */
+  /** The definition, including the feeds that the sweep has learned. */
   readonly definition: ServiceDefinition
   readonly facts: ServiceFacts
   readonly points: readonly InjectionPoint[]
@@ -54,7 +55,7 @@ export interface ConditionHost {
   check(run: ProcessRun): Promise<void>
   /** Confirms a violation that has turned out to lie within the bounds. */
   confirm(found: Confirmed): Promise<void>
-  /** @returns whether the run passes in another thread; undefined if none is free */
+  /** Gives the run to another thread. @returns whether it passes there, or undefined if no thread is free */
   lend(one: PlannedRun, seeksRisks: boolean): Promise<boolean> | undefined
 }
 
@@ -92,14 +93,14 @@ export class SweepConditions {
       await this.require(this.plan.ofInput.map(one => ({ ...one, instances: service.instances })))
   }
 
-  /** Named conditions come with the experiments, so a sweep without any needs a run for them. */
+  /** Conditions that the user has named apply to the experiments, so a sweep without experiments needs an extra run. */
   async tryNamed(): Promise<void> {
     const { conditions = {} } = this.options
     if (hasConditions(conditions))
       await this.require([{ conditions, experiments: [[]], instances: this.service.instances }])
   }
 
-  /** Only the first call makes runs. */
+  /** Makes the runs within the stated bounds. Later calls do nothing. */
   async tryBounds(): Promise<void> {
     if (this.withinBoundsMs !== undefined) return
     const began = Date.now()
@@ -123,7 +124,10 @@ export class SweepConditions {
     }
   }
 
-  /** @param isWhole the sweep has tried all experiments of its shard, and `--rounds` has left out none */
+  /**
+   * Makes the runs beyond the stated bounds, as far as time allows.
+   * @param isWhole whether the sweep has tried all experiments of its shard, and `--rounds` has left out none
+   */
   async seekRisks(sweptMs: Millis, isWhole: boolean): Promise<void> {
     const { host, withinBoundsMs = 0 } = this
     const cases = this.ownOf(this.plan.probes)
@@ -135,14 +139,14 @@ export class SweepConditions {
       try {
         await this.seekIn(one, deadline, isSuspect)
       } catch (error) {
-        // The functions of a definition need not expect what lies beyond its bounds.
+        // The user's functions in the definition may throw under conditions beyond its bounds.
         if (error !== INTERRUPTED && !(error instanceof TrialError)) throw error
         this.leaveOut(one, error instanceof TrialError ? error.message : 'the sweep was interrupted')
       }
     })
   }
 
-  /** Free threads take all runs but the first. A run that does not pass there is repeated here. */
+  /** Gives all runs but the first to free threads. A run that does not pass there is repeated in this thread. */
   private async share(
     cases: readonly PlannedRun[],
     seeksRisks: boolean,
@@ -152,7 +156,7 @@ export class SweepConditions {
     for (const one of cases) {
       if (lent.has(one)) continue
       for (const later of cases.slice(cases.indexOf(one) + 1).filter(other => !lent.has(other))) {
-        // The time for risks may be over after the first run.
+        // Runs for risks are lent only at the start, because their time may be over after the first run.
         const passes = seeksRisks && one !== cases[0] ? undefined : this.host.lend(later, seeksRisks)
         if (passes !== undefined) lent.set(later, passes)
       }
@@ -195,7 +199,7 @@ export class SweepConditions {
     return isTimeUp || this.options.sharesTime === true ? '--time leaves no time to look for risks' : undefined
   }
 
-  /** @param isSuspect it has not passed in another thread, so it is worth a run after the deadline */
+  /** @param isSuspect whether the run has failed to pass in another thread, which makes it worth a late run */
   private async seekIn(one: PlannedRun, deadline: number, isSuspect: boolean): Promise<void> {
     const { scheduler } = this.host
     const confirmed = new Map<ProbeRun['choice'], Confirmed>()
@@ -223,7 +227,7 @@ export class SweepConditions {
         return smallest && choice
       },
     })
-    // One run has all experiments. An interrupt must not lose the risks that are confirmed already.
+    // A single run holds all experiments. An interrupt must not lose the risks that are already confirmed.
     await search.probe({ ...one, experiments: [[]] }).finally(() => {
       this.risks.push(...search.risks.map(({ choice }) => confirmed.get(choice)!))
       Object.assign(this.undecided, search.undecided)
@@ -231,7 +235,7 @@ export class SweepConditions {
     if (search.failure) await this.host.confirm(confirmed.get(search.failure.choice)!)
   }
 
-  /** @returns undefined if the violation does not come back */
+  /** Confirms and shrinks a violation. @returns undefined if the violation does not recur */
   private async reduce(found: Confirmed, deadline: number): Promise<Confirmed | undefined> {
     const { run, finding, conditions, experiments } = found
     // A stall has its own evidence and takes long to repeat, and a single condition leaves nothing to remove.
