@@ -1,6 +1,6 @@
 /**
- * Takes the HTTP calls of a real process, as the host that they are meant for or as its proxy. None leaves the trial:
- * the simulation responds, as it does to a service for Node, or another program of the definition.
+ * Handles the outgoing HTTP calls of a real process, acting as the called host or as a proxy. The simulation or another
+ * program of the definition responds. Only calls to the servers in `passThrough` leave the trial.
  */
 import { createServer, type IncomingMessage, request as send, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -16,7 +16,7 @@ import { joinSockets } from './network/sockets.ts'
 import { type Caller, reset } from './relay.ts'
 import { type Call, maskedCall } from './secrets/masked-call.ts'
 
-/** They describe one connection, or would differ between instances. */
+/** These headers are not recorded, because they describe one connection or would differ between instances. */
 const HOP_HEADERS = /^(?:host|connection|keep-alive|proxy-.*|upgrade|http2-settings|transfer-encoding)$/
 
 export const NO_HTTP2 =
@@ -29,7 +29,7 @@ export interface Hosts {
   isRegistry(url: URL): boolean
   isPassedThrough(address: Address): boolean
   isProgram(host: string): boolean
-  /** Connects to a program of the trial, or to a real server of `passThrough`. Undefined for other addresses. */
+  /** Connects to a program of the trial, or to a real server in `passThrough`. Other addresses give undefined. */
   connectToServer(address: Address): Promise<Socket> | undefined
 }
 
@@ -39,7 +39,7 @@ export class Calls {
   private readonly hosts: Hosts
   private readonly origins = new WeakMap<Socket, string>()
   private readonly waiting = new Map<number, (response: OutsideAnswer | undefined) => void>()
-  /** It never listens. */
+  /** This server only parses HTTP. It never listens, and gets its sockets from `accept`. */
   private readonly server: Server
 
   constructor(caller: Caller, nextId: () => number, hosts: Hosts) {
@@ -64,14 +64,14 @@ export class Calls {
     )
   }
 
-  /** @param origin stands for this port in the URLs of calls */
+  /** @param origin replaces the local address of this socket in the URLs of calls */
   accept(socket: Socket, origin: string): void {
     this.origins.set(socket, origin)
     socket.once(NEEDS_HTTP2, () => this.caller.tell(NO_HTTP2))
     this.server.emit('connection', socket)
   }
 
-  /** @param response undefined: the connection is reset instead */
+  /** @param response if it is undefined, the connection is reset instead */
   respond(id: number, response: OutsideAnswer | undefined): void {
     this.waiting.get(id)?.(response)
   }
@@ -96,7 +96,7 @@ export class Calls {
   }
 
   /**
-   * `responses` gets the call as it was sent, and all else gets it masked.
+   * Masks a call for the recording, and finds its answer. Only the user's `responses` sees the unmasked call.
    * @returns no `answer` if the schema registry responds, whose state is in the simulation
    */
   private admit(sent: Call): { readonly call: Call; readonly answer?: OutsideAnswer } {
@@ -108,7 +108,7 @@ export class Calls {
     return { call: { ...sent, url: REGISTRY_URL + url.pathname + url.search, headers: call.headers } }
   }
 
-  /** A call to another program is an injection point, although it does not enter the simulation. */
+  /** Forwards a call to a real server or another program. A call to a program is an injection point, too. */
   private async passOn(
     request: IncomingMessage,
     response: ServerResponse,

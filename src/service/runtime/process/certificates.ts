@@ -1,6 +1,6 @@
 /**
- * A certificate authority for one session, so that real processes can call `https://` hosts that the trial stands for.
- * Only they trust it, and its key never leaves the memory of the harness.
+ * Creates a certificate authority for one run, so that the trial can answer the HTTPS calls of real processes in place
+ * of any host. Only those processes trust the authority, and its key never leaves the memory of the harness.
  */
 import { createHash, generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ const DAY_MS = 86_400_000
 const TLS_HANDSHAKE = 0x16
 export const TRUST_STORE_PASSWORD = 'changeit'
 
-/** One value in DER. */
+/** Encodes one ASN.1 value in DER. */
 function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts)
   const { length } = content
@@ -30,25 +30,25 @@ const nameOf = (common: string): Buffer => sequence(der(0x31, sequence(oid('5504
 const timeIn = (days: number): Buffer =>
   der(0x17, Buffer.from(new Date(Date.now() + days * DAY_MS).toISOString().replace(/^\d\d|[-T:]|\.\d+/g, '')))
 
-/** By the last byte of their OIDs. */
+/** The X.509 extensions, each with the last byte of its OID. */
 const EXTENSIONS = { keyId: '0e', keyUsage: '0f', names: '11', constraints: '13', issuerKeyId: '23', purpose: '25' }
 const extension = (name: keyof typeof EXTENSIONS, value: Buffer, ...critical: readonly Buffer[]): Buffer =>
   sequence(oid(`551d${EXTENSIONS[name]}`), ...critical, der(0x04, value))
 
-/** An event of an unwrapped socket: its client has offered HTTP/2, but not HTTP/1.1. */
+/** A socket from `unwrap` emits this event if its client has offered HTTP/2, but not HTTP/1.1. */
 export const NEEDS_HTTP2 = 'needs-http2'
 
 export class Authority {
-  /** Its certificate, in PEM. */
+  /** The path of a PEM file with the authority's certificate. */
   readonly file: string
-  /** The same for the JVM. */
+  /** The path of a trust store with the same certificate, for the JVM. */
   readonly trustStore: string
   private readonly own = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   private readonly ofServers = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   private readonly keyId = randomBytes(20)
   private readonly contexts = new Map<string, SecureContext>()
 
-  /** @param trustsPublicRoots the processes may also call real servers */
+  /** @param trustsPublicRoots whether the processes may also call real servers */
   constructor(folder: string, trustsPublicRoots = false) {
     const certificate = this.issue(AUTHORITY, this.own, [
       extension('constraints', sequence(TRUE), TRUE),
@@ -61,8 +61,8 @@ export class Authority {
   }
 
   /**
-   * Waits for the first bytes of a client, and ends TLS if they begin it.
-   * @param host for a client that does not say whom it calls
+   * Waits for the first bytes of a client, terminates TLS if they are a handshake, and passes on the plain stream.
+   * @param host the name in the certificate if the client sends no server name (SNI)
    */
   unwrap(socket: Socket, host: string, use: (plain: Socket) => void): void {
     socket.on('error', () => {})
@@ -119,7 +119,7 @@ export class Authority {
   }
 }
 
-/** A key store in the format JKS with these trusted certificates. */
+/** Builds a key store in the JKS format with these trusted certificates. */
 function trustStoreOf(certificates: readonly X509Certificate[]): Buffer {
   const sized = (bytes: Buffer, width: number): Buffer =>
     Buffer.concat([hex(bytes.length.toString(16).padStart(2 * width, '0')), bytes])

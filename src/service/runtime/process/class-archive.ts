@@ -1,33 +1,33 @@
 /**
- * Makes the starts of a JVM cheaper by class data sharing. One process writes an archive of its classes when it ends in
- * order, and all later ones map it, also those of later sessions.
+ * Speeds up the restarts of a Java service by class data sharing. One JVM writes an archive of its classes when it
+ * exits cleanly, and all later JVMs of the same program map that archive, also in later runs.
  */
 import { existsSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs'
 import { basename, delimiter, join, resolve } from 'node:path'
 import { type CommandOptions, Processes } from '../../../backend/processes/process-group.ts'
 
-/** With these a JVM may refuse to start when it is asked for an archive, or its user has chosen another. */
-const OWN_CHOICE =
+/** With these options, a JVM may refuse to start with this archive, or the user has chosen another archive. */
+const CONFLICTING_OPTION =
   /-javaagent|-agent(?:lib|path)|-Xshare|Archive|AOT|ZGC|Compressed|CompactObjectHeaders|-Xmx\d\d+g|^@/i
 
 const CLASS_PATH = ['-cp', '-classpath', '--class-path']
 
-/** Its folder lasts as long as the harness. */
+/** Provides a temporary folder for the archives, which lasts as long as the harness. */
 let keeper: Promise<Processes> | undefined
 const archives = new Map<string, ClassArchive>()
 
-/** @param wasStopped it has got SIGTERM */
+/** @param wasStopped whether the process was sent SIGTERM */
 type OnEnd = (reason: string, wasStopped: boolean) => void
 
 export class ClassArchive {
   private readonly file: string
   private needsWriter = true
 
-  /** @returns undefined unless the command is a `java` that has the archive of the JDK, on which others build */
+  /** @returns undefined unless the command is `java`, and its JDK has the base archive on which others build */
   static async for(program: object, { command, cwd, env }: CommandOptions): Promise<ClassArchive | undefined> {
     const [java = '', ...args] = command
     const words = [...args, env['JAVA_TOOL_OPTIONS'] ?? '', env['JDK_JAVA_OPTIONS'] ?? '']
-    if (basename(java) !== 'java' || words.some(word => OWN_CHOICE.test(word))) return undefined
+    if (basename(java) !== 'java' || words.some(word => CONFLICTING_OPTION.test(word))) return undefined
     // The JVM refuses to archive classes from a folder, and would print that after the program's own error.
     const classPath = args.find((_, at) => CLASS_PATH.includes(args[at - 1]!))
     const isFolder = (entry: string) => statSync(resolve(cwd, entry), { throwIfNoEntry: false })?.isDirectory()
@@ -45,7 +45,7 @@ export class ClassArchive {
     this.file = file
   }
 
-  /** @returns the options for one process, and what must be told of its end */
+  /** @returns the command options for one process, and a callback that must be called when that process ends */
   use(options: CommandOptions): { readonly options: CommandOptions; ended: OnEnd } {
     const { file } = this
     const [java, ...args] = options.command
@@ -57,9 +57,9 @@ export class ClassArchive {
     return {
       options: adding(`-XX:ArchiveClassesAtExit=${draft}`),
       ended: (reason, wasStopped) => {
-        // On a busy machine the writing outlasts the grace period, and would delay the end of every session.
+        // No retry follows a stop: on a busy machine the writing outlasts the grace period, and would delay every run.
         this.needsWriter = !wasStopped
-        // A process that has failed at its start has loaded few classes, and one that was killed has written a part.
+        // Only a clean exit counts: a failed start loads few classes, and a kill leaves a partial archive.
         if (/^exit code (?:0|143)$/.test(reason) && existsSync(draft)) renameSync(draft, file)
         else rmSync(draft, { force: true })
       },

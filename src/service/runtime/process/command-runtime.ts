@@ -1,6 +1,7 @@
 /**
- * The deterministic half of the runtime for a `command`: a simulated process that does what the real one was recorded
- * to do. It knows the real process only as something to write to, so a replay gives the same events.
+ * Implements the deterministic half of the runtime for a service with a `command`. A simulated process applies the
+ * recorded events of a real process (connections, bytes, calls, output) to the simulation. It only writes to the real
+ * process and never reads from it, so a replay without that process gives the same events.
  */
 import { type Outside, OutsideKey } from '../../../../workloads/outside.ts'
 import { followClientIds } from '../../../backend/served/early-timeouts.ts'
@@ -41,7 +42,7 @@ const SHORT_FETCHES: Subscriber = {
 export function commandRuntime(definition: ServiceDefinition, home: string): CommandRuntime {
   return {
     start(surroundings, { folder, environment }) {
-      // Also for a replay, whose report may show what the process has sent.
+      // A replay needs the masks too, because its report may show what the process has sent.
       const { masks } = projectSecrets(definition, home)
       noteGiven(Object.values(environment), folder)
       const process = new CommandProcess(surroundings, definition, masks)
@@ -82,7 +83,7 @@ class CommandProcess implements ServiceProcess {
     this.real?.signal(signal)
   }
 
-  /** It cannot be seen, and a story must not blame a missing handler. */
+  /** The signal handlers of a real process are not visible, so one is assumed: a report must not blame its absence. */
   listensTo(signal: string): boolean {
     return signal !== 'SIGKILL'
   }
@@ -133,7 +134,7 @@ class CommandProcess implements ServiceProcess {
         if (tap === undefined) send()
         else tap.sends(bytes, send)
       }
-      // An empty chunk ends the stream, after the response. A close could overtake that.
+      // An empty chunk ends the stream after the response. Closing the connection could overtake the response.
       this.pipes.set(id, { push, close: () => connection.send(chunkFrame(new Uint8Array())) })
       connection.onClose = () => real?.end(id)
       connection.onFrame = ({ body }) => {

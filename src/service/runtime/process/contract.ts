@@ -1,5 +1,6 @@
 /**
- * What the runtime for a `command` and the session that drives it know of each other.
+ * Declares the interfaces between the runtime for a service with a `command` and the session (one live run) that drives
+ * it. The runtime has a deterministic half inside the simulation, and a real half that manages processes.
  *
  * The simulation leads: a real process runs as long as its simulated process does, and is paused with it. Whatever the
  * real process does enters the simulation as a recorded input, so a replay gives the same events without it.
@@ -27,24 +28,24 @@ export interface Wire {
 }
 
 /**
- * A message is held until the promise settles, and so are those behind it in its direction. It is dropped if its
- * connection has ended by then. Undefined: it goes on at once.
+ * A gate returns a promise to hold back a message, and all later messages in that direction, until it settles. The
+ * message is dropped if its connection has ended by then. If the gate returns undefined, the message passes at once.
  */
 export type Hold = Promise<void> | undefined
 
-/** Sees the messages of one connection: of Kafka whole frames with their length, without SASL; otherwise chunks. */
+/** Sees the messages of one connection: whole Kafka frames with their length and without SASL, or database chunks. */
 export interface WireGate {
-  /** Before the bytes enter the simulation. */
+  /** Called before the bytes enter the simulation. */
   request(bytes: Uint8Array): Hold
-  /** Before the bytes are written to the process. */
+  /** Called before the bytes are written to the process. */
   response(bytes: Uint8Array): Hold
 }
 
-/** For one HTTP call to a host outside or to another program. Requests to the schema registry have none. */
+/** Sees one HTTP call to an external host or to another program. Requests to the schema registry have no gate. */
 export interface CallGate {
-  /** Before the call enters the simulation. */
+  /** Called before the call enters the simulation. */
   request(): Hold
-  /** The call has had its effect, and the process does not know. */
+  /** Called when the call has had its effect, before the process gets the response. */
   response(): Hold
 }
 
@@ -54,11 +55,11 @@ export interface LiveSession {
   input(host: string, event: Json): void
   /** Whether a connection to this port of a simulated machine would not be refused. */
   accepts(host: string, port: number): boolean
-  /** Asked again and again before a process starts, until it is true. */
+  /** This is polled before a process starts, until it returns true. */
   mayStart?(host: string): boolean
-  /** `cut` resets the connection at both ends, and drops what is held. */
+  /** Creates the gate for a new connection. `cut` resets the connection at both ends, and drops held messages. */
   gate(wire: Wire, cut: () => void): WireGate
-  /** @param callee the program that gets the call; absent: a host outside */
+  /** @param callee the program that gets the call, or undefined for an external host */
   callGate(host: string, call: HttpRequest, cut: () => void, callee?: string): CallGate
   /** Ends the session with this error, such as a TrialError for a program that does not exist. */
   fail(error: unknown): void
@@ -70,7 +71,7 @@ export interface RealProcesses {
   readonly observer: Observer
   /** Opens the ports, and leaves in `outside` what the runtime needs to start processes. Called before any starts. */
   open(outside: Outside): Promise<void>
-  /** Virtual time has advanced: ports follow the simulated servers. */
+  /** Called when virtual time has advanced, so that processes and ports can follow the state of the simulation. */
   turned(): void
   /** The last lines that the processes of this machine have written. */
   output(host: string): readonly string[]

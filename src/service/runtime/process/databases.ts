@@ -1,4 +1,7 @@
-/** The databases that a real process can reach, with the logins that it is given. They accept any other, too. */
+/**
+ * Lists the databases that a real process can reach in a trial, with the login that the process is given in its
+ * variables. The databases also accept any other login.
+ */
 import { POSTGRES } from '../routes.ts'
 import { STORES } from '../../definition/stores.ts'
 
@@ -12,7 +15,7 @@ export const DATABASES = {
 export type DatabaseName = keyof typeof DATABASES
 export const DATABASE_NAMES = Object.keys(DATABASES) as readonly DatabaseName[]
 
-/** What a URL needs: a trial has no TLS, and MongoDB names a host of the simulation as its primary. */
+/** Connection URLs need these options: a trial has no TLS, and MongoDB advertises a simulated host as its primary. */
 export const URL_OPTIONS: Readonly<Partial<Record<DatabaseName, string>>> = {
   postgres: 'sslmode=disable',
   mongodb: 'directConnection=true',

@@ -1,4 +1,7 @@
-/** What the two halves of the runtime exchange: recorded events inwards, and calls on the real half outwards. */
+/**
+ * Declares how a real process and its counterpart in the simulation communicate. What the real process does enters the
+ * simulation as a recorded `ProcessEvent`, and the simulation acts on the real process through `RealHalf`.
+ */
 import { optionalKey } from '../../../../workloads/outside.ts'
 import type { Env } from '../../../sim-api/env.ts'
 import type { AddressOf } from '../../../kafka/wire/addresses.ts'
@@ -17,10 +20,10 @@ export type ProcessEvent =
       readonly url: string
       readonly headers: Readonly<Record<string, string>>
       readonly bytes: string
-      /** Of the response. Absent for the schema registry and in format 1, where the simulation decides it. */
+      /** The status of the response. It is absent for the schema registry and in format 1: the simulation decides. */
       readonly status?: number
     }
-  /** Its HTTP server accepts connections. The requests of the trial have negative numbers. */
+  /** The process's HTTP server now accepts connections. The requests of the trial to it have negative ids. */
   | { readonly kind: 'listens'; readonly port: number }
   | { readonly kind: 'line'; readonly text: string }
   | { readonly kind: 'exit'; readonly reason: string }
@@ -36,9 +39,9 @@ export interface RealHalf {
   /** The peer has ended a connection or call. */
   end(id: number): void
   respond(id: number, response: OutsideAnswer): void
-  /** Sends a whole request of the trial to its HTTP server. */
+  /** Sends a whole request of the trial to the process's HTTP server. */
   request(id: number, port: number, bytes: Uint8Array): void
 }
 
-/** Starts the real process for a simulated one. Absent in a replay. */
+/** Starts the real process for a simulated process. This key is not set in a replay. */
 export const START_REAL = optionalKey<(env: Env) => RealHalf>('start-real-process')

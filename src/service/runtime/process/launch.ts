@@ -1,4 +1,7 @@
-/** Decides with which words and variables the processes of a program start, once their ports are known. */
+/**
+ * Builds the command line and the environment variables with which the real processes of a program start. Addresses are
+ * first written as placeholders such as `{kafka}`, which are filled in once an instance has its ports.
+ */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -27,9 +30,9 @@ import {
   type Variables,
 } from './usual-variables.ts'
 
-/** What one instance has for itself. Its ports follow each other, from `brokers` to `registry`. */
+/** The ports and files of one instance. Its ports form one range, from `brokers` to `registry`. */
 export interface InstanceAddresses {
-  /** From 1. */
+  /** The number of the instance, counted from 1. */
   readonly instance: number
   readonly disk: string
   readonly authority: Pick<Authority, 'file' | 'trustStore'>
@@ -37,15 +40,15 @@ export interface InstanceAddresses {
   readonly databases: Readonly<Record<DatabaseName, number>>
   readonly http: number
   readonly registry: number
-  /** For the server of the service. */
+  /** The port for the service's own HTTP server. */
   readonly own: number
-  /** Nothing listens there. */
+  /** A port at which nothing listens. */
   readonly nowhere: number
-  /** In the order of `Launch#origins`. */
+  /** A port for each entry of `Launch#origins`, in that order. */
   readonly origins: readonly number[]
 }
 
-/** Nothing is looked up or connected to for it: it only names the calls to `{http}` in verdicts and `responses`. */
+/** This origin names the calls to `{http}` in verdicts and `responses`. It is never resolved or connected to. */
 export const HTTP_ORIGIN = 'http://outside'
 
 const ADDRESS_PART = /\{(kafka|postgres|mysql|mongodb|redis)\.(\w+)\}/g
@@ -58,9 +61,9 @@ export interface LaunchOptions {
 }
 
 export class Launch {
-  /** Hosts that variables name by an HTTP URL. Each gets a port, which also serves clients that know no proxy. */
+  /** The hosts that variables name in HTTP URLs. Each gets a local port, so clients that ignore proxies work too. */
   readonly origins: string[] = []
-  /** With placeholders. */
+  /** The environment variables, with their placeholders not yet filled in. */
   readonly variables: Variables
   /** The words of the command, and `envFile` and `env` as `NAME=VALUE`, with the known addresses replaced. */
   readonly givenSettings: readonly string[]
@@ -68,10 +71,10 @@ export class Launch {
   private readonly ownDatabase: string | undefined
   private readonly command: readonly string[]
   private readonly passThrough: readonly string[]
-  /** What the usual ports stand for. */
+  /** Maps usual ports, such as 9092 and 5432, to the server of the trial that they stand for. */
   private readonly targets = new Map<number, Target>()
 
-  /** @param folder that of the file with the definition */
+  /** @param folder the folder of the file with the definition */
   constructor(definition: ServiceDefinition, program: ProgramDefinition, folder: string, given: LaunchOptions = {}) {
     const { isIsolated = false, bareHosts, shell = process.env } = given
     const { command = [], cwd = '.', ports = {} } = program
@@ -139,7 +142,7 @@ export class Launch {
 }
 
 /**
- * For programs in the simulation, which also runs the migrations of a `command`.
+ * Resolves `envFile` for programs that run inside the simulation, as the migrations of a `command` also do.
  * @returns the definition with the variables of each `envFile` in `env`
  */
 export function withEnvFiles(definition: ServiceDefinition, folder: string): ServiceDefinition {
@@ -147,7 +150,7 @@ export function withEnvFiles(definition: ServiceDefinition, folder: string): Ser
   const resolved = <Program extends ProgramDefinition>(program: Program): Program => {
     if (program.envFile === undefined) return program
     const hasOwnDatabase = program.database !== undefined
-    // The simulation takes the calls to all hosts.
+    // The simulation intercepts calls to all hosts, so HTTP URLs stay as they are.
     const options = { database, ports: program.ports ?? {}, origin: String, isIsolated: true, hasOwnDatabase }
     const usual = defaultVariables(
       DATABASE_NAMES.filter(name => definition[name] !== undefined),
@@ -188,11 +191,11 @@ function placeholders(addresses: InstanceAddresses, ownDatabase: string | undefi
     const { user, password, database: shared } = DATABASES[name]
     const database = name === 'redis' ? shared : (ownDatabase ?? shared)
     const place = `${at(databases[name])}/${database}`
-    // PGSSLMODE says it for PostgreSQL: some drivers refuse options that they do not know.
+    // PostgreSQL gets its option from PGSSLMODE instead, because some drivers refuse URL options that they do not know.
     const query = name === 'mongodb' ? `?${URL_OPTIONS[name]}` : ''
     const scheme = name === 'postgres' ? 'postgresql' : name
     values[name] = `${scheme}://${user === '' ? '' : `${user}:${password}@`}${place}${query}`
-    // On a busy machine, the driver would give up waiting for the refusal of TLS.
+    // The JDBC URL disables TLS, because on a busy machine the driver would time out waiting for the refusal of TLS.
     const ofJdbc = name === 'postgres' ? `?${URL_OPTIONS[name]}` : ''
     if (user !== '') values[`${name}.jdbc`] = `jdbc:${scheme}://${place}${ofJdbc}`
     Object.assign(values, { [`${name}.user`]: user, [`${name}.password`]: password, [`${name}.database`]: database })
@@ -200,28 +203,31 @@ function placeholders(addresses: InstanceAddresses, ownDatabase: string | undefi
   return new Map(Object.entries(values).map(([name, value]) => [name, String(value)]))
 }
 
-/** The text of Spring's files whose names match. */
+/** Returns the joined text of the Spring configuration files whose names match. */
 function resourcesIn(cwd: string, names: RegExp): string {
   const texts = ['.', 'config', 'src/main/resources'].flatMap(name => {
     const folder = join(cwd, name)
     try {
       return readdirSync(folder).flatMap(one => (names.test(one) ? readFileSync(join(folder, one), 'utf8') : []))
     } catch {
-      // It is no project for the JVM.
+      // The folder is missing, as in projects that are not for the JVM.
       return []
     }
   })
   return texts.join('\n')
 }
 
-/** Without a database in the definition the datasource is left alone, as it may be embedded, unless it is a server. */
+/** Overrides Spring's datasource if its files name a database server. An embedded datasource is left alone. */
 function datasourceOfResources(cwd: string): Variables {
   const text = resourcesIn(cwd, /^application\.(?:properties|ya?ml)$/)
   const [, kind] = /^[^#\n]*jdbc:(postgres|mysql)/m.exec(text) ?? []
   return kind === undefined ? {} : datasource(kind as 'postgres' | 'mysql')
 }
 
-/** Spring Boot 2 refuses a URI beside a host. A URI in its files must still be overridden: it leads to a real server. */
+/**
+ * Gives Spring either a host or a URI for MongoDB, because Spring Boot 2 refuses both together. A URI in the project's
+ * files must still be overridden, since it leads to a real server.
+ */
 function withOneMongoAddress(usual: Variables, env: Variables, cwd: string): Variables {
   const text = resourcesIn(cwd, /^application.*\.(?:properties|ya?ml)$/)
   const hasHost = /^spring\.data\.mongodb\.host\b|^( *)mongodb: *\r?\n(?:\1 .*\r?\n)*?\1 +host:/m.test(text)

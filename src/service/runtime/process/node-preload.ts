@@ -1,13 +1,13 @@
 /**
- * Runs first in each Node process that is not isolated, and leads its connections to the ports of its instance. Node's
- * `fetch` knows no proxy, and addresses in the code then mean what they mean inside the simulation. Add-ons are not
- * reached.
+ * This module is preloaded into each Node process of a service that is not isolated. It patches `Socket#connect` to
+ * redirect connections to the trial's ports for that instance. This covers hard-coded addresses, and Node's `fetch`,
+ * which ignores proxy variables. Connections of native add-ons are not redirected.
  */
 import { Socket } from 'node:net'
 
-/** In the variable KAFKA_TRIAL_ROUTES. */
+/** The harness passes these routes as JSON in the variable KAFKA_TRIAL_ROUTES. */
 export interface Routes {
-  /** For the usual ports of Kafka and the databases. */
+  /** Maps the usual ports of Kafka and the databases to the ports of the instance. */
   readonly known: Readonly<Record<number, number>>
   readonly http: number
   /** The first and the last port of the instance. */

@@ -1,4 +1,7 @@
-/** The real process behind one simulated process: it follows that one's fate, and reports all that it does. */
+/**
+ * Runs the operating-system process behind one simulated process. It is killed, paused and resumed when the simulated
+ * process is, and its connections, calls, output and exit enter the simulation as recorded events.
+ */
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Env } from '../../../sim-api/env.ts'
@@ -15,10 +18,10 @@ import { type Caller, Relay, reset } from './relay.ts'
 import type { ProjectSecrets } from './secrets/project-secrets.ts'
 import { ServedRequests } from './served-requests.ts'
 
-/** Where a port leads. `origin`: to that host outside. */
+/** Where a port leads: to a simulated broker or database, or to the external HTTP host `origin`. */
 export type Destination = Omit<Wire, 'host'> | { readonly origin: string }
 
-/** What the processes of one machine share. */
+/** What the successive processes of one simulated machine share. */
 export interface Machine extends Hosts {
   readonly session: LiveSession
   readonly secrets: ProjectSecrets
@@ -27,18 +30,18 @@ export interface Machine extends Hosts {
   readonly options: CommandOptions
   readonly archive: ClassArchive | undefined
   readonly network: InstanceNetwork
-  /** The ports at which its program takes the requests of the trial. */
+  /** The ports at which the machine's program takes the requests of the trial. */
   readonly servedPorts: readonly number[]
   wrote(line: string): void
-  /** A checker reads this line, so it is recorded however many came before it. */
+  /** Whether a checker reads this line. Such a line is recorded even beyond the limit for output. */
   isChecked(line: string): boolean
-  /** Words that only the next process gets after its command. */
+  /** Returns extra arguments for the command of the next process only. */
   nextArguments(): readonly string[]
-  /** A process has spoken to Kafka or to a database. */
+  /** Notes that a process has connected to Kafka or to a database. */
   used(protocol: Wire['protocol']): void
 }
 
-/** The JVM repeats the options of the harness. */
+/** The JVM prints these lines because of the options that the harness sets, so they are dropped. */
 export const NOISE = /^Picked up JAVA_TOOL_OPTIONS: |Option NeverActAsServerClassMachine was deprecated/
 /** A service that logs in a loop must not fill the recording. */
 const MAX_RECORDED_LINES = 20_000
@@ -51,7 +54,7 @@ export class RealProcess implements RealHalf, Caller {
   readonly session: LiveSession
   readonly addressOf: AddressOf
   readonly secrets: ProjectSecrets
-  /** Resolves when nothing is left of it. */
+  /** Resolves when the process has ended and its exit is recorded. */
   readonly ended: Promise<void>
   private readonly env: Env
   private readonly machine: Machine
@@ -61,14 +64,14 @@ export class RealProcess implements RealHalf, Caller {
   private readonly sockets = new Set<Socket>()
   private readonly told = new Set<string>()
   private group: ProcessGroup | undefined = undefined
-  /** It may come before the process has started. */
+  /** The signal to stop, which may come before the process has started. */
   private stopSignal: string | undefined = undefined
   private isKilled = false
   private isPaused = false
   private ids = 0
   private lines = 0
 
-  /** @param predecessor it may still have the port and the files */
+  /** @param predecessor the machine's previous process, which must end first to free its port and its files */
   constructor(env: Env, machine: Machine, predecessor: RealProcess | undefined) {
     this.env = env
     this.host = env.node
@@ -81,7 +84,7 @@ export class RealProcess implements RealHalf, Caller {
     this.ended = this.run(predecessor).catch((error: unknown) => this.session.fail(error))
   }
 
-  /** Of the system. */
+  /** The operating system's process groups that belong to this process. */
   get groups(): ReadonlySet<number> {
     return this.group?.groups ?? new Set()
   }
@@ -110,7 +113,7 @@ export class RealProcess implements RealHalf, Caller {
   accept(socket: Socket, destination: Destination): void {
     if (!this.isRunning) return reset(socket.on('error', () => {}))
     this.sockets.add(socket.on('close', () => this.sockets.delete(socket)))
-    // MySQL's server speaks first.
+    // MySQL's server speaks first, so there are no first bytes in which to look for TLS.
     if ('protocol' in destination && destination.protocol === 'mysql') this.serve(socket, destination)
     else this.machine.authority.unwrap(socket, 'localhost', plain => this.serve(plain, destination))
   }

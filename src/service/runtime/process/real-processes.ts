@@ -1,4 +1,7 @@
-/** The real half of the runtime for a `command`: for each machine its ports, its folder and its current process. */
+/**
+ * Implements the real half of the runtime for a service with a `command`. For each simulated machine it sets up ports
+ * and a folder, and starts a real process whenever the simulation starts the machine's simulated process.
+ */
 import type { Socket } from 'node:net'
 import type { Outside } from '../../../../workloads/outside.ts'
 import { LOOPBACK } from '../../../backend/served/broker-port.ts'
@@ -30,7 +33,7 @@ import { projectSecrets } from './secrets/project-secrets.ts'
 export interface RealProcessesOptions {
   readonly definition: ServiceDefinition
   readonly programs: readonly Program[]
-  /** That of the file with the definition. */
+  /** The folder of the file with the definition. */
   readonly folder: string
   readonly brokers: readonly { readonly nodeId: number; readonly host: string }[]
   readonly network: NetworkChoice
@@ -137,7 +140,7 @@ class Instances implements RealProcesses {
   private destinationOf(protocol: PortProtocol, address: Address): Destination {
     if (protocol === 'http') return { origin: `http://${addressText(address)}` }
     if (protocol !== 'kafka') return { protocol, peer: protocol }
-    // Such an address only serves the bootstrap, so any broker that is up will do.
+    // A Kafka address that the service has chosen only serves the bootstrap, so any broker that is up will do.
     const { brokers } = this.options
     return { protocol, peer: (brokers.find(({ host }) => this.session.accepts(host, BROKER_PORT)) ?? brokers[0]!).host }
   }
@@ -146,11 +149,11 @@ class Instances implements RealProcesses {
     if ('origin' in destination) return true
     const { protocol, peer } = destination
     if (protocol === 'kafka') return this.session.accepts(peer, BROKER_PORT)
-    // A connection to a database that the definition lacks is accepted, in order to tell the user of it.
+    // A connection to a database that the definition lacks is accepted, so that the user can be told about it.
     return this.options.definition[protocol] === undefined || this.session.accepts(peer, DATABASES[protocol].port)
   }
 
-  /** Instances take turns, as behind a load balancer. */
+  /** Connects to an instance of the program with this host name. Instances take turns, as behind a load balancer. */
   private connectToProgram({ host: name, port }: Address): Promise<Socket> | undefined {
     const { hosts = [] } = this.options.programs.find(program => program.name === name) ?? {}
     const all = hosts.map(host => this.instances.get(host)!)

@@ -1,6 +1,7 @@
 /**
- * Replaces the addresses in a service's variables by placeholders for those of the trial. Libraries that read `.env`
- * leave a variable alone that is set already, so the service does not reach the systems that its files name.
+ * Replaces the addresses in a service's environment variables by placeholders for the trial's addresses, such as
+ * `{postgres.host}`. Libraries that read `.env` do not override a variable that is already set, so the service does not
+ * reach the real systems that its files name.
  */
 import { BROKER_PORT } from '../../../config/cluster.ts'
 import { includesAddress } from '../../definition/isolation.ts'
@@ -36,23 +37,23 @@ const NAMES: readonly (readonly [RegExp, Target])[] = [
   [/REDIS|VALKEY/i, 'redis'],
   [/^(?!.*(?:REGISTRY|CONNECT_|ZOOKEEPER|_UI|REST)).*(?:KAFKA|BOOTSTRAP)/i, 'kafka'],
 ]
-/** Servers that a trial does not have. */
+/** The URL schemes of servers that a trial does not simulate. */
 const OTHER_SCHEME = /^(?:amqps?|nats|mqtts?|smtps?|sqlserver|mssql|oracle|clickhouse|cassandra|neo4j|bolt|wss?)\b/i
 
 const firstOf = (table: typeof NAMES, text: string): Target | undefined =>
   table.find(([pattern]) => pattern.test(text))?.[1]
 
 export interface RedirectOptions {
-  /** What `DB_HOST` stands for. */
+  /** The database that a generic name such as `DB_HOST` stands for. */
   readonly database: DatabaseName | undefined
   readonly ports: Readonly<Record<number, PortProtocol>>
   /** @returns the placeholder for a host that speaks HTTP */
   readonly origin: (origin: string) => string
-  /** Their addresses stay as they are. */
+  /** The real servers whose addresses stay as they are. */
   readonly passThrough?: readonly Address[]
-  /** A namespace refuses the servers that a trial does not have, and reports their addresses. */
+  /** With isolation, addresses of unsupported servers stay, because the namespace refuses and reports them. */
   readonly isIsolated?: boolean
-  /** URLs lead to the `database` of the program: in production, two servers may each have a database of one name. */
+  /** Whether URLs must name the program's `database`. In production, two servers may have databases of one name. */
   readonly hasOwnDatabase?: boolean
 }
 
@@ -68,14 +69,18 @@ export function redirected(variables: Variables, options: RedirectOptions): Vari
   return changed
 }
 
-/** The trial's proxy must get all calls, and its PostgreSQL has no TLS. */
+/**
+ * An `envFile` cannot override these variables: the trial's proxy must get all calls, and its PostgreSQL has no TLS.
+ */
 const HOW_TO_CONNECT = /^(?:no_proxy|PGSSLMODE)$/i
-/** The usual variables that hold an address or a path of the trial. */
+/**
+ * Matches the values of those default variables (see `usual-variables.ts`) that hold an address or path of the trial.
+ */
 const ADDRESS = /\{(?:kafka|registry|proxy|port|postgres|mysql|mongodb|redis|disk|trust)(?:\.(?:host|port|jdbc|pem))?\}/
 
 /**
- * The variables of an `envFile`, with the trial's addresses. A usual variable keeps its value if the file has an empty
- * one, or an address in a form that is not known here and may lead to a real server.
+ * Returns the variables of an `envFile` that may override the trial's defaults (`usual`), with the trial's addresses. A
+ * default stays if the file's value is empty, or is an address in an unknown form, which may lead to a real server.
  */
 export function overUsual(variables: Variables, usual: Variables, options: RedirectOptions): Variables {
   const known = redirected(variables, { ...options, passThrough: [] })
@@ -156,7 +161,7 @@ function queryOf(query = '', needed?: string): string {
   return options.length === 0 ? '' : `?${options.join('&')}`
 }
 
-/** `ORDERS_DB_HOST`, with `ORDERS_DB_PORT` beside it. */
+/** Redirects a host variable such as `ORDERS_DB_HOST`, together with its port variable `ORDERS_DB_PORT`. */
 function redirectedHost(name: string, variables: Variables, options: RedirectOptions): Variables {
   const [, prefix] = HOST_NAME.exec(name) ?? []
   if (!prefix) return {}

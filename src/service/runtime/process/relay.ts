@@ -1,4 +1,7 @@
-/** Carries one TCP connection of a real process into the simulation and back, past the gate that may hold a message. */
+/**
+ * Relays one TCP connection of a real process to a simulated broker or database, and back. Each message passes a gate,
+ * which may hold it back while a fault is injected. Logins are removed before anything is recorded.
+ */
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { withoutTls } from '../../databases/mysql/packets.ts'
@@ -12,20 +15,20 @@ export interface Caller {
   readonly host: string
   readonly session: LiveSession
   readonly secrets: ProjectSecrets
-  /** No-op once the simulated process has ended. */
+  /** Records an event and passes it to the simulation. It does nothing once the simulated process has ended. */
   enter(event: ProcessEvent): void
   /** Adds a line of the harness to the output of the process. */
   tell(text: string): void
 }
 
-interface Step {
+interface LaneStep {
   readonly gate?: () => Hold
   readonly pass: () => void
 }
 
-/** One direction. Its steps run in order, and never within an event of the simulation. */
+/** Queues one direction of the connection. Its steps run in order, and never within an event of the simulation. */
 class Lane {
-  private readonly steps: Step[] = []
+  private readonly steps: LaneStep[] = []
   private readonly onError: (error: unknown) => void
   private isRunning = false
 
@@ -33,7 +36,7 @@ class Lane {
     this.onError = onError
   }
 
-  add(step: Step): void {
+  add(step: LaneStep): void {
     this.steps.push(step)
     if (this.isRunning) return
     this.isRunning = true
@@ -82,7 +85,7 @@ export class Relay {
       tell: text => caller.tell(text),
       end: () => socket.pause().destroySoon(),
     })
-    // Not at once: the simulation may end the connection before its process knows this relay.
+    // The event is queued, or the simulation could end the connection before the process knows this relay.
     this.requests.add({ pass: () => caller.enter({ kind: 'open', id, protocol, peer }) })
     socket.on('error', () => {})
     socket.on('data', chunk => {
@@ -108,7 +111,7 @@ export class Relay {
 
   write(bytes: Uint8Array): void {
     if (this.socket.destroyed) return
-    // The simulation may use its buffer again.
+    // The bytes are copied, because the simulation may reuse its buffer.
     const copy = this.awaitsGreeting ? withoutTls(bytes) : new Uint8Array(bytes)
     this.awaitsGreeting = false
     this.responses.add({ gate: () => this.gateResponse(copy), pass: () => void this.socket.write(copy) })

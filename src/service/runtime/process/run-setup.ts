@@ -1,4 +1,7 @@
-/** Runs the commands of `setup` as real processes, and leads their connections to the databases of the trial. */
+/**
+ * Runs the `setup` commands of a service's definition, such as its migrations, as real processes. Their connections are
+ * routed to the trial's databases, and their connections to Kafka and HTTP hosts are refused.
+ */
 import type { Socket } from 'node:net'
 import { type CommandOptions, Processes, type ProcessGroup } from '../../../backend/processes/process-group.ts'
 import { SERVER_WAITS } from '../../../base/server-waits.ts'
@@ -22,7 +25,7 @@ import { type ProjectSecrets, projectSecrets } from './secrets/project-secrets.t
 type Sessions = ReadonlyMap<string, SetupSession>
 
 const LONGEST_MS = 600_000
-/** Clients of Kafka may retry for ever. A program that only loads one goes on with its work. */
+/** A command that has tried Kafka is killed after this much inactivity, because Kafka clients may retry forever. */
 const LONGEST_AFTER_KAFKA_MS = 20_000
 const IDLE_MS = 2_000
 const TICK_MS = 2
@@ -99,13 +102,13 @@ export async function runSetup(
   }
 }
 
-/** Runs one command at a time. */
+/** Runs one setup command at a time, and relays its connections to the databases. */
 class SetupCommands implements Client {
   private readonly sessions: Sessions
   private readonly authority: Authority
   private readonly secrets: ProjectSecrets
   private readonly relays = new Set<Relay>()
-  /** The trial's own remarks on the present command. */
+  /** The harness's remarks on the current command, which are shown if the command fails. */
   private readonly notes = new Set<string>()
   /** The databases that a command has connected to, and that the definition lacks. */
   private readonly missing = new Set<DatabaseName>()
@@ -160,7 +163,7 @@ class SetupCommands implements Client {
     if (this.failure !== undefined) throw this.failure
     if (reason === 'exit code 0') return [...lines, ...(this.ids > connections ? [] : [NO_CONNECTION])]
     const notes = masked([...this.notes, ...(error === undefined ? [] : [`${error.message}: ${error.hint ?? ''}`])])
-    // The calls of a stack would push out the line that says what happened.
+    // Stack frames are left out, because they would push out the line that says what happened.
     const last = lines.filter(line => !/^\s+at |^\s*$/.test(line)).slice(-SHOWN_LINES)
     const hint = [...notes, last.length === 0 ? 'it wrote nothing' : 'its last lines:', ...last].join('\n')
     const failure = new TrialError('config', `the setup command \`${command}\` ${overdue ?? `failed: ${reason}`}`, hint)
@@ -184,7 +187,7 @@ class SetupCommands implements Client {
       this.missing.add(protocol)
       return refuse(`its connection to ${DATABASES[protocol].title} was refused: add \`${protocol}: true\``)
     }
-    // MySQL's server speaks first.
+    // MySQL's server speaks first, so there are no first bytes in which to look for TLS.
     if (protocol === 'mysql') this.serve(socket, protocol)
     else this.authority.unwrap(socket, 'localhost', plain => this.serve(plain, protocol))
   }

@@ -6,12 +6,12 @@ import type { InstanceNetwork } from './network/network.ts'
 import type { Caller } from './relay.ts'
 import { maskedCall } from './secrets/masked-call.ts'
 
-/** Stands for the port in the variable PORT, which differs between instances and runs. */
+/** This port number stands for the port in the variable PORT, which differs between instances and runs. */
 export const OWN_PORT = 80
 const PROBE_EVERY_MS = 100
-/** They describe how the body was sent. */
+/** These headers are not recorded, because they only describe how the body was transferred. */
 const FRAMING = ['transfer-encoding', 'content-length', 'connection', 'keep-alive']
-/** They name the resource, as the body does, and a later step may need them. */
+/** These headers stay readable, because they identify the resource, and a later request may need them. */
 const OF_RESOURCE = ['location', 'content-location', 'etag']
 
 export class ServedRequests {
@@ -34,7 +34,7 @@ export class ServedRequests {
   }
 
   send(id: number, port: number, request: Uint8Array): void {
-    // The simulation may use its buffer again.
+    // The bytes are copied, because the simulation may reuse its buffer.
     const bytes = Buffer.from(request)
     const connected = this.connect(port)
     this.sockets.set(id, connected)
@@ -75,7 +75,7 @@ export class ServedRequests {
     })
   }
 
-  /** The response without secrets, in base64. A body that was cut off stays shorter than its length. */
+  /** Returns the masked response in base64. A body that was cut off stays shorter than its `content-length`. */
   private recorded({ status, headers, body, isComplete }: ResponseMessage): string {
     const kept = Object.fromEntries(Object.entries(headers).filter(([name]) => !FRAMING.includes(name)))
     const sent = { method: '', url: '', headers: kept, bytes: Buffer.from(body), body }

@@ -1,4 +1,7 @@
-/** The settings with which a cluster keeps real processes waiting as little as Kafka allows. */
+/**
+ * Defines the broker settings for trials with real processes. These trials run in real time, so the settings keep
+ * elections, rebalances and fetches as short as Kafka allows.
+ */
 import type { ServerConfig } from '../../../config/cluster.ts'
 
 export const COMMAND_SERVER: Partial<ServerConfig> = {
@@ -18,7 +21,7 @@ export const COMMAND_SERVER_WITH_ZOOKEEPER: Partial<ServerConfig> = {
 }
 
 /**
- * A fetch is parked for at most this long. Some clients join a group again only when their fetches have ended, and
- * most fetch a new partition only then.
+ * A broker holds a fetch for at most this long. Some clients rejoin a group only when their fetches have ended, and
+ * most clients fetch from a new partition only then.
  */
 export const MAX_FETCH_WAIT_MS = 250

@@ -1,4 +1,7 @@
-/** The variables that every real process gets, with placeholders: those of frameworks, and those that services read. */
+/**
+ * Lists the environment variables that real processes get by default, so that frameworks and services find the trial's
+ * brokers, databases and proxy. Values contain placeholders such as `{kafka}`, which `launch.ts` fills in.
+ */
 import type { ServiceDefinition } from '../../definition/definition.ts'
 import { hasRegistry } from '../../registry/addresses.ts'
 import { TRUST_STORE_PASSWORD } from './certificates.ts'
@@ -8,7 +11,7 @@ export type Variables = Readonly<Record<string, string>>
 const all = (names: string, value: string): Variables =>
   Object.fromEntries(names.split(/\s+/).map(name => [name, value]))
 
-/** `DB_HOST`, `DB_PORT` and so on. */
+/** Builds variables such as `DB_HOST` and `DB_PORT` for each of the prefixes. */
 function parts(prefixes: string, database: string): Variables {
   const suffixes = { host: 'HOST', port: 'PORT', user: 'USER USERNAME', password: 'PASSWORD' }
   return Object.fromEntries(
@@ -20,7 +23,9 @@ function parts(prefixes: string, database: string): Variables {
   )
 }
 
-/** What programs need to run at all. Other variables of the user's shell may lead to real systems. */
+/**
+ * Only these variables are inherited from the user's shell. Programs need them, and others may lead to real systems.
+ */
 const INHERITED =
   /^(?:PATH|HOME|USER|LOGNAME|SHELL|TMPDIR|TZ|LANG|LC_\w+|(?:DY)?LD_LIBRARY_PATH|XDG_\w+_HOME|JAVA_(?:HOME|OPTS)|JDK_JAVA_OPTIONS|CLASSPATH|(?:MAVEN|GRADLE)_(?:HOME|USER_HOME|OPTS)|VIRTUAL_ENV|PYTHON(?:PATH|HOME)|PYENV_(?:ROOT|VERSION)|CONDA_PREFIX|GO(?:ROOT|PATH|CACHE|MODCACHE|FLAGS|TOOLCHAIN)|NODE_PATH|DOTNET_ROOT|(?:CARGO|RUSTUP|GEM)_HOME|GEM_PATH|(?:ASDF|MISE)_(?:DATA_)?DIR)$/
 
@@ -40,7 +45,7 @@ const OWN = {
   ...all('PORT SERVER_PORT QUARKUS_HTTP_PORT MICRONAUT_SERVER_PORT', '{port}'),
   ...all('SERVER_ADDRESS QUARKUS_HTTP_HOST MICRONAUT_SERVER_HOST', '127.0.0.1'),
   ...all('SPRING_KAFKA_STREAMS_STATE_DIR KAFKA_STREAMS_STATE_DIR', '{disk}'),
-  // These would start containers, and take their addresses instead.
+  // These framework features would start containers, and connect to those instead of the trial.
   ...all('SPRING_DOCKER_COMPOSE_ENABLED QUARKUS_DEVSERVICES_ENABLED', 'false'),
   PYTHONUNBUFFERED: '1',
 }
@@ -52,18 +57,18 @@ const PROXY = {
 
 const JVM_OPTIONS = [
   '-XX:+IgnoreUnrecognizedVMOptions',
-  // It makes the serial collector the default. With UseSerialGC, a JVM whose user names another would not start.
+  // This makes the serial collector the default. UseSerialGC would stop a JVM whose user names another collector.
   '-XX:+NeverActAsServerClassMachine',
   '-XX:TieredStopAtLevel=1',
   '-XX:-UsePerfData',
-  // Kafka Streams keeps its state there by default.
+  // Kafka Streams keeps its state in the temporary folder by default, and instances must not share it.
   '-Djava.io.tmpdir="{disk}"',
   ...['http', 'https'].flatMap(scheme => [`-D${scheme}.proxyHost={proxy.host}`, `-D${scheme}.proxyPort={proxy.port}`]),
   '-Djavax.net.ssl.trustStore="{trust.jks}"',
   `-Djavax.net.ssl.trustStorePassword=${TRUST_STORE_PASSWORD}`,
 ]
 
-/** Also without the store in the definition: its port then refuses, where the default would be the user's own. */
+/** These are set even if the definition lacks the database, since a framework's default would be the user's server. */
 const REDIS_OF_FRAMEWORKS = {
   ...all('SPRING_DATA_REDIS_URL SPRING_REDIS_URL QUARKUS_REDIS_HOSTS', '{redis}'),
   ...parts('SPRING_DATA_REDIS_ SPRING_REDIS_', 'redis'),
@@ -130,6 +135,6 @@ export const usualVariables = (definition: ServiceDefinition): Variables => ({
   ...(hasRegistry(definition) && REGISTRY),
 })
 
-/** The user's options come last, and win. So do those of the command. */
+/** Builds JAVA_TOOL_OPTIONS. The user's options come last and so take precedence, as do those on the command line. */
 export const jvmOptions = (own: string | undefined, direct: readonly string[]): string =>
   [...JVM_OPTIONS, `-Dhttp.nonProxyHosts=${direct.join('|')}`, own ?? []].flat().join(' ')

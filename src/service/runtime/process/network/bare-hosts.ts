@@ -1,6 +1,7 @@
 /**
- * A variable such as REDIS_HOST has a host without a port, and the service may add a port of its own. Without
- * isolation, 127.0.0.1 would then lead to the user's server. Beside such a server, these variables get another host.
+ * Protects the user's local servers from a service that runs without network isolation. A variable such as REDIS_HOST
+ * holds a host without a port (a bare host), and the service may add a hard-coded port, so that 127.0.0.1 would lead to
+ * the user's server. If such a server is running, these variables get another host.
  */
 import { basename } from 'node:path'
 import { problemWith } from '../../../../backend/served/free-ports.ts'
@@ -10,9 +11,9 @@ import type { ProjectText } from './project-texts.ts'
 import type { LocalServer } from './real-servers.ts'
 import { usualPorts } from './usual-addresses.ts'
 
-/** Linux has all of 127.0.0.0/8. The trial listens there too, and a server that is bound to 127.0.0.1 does not. */
+/** On Linux all of 127.0.0.0/8 is loopback. The trial listens here too, but a server bound to 127.0.0.1 does not. */
 export const SECOND_LOOPBACK = '127.0.0.2'
-/** It never resolves (RFC 2606), and it explains itself in the error of a driver. */
+/** This host name never resolves (RFC 2606), and explains itself in the error message of a driver. */
 export const NO_HOST = 'withheld-by-kafka-trial.invalid'
 
 const HOST_PLACEHOLDER = /\{(\w+)\.host\}/g
@@ -22,10 +23,11 @@ export class BareHosts {
   private readonly texts: readonly ProjectText[]
   private readonly servers: readonly (LocalServer & { readonly isAvoidable: boolean })[]
 
+  /** Tests for each of the user's servers whether `SECOND_LOOPBACK` avoids it. */
   static async beside(all: readonly LocalServer[], program: ProgramDefinition, texts: readonly ProjectText[]) {
     const servers = []
     for (const server of all) {
-      // Only Linux refuses to bind an address when another program listens on all addresses.
+      // The test needs Linux, which alone refuses to bind an address when another program listens on all addresses.
       const isAvoidable = process.platform === 'linux' && !(await problemWith(server.port, SECOND_LOOPBACK))
       servers.push({ ...server, isAvoidable })
     }
@@ -70,14 +72,14 @@ export class BareHosts {
     })
   }
 
-  /** Whether the project shows that the service takes the variable `port` wherever it takes `host`. */
+  /** Whether the project's files show that the service reads the variable `port` wherever it reads `host`. */
   private readsBoth(host: string, port: string): boolean {
     const pattern = (before: string, name: string, flags = ''): RegExp =>
       new RegExp(`${before}${name.replace(/\W/g, '\\$&')}\\b`, flags)
     const command = this.program.command?.join(' ') ?? ''
     const mayRun = (file: string): boolean => !file.endsWith('.sh') || command.includes(basename(file))
     const code = this.texts.filter(({ kind, file }) => kind !== 'env' && mayRun(file)).map(({ text }) => text)
-    // As a string, as `${NAME}` or as `env.NAME`. A constant of the same name is no variable.
+    // A variable is read as a string, as `${NAME}` or as `env.NAME`. A constant of the same name does not count.
     const reads = (name: string): RegExp => pattern(String.raw`(?:["'$]|\$\{|env\.)`, name)
     const readers = code.filter(text => reads(host).test(text))
     if (readers.length > 0) return readers.every(text => reads(port).test(text))

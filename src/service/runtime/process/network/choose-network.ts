@@ -1,4 +1,7 @@
-/** Decides, before any process starts, whether a service is isolated, and what protects the user's servers if not. */
+/**
+ * Decides, before any real process starts, whether a service runs in isolated network namespaces. Without isolation it
+ * looks for the user's own servers that the service could reach, and warns of them or refuses to start.
+ */
 import type { NetworkKind } from '../../../../plan/sweep/sweep.ts'
 import { masked } from '../../../../base/secrets/secrets.ts'
 import { TrialError } from '../../../../base/trial-error.ts'
@@ -18,11 +21,11 @@ import type { Switches } from '../../../../config/switches.ts'
 
 export interface NetworkChoice {
   readonly kind: NetworkKind
-  /** An open network has brokers or databases of the user on this machine. */
+  /** Whether the network is not isolated, and this machine runs brokers or databases of the user. */
   readonly reachesServers?: boolean
   /** Default ports on which the trial listens, so that no real server can. */
   readonly heldPorts: readonly number[]
-  /** By the name of the program. */
+  /** The replacements for host variables, by the name of the program. */
   readonly bareHosts: ReadonlyMap<string, BareHosts>
 }
 
@@ -33,7 +36,7 @@ interface Service {
   readonly setup?: { allow(allowsRealServers: boolean): void } | undefined
 }
 
-/** Nothing was started, because the service could reach these servers. */
+/** This error says that nothing was started, because the service could reach these real servers. */
 export class RealServersError extends TrialError {
   constructor(service: string, servers: readonly string[]) {
     super(

@@ -10,7 +10,7 @@ import type { ServiceDefinition } from '../../../definition/definition.ts'
 import { DATABASE_NAMES, DATABASES } from '../databases.ts'
 import { reset } from '../relay.ts'
 
-/** It can enter the folders of the servers anyway, and is the default user of a container. */
+/** Root is admitted, because it can read the servers' folders anyway, and is the default user of a container. */
 const ROOT = 0
 const MAX_SILENCE_MS = 1_000
 
@@ -37,7 +37,7 @@ export function admitUser(
   return false
 }
 
-/** For a service without isolation. */
+/** Warns that other users can log in, if a service without isolation runs where a client's user cannot be checked. */
 export async function accessWarnings(definition: ServiceDefinition): Promise<readonly string[]> {
   const titles = DATABASE_NAMES.filter(name => definition[name] !== undefined).map(name => DATABASES[name].title)
   if (titles.length === 0 || (await knowsPeers())) return []

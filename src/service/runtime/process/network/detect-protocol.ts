@@ -1,4 +1,7 @@
-/** Tells from the first bytes of a client which server it expects. MySQL cannot be told so: its server speaks first. */
+/**
+ * Detects the protocol of a connection from the first bytes that a real process sends, so that the connection can be
+ * routed to the right simulated server. MySQL cannot be detected this way, because its server speaks first.
+ */
 import type { Socket } from 'node:net'
 import type { PortProtocol } from '../../../definition/definition.ts'
 
@@ -7,7 +10,7 @@ export type DetectedProtocol = PortProtocol | 'unknown'
 /** SSLRequest, GSSENCRequest and CancelRequest have this in place of a major version. */
 const POSTGRES_REQUEST = 1234
 const POSTGRES_VERSION = 3
-/** OP_QUERY and OP_MSG. */
+/** The opcodes OP_QUERY and OP_MSG. */
 const MONGODB_OPERATIONS = [2004, 2013]
 const KAFKA = { maxApiKey: 127, maxVersion: 31, headerBytes: 14 }
 
@@ -24,14 +27,14 @@ export function protocolOf(head: Buffer): DetectedProtocol | undefined {
   if (head.length < KAFKA.headerBytes) return undefined
   if (head.readUInt32LE(8) === 0 && MONGODB_OPERATIONS.includes(head.readUInt16LE(12))) return 'mongodb'
   const [size, apiKey, version] = [head.readUInt32BE(0), head.readUInt16BE(4), head.readUInt16BE(6)]
-  // A startup message begins like a Metadata request, but has the name of a parameter in place of the correlation id.
+  // PostgreSQL's startup message begins like Kafka's Metadata request, but has a name in place of the correlation id.
   if (apiKey === POSTGRES_VERSION && /^[a-z_]{4}/i.test(text.slice(8))) return 'postgres'
   const clientIdBytes = head.readInt16BE(12)
   const isKafka = head[0] === 0 && apiKey <= KAFKA.maxApiKey && version <= KAFKA.maxVersion
   return isKafka && clientIdBytes >= -1 && clientIdBytes < size ? 'kafka' : 'unknown'
 }
 
-/** Calls `use` once the protocol is known. The bytes that were read for this are read from the socket again. */
+/** Calls `use` once the protocol is known. The inspected bytes are put back, so that `use` can read them too. */
 export function detectProtocol(socket: Socket, use: (protocol: DetectedProtocol) => void): void {
   let head = Buffer.alloc(0)
   const read = (chunk: Buffer): void => {

@@ -1,10 +1,13 @@
-/** Ports that stand in the code of a service, such as 9092 of `localhost`. All instances share them. */
+/**
+ * Listens on ports that are hard-coded in a service, such as `localhost:9092`, when the service is not isolated. All
+ * instances share these ports, so this file also finds out which process has opened a connection.
+ */
 import { readdirSync, readlinkSync } from 'node:fs'
 import { createServer, type Server, type Socket } from 'node:net'
 import { processesOf } from '../../../../backend/processes/process-table.ts'
 import { peerOf } from '../../../../backend/processes/socket-peers.ts'
 
-/** The machine has no IPv6. */
+/** These error codes mean that the machine has no IPv6. */
 const NO_ADDRESS = ['EADDRNOTAVAIL', 'EAFNOSUPPORT']
 
 /** Only Linux tells which process has the other end of a connection. */
@@ -34,7 +37,7 @@ export class FixedPorts {
     for (const server of this.servers.splice(0)) server.close()
   }
 
-  /** Which of the candidates has the other end of the connection. */
+  /** Finds the candidate whose process groups hold the other end of the connection. */
   static ownerOf<T extends { readonly groups: ReadonlySet<number> }>(
     socket: Socket,
     candidates: readonly T[],
@@ -48,7 +51,7 @@ export class FixedPorts {
   }
 }
 
-/** Processes and their files come and go. */
+/** Ignores errors, because a process or its files may vanish while /proc is being read. */
 function attempt<T>(read: () => T): T | undefined {
   try {
     return read()

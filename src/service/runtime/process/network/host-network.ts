@@ -1,4 +1,7 @@
-/** Without isolation, instances share the network of this machine. Each gets free ports of its own on loopback. */
+/**
+ * Connects real processes to the trial when they are not isolated and share the network of this machine. Each instance
+ * gets its own free loopback ports, which lead to the simulated brokers, databases and HTTP hosts.
+ */
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { knowsPeers } from '../../../../backend/processes/socket-peers.ts'
@@ -27,7 +30,7 @@ export class HostNetwork implements Network {
   private readonly addresses: readonly string[]
   private readonly fixedPorts = new FixedPorts()
   private readonly listeners: BrokerPort[] = []
-  /** Also those on which the harness does not listen. */
+  /** The ports that a new instance must not get, including some on which the harness does not listen. */
   private readonly taken = [...usualPorts().keys()]
   private readonly refused = new Map<number, RefusedConnection>()
   private checksUsers = true
@@ -97,7 +100,7 @@ export class HostNetwork implements Network {
     return this.hosts.flatMap(host => this.context.processOn(host) ?? [])
   }
 
-  /** Every connection passes here, whatever its port is. */
+  /** Hands a connection to its process, after checking the user if it is for a database. All ports lead here. */
   private admit(process: Client | undefined, socket: Socket, destination: Destination): void {
     const isDatabase = 'protocol' in destination && destination.protocol !== 'kafka'
     const isChecked = this.checksUsers && isDatabase && process?.isRunning === true
@@ -111,7 +114,10 @@ export class HostNetwork implements Network {
     this.admit(process, socket, this.context.destinationOf(protocol, { host: 'localhost', port }))
   }
 
-  /** Another program of the user may expect its own server there. Its data must not end up in a trial. */
+  /**
+   * Accepts a connection to a default port that the trial occupies. Another program of the user may expect its own
+   * server there, and that program's data must not end up in a trial.
+   */
   private acceptHeld(socket: Socket, port: number): void {
     const [address, protocol] = [{ host: 'localhost', port }, DEFAULT_PORTS.get(port)!]
     const process = knowsCallers() ? FixedPorts.ownerOf(socket, this.running) : undefined

@@ -21,10 +21,10 @@ import { type Client, deliver, type InstanceNetwork, type Network, type NetworkC
 import { connectTo, joinSockets } from './sockets.ts'
 import { databaseSockets, SOCKET_FOLDERS, usualPorts } from './usual-addresses.ts'
 
-/** Every port of a namespace is free. Services rarely choose one of these for themselves. */
+/** The first port that instances get. Every port of a namespace is free, and services rarely choose this range. */
 const FIRST_PORT = 21_301
 const HTTP_PORTS = [80, 443]
-/** A client of a setup command that sends nothing for so long is taken to wait for the greeting of MySQL. */
+/** If a client of a setup command sends nothing for this long, it is assumed to wait for the greeting of MySQL. */
 const SILENCE_MS = { withMysql: 1_500, otherwise: 10_000 }
 
 let pool: NamespacePool | undefined
@@ -32,7 +32,7 @@ export const namespaces = (): NamespacePool =>
   (pool ??= new NamespacePool({ redirectedPorts: [...usualPorts().keys()], hiddenFolders: SOCKET_FOLDERS }))
 
 let poolOfSetup: NamespacePool | undefined
-/** There every port of `localhost` is redirected, too: the files of a migration tool may name any. */
+/** The namespaces for `setup` commands redirect every port of `localhost`, since a migration tool may use any port. */
 export const namespacesOfSetup = (): NamespacePool =>
   (poolOfSetup ??= new NamespacePool({ redirectedPorts: 'all', hiddenFolders: SOCKET_FOLDERS }))
 
@@ -57,9 +57,11 @@ export class IsolatedNetwork implements Network {
   private readonly passThrough: readonly Address[]
   private readonly taken: Namespace[] = []
   private readonly sockets = new Set<Socket>()
-  /** The ports that the harness has chosen, of all instances. */
+  /** The ports that the harness has chosen, for all instances together. */
   private readonly assigned = new Set<number>()
-  /** By address: null once a connection to it has reached a server. */
+  /**
+   * The refused connections by address. An entry becomes null once a connection to that address has reached a server.
+   */
   private readonly refused = new Map<string, RefusedConnection | null>()
 
   constructor(context: NetworkContext, isSetup = false) {
@@ -86,7 +88,7 @@ export class IsolatedNetwork implements Network {
         const route = (): void => this.route(socket, address, { program, process, namespace })
         if (destination !== undefined) deliver(process, socket, destination)
         else if (!this.isSetup || address.host !== 'localhost' || fixed.includes(address.port)) route()
-        // A build tool may have started a daemon of its own.
+        // A build tool may have started a daemon inside the namespace, so that is tried first.
         else namespace.connect(address.port).then(inner => joinSockets(socket, Promise.resolve(inner)), route)
       },
     }
@@ -104,9 +106,9 @@ export class IsolatedNetwork implements Network {
       },
       wrapper: cwd =>
         namespace.wrapper(cwd, [...new Set([...boundSocketPaths(), ...databaseSockets()])]).catch(rethrow),
-      // A service that takes its port from a variable listens at `own`, whatever its callers think.
+      // A service that takes its port from a variable listens at `own`, whichever port its callers use.
       connect: port => {
-        // If this is refused, it is no attempt of the service to reach a server.
+        // If this connection is refused, it must not be reported as an attempt of the service to reach a server.
         this.assigned.add(port)
         return namespace.connect(fixed.includes(port) ? own : port).catch(() => namespace.connect(own))
       },
@@ -124,7 +126,7 @@ export class IsolatedNetwork implements Network {
     return all
   }
 
-  /** The ports that need a listener inside. The service cannot listen on these, so they are as few as possible. */
+  /** Lists the ports that need a listener in the namespace. The service cannot use them, so they are kept few. */
   private fixedPorts({ definition }: Program, acceptsAnyPort: boolean): readonly number[] {
     const listed = [
       ...Object.keys(definition.ports ?? {}).map(Number),

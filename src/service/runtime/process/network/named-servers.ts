@@ -1,6 +1,7 @@
 /**
- * Finds the addresses of servers in a project's text. It reads every format alike, with all profiles and defaults,
- * because nobody knows which of them a process will use. A needless find only makes the trial ask before it starts.
+ * Finds the addresses of servers in a project's files, to check what a service without isolation could reach. It reads
+ * every format alike, with all profiles and defaults, because it cannot know which of them a process will use. A false
+ * match at worst makes the trial ask for permission before it starts.
  */
 import { isIP } from 'node:net'
 import { isSecretName } from '../../../../base/secrets/env-file.ts'
@@ -12,12 +13,12 @@ import { usualPorts } from './usual-addresses.ts'
 export interface NamedServer {
   readonly host: string
   readonly port: number | undefined
-  /** Of a URL, in lower case. */
+  /** The scheme in lower case, if the address is a URL. */
   readonly scheme?: string
-  /** A value has the form of a host name, but may as well name a topic or a package. */
+  /** Whether the value only has the form of a host name, and may as well name a topic or a package. */
   readonly isGuess?: boolean
   readonly kind: ProjectText['kind']
-  /** `alembic.ini:3` */
+  /** The file and line, such as `alembic.ini:3`. */
   readonly place: string
 }
 
@@ -34,12 +35,12 @@ const PORT_SETTING = new RegExp(String.raw`port${ASSIGNS}["']?(?<port>\d{2,5})\b
 /** A whole value that is an IPv4 address or a name of at least three parts, whatever its key. */
 const HOST_VALUE =
   /(?:[=:,[]|^\s*-)[\s"'-]*(?<host>\d+(?:\.\d+){3}|(?:[a-z\d][a-z\d-]*\.){2,}[a-z]+)(?=["']?\s*(?:$|[,;#}\]]))/g
-/** The keywords of JSON Schema identify documents by URLs. */
+/** JSON Schema keywords such as `$id` use URLs as identifiers, which name no server. */
 const SCHEMA_KEYWORD = /\$(?:schema|id|ref)["']?\s*:\s*["']?[^\s"']+/g
 const HTTP_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 }
 
 export function namedServers({ file, kind, text }: ProjectText): readonly NamedServer[] {
-  // Properties escape colons, and JSON may escape slashes.
+  // Escapes are removed first: `.properties` files escape colons, and JSON may escape slashes.
   const lines = text
     .replace(/\\([:=/])/g, '$1')
     .replace(SCHEMA_KEYWORD, '')
@@ -74,7 +75,7 @@ function serversIn(line: string, isSource: boolean): readonly Omit<NamedServer, 
     .filter(({ assigns }) => !isSource || /["']$/.test(assigns!) || /["'`](?:\w+=\S+[ ;])*host=/i.test(rest))
     .map(({ host }) => ({ host: host!, port: undefined }))
   const ports = matches(PORT_SETTING, rest).map(({ port }) => ({ host: 'localhost', port: Number(port) }))
-  // A guess is looked up in DNS, where no secret may go.
+  // A guessed host is looked up in DNS, so a line that names a secret yields no guess.
   const mayGuess = !isSource && hosts.length === 0 && !rest.split(/[^\w.-]+/).some(isSecretName)
   const guesses = matches(HOST_VALUE, mayGuess ? rest : '').map(({ host }) => ({
     host: host!,

@@ -1,4 +1,7 @@
-/** Tells the user which connections were refused and which databases were not used, with the lines that change that. */
+/**
+ * Builds the network report of a sweep of real processes. It tells the user which connections were refused and which
+ * databases were not used, and what to add to the definition to change that.
+ */
 import type { NetworkKind, NetworkReport, RefusedConnection, RefusedUser } from '../../../../plan/sweep/sweep.ts'
 import { masked } from '../../../../base/secrets/secrets.ts'
 import type { ServiceDefinition } from '../../../definition/definition.ts'
@@ -62,7 +65,7 @@ function refusalText({ host, port, protocol }: RefusedConnection, definition: Se
   }
   const other = OTHER_PROTOCOLS.get(port)
   if (other !== undefined) return `${refused}, because a trial has no ${other}. ${toReal}`
-  // At other hosts, every protocol of a trial except MySQL's would have been detected.
+  // At other hosts, every supported protocol except MySQL's would have been detected from its first bytes.
   const likely = host === 'localhost' ? 'http' : 'mysql'
   return `${refused}. If the trial has such a server, name it, as in \`ports: { ${port}: '${likely}' }\`. ${toReal}`
 }

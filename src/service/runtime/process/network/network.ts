@@ -1,4 +1,7 @@
-/** How the connections of real processes reach a trial: from a network namespace, or through this machine's ports. */
+/**
+ * Declares how the connections of real processes reach the trial's simulated servers, and assigns each instance its
+ * ports. `IsolatedNetwork` implements this with network namespaces, and `HostNetwork` with ports of this machine.
+ */
 import { mkdirSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
@@ -22,11 +25,11 @@ export interface NetworkContext {
   readonly authority: Authority
   /** The latest process of a simulated machine. */
   processOn(host: string): Client | undefined
-  /** The server of the trial that stands in for one at this address. */
+  /** Returns the simulated server that replaces the real server at this address. */
   destinationOf(protocol: PortProtocol, address: Address): Destination
   /** @returns undefined if no program of the trial has this host name */
   connectToProgram(address: Address): Promise<Socket> | undefined
-  /** A database has refused a connection of this user. */
+  /** Reports that a database has refused a connection of this operating-system user. */
   refusedUser(user: RefusedUser): void
   fail(error: unknown): void
 }
@@ -35,11 +38,11 @@ export interface NetworkContext {
 export interface InstanceNetwork {
   /** A port for each destination, in their order. They ascend, and `own` and `nowhere` lie between them. */
   readonly ports: readonly number[]
-  /** For the server of the service. */
+  /** The port for the service's own HTTP server. */
   readonly own: number
-  /** Nothing listens there. */
+  /** A port at which nothing listens. */
   readonly nowhere: number
-  /** The port of a destination that is down refuses connections. */
+  /** Opens and closes the ports, so that the port of a destination that is down refuses connections. */
   follow(isUp: (destination: Destination) => boolean): void
   /** Prepares the start of a process. @returns the words that go before its command */
   wrapper(cwd: string): Promise<readonly string[]>
@@ -55,14 +58,14 @@ export interface Network {
   close(): Promise<readonly RefusedConnection[]>
 }
 
-/** The two ports without a listener come before the last one, so that no other harness finds a free block there. */
+/** Assigns a block of ports. The two ports without a listener lie inside it, so no other harness finds a free block. */
 export const splitPorts = (block: readonly number[]): Pick<InstanceNetwork, 'ports' | 'own' | 'nowhere'> => ({
   ports: block.toSpliced(-3, 2),
   own: block.at(-3)!,
   nowhere: block.at(-2)!,
 })
 
-/** Gives an instance its ports and its folder. @param folder that of all instances */
+/** Gives an instance its ports and its folder, which is created inside `folder`. */
 export async function addInstance(
   all: Network,
   { program, host, origins }: { readonly program: Program; readonly host: string; readonly origins: readonly string[] },

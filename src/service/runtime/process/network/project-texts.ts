@@ -1,14 +1,17 @@
-/** The settings and sources of a project, for the checks that precede a run without isolation. */
+/**
+ * Reads the configuration and source files of a user's project. Before a run without network isolation, they are
+ * searched for real servers that the service could reach.
+ */
 import { basename, dirname, relative, resolve } from 'node:path'
 import { isEnvFile, isExampleFile } from '../../../../base/secrets/env-file.ts'
 import type { ProgramDefinition } from '../../../definition/definition.ts'
 import { entriesOf, listFiles, readText, repositoryOf, SOURCE } from '../../../project-files.ts'
 
 export interface ProjectText {
-  /** Relative to the folder of the definition. */
+  /** The path, relative to the folder of the definition. */
   readonly file: string
   readonly kind: 'env' | 'settings' | 'source'
-  /** Lines with nothing but a comment are empty. */
+  /** The content, in which lines with nothing but a comment are blanked. */
   readonly text: string
 }
 
@@ -29,7 +32,7 @@ export function projectTexts(program: ProgramDefinition, folder: string): readon
   const found = [...listFiles(cwd).filter(file => !TESTS.test(file)), ...envFilesAbove(cwd)].filter(
     file => !OF_OTHER_TOOLS.test(basename(file)) && !(isEnvFile(file) && isExampleFile(file)),
   )
-  // As in `--config=../shop.yml`.
+  // The command and its variables may name further files, as in `--config=../shop.yml`.
   const named = [...command, ...Object.values(env)].flatMap(word => word.split(/[\s=:,]/))
   return [...new Set([...found, ...named].map(file => resolve(cwd, file)))].flatMap(path => {
     const kind = kindOf(path)
@@ -38,7 +41,7 @@ export function projectTexts(program: ProgramDefinition, folder: string): readon
   })
 }
 
-/** python-dotenv and others search the folders above, too. */
+/** Lists the env files in the parent folders, because python-dotenv and other libraries search those too. */
 function envFilesAbove(cwd: string): readonly string[] {
   const files: string[] = []
   for (let [folder, top] = [cwd, repositoryOf(cwd)]; folder !== top;) {

@@ -18,7 +18,7 @@ const isLocal = (host: string): boolean => /^127\.|(?:^|\.)localhost$/.test(host
 /** The servers of this machine on the usual ports of Kafka and the databases, or on a port that the project names. */
 export async function localServers(named: readonly NamedServer[]): Promise<readonly LocalServer[]> {
   const ports = new Set(listeningPorts())
-  // Elsewhere the list depends on the output of netstat.
+  // On other systems the list depends on the output of netstat, so the default ports are also tested by binding them.
   if (process.platform !== 'linux')
     for (const port of DEFAULT_PORTS.keys()) if ((await problemWith(port, LOOPBACK)) !== undefined) ports.add(port)
   return [...ports]
@@ -28,22 +28,22 @@ export async function localServers(named: readonly NamedServer[]): Promise<reado
 }
 
 interface HttpGuards {
-  /** HTTP hosts for which a variable has the address of the trial. */
+  /** The HTTP hosts whose URL in a variable was replaced by an address of the trial. */
   readonly redirectedHosts: readonly string[]
-  /** Otherwise the processes trust only the trial's certificates, and so no real HTTPS server. */
+  /** If this is false, the processes trust only the trial's certificates, and cannot call a real HTTPS server. */
   readonly trustsPublicRoots: boolean
 }
 
 /**
- * Some HTTP clients ignore the proxy variables. The URLs of `.env` files are replaced, and those in source code are
- * mostly links. That leaves the URLs in files of settings.
+ * Whether calls to this HTTP address are assumed to stay in the trial, although some clients ignore proxy variables.
+ * URLs in `.env` files are replaced, and those in source code are mostly links, so only configuration files are a risk.
  */
 function staysInTrial({ scheme, kind, host }: NamedServer, guards: HttpGuards): boolean {
   if (scheme === 'https' && !guards.trustsPublicRoots) return true
   return (scheme === 'http' || scheme === 'https') && (kind !== 'settings' || guards.redirectedHosts.includes(host))
 }
 
-/** The servers of other machines among these, once each. */
+/** Returns the named servers that lie on other machines, with one entry for each host. */
 export async function remoteServers(
   named: readonly NamedServer[],
   guards: HttpGuards,
@@ -52,7 +52,7 @@ export async function remoteServers(
   const found = await Promise.all(
     [...new Set(candidates.map(({ host }) => host))].map(async host => {
       const mentions = candidates.filter(one => one.host === host)
-      // The name of a container, such as `db`, leads somewhere only where the trial itself runs beside that container.
+      // A container name such as `db`, or a guess, counts only if it resolves on this machine.
       const certain = mentions.find(({ isGuess }) => isGuess !== true && /[.:]/.test(host))
       return (
         certain ??

@@ -1,4 +1,4 @@
-/** Opens and joins real TCP connections. */
+/** Opens and joins real TCP connections, which the harness uses to forward a process's traffic to another server. */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { PassThrough } from 'node:stream'
@@ -15,7 +15,7 @@ export async function connectTo(address: Address): Promise<Socket> {
 export function joinSockets(client: Socket, connecting: Promise<Socket>): void {
   // A client may end its request and still wait for the response.
   client.allowHalfOpen = true
-  // Its bytes may be flowing already, and must be kept until the server has accepted.
+  // The client's bytes may already be flowing, and must be buffered until the server has accepted.
   const requests = client.pipe(new PassThrough())
   connecting.then(
     server => {

@@ -1,4 +1,7 @@
-/** Where developers usually have Kafka and their databases. */
+/**
+ * Lists the ports and Unix sockets at which developers usually run Kafka and their databases. The harness redirects or
+ * hides these addresses, or warns if a service under test could reach a real server there.
+ */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { BROKER_PORT } from '../../../../config/cluster.ts'
@@ -25,7 +28,7 @@ export function usualPorts(): ReadonlyMap<number, Target> {
   return (usual = found)
 }
 
-/** Packages of the databases keep nothing but sockets and process ids there. */
+/** The system packages of these databases keep nothing but sockets and process ids in these folders. */
 export const SOCKET_FOLDERS = ['postgresql', 'mysqld', 'mariadb', 'redis', 'valkey', 'mongodb'].map(
   name => `/var/run/${name}`,
 )

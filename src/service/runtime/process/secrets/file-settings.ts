@@ -1,6 +1,6 @@
 /**
- * Lists every value in the files of settings of a folder. Errors in a file are ignored, because a build may still turn
- * it into one that the service reads.
+ * Lists every value in the env and configuration files of a folder, so that the secrets among them can be masked.
+ * Syntax errors are ignored, because a build may still turn such a file into one that the service reads.
  */
 import { join } from 'node:path'
 import { declaredCredentialsIn, type SettingValue } from '../../../../base/secrets/credentials.ts'
@@ -18,9 +18,9 @@ import { entriesOf, readText } from '../../../project-files.ts'
 
 type Pair = readonly [name: string, value: string]
 
-/** Without manifests and lock files, whose URLs are public. */
+/** Matches configuration files, except manifests and lock files, whose URLs are public. */
 const CONFIG_FILE = /^(?!package\.|pyproject\.|.*-lock\.).*\.(?:ya?ml|json|properties|toml|ini)$/
-/** Larger JSON is data, in which a value that only looks generated is an id. */
+/** A larger JSON file is treated as data, in which a random-looking value is an id and not a secret. */
 const MAX_JSON_LENGTH = 100_000
 const IF_SKIPPED = 'its secrets are not masked'
 
@@ -31,8 +31,8 @@ const assignedIn = (text: string): readonly Pair[] =>
   assignmentsIn(text).map(one => [one.name, unexpanded(upToClosingQuote(one))])
 
 /**
- * @returns in `resolved`, the variables that Compose would pass on, also from other files, and in `readings`, all that
- * some tool may read from an env file
+ * @returns in `written`, the values as the files have them; in `resolved`, the variables that Compose would pass on,
+ * also from other files; and in `readings`, every value that some tool may read from an env file
  */
 export function settingsInFolder(folder: string): Record<'written' | 'resolved' | 'readings', readonly SettingValue[]> {
   const documents: YamlNode[] = []
@@ -61,7 +61,7 @@ export function settingsInFolder(folder: string): Record<'written' | 'resolved' 
   }
 }
 
-/** Spring writes `${NAME:default}`, and Compose `${NAME:-default}`. */
+/** Replaces placeholders by their defaults. Spring writes `${NAME:default}`, and Compose `${NAME:-default}`. */
 const withDefaults = ([name, value]: Pair): Pair => [name, value.replace(/\$\{[\w.-]+:-?([^{}]*)\}/g, '$1')]
 
 const read = (path: string): string => withPlainLines(readText(path, IF_SKIPPED) ?? '')
@@ -71,7 +71,7 @@ function pairsIn(path: string, documents: YamlNode[]): readonly Pair[] {
   const text = read(path)
   if (path.endsWith('.properties')) {
     const { Properties } = propertiesParser()
-    // The parser would give up at a path such as `C:\users`.
+    // Invalid `\u` escapes are neutralized, because the parser would give up at a path such as `C:\users`.
     const valid = text.replace(/\\(?:\\|u(?![\da-fA-F]{4}))/g, escape => escape.replace('u', '\\u'))
     // Java keeps quotes, and other languages drop them. The text between them is secret in both cases.
     return new Properties(valid)
@@ -86,7 +86,7 @@ function pairsIn(path: string, documents: YamlNode[]): readonly Pair[] {
   return isData ? pairs.filter(([name, value]) => declaredCredentialsIn(name, value).length > 0) : pairs
 }
 
-/** A value is named after its nearest key. Tokens contain these names. */
+/** Lists the values below a YAML node, each named after its nearest key. Replay tokens contain these names. */
 function pairsBelow({ text, items = [], fields }: YamlNode, name: string): readonly Pair[] {
   if (text !== undefined) return [[name, text]]
   if (fields !== undefined) return [...fields].flatMap(([key, node]) => pairsBelow(node, key))

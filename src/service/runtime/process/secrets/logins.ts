@@ -1,4 +1,7 @@
-/** Takes the logins out of what a process sends to Kafka or to a database, before it is recorded. */
+/**
+ * Removes login credentials from the bytes that a real process sends to Kafka or to a database, so that no password
+ * gets into the recording. Each protocol has its own filter.
+ */
 import { randomBytes } from 'node:crypto'
 import { isBadRequest } from '../../../../kafka/wire/gateway-connection.ts'
 import { Authentication } from '../../../../kafka/wire/sasl/authentication.ts'
@@ -12,14 +15,14 @@ import { type LoginClient, MongodbLogin } from './mongodb-login.ts'
 /** @returns what enters the simulation in place of these bytes */
 type Filter = (chunk: Uint8Array) => readonly Uint8Array[]
 
-/** SSLRequest and GSSENCRequest. The client waits for the response, so they come alone. */
+/** Matches PostgreSQL's SSLRequest and GSSENCRequest. The client waits for the response, so each is a whole chunk. */
 const ASKS_TO_ENCRYPT = /^0000000804d216(?:2f|30)$/
-/** The capabilities and the character set of a client of MySQL come before its user. */
+/** In a MySQL login, this many bytes (capabilities and character set) come before the user name. */
 const MYSQL_LOGIN_HEAD = 32
 
 export const WITHOUT_LOGINS: Readonly<Record<Wire['protocol'], (client: LoginClient) => Filter>> = {
   kafka: withoutSasl,
-  // The server never asks for a password. It would agree to TLS, and then expect plain bytes.
+  // The simulated server never asks for a password. TLS is declined here, because the server cannot speak it.
   postgres: client => chunk => {
     if (chunk.length !== 8 || !ASKS_TO_ENCRYPT.test(Buffer.from(chunk).toString('hex'))) return [chunk]
     client.write(Buffer.from('N'))
@@ -36,7 +39,7 @@ export const WITHOUT_LOGINS: Readonly<Record<Wire['protocol'], (client: LoginCli
   },
 }
 
-/** Messages that arrive together stay together, so a fault does not split a pipeline. */
+/** Filters each whole message. Messages that arrive together stay together, so a fault does not split a pipeline. */
 function byMessage(size: SizeOf, filter: (message: Buffer) => Buffer | undefined): Filter {
   const framer = new Framer(size)
   return chunk => {
@@ -72,7 +75,7 @@ function withoutSasl(client: LoginClient): Filter {
   }
 }
 
-/** The server still responds, so that the responses to a pipeline keep their order. */
+/** Masks the credentials but keeps the command, so that the server's responses to a pipeline keep their order. */
 function withoutRedisLogin(message: Buffer): Buffer {
   if (!/auth/i.test(message.toString('latin1'))) return message
   const command = parseCommand(message)
@@ -82,7 +85,9 @@ function withoutRedisLogin(message: Buffer): Buffer {
   return toBytes(encodeCommand(command.map((word, index) => (index > at && index <= at + 2 ? 'masked' : word))))
 }
 
-/** The salt of the greeting is always the same, so even the scrambled password would help to guess the real one. */
+/**
+ * Replaces the login by `root` without a password. The salt is fixed, so even a hash would help to guess a password.
+ */
 function withoutMysqlLogin(packet: Buffer, isFirst: boolean): Buffer {
   const [payload, sequence] = [payloadOf(packet), packet[3]!]
   const asRoot = (head: number, database: string): Buffer =>

@@ -1,4 +1,7 @@
-/** Makes of an HTTP call what may be recorded. Sinks and injection points are named after the result. */
+/**
+ * Masks the secrets in an HTTP call of a real process before it is recorded. Known secrets get named masks, and other
+ * possible credentials get fingerprints (keyed hashes). Sinks and injection points are named after the masked call.
+ */
 import { createHmac, randomBytes } from 'node:crypto'
 import zlib from 'node:zlib'
 import { declaredCredentialsIn } from '../../../../base/secrets/credentials.ts'
@@ -14,7 +17,7 @@ export interface Call {
   readonly body: string
 }
 
-/** It is never stored, so nobody can test a guessed password against a fingerprint. */
+/** This key is never stored, so nobody can test a guessed password against a fingerprint. */
 const KEY = randomBytes(32)
 
 const CODINGS = new Map([
@@ -23,7 +26,9 @@ const CODINGS = new Map([
   ['br', [zlib.brotliDecompressSync, zlib.brotliCompressSync]],
 ])
 
-/** The calls that this process has masked, by their masked headers, which a recording in memory shares. */
+/**
+ * Maps masked headers to the original call. A recording in memory shares these header objects; a stored one does not.
+ */
 const originals = new WeakMap<Call['headers'], Call>()
 
 export function maskedCall(call: Call, masks: Masks): Call {
@@ -47,7 +52,7 @@ export function maskedCall(call: Call, masks: Masks): Call {
 
 export const isFromStoredRecording = (call: Call): boolean => !originals.has(call.headers)
 
-/** The call as it was sent, for the user's own `check`. In a stored recording, fingerprints stay as they are. */
+/** Restores the call as it was sent, for the user's `check`. In a stored recording, fingerprints stay as they are. */
 export function originalCall(call: Call, masks: Masks): Call {
   const reveal = (text: string): string => masks.reveal(text)
   return (
@@ -62,7 +67,9 @@ export function originalCall(call: Call, masks: Masks): Call {
 const mapHeaders = ({ headers }: Call, map: (value: string, name: string) => string): Call['headers'] =>
   Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, map(value, name)]))
 
-/** It has no digits of its own, which could look like an id. */
+/**
+ * Replaces a value by a hash and the record ids in it. The hash has only letters, since digits could look like an id.
+ */
 function fingerprint(value: string): string {
   const digest = createHmac('sha256', KEY).update(value).digest().subarray(0, 12)
   const letters = String.fromCharCode(...digest.map(byte => 97 + (byte % 26)))
@@ -81,7 +88,7 @@ function unpacked({ headers, bytes }: Call) {
   try {
     return { plain: unpack?.(bytes) ?? bytes, pack }
   } catch {
-    // The body is not what its header says.
+    // The body is not compressed as its header says, so it is treated as plain.
     return { plain: bytes, pack: undefined }
   }
 }

@@ -1,7 +1,8 @@
 /**
- * Replaces known secrets in what is recorded and then checked. Unlike the masks of output, these keep all that a
- * verdict depends on: different texts stay different, ids stay, and a dead-letter sink is still named like one. A mask
- * is named after its setting, so a token also works for a colleague who has other secrets.
+ * Replaces known secrets in the recording of real processes, which is then checked. Unlike the masks in terminal
+ * output, these masks keep all that a verdict depends on: different texts stay different, ids stay, and a dead-letter
+ * sink is still named like one. A mask is named after its setting, so a token also works for a colleague who has other
+ * secrets.
  */
 import { FAILURE_WORD } from '../../../definition/released-roles.ts'
 import { formsOf, MIN_LENGTH, type SecretForm } from '../../../../base/secrets/secret-forms.ts'
@@ -15,20 +16,20 @@ import {
 import { idsIn, withoutIds } from '../../../traces.ts'
 
 interface Form extends SecretForm {
-  /** What its mask has after the name of the setting. */
+  /** The suffix after the setting's name in the mask, such as `.host`. */
   readonly part: string
 }
 
 interface Secret extends SecretForm {
-  /** What its mask begins with. */
+  /** The text with which the secret's mask begins. */
   readonly label: string
 }
 
-/** An id, and the character beside it that shows where it ends. */
+/** This many characters cover an id, and the character beside it that shows where the id ends. */
 const ID_CONTEXT = 8
 const FAILURE_WORDS = new RegExp(FAILURE_WORD, 'gi')
 
-/** All texts here have one character for each byte, as Node reads HTTP, so that binary bodies stay intact. */
+/** Hides and restores secrets. Texts are Latin-1 (one character per byte), so that binary bodies stay intact. */
 export class Masks {
   private readonly masks = new Map<string, string>()
   private readonly texts = new Map<string, string>()
@@ -70,7 +71,7 @@ export class Masks {
       const mask = this.masks.get(secret) ?? spelledMask(match, match.spelling)
       const before = text.slice(Math.max(0, at - ID_CONTEXT), at)
       const after = text.slice(match.end, match.end + ID_CONTEXT)
-      // A setting `order-1` is not what stands in `order-1000001`.
+      // A match stays unmasked if its mask would destroy an id, as the secret `order-1` would in `order-1000001`.
       const kept = idsIn(before + mask + after)
       shown += text.slice(end, at) + ([...idsIn(before + secret + after)].every(id => kept.has(id)) ? mask : secret)
       end = match.end
@@ -78,7 +79,7 @@ export class Masks {
     return shown + text.slice(end)
   }
 
-  /** For the name of an injection point, in which `{id}` has replaced all that looks like an id. */
+  /** Masks the name of an injection point, in which `{id}` has already replaced everything that looks like an id. */
   hideInName(name: string): string {
     const withIds = [...this.masks.keys()].filter(text => idsIn(text).size > 0)
     const whole = withIds.reduce(
@@ -126,7 +127,7 @@ const spelledMask = ({ label, text }: Secret, spelling: string): string =>
   maskOf(`${label}~${spelling}`, withSpelling(text, spelling))
 
 function maskOf(name: string, text: string): string {
-  // Without `sinks`, the last word of an endpoint may give it a role, and the name of a setting must not.
+  // Failure words in the label are broken up, because without `sinks` they could make an endpoint a dead-letter sink.
   const label = name.replace(/[^\w.~-]/g, '_').replace(FAILURE_WORDS, word => `${word[0]}-${word.slice(1)}`)
   const failure = FAILURE_WORD.exec(text.split(/[ /]/).at(-1)!) ?? []
   return `${text.startsWith('/') ? '/' : ''}[${[label, ...failure, ...idsIn(text)].join(':')}]`

@@ -1,12 +1,13 @@
 /**
- * A stored recording lacks the values behind its fingerprints, and the secrets that the project no longer has. A user's
- * check that reads such a value could pass a run that failed, so its verdict is unknown.
+ * Detects when a user's `check` reads a masked value of an HTTP call while a stored recording is replayed. Such a
+ * recording lacks the values behind its fingerprints, and the secrets that the project no longer has. The check could
+ * then pass a run that failed, so its verdict becomes unknown.
  */
 import type { CheckResult } from '../../../../../checkers/contract.ts'
 import { optionalKey, type Outside, OutsideKey, type ReadonlyOutside } from '../../../../../workloads/outside.ts'
 import { SERVICE_CALLS } from '../../../../../workloads/user/scripts/service-calls.ts'
 
-/** Set in a trial whose calls were masked by another process. */
+/** This key is set if the trial's calls come from a stored recording, so that their originals are not in memory. */
 export const HAS_STORED_CALLS = optionalKey<true>('service-has-stored-calls')
 
 const MASK = /\[[a-z_][\w.~:-]*\]/i

@@ -1,4 +1,7 @@
-/** Responds to the login of a MongoDB driver, which the simulated server and the recording then never see. */
+/**
+ * Answers the login commands of a real process's MongoDB driver in place of the server, so that neither the simulated
+ * server nor the recording sees the credentials.
+ */
 import { createHash, randomBytes } from 'node:crypto'
 import { AuthenticationError, type SaslExchange, NO_TOKEN } from '../../../../kafka/wire/sasl/exchange.ts'
 import { scram } from '../../../../kafka/wire/sasl/scram.ts'
@@ -30,13 +33,13 @@ export class MongodbLogin {
     this.client = client
   }
 
-  /** @returns what the server gets; undefined if the message is dealt with */
+  /** @returns the bytes to forward to the server, or undefined if the message was answered here */
   filter(bytes: Buffer): Buffer | undefined {
     const message = ['sasl', 'uthenticate', 'logout'].some(word => bytes.includes(word)) ? decode(bytes) : undefined
     if (message === undefined) return bytes
     const response = this.responseTo(message.body)
     if (response !== undefined) return void this.client.write(encode(response, message))
-    // A driver begins its login in `hello`, and begins anew if the response does not mention that.
+    // A driver may begin its login in `hello`. That part is removed, and the driver then logs in separately.
     const { speculativeAuthenticate, saslSupportedMechs, ...rest } = message.body
     return (speculativeAuthenticate ?? saslSupportedMechs) === undefined ? bytes : withBody(bytes, rest)
   }

@@ -1,4 +1,7 @@
-/** Collects the secrets that the processes of a service may know. The harness cannot see which files they read. */
+/**
+ * Collects the secrets that the real processes of a service may know, so that recordings and output can mask them. The
+ * harness cannot see which files a process reads, so it searches all likely env and configuration files.
+ */
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { credentialsIn, secretsIn, type SettingValue } from '../../../../base/secrets/credentials.ts'
 import { addSecret } from '../../../../base/secrets/secrets.ts'
@@ -14,7 +17,7 @@ export interface ProjectSecrets {
   readonly settings: readonly SettingValue[]
   readonly ofSamples: readonly Pair[]
   readonly masks: Masks
-  /** With SCRAM the server proves that it knows the password, so it tries each of these. */
+  /** The possible passwords. With SCRAM the server must prove that it knows the password, so it tries each of them. */
   readonly passwords: readonly string[]
 }
 
@@ -25,8 +28,8 @@ const CONFIG_FOLDERS = ['.', 'config', 'configs', 'conf', 'src/main/resources']
 const known = new WeakMap<ServiceDefinition, ProjectSecrets>()
 
 /**
- * Output masks these secrets from now on.
- * @param folder where the config file is
+ * Returns the cached secrets of a service, and registers them so that all later output masks them.
+ * @param folder the folder of the config file
  */
 export function projectSecrets(definition: ServiceDefinition, folder: string): ProjectSecrets {
   if (!known.has(definition)) known.set(definition, findSecrets(definition, folder, addSecret))
@@ -65,7 +68,7 @@ export function findSecrets(
   }
 }
 
-/** A folder and those above it in its repository, where compose files lie and where dotenv libraries search. */
+/** Lists a folder and its parents within the repository, where compose files lie and dotenv libraries search. */
 function upFrom(start: string): readonly string[] {
   const levels = relative(repositoryOf(start), start).split(sep).filter(Boolean).length
   const folders = [start]
