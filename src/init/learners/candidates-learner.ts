@@ -1,6 +1,6 @@
 /**
- * Chooses the records of each topic: the user's sample, or else a guess. The likeliest guess is tried alone, and if it
- * has no side effects, all others are fed to one run.
+ * Chooses the records that `trial init` sends to each input topic: the user's sample, or else a guess. The likeliest
+ * guess is tried alone. If it has no side effects, the other guesses are tried together in one run.
  */
 import type { Draft, DraftFeed, Learner, Observed, Proposal, Run } from '../draft.ts'
 import type { GivenRecords } from '../given/given-input.ts'
@@ -8,9 +8,9 @@ import { hasSideEffects, isReading, named, workingTopics } from '../progress.ts'
 import { feedOf, type RecordPlan, recordsOfKind, withPlans } from '../records/record-plan.ts'
 import { missingNames } from './tables-learner.ts'
 
-/** The guesses from the schemas and the source of a project. */
+/** Guesses records from the schemas and the source code of a project. */
 export interface RecordGuesses {
-  /** The likeliest first. */
+  /** Returns the guesses for a topic, the likeliest first. */
   plansFor(topic: string): readonly RecordPlan[]
   /** @param output what the service printed when it got these records */
   correct(plan: RecordPlan, output: string): RecordPlan | undefined
@@ -22,7 +22,7 @@ const MAX_TOGETHER = 12
 export class CandidatesLearner implements Learner {
   private readonly given: readonly GivenRecords[]
   private readonly guesses: RecordGuesses | undefined
-  /** By topic, the candidates that may still work. */
+  /** The candidates of each topic that have not been tried yet. */
   private readonly open = new Map<string, readonly RecordPlan[]>()
   private readonly dropped: string[] = []
 
@@ -62,25 +62,25 @@ export class CandidatesLearner implements Learner {
     if (!isFed || missingNames(observed).length > 0) return undefined
     const working = workingTopics(observed)
     const failing = draft.feeds.filter(({ topic, records }) => records !== undefined && !working.includes(topic))
-    const hopeless = failing.filter(
+    const failingEntirely = failing.filter(
       feed => feed.records!.kinds.length === 1 || workingKinds(feed, observed).length === 0,
     )
     return (
-      this.corrected(draft, hopeless, observed) ??
-      (await this.chosen(draft, hopeless, run)) ??
+      this.corrected(draft, failingEntirely, observed) ??
+      (await this.chosen(draft, failingEntirely, run)) ??
       this.narrowed(draft, failing, observed)
     )
   }
 
   private corrected(draft: Draft, failing: readonly DraftFeed[], observed: Observed): Proposal | undefined {
-    // With several, the output does not say which one it means.
+    // If several topics fail, the service's output does not show which topic an error is about.
     const better =
       failing.length === 1 ? this.guesses?.correct(failing[0]!.records!, observed.log.join('\n')) : undefined
     const plans = better && new Map([[failing[0]!.topic, better]])
     return plans && { draft: withPlans(draft, plans), because: `with other records, from ${better.from}` }
   }
 
-  /** Leaves out the samples that have no side effects, if others have. */
+  /** Drops the samples that have no side effects, provided that other samples of the topic have some. */
   private narrowed(draft: Draft, failing: readonly DraftFeed[], observed: Observed): Proposal | undefined {
     const plans = new Map<string, RecordPlan>()
     for (const feed of failing) {
@@ -94,12 +94,14 @@ export class CandidatesLearner implements Learner {
     return plans.size === 0 ? undefined : { draft: withPlans(draft, plans), because: 'with fewer samples' }
   }
 
-  /** Each try of a real process takes long, so the other candidates get a single one together. */
+  /**
+   * Tries the remaining candidates in one run, because each run of a real process is slow, and picks one that works.
+   */
   private async chosen(draft: Draft, failing: readonly DraftFeed[], run: Run): Promise<Proposal | undefined> {
     const groups = new Map<string, readonly RecordPlan[]>()
     for (const { topic } of failing) {
       const open = this.open.get(topic) ?? []
-      // A feed has one schema.
+      // A feed has one schema, so only candidates with the same schema can be tried together.
       const alike = open.filter(({ schema }) => schema === open[0]!.schema).slice(0, MAX_TOGETHER)
       if (alike.length > 0) groups.set(topic, alike)
       this.open.set(topic, [])
@@ -127,12 +129,12 @@ export class CandidatesLearner implements Learner {
   }
 }
 
-/** One feed that sends the first kind of each candidate. */
+/** Combines candidates into one plan, which sends the first kind of record of each candidate. */
 function joined(plans: readonly RecordPlan[]): RecordPlan {
   return { from: '', schema: plans[0]!.schema, kinds: plans.map(({ kinds }) => ({ ...kinds[0]! })) }
 }
 
-/** The kinds of a feed all of whose records had a side effect. */
+/** Returns the kinds of record in a feed for which every record had a side effect. */
 export const workingKinds = (feed: DraftFeed, observed: Observed): RecordPlan['kinds'] =>
   feed.records!.kinds.filter((_, at) => {
     const records = recordsOfKind(feed, at, observed)

@@ -1,4 +1,7 @@
-/** Takes out of the check what a service does not do even without faults, so that no trial blames it for that. */
+/**
+ * Adapts the checks of a draft config to what the service does in a try (a short run without faults). `trial init`
+ * stops checking topics without side effects, and notes repeated side effects, so that no trial blames faults for them.
+ */
 import { quoted } from '../config-text.ts'
 import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
 import { isReading, named, workingTopics } from '../progress.ts'
@@ -8,14 +11,14 @@ import { hasLooped, recordsFor, type Repetitions, repetitionsIn, timeOfRecord } 
 import { checked } from '../try-draft.ts'
 import type { GivenRecords } from '../given/given-input.ts'
 
-/** As long as a trial waits for work that comes late. */
+/** A trial waits this long for late side effects. */
 const PATIENT_MS = 200_000
 
 export class ChecksLearner implements Learner {
-  /** Topics whose side effects come later than a try waits. */
+  /** The topics whose side effects come later than a normal try waits. */
   private readonly late = new Set<string>()
   private readonly unfed: string[] = []
-  /** The try that has waited for late work. */
+  /** The result of the one longer try, which waits `PATIENT_MS` for late side effects. */
   private patient: Observed | undefined = undefined
   private readonly given: readonly GivenRecords[]
 
@@ -26,25 +29,25 @@ export class ChecksLearner implements Learner {
   async propose(...[draft, observed, run]: Parameters<Learner['propose']>): Promise<Proposal | undefined> {
     if (observed.process !== undefined) return this.forProcess(draft, observed)
     if (!isReading(observed) || hasLooped(observed)) return undefined
-    const lacking = () =>
+    const idleFeeds = () =>
       draft.feeds.filter(({ topic }) => !workingTopics(observed).includes(topic) && !this.late.has(topic))
-    const isBlocked = observed.isStuck && lacking().length > 0 && draft.feeds.length > 1
+    const isBlocked = observed.isStuck && idleFeeds().length > 0 && draft.feeds.length > 1
     if (isBlocked) {
-      // Records that were not learned may end the process before the work for the others is done. Otherwise the first
-      // topic keeps the service from the others, since they are filled one after the other.
-      const unknown = lacking().filter(({ fields }) => 'checked' in fields)
+      // Topics without working records are dropped first, since they may crash the service before it handles the rest.
+      // Otherwise the first failing topic is dropped: topics are filled in order, so it blocks the later ones.
+      const unknown = idleFeeds().filter(({ fields }) => 'checked' in fields)
       const isSome = unknown.length > 0 && unknown.length < draft.feeds.length
-      const out = (isSome ? unknown : lacking().slice(0, 1)).map(({ topic }) => topic)
+      const out = (isSome ? unknown : idleFeeds().slice(0, 1)).map(({ topic }) => topic)
       return this.without(draft, out)
     }
     // A series of side effects may go on for longer than a try, too.
     const { times, duplicated } = repetitionsIn(observed)
-    if (lacking().length + times.size + duplicated.length > 0 && !observed.isStuck && this.patient === undefined) {
+    if (idleFeeds().length + times.size + duplicated.length > 0 && !observed.isStuck && this.patient === undefined) {
       this.patient = await run(draft, { settleMs: PATIENT_MS })
       const later = workingTopics(this.patient)
-      for (const { topic } of lacking()) if (later.includes(topic)) this.late.add(topic)
+      for (const { topic } of idleFeeds()) if (later.includes(topic)) this.late.add(topic)
     }
-    // Records that go round in retries, or are handled in part, would be blamed on the faults.
+    // A topic whose records are retried or only partly handled is dropped, or a trial would blame the faults for that.
     const working = this.working(draft, observed)
     const failing = draft.feeds.filter(
       ({ topic }) =>
@@ -58,7 +61,7 @@ export class ChecksLearner implements Learner {
         )
   }
 
-  /** A real process cannot be waited for any longer, and its try is the last word on the draft that is written. */
+  /** Adapts the checks for a real process. There is no extra wait for late work, and a new try confirms each change. */
   private forProcess(draft: Draft, observed: Observed): Proposal | undefined {
     const { anomaly, failedSink, idle, places } = observed.process!
     if (places.every(isForFailures) && workingTopics(observed).length === 0) return undefined
@@ -90,28 +93,31 @@ export class ChecksLearner implements Learner {
     }
   }
 
-  /** The learner of records may know that a side effect is only the note of a failure. */
+  /**
+   * Returns the topics that have side effects. A topic with `checked: false` is left out, because the learner of
+   * records may have found that its side effects only report failures.
+   */
   working({ feeds }: Draft, observed: Observed): readonly string[] {
     const isChecked = (topic: string): boolean =>
       feeds.some(feed => feed.topic === topic && !('checked' in feed.fields))
     return [...workingTopics(observed).filter(isChecked), ...this.late]
   }
 
-  /** The sinks that were written in the try that has waited for late work. */
+  /** The sinks that the service wrote in the longer try. */
   get lateSinks(): readonly string[] {
     return this.patient?.written ?? []
   }
 
-  /** The draft that is written. These changes need no further try. */
+  /** Returns the draft that goes into the config file. These last changes need no further try. */
   finished(draft: Draft, observed: Observed): Draft {
-    // Its last try was judged with this very draft.
+    // The verdict of the process's last try applies to exactly this draft, so the draft must not change.
     if (observed.process !== undefined && observed.process.anomaly !== 'handled-twice') return draft
     const working = this.working(draft, observed)
     // Records that only reach a failure path stay unchecked, or a trial would call that path valid.
-    const leavesSomething = ({ topic }: DraftFeed): boolean =>
+    const hasAnySideEffect = ({ topic }: DraftFeed): boolean =>
       observed.records.some(one => one.topic === topic && one.sideEffects.length > 0)
     if (working.length === 0)
-      return { ...draft, feeds: draft.feeds.map(feed => (leavesSomething(feed) ? feed : checked(feed))) }
+      return { ...draft, feeds: draft.feeds.map(feed => (hasAnySideEffect(feed) ? feed : checked(feed))) }
     const { times, duplicated } = this.repetitions(observed)
     const feeds = draft.feeds.map(feed => {
       const counts = [...(times.get(feed.topic) ?? [])].map(([place, count]) => `${quoted(place)}: ${count}`)

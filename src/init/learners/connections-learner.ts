@@ -1,17 +1,23 @@
-/** Learns what a service expects at the ports to which it connects, from the first bytes that it sends there. */
+/**
+ * Detects the protocol that a service speaks on each port to which it connects, from the first bytes that it sends.
+ * `trial init` adds non-standard ports to the config's `ports`, so that the right server answers there.
+ */
 import type { PortProtocol } from '../../service/definition/definition.ts'
 import { isKafkaPort, isPostgresPort, OTHER_PROTOCOLS } from '../../service/runtime/routes.ts'
 import { isStoreName, storeAt } from '../../service/definition/stores.ts'
 import type { WatchedConnection } from '../../service/watch.ts'
 import type { Draft, Learner, Observed } from '../draft.ts'
 
-/** Version 3.0, and the requests for TLS and GSSAPI. */
+/** A PostgreSQL client starts with one of these codes: protocol version 3.0, or a request for TLS or GSSAPI. */
 const POSTGRES_CODES: ReadonlySet<number> = new Set([196_608, 80_877_103, 80_877_104])
-/** Above all keys of Kafka's requests, and all their versions. */
+/** All API keys and API versions of Kafka are below this number. */
 const MAX_KAFKA_KEY = 100
+/** The opcodes of MongoDB's OP_QUERY and OP_MSG. */
 const MONGO_CODES: ReadonlySet<number> = new Set([2004, 2013])
 
-/** A `PortProtocol`, or the name of a system that a trial does not have. Undefined: nothing shows it. */
+/**
+ * Returns a `PortProtocol`, the name of a system that a trial does not have, or undefined if the protocol is unknown.
+ */
 export function protocolOf({ port, greeting }: WatchedConnection): string | undefined {
   const usual = isPostgresPort(port)
     ? 'postgres'
@@ -40,8 +46,8 @@ export const connectionsLearner: Learner = {
       const { port } = connection
       const protocol = protocolOf(connection)
       const isSilent = connections.every(other => other.port !== port || other.greeting === undefined)
-      // Nothing listens there. Once something accepts the connection, the next try shows what is spoken.
-      // A client of MySQL waits for its server to speak first.
+      // The client has sent nothing, because nothing listens on the port. An HTTP server is put there, so that the next
+      // try shows the protocol. A client that still stays silent may be MySQL's, which waits for the server to speak.
       const waits = draft.ports[port] === 'http' && draft.stores?.mysql !== undefined
       if (protocol === undefined && isSilent) ports[port] = waits ? 'mysql' : (ports[port] ?? 'http')
       if (protocol !== undefined && isStoreName(protocol) && storeAt(port) !== protocol) ports[port] = protocol

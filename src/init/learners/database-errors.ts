@@ -1,4 +1,7 @@
-/** Reads the errors of PostgreSQL and MySQL, and creates the schemas, roles and extensions that they miss. */
+/**
+ * Reads from the errors of PostgreSQL and MySQL what a service misses in its database. `trial init` then adds the
+ * statements that create missing schemas, roles and extensions to the migrations.
+ */
 import type { Draft, DraftMigration, DraftProgram, Learner, Observed, Proposal } from '../draft.ts'
 import { wordsOf } from '../progress.ts'
 import { isMissingColumn, isMissingFunction, isMissingTable, isMissingType } from './error-codes.ts'
@@ -7,7 +10,7 @@ import { isMissingColumn, isMissingFunction, isMissingTable, isMissingType } fro
 const MISSING_IN_POSTGRES = /(?:relation|table|schema|column) "?(?:[^" ]*\.)?(\w+)"?(?: of relation .*)? does not exist/
 const MISSING_IN_MYSQL = /(?:Table (?='[^']*' doesn't)|Unknown column )'(?:[^']*\.)?(\w+)'/
 const MISSING_EXTENSION = /extension "([\w-]+)" is not available/
-/** What a server has before the first migration runs. */
+/** Matches errors about a schema or role, which a real server has before the first migration runs. */
 const PREREQUISITE = /\b(schema|role) "([^"]+)" does not exist/g
 const FUNCTIONS: readonly (readonly [RegExp, string])[] = [
   [/function uuid_generate_v\d/, 'uuid-ossp'],
@@ -15,7 +18,7 @@ const FUNCTIONS: readonly (readonly [RegExp, string])[] = [
   [/type "citext"/, 'citext'],
 ]
 
-/** The table, column or schema that the message of a server misses. */
+/** Returns the table, column or schema that an error message reports as missing. */
 export const missingNameIn = (message: string): string | undefined =>
   (MISSING_IN_POSTGRES.exec(message) ?? MISSING_IN_MYSQL.exec(message))?.[1]
 
@@ -31,7 +34,9 @@ export const missingErrors = ({ failedStatements }: Observed): readonly string[]
       : [],
   )
 
-/** The statements that create what a try has missed. A migration that was refused has no error code. */
+/**
+ * Returns the statements that create what a run has missed. A failed migration has no error code, so its text is read.
+ */
 export function prerequisitesOf(observed: Observed): readonly string[] {
   const errors = [observed.refusal === undefined ? '' : wordsOf(observed), ...missingErrors(observed)].join('\n')
   const statements = [
@@ -41,9 +46,11 @@ export function prerequisitesOf(observed: Observed): readonly string[] {
   return [...new Set(statements)]
 }
 
-/** For real processes. Its statements stay when another learner replaces the migrations. */
+/** Adds the prerequisites for a real process. They stay when another learner replaces the migrations. */
 export class PrerequisitesLearner implements Learner {
-  /** For each statement, whether a migration needs it. Otherwise it runs last, as a migration may create the same. */
+  /**
+   * Tells for each statement whether a migration needs it. If not, it runs last, as a migration may create the same.
+   */
   private readonly statements = new Map<string, boolean>()
 
   propose(draft: Draft, observed: Observed): Proposal | undefined {
@@ -58,15 +65,15 @@ export class PrerequisitesLearner implements Learner {
     const { postgres, programs } = draft
     if (postgres === undefined || this.statements.size === 0) return draft
     const seen = new Set<string>()
-    const inOwn = <Program extends DraftProgram>(program: Program): Program => {
+    const withSchemas = <Program extends DraftProgram>(program: Program): Program => {
       const { database } = program
       if (database === undefined || seen.has(database.name)) return program
       seen.add(database.name)
       return { ...program, database: { ...database, migrations: this.around(database.migrations, false) } }
     }
     return {
-      ...inOwn(draft),
-      ...(programs && { programs: programs.map(inOwn) }),
+      ...withSchemas(draft),
+      ...(programs && { programs: programs.map(withSchemas) }),
       postgres: { ...postgres, migrations: this.around(postgres.migrations, true) },
     }
   }

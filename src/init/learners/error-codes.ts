@@ -1,4 +1,6 @@
-/** Tells the errors of PostgreSQL and MySQL apart by their codes. */
+/**
+ * Classifies the errors of PostgreSQL and MySQL by their codes, so that `trial init` can tell what a database lacks.
+ */
 
 /** PostgreSQL's SQLSTATE codes and MySQL's error numbers, under the names in their manuals. */
 const CODES = {
@@ -26,7 +28,7 @@ const isAmong =
 
 export const isMissingTable = isAmong('undefined_table', 'ER_NO_SUCH_TABLE', 'invalid_schema_name')
 export const isMissingColumn = isAmong('undefined_column', 'ER_BAD_FIELD_ERROR')
-/** No unique index fits the columns of ON CONFLICT. */
+/** Matches the error that no unique index fits the columns of ON CONFLICT. */
 export const isMissingIndex = isAmong('invalid_column_reference')
 export const isMissingType = isAmong('undefined_object')
 export const isMissingFunction = isAmong('undefined_function', 'ER_SP_DOES_NOT_EXIST')

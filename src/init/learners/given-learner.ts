@@ -1,4 +1,7 @@
-/** Puts the user's variables and setup commands into each draft, in place of what was guessed for the same purpose. */
+/**
+ * Puts the variables and setup commands that the user has given to `trial init` into each draft config. They replace
+ * what `init` has guessed for the same purpose.
+ */
 import { missesTable } from '../command/failed-statements.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import type { GivenInput } from '../given/given-input.ts'
@@ -6,7 +9,10 @@ import { migrated, migrationText } from './tables-learner.ts'
 
 export class GivenLearner implements Learner {
   private readonly given: GivenInput
-  /** A setup command may create the tables, so migrations that were found wait until a table is missing. */
+  /**
+   * The draft with the guessed migrations. They are held back until a table is missing or a setup command fails,
+   * because the user's setup may create the tables itself.
+   */
   private withheld: Draft | undefined = undefined
   private withholds: boolean
   private hasProposed = false
@@ -19,7 +25,8 @@ export class GivenLearner implements Learner {
   prepare(draft: Draft): Draft {
     const { envFiles = new Map<string, never>(), env = {}, setup = [] } = this.given
     const ofFiles: Readonly<Record<string, string>> = Object.assign({}, ...envFiles.values())
-    // `env` overrides the files, so only a value with a placeholder of the trial stays beside theirs.
+    // `env` overrides the user's env files. A guess for a variable that they set is therefore dropped, unless it has a
+    // placeholder such as `{postgres}`, which points at a server of the trial.
     const kept = Object.entries(draft.env).filter(([name, value]) => !ofFiles[name] || /\{[\w.]+\}/.test(value))
     const guessed = (draft.setup ?? []).filter(one => typeof one !== 'string')
     const bare = migrated({ ...draft, setup: [] }, [])
@@ -38,7 +45,7 @@ export class GivenLearner implements Learner {
       return undefined
     const { postgres, stores, setup = [] } = withheld
     const isKept = ({ refusal }: Observed): boolean => {
-      // The first error of a command is the one that the user needs.
+      // If the setup still fails, the migrations are held back again, so that the user sees the original error.
       this.withholds = refusal !== undefined
       return !this.withholds
     }

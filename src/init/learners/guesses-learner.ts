@@ -1,25 +1,28 @@
-/** After an error that names no remedy: tries the other ways in which projects are started, each once. */
+/**
+ * Helps `trial init` when a service fails with an error that suggests no fix. It proposes other common ways to start
+ * the service, such as another NODE_ENV or working directory, and tries each way once.
+ */
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { absentSystems, obstacleOf } from '../obstacles.ts'
 import { isReading, wordsOf, workingTopics } from '../progress.ts'
 import { codeOf, type FoundService } from '../survey.ts'
 import { missingNames } from './tables-learner.ts'
 
-/** Switches by which a service creates its tables. */
+/** Matches the variables that tell a service to create its tables. */
 const CREATES = /SYNC|MIGRAT(?:E|IONS?)(?:_RUN|_ON\w+|_ENABLED)?$/
 const SYSTEM = /REDIS|CACHE|SMTP|MONGO|RABBIT|AMQP/
 const OPTIONAL_SYSTEM = new RegExp(`(?=.*(?:${SYSTEM.source}))(?=.*(?:ENABLE|^USE_))`)
 
 export function guessesLearner(service: FoundService): Learner {
   const tried = new Set<string>()
-  const ownWords = new Set(codeOf(service).words)
+  const sourceWords = new Set(codeOf(service).words)
   function* guesses(draft: Draft, observed: Observed): Iterable<Proposal | undefined> {
     const withEnv = (name: string, value: string): Proposal | undefined =>
       draft.env[name] === value
         ? undefined
         : { draft: { ...draft, env: { ...draft.env, [name]: value } }, because: `with ${name}=${value}` }
     const named = (pattern: RegExp) =>
-      [...observed.variables.keys()].filter(name => pattern.test(name) && ownWords.has(name))
+      [...observed.variables.keys()].filter(name => pattern.test(name) && sourceWords.has(name))
     // A service may be able to do without its cache.
     if (absentSystems(observed).length > 0 && workingTopics(observed).length === 0) {
       for (const name of named(OPTIONAL_SYSTEM)) yield withEnv(name, 'false')
@@ -44,7 +47,8 @@ export function guessesLearner(service: FoundService): Learner {
   }
   return {
     propose(draft, observed) {
-      // Other variables may load other modules, or leave out a cache.
+      // Only two obstacles are worth a guess: other variables may avoid a missing module, or switch off a missing
+      // cache.
       const obstacle = obstacleOf(service, observed)
       if (observed.refusal !== undefined || (obstacle !== undefined && !/^(?:system|not-built)$/.test(obstacle.kind)))
         return undefined

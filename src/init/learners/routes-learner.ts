@@ -1,4 +1,7 @@
-/** Sends the requests that the user or an OpenAPI file has given, and keeps the routes that have side effects. */
+/**
+ * Adds the HTTP requests from the user's samples or OpenAPI file to the draft config of `trial init`. If a request has
+ * no side effect, the route's next body is tried, and a route without a working body is dropped.
+ */
 import { SENT_REQUESTS } from '../../service/requests/sent-requests.ts'
 import { block, quoted } from '../config-text.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
@@ -30,7 +33,7 @@ export class RoutesLearner implements Learner {
   }
 
   propose(draft: Draft, observed: Observed): Proposal | undefined {
-    // In the order of the definition, in which they take turns.
+    // The routes take turns in the order of the definition, so `names` lines up with `this.sent`.
     const names = [...new Set([...SENT_REQUESTS.in(observed.outside).values()].map(({ route }) => route))]
     if (names.length !== this.sent.length) return undefined
     const works = (_: SentRoute, at: number): boolean => workingTopics(observed).includes(names[at]!)
@@ -38,13 +41,13 @@ export class RoutesLearner implements Learner {
       const plan = works(one, at) ? one.plan : one.route.plans[one.route.plans.indexOf(one.plan) + 1]
       return plan === undefined ? [] : { route: one.route, plan }
     })
-    // If none works, all stay in the draft, and the user is told why.
+    // If no route works, all routes stay in the draft, and the user is told why.
     if (next.length === 0 || this.sent.every(works)) return undefined
     this.sent = next
     return { draft: this.applied(draft), because: `with requests to ${this.namesSent}` }
   }
 
-  /** The files of the routes that had side effects. */
+  /** Returns the sample files of the routes that had side effects. */
   workingFiles(observed: Observed): readonly string[] {
     const names = [...new Set([...SENT_REQUESTS.in(observed.outside).values()].map(({ route }) => route))]
     return this.sent.flatMap(({ plan }, at) => (workingTopics(observed).includes(names[at]!) ? plan.from : []))

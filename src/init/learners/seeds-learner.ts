@@ -1,4 +1,7 @@
-/** Seeds the rows that a real process has missed for a sample. A simulated service gets them from its probe. */
+/**
+ * Seeds the database rows that the user's sample records refer to, for `trial init`. It finds them from the statements
+ * of a real process that matched no row. A simulated service gets its rows from records/probe.ts instead.
+ */
 import { sinkName } from '../../base/sink-name.ts'
 import { POSTGRES_DATABASE } from '../../service/databases/postgres-host.ts'
 import type { EndedStatement } from '../../service/probe.ts'
@@ -16,14 +19,14 @@ import { storeTablesIn } from '../records/store-tables.ts'
 import { type ProbedTables, Tables } from '../records/tables.ts'
 import { hasMoreEffects } from './candidates-learner.ts'
 
-/** Each costs a try. */
+/** Each proposal costs a run of the service. */
 const MAX_PROPOSALS = 3
 
 export class SeedsLearner implements Learner {
   private proposals = 0
-  /** The catalogue of a try can only be read until the next one. */
+  /** The tries that were already examined. The database of a try can only be read until the next try starts. */
   private readonly seen = new WeakSet<Observed>()
-  /** Those that an UPDATE did not change, and that have had a try with a row. */
+  /** The tables in which an UPDATE changed nothing, and which have since been tried with a seeded row. */
   private readonly triedTables = new Set<string>()
   private readonly hints: Hints
 
@@ -66,17 +69,17 @@ const plainTable = (name: string): string | undefined => tableOf(sinkName('table
 
 const hasChanged = (table: string, { written }: Observed): boolean => written.some(sink => tableOf(sink) === table)
 
-/** The service has sent updates to them, and no statement has changed them. */
+/** Returns the tables to which the service has sent updates, but which no statement has changed. */
 const unchangedTables = (observed: Observed): readonly string[] =>
   [...observed.updated].filter(table => !hasChanged(table, observed))
 
-/** Of the database that takes the seeds. */
+/** Returns the tables of the database into which rows are seeded. */
 export function seededTablesOf({ outside }: Observed): ProbedTables | undefined {
   const database = POSTGRES_DATABASE.in(outside)
   return database === undefined ? storeTablesIn(outside) : new Tables(database)
 }
 
-/** @param unchanged tables that get a row also for a record that has side effects elsewhere */
+/** @param unchanged the tables that get a row even if the record already has side effects elsewhere */
 function withMissedRows(
   draft: Draft,
   observed: Observed,
@@ -102,16 +105,19 @@ interface RowSearch {
   readonly unchanged: readonly string[]
 }
 
-/** The last statement counts: an earlier one may only have checked that the record is no duplicate. */
+/**
+ * Returns a kind of record with the rows that it has missed, or undefined. The last statement that matched no row is
+ * read first, because an earlier statement may only have checked that the record is no duplicate.
+ */
 function missedBy(feed: DraftFeed, at: number, observed: Observed, { tables, hints, unchanged }: RowSearch) {
   const records = recordsOfKind(feed, at, observed)
   if (records.length === 0) return undefined
   const [{ id }, kind] = [records[0]!, feed.records!.kinds[at]!]
-  const isOwn = ({ sql }: EndedStatement): boolean => idsIn(sql).size === 0 || idsIn(sql).has(id)
-  // The side effect of a record that has missed a row may be only its refusal.
+  const mayBeForRecord = ({ sql }: EndedStatement): boolean => idsIn(sql).size === 0 || idsIn(sql).has(id)
+  // A record with side effects may still need a row, because its side effect may only report a rejection.
   const isNeeded = ({ sql }: EndedStatement): boolean =>
     !records.some(hasSideEffects) || unchanged.some(table => table === plainTable(writtenTable(sql) ?? ''))
-  for (const statement of observed.emptyStatements.filter(isOwn).filter(isNeeded).toReversed()) {
+  for (const statement of observed.emptyStatements.filter(mayBeForRecord).filter(isNeeded).toReversed()) {
     const reader = new StatementReader(kind.shape, id, tables, hints)
     reader.read([statement], [])
     const changes = [...reader.needed, ...reader.missed.flat()].filter(([path]) => !kind.shape.has(path))

@@ -1,4 +1,6 @@
-/** Learns which stores a service needs, and which of its keys in Redis are results. */
+/**
+ * Learns for `trial init` which stores (Redis, MongoDB, MySQL) a service needs, and which Redis keys hold its results.
+ */
 import { isStoreName, STORE_NAMES, type StoreName } from '../../service/definition/stores.ts'
 import { idsIn } from '../../service/traces.ts'
 import { quoted } from '../config-text.ts'
@@ -16,7 +18,7 @@ export function withStores(service: FoundService, draft: Draft, names: readonly 
   return added.length === 0 ? draft : { ...draft, stores: { ...draft.stores, ...stores } }
 }
 
-/** Those for which `env` or `ports` stand. */
+/** Returns the stores that the draft's `env` or `ports` refer to. */
 export const storesNamedIn = ({ env, ports }: Draft): readonly StoreName[] =>
   STORE_NAMES.filter(name => Object.values(env).includes(`{${name}}`) || Object.values(ports).includes(name))
 
@@ -29,14 +31,16 @@ export const storesLearner = (service: FoundService): Learner => ({
   },
 })
 
-/** The patterns of the keys that hold the ids of these records, and are no claims. */
+/** Returns the patterns of the Redis keys that hold these records' ids, except claims such as locks. */
 function patternsOf({ keys, claims }: Observed, records: Observed['records']): readonly string[] {
-  const own = keys.filter(({ text }) => records.some(({ id }) => idsIn(text).has(id)))
-  const places = [...new Set(own.map(({ place }) => place))].filter(place => !claims.has(place))
+  const keysWithIds = keys.filter(({ text }) => records.some(({ id }) => idsIn(text).has(id)))
+  const places = [...new Set(keysWithIds.map(({ place }) => place))].filter(place => !claims.has(place))
   return places.map(place => place.replace(/^key /, ''))
 }
 
-/** Comes after the learner of records. Keys count only for a topic whose records leave nothing else. */
+/**
+ * This learner is asked after the records are learned. Keys count as results only if a topic has no other side effect.
+ */
 export const resultKeysLearner: Learner = {
   propose(draft: Draft, observed: Observed): Proposal | undefined {
     const redis = draft.stores?.redis

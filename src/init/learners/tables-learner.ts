@@ -1,4 +1,7 @@
-/** Learns whether a service needs PostgreSQL, and what creates the tables that it misses there or in MySQL. */
+/**
+ * Learns for `trial init` whether a simulated service needs PostgreSQL, and which migrations create its tables in
+ * PostgreSQL or MySQL. It reads the errors of each try (a short run without faults), and proposes other migrations.
+ */
 import { EXTENSIONS } from '../../service/definition/definition.ts'
 import type { Draft, DraftMigration, DraftPostgres, Learner, Observed, Proposal, Run } from '../draft.ts'
 import { extensionsOf } from '../find-database.ts'
@@ -16,10 +19,11 @@ import type { WatchedConnection } from '../../service/watch.ts'
 
 const MAX_CANDIDATES = 8
 
-/** The migrations of the service's database with SQL; undefined: it has none. */
+/** Returns the migrations of the service's PostgreSQL or MySQL, or undefined if the service has neither. */
 const migrationsOf = ({ postgres, stores }: Draft): readonly DraftMigration[] | undefined =>
   (postgres ?? stores?.mysql)?.migrations
 
+/** Returns the draft with these migrations in place of its current ones. */
 export function migrated(draft: Draft, migrations: readonly DraftMigration[]): Draft {
   const { postgres, stores } = draft
   if (postgres !== undefined) return { ...draft, postgres: { ...postgres, migrations } }
@@ -28,9 +32,12 @@ export function migrated(draft: Draft, migrations: readonly DraftMigration[]): D
     : { ...draft, stores: { ...stores, mysql: { ...stores.mysql, migrations } } }
 }
 
-/** A refusal has no code for its cause, so a try without the migrations shows whether they are that cause. */
+/**
+ * Finds out whether the migrations kept a service from starting. The error has no code for its cause, so a control run
+ * without the migrations is compared with it.
+ */
 class Refusals {
-  /** The message of that try, by the rest of its draft. */
+  /** The error message of each control run, keyed by its draft. */
   private readonly controls = new Map<string, string | undefined>()
 
   async isOfMigrations(draft: Draft, { refusal }: Observed, run: Run): Promise<boolean> {
@@ -47,12 +54,12 @@ export const migrationText = (migration: DraftMigration): string =>
     ? migration.replace(/^(create .*?)\s*\(.*/i, '$1')
     : [migration.entry, ...(migration.args ?? [])].join(' ')
 
-/** The names of the tables and their like that statements have missed. */
+/** Returns the names of the tables, columns and schemas that failed statements have missed. */
 export const missingNames = ({ failedStatements }: Observed): readonly string[] => [
   ...new Set(failedStatements.flatMap(({ fields }) => missingName(fields.get('C'), fields.get('M')) ?? [])),
 ]
 
-/** Statements still miss a table, so a verdict would be about a service that half works. */
+/** True if statements still fail on a missing table, so that a verdict would be about a half-working service. */
 export function lacksTables(draft: Draft, observed: Observed): boolean {
   const codes = observed.failedStatements.map(({ fields }) => fields.get('C'))
   const lacksPart = missingNames(observed).length > 0 || codes.some(isMissingIndex)
@@ -65,7 +72,7 @@ export class TablesLearner implements Learner {
   private readonly candidates: readonly FoundMigrations[]
   private quoted: readonly FoundMigrations[] | undefined
   private readonly tried = new Set<string>()
-  /** The latest migrations that the database has taken. */
+  /** The latest migrations that ran without an error. */
   private accepted: readonly DraftMigration[] = []
   private failures = 0
   private readonly refusals = new Refusals()
@@ -75,13 +82,15 @@ export class TablesLearner implements Learner {
     this.candidates = candidates
   }
 
-  /** Those of another package count only once a statement misses what they create. */
+  /**
+   * The migrations to start with. Those of another package wait until a table is missing, unless there are no others.
+   */
   get likeliest(): FoundMigrations | undefined {
     const { service, candidates } = this
     const [first] = candidates
     const isOnly = candidates.filter(({ files }) => files.length > 0).length === 1
     const isNear = first?.files.some(file => isBelow(service.folder, file)) === true || isOnly
-    // To synchronize, the service must be able to start.
+    // Creating tables from ORM entities is not tried first, because it needs a service that already starts.
     return isNear && !synchronizes(first?.migrations[0]) && !createsItsTables(service) ? first : undefined
   }
 
@@ -147,14 +156,16 @@ export class TablesLearner implements Learner {
     if (missingErrors(observed).length === 0) return undefined
     for (const candidate of this.creating(missingNames(observed))) {
       const added = candidate.filter(one => !migrations.includes(one))
-      // If it is refused, the next try may give it what it needs.
+      // The longer list is no guess to undo: if it fails, the next proposal may add what it needs.
       const proposal = withMigrations([...migrations, ...added], false) ?? withMigrations(candidate, true)
       if (proposal !== undefined) return proposal
     }
     return undefined
   }
 
-  /** The candidates that name one of these. A command's files may not all be known. */
+  /**
+   * Returns the candidates that mention one of these names, and then the other commands, whose files may be unknown.
+   */
   private creating(names: readonly string[]): readonly (readonly DraftMigration[])[] {
     if (names.length === 0) return []
     const wanted = new Set(names.map(name => name.toLowerCase()))
@@ -168,7 +179,7 @@ export class TablesLearner implements Learner {
   }
 }
 
-/** In lower case. A string of a program may be a name, or SQL with names. */
+/** Returns the names in a file, in lower case. Strings are split into words, since they may hold SQL. */
 function namesIn(project: Project, file: string): readonly string[] {
   const text = project.text(file) ?? ''
   if (file.endsWith('.sql')) return definedNamesIn(text)

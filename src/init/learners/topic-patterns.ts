@@ -1,4 +1,7 @@
-/** Finds the patterns by which a service subscribes, and names of topics that match them. */
+/**
+ * Finds the regular expressions by which a service subscribes to topics, and makes up matching topic names. `trial
+ * init` needs such names, because a pattern matches nothing in an empty cluster.
+ */
 import { quoted } from '../config-text.ts'
 import type { Offer } from '../draft.ts'
 import type { ProgramCode } from '../parsers/code/program-code.ts'
@@ -7,7 +10,7 @@ import { calleeOf, type Expression, isOperation, itemsOf } from '../parsers/code
 const WILDCARD = /(?:(?<!\\)\.|\\w|\\S|\[[^\]]*\])(?:[+*]|\{\d*,\d*\})/g
 const NUMBER = /(?:\\d|\[0-9\])(?:[+*]|\{(\d+)[^}]*\})?/g
 
-/** @param env its values may be patterns, or parts of them */
+/** @param env the service's variables, whose values may be patterns or parts of patterns */
 export function topicPatterns(code: ProgramCode, env: Readonly<Record<string, string>>): readonly RegExp[] {
   const written = (one: Expression): string =>
     isOperation(one, '+')
@@ -15,7 +18,7 @@ export function topicPatterns(code: ProgramCode, env: Readonly<Record<string, st
       : one.is === 'string'
         ? one.text
         : (env[one.text] ?? code.constantOf(one) ?? '.*')
-  // In the place of a topic, or under a name that speaks of topics.
+  // A pattern is the argument of a NestJS decorator, or a value whose name contains "topic".
   const places = [
     ...code.valuesNamed(/topic/i),
     ...code.callsOf('EventPattern', 'MessagePattern').flatMap(({ items }) => items),
@@ -32,13 +35,13 @@ export function topicPatterns(code: ProgramCode, env: Readonly<Record<string, st
     try {
       return [new RegExp(text)]
     } catch {
-      // It only looked like one.
+      // The text is not a valid regular expression after all.
       return []
     }
   })
 }
 
-/** A name that matches, with this word or number where the pattern leaves a choice. */
+/** Makes up a topic name that matches the pattern, with `word` for each wildcard and `number` for digits. */
 export function nameFor(pattern: RegExp, word = 'trial', number = '1'): string | undefined {
   const made = pattern.source
     .replace(/^\^|\$$/g, '')
@@ -50,7 +53,7 @@ export function nameFor(pattern: RegExp, word = 'trial', number = '1'): string |
   return pattern.test(made) && /^[\w.-]+$/.test(made) ? made : undefined
 }
 
-/** A further topic that matches a pattern by which the service reads one of these. */
+/** Suggests a `lateTopics` setting: a new topic that matches the same pattern as one of the topics in `fed`. */
 export function lateTopicOffer(patterns: readonly RegExp[], fed: readonly string[]): readonly Offer[] {
   return patterns.flatMap(pattern => {
     const like = fed.find(topic => pattern.test(topic))

@@ -1,4 +1,7 @@
-/** Learns the topics of a service from its requests to the brokers. */
+/**
+ * Learns the topics of a simulated service from its requests to the brokers, for `trial init`. Topics that the service
+ * reads become `feeds`, which a trial fills. Other topics that must exist go into `writes`.
+ */
 import { idsIn } from '../../service/traces.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { deadLetterTopicsIn, namesDeadLetters } from '../dead-letters.ts'
@@ -11,17 +14,17 @@ import { codeOf, type FoundService, ownFiles } from '../survey.ts'
 import { NO_TOPIC } from '../try-draft.ts'
 import { lateTopicOffer, nameFor, topicPatterns } from './topic-patterns.ts'
 
-/** Kafka's rule for names. */
+/** Matches a legal topic name. */
 const TOPIC = /^[\w.-]{1,249}$/
 
-/** Each costs a search for its records, and a trial has too few records for more. */
+/** Each feed costs a search for working records, and a trial has too few records for more feeds. */
 const MAX_FEEDS = 12
-/** Of a service that reads more than that. */
+/** A service that reads more than `MAX_FEEDS` topics gets only this many feeds. */
 const REPRESENTATIVES = 4
 
 const literalsIn = ({ strings }: ProgramCode): readonly string[] => strings.filter(text => TOPIC.test(text))
 
-/** Those that stand in the calls of a client: all that is known without a try. */
+/** Returns the topics that the source code subscribes to by name. Nothing more is known without a run. */
 export function subscribedTopics(service: FoundService): readonly string[] {
   const given = codeOf(service).calls.flatMap(({ of, items: [first] }) => {
     if (of?.text === 'EventPattern' || of?.text === 'MessagePattern') return first ?? []
@@ -31,7 +34,7 @@ export function subscribedTopics(service: FoundService): readonly string[] {
   return [...new Set(stringsAmong(given.flatMap(itemsOf)))].filter(topic => TOPIC.test(topic))
 }
 
-/** Topics whose names share few words, since those tend to have different handlers. None that is for failures. */
+/** Picks topics whose names share few words, since they tend to have different handlers. It avoids failure topics. */
 function representatives(topics: readonly string[], count: number): readonly string[] {
   const regular = topics.filter(topic => !isForFailures(topic))
   const left = regular.length > 0 ? regular : [...topics]
@@ -44,13 +47,13 @@ function representatives(topics: readonly string[], count: number): readonly str
 
 export class TopicsLearner implements Learner {
   private readonly service: FoundService
-  /** Each is proposed once: another learner may take it out. */
+  /** The topics already seen as input. Each is proposed only once, because another learner may remove it. */
   private readonly fed = new Set<string>()
 
-  /** Those that it reads beyond `MAX_FEEDS`. They exist, but get no records. */
+  /** The topics that the service reads, but that were not chosen as feeds. They exist, but get no records. */
   private readonly spare: string[] = []
 
-  /** They only exist in case the service waits for them. */
+  /** Guessed topics, which are only created in case the service waits for them. */
   private readonly surmised = new Set<string>()
 
   constructor(service: FoundService) {
@@ -63,7 +66,7 @@ export class TopicsLearner implements Learner {
     const isTopic = (topic: string): boolean => TOPIC.test(topic) && topic !== NO_TOPIC && !topic.startsWith('__')
     // NestJS reads the responses to its own requests from `.reply` topics: they are no input of the service.
     const reads = [...topics.reads].filter(topic => isTopic(topic) && !topic.endsWith('.reply'))
-    // A sample may name a topic that has another name here.
+    // A feed that the service does not read is dropped: a sample may come from a topic with another name.
     const given = draft.feeds.filter(
       ({ topic }) => reads.length === 0 || this.fed.has(topic) || topics.reads.has(topic),
     )
@@ -73,7 +76,7 @@ export class TopicsLearner implements Learner {
     this.spare.push(...added.filter(topic => !chosen.includes(topic)))
     const fresh = chosen.filter(topic => !given.some(feed => feed.topic === topic))
     const feeds = [...given, ...fresh.map(topic => ({ topic, fields: {} }))]
-    // A client that creates no topics gets no further while they do not exist, nor does a pattern match any.
+    // A client that does not create topics waits until they exist, and a pattern matches only existing topics.
     const isWaiting = reads.length === 0 || draft.feeds.some(({ topic }) => !topics.reads.has(topic))
     const awaited = isWaiting ? [...topics.lookedUp, ...this.reported(observed)] : []
     const matching = this.fed.size === 0 || added.length > 0 ? this.matching(draft) : []
@@ -83,21 +86,21 @@ export class TopicsLearner implements Learner {
         : draft.writes.filter(
             topic => !added.includes(topic) && (!this.surmised.has(topic) || topics.lookedUp.has(topic)),
           )
-    const letters = added.length > 0 ? this.deadLetters(draft, reads, topics.lookedUp) : []
+    const deadLetterTopics = added.length > 0 ? this.deadLetters(draft, reads, topics.lookedUp) : []
     const missing = [...topics.lookedUp].filter(topic => !topics.reads.has(topic) && topic.endsWith('.reply'))
-    const unread = [...awaited, ...this.siblings(awaited), ...matching, ...letters, ...missing].filter(
+    const unread = [...awaited, ...this.siblings(awaited), ...matching, ...deadLetterTopics, ...missing].filter(
       topic => !this.fed.has(topic),
     )
-    // A topic that is named after a record is another one in each trial.
+    // A topic whose name contains a record's id is left out, because the name changes in each trial.
     const writes = [...new Set([...known, ...topics.writes, ...unread, ...this.spare])].filter(
       topic => isTopic(topic) && idsIn(topic).size === 0,
     )
-    const news = [...fresh, ...writes.filter(topic => !draft.writes.includes(topic))]
-    return news.length === 0 && given.length === draft.feeds.length
+    const newTopics = [...fresh, ...writes.filter(topic => !draft.writes.includes(topic))]
+    return newTopics.length === 0 && given.length === draft.feeds.length
       ? undefined
       : {
           draft: { ...draft, feeds, writes },
-          because: `with topic ${named([...new Set(news.length > 0 ? news : reads)])}`,
+          because: `with topic ${named([...new Set(newTopics.length > 0 ? newTopics : reads)])}`,
         }
   }
 
@@ -107,13 +110,13 @@ export class TopicsLearner implements Learner {
     return { assumes: [`unchecked ${named(this.spare)}: ${why}`] }
   }
 
-  /** A client may ask for all topics at once. Then only its output says which of them it misses. */
+  /** Finds missing topics in the service's output. A request for all topics does not show which ones a client needs. */
   private reported(observed: Observed): readonly string[] {
     const words = new Set(wordsOf(observed).match(/[\w.-]*\w/g))
     return words.size === 0 ? [] : topicsIn(codeOf(this.service)).filter(topic => words.has(topic))
   }
 
-  /** A service that asks for one topic after the other would take a try for every few of them. */
+  /** Guesses further topics with the same prefixes. A service that asks for topics one by one would cost many runs. */
   private siblings(awaited: readonly string[]): readonly string[] {
     if (awaited.length < 3 || this.surmised.size > 0) return []
     const startOf = (name: string): string | undefined => /^\w+?[._-]/.exec(name)?.[0]
@@ -126,7 +129,7 @@ export class TopicsLearner implements Learner {
     return [...this.surmised]
   }
 
-  /** For each subscription by pattern, the names of the project that match it, or one that is made from it. */
+  /** Returns topics for each subscription by pattern: matching names from the project, or else a made-up name. */
   private matching({ env }: Draft): readonly string[] {
     const code = codeOf(this.service)
     return topicPatterns(code, env).flatMap(pattern => {
@@ -144,7 +147,10 @@ export class TopicsLearner implements Learner {
     return { ...draft, offers: [...others, ...lateTopicOffer(patterns, fed)] }
   }
 
-  /** Only faults may lead there. A record in a topic that the trial does not read would seem lost. */
+  /**
+   * Finds dead-letter topics, which may only be written under faults. A record there would seem lost if the trial did
+   * not read the topic.
+   */
   private deadLetters({ env }: Draft, reads: readonly string[], lookedUp: ReadonlySet<string>): readonly string[] {
     const code = codeOf(this.service, ownFiles(this.service))
     return [...deadLetterTopicsIn(code, Object.entries(env), reads), ...lookedUp].filter(namesDeadLetters)

@@ -1,4 +1,7 @@
-/** Chooses values of environment variables: by what a name stands for, from the project's files, or made up. */
+/**
+ * Chooses the value that `trial init` gives to an environment variable of a service. The value is the address of one of
+ * the trial's servers, a value from the project's files, or a guess from the name or from an error message.
+ */
 import { isSecretName } from '../../base/secrets/env-file.ts'
 import type { StoreName } from '../../service/definition/stores.ts'
 import { storeValue } from '../find-stores.ts'
@@ -16,10 +19,10 @@ const ADDRESSES = /[\w.-]+:\d{2,5}(?:\s*,\s*[\w.-]+:\d{2,5})*/
 const SQL =
   /^(?:PG|POSTGRES|POSTGRESQL|DB|DATABASE|SQL|TYPEORM|RDS)(?=[A-Z_]|$)|_(?:PG|POSTGRES|POSTGRESQL|DB|DATABASE|SQL)(?:_|$)/
 const NOT_SQL = /MONGO|REDIS|MYSQL|DYNAMO|INFLUX|CLICKHOUSE|TABLE|SCHEMA|COLLECTION|APPNAME/
-/** Programs that can do without TLS and SASL get neither. */
+/** Matches the variables for TLS and SASL. They stay unset if the program can do without them. */
 export const TLS =
   /SSL|TLS|SASL|MECHANISM|CERT(?:IFICATE)?(?:_PATH|_FILE)?$|_CA$|(?:KAFKA|REDPANDA|BROKER|BOOTSTRAP).*(?:USER|PASS|API_?(?:KEY|SECRET))/
-/** For programs that take a single address. */
+/** This address is for programs that do not accept a list of brokers. */
 export const ONE_BROKER = 'broker-1:9092'
 
 type ByName = readonly (readonly [RegExp, string])[]
@@ -39,7 +42,7 @@ export interface Surrounding {
   readonly stores?: readonly StoreName[]
 }
 
-/** The value of a variable that leads to a server of the trial; undefined for all others. */
+/** Returns the value that points a variable at a server of the trial, or undefined if it is not for a server. */
 export function serverValue(variable: string, given: GivenValue | undefined, surrounding: Surrounding) {
   const { uses, hasPostgres, stores = [] } = surrounding
   const name = variable.toUpperCase()
@@ -57,7 +60,7 @@ export function serverValue(variable: string, given: GivenValue | undefined, sur
     if (ADDRESS.test(name) && !text.includes(':') && uses.names.has(port)) return 'broker-1'
     if (ADDRESS.test(name)) {
       const isList = text.includes(',') || uses.isList(variable)
-      // JSON stays JSON.
+      // A value that is a JSON array must remain one.
       if (/^\[.*\]$/.test(text)) return JSON.stringify([ONE_BROKER])
       return given?.isPrivate === false && /^\w+:\/\//.test(text)
         ? text.replace(/\/\/.*/, `//${ONE_BROKER}`)
@@ -69,7 +72,7 @@ export function serverValue(variable: string, given: GivenValue | undefined, sur
   return hasPostgres && SQL.test(name) && !NOT_SQL.test(name) ? byName(DATABASE_PARTS, name) : undefined
 }
 
-/** People commit the config file, so it gets no value that may be confidential. */
+/** Returns the first value that is not confidential, because people commit the config file. */
 export function openValue(name: string, given: readonly GivenValue[]): string | undefined {
   const values = given.map(({ value, isPrivate }) => ({
     name,
@@ -122,14 +125,14 @@ const KINDS: ByName = [
   [/\bhex/i, 'a'.repeat(64)],
 ]
 
-/** Keys of so many bytes in the usual encodings, first in the one that a complaint names. */
+/** Returns a key of this many bytes in each usual encoding, starting with the encoding that the error message names. */
 export function keysOf(bytes: number, complaint = ''): readonly string[] {
   const key = Buffer.alloc(bytes, 'a')
   const named = /base64url|base64|hex/.exec(complaint.toLowerCase().replace(/base.64/, 'base64'))?.[0] ?? 'utf8'
   return [...new Set([named, 'utf8', 'hex', 'base64'])].map(encoding => key.toString(encoding as BufferEncoding))
 }
 
-/** For `32 bytes`, `256-bit` or `64 hex characters`. */
+/** Returns values of the size that an error message asks for, such as `32 bytes`, `256-bit` or `64 hex characters`. */
 function ofSize(complaint: string): readonly string[] {
   const sizes = [...complaint.matchAll(/\b(\d{1,3})[ -](?:hex\w* )?(byte|bit|char|digit)/gi)]
   const values = sizes.flatMap(([, count, unit]) =>
@@ -138,7 +141,7 @@ function ofSize(complaint: string): readonly string[] {
   return values.length === 0 && /base.?64/i.test(complaint) ? keysOf(32, complaint) : values
 }
 
-/** Values that a complaint of a validator suggests: that of zod, joi, envalid, convict or class-validator. */
+/** Returns the values that an error message of zod, joi, envalid, convict or class-validator suggests. */
 export function suggestedValues(name: string, complaint: string): readonly string[] {
   const text = complaint.replaceAll(name, '')
   const list =

@@ -1,4 +1,7 @@
-/** Learns the environment of a service from the variables that it asks for, and from what it complains about. */
+/**
+ * Learns the environment variables of a simulated service for `trial init`. It starts from the project's files, and
+ * then adds or corrects values according to the variables that the service reads and the errors that it prints.
+ */
 import type { StoreName } from '../../service/definition/stores.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { usesPostgres } from '../find-database.ts'
@@ -19,16 +22,16 @@ import {
   TLS,
 } from './variable-values.ts'
 
-/** What the program does by itself when they are missing is what it does in production. */
+/** These variables stay unset, because the program then behaves as it does in production. */
 const LEFT_OUT =
   /^(?:NODE_\w+|TS_NODE_\w+|SENTRY_DSN|TZ|HOME|PATH|PWD|CI|HOSTNAME|USER|DEBUG|NO_COLOR|FORCE_COLOR|npm_.*)$/
-/** Clients of PostgreSQL read them by themselves, so the source need not name them. */
-const OF_POSTGRES = ['PGHOST', 'PGPORT', 'PGUSER', 'PGPASSWORD', 'PGDATABASE']
+/** PostgreSQL clients read these variables by themselves, so the source need not name them. */
+const POSTGRES_VARIABLES = ['PGHOST', 'PGPORT', 'PGUSER', 'PGPASSWORD', 'PGDATABASE']
 const COMPLAINT =
   /missing|required|invalid|must|expected|undefined|not (?:set|defined|found|exist|provided)|failed|should/i
-/** Errors that a missing value causes further on. */
+/** Matches the errors that a missing value causes later in the program. */
 const LACKS_VALUE = /\bundefined\b|\bNaN\b|Invalid (?:URL|topic)|\bmissing\b|\brequired\b|non-empty|must be a/i
-/** Libraries load them without an import. */
+/** Matches the settings files that libraries load without an import. */
 const SETTINGS = /(?:^|\/)(?:configs?\/[\w.-]+|ormconfig)\.(?:c?js|ts|json|ya?ml)$/
 const KAFKA_NAME = /(?:^|_)(?:TOPICS?|GROUP(?:_?ID)?|CONSUMER_ID)(?:_|$)/
 const API_KEY = /_(?:API_?KEY|ACCESS_KEY(?:_ID)?)$/
@@ -45,7 +48,7 @@ export class VariablesLearner implements Learner {
   private readonly tried = new Map<string, Set<string>>()
   private readonly madeUp = new Set<string>()
   private readonly guessed = new Set<string>()
-  /** Tries after which values were made up. */
+  /** Counts the runs after which values were made up. */
   private rounds = 0
 
   /** @param others files that run beside those of the service, such as the settings of its migrations */
@@ -61,15 +64,16 @@ export class VariablesLearner implements Learner {
   }
 
   /**
-   * What the files say of the variables that the application names. A confidential value is left to the service, which
-   * may load its file. @param isTried false: no try will show what is missing
+   * Returns the first `env`: values from the project's files for the variables that the application names. A
+   * confidential value is left unset, since the service may load its env file by itself.
+   * @param isTried false if no run will follow to show what is missing
    */
   first(others: readonly string[], isTried: boolean): Readonly<Record<string, string>> {
     const { service, variables } = this
     const own = codeOf(service, [...(isTried ? ownFiles(service) : service.files), ...others])
     const { names, read, databaseUrls } = new VariableUses(own)
     const env = Object.entries(service.entry.variables).filter(([name]) => !LEFT_OUT.test(name))
-    for (const name of new Set([...names, ...(this.hasPostgres ? OF_POSTGRES : [])])) {
+    for (const name of new Set([...names, ...(this.hasPostgres ? POSTGRES_VARIABLES : [])])) {
       const given = variables.values(name)
       if (LEFT_OUT.test(name) || name in service.entry.variables || (given.length === 0 && !read.includes(name)))
         continue
@@ -106,20 +110,21 @@ export class VariablesLearner implements Learner {
     for (const name of unset) {
       const given = this.variables.values(name)
       // Libraries ask for many variables, such as PGHOST, that they do not need.
-      const isOwn = this.uses.names.has(name) || (given.length > 0 && !isReading(observed))
-      if (isOwn && !TLS.test(name) && (given.length > 0 || !isWorking))
+      const isOfProject = this.uses.names.has(name) || (given.length > 0 && !isReading(observed))
+      if (isOfProject && !TLS.test(name) && (given.length > 0 || !isWorking))
         set(name, this.server(name) ?? fileValue(name, given) ?? this.kafkaName(name))
     }
     const words = isWorking ? '' : wordsOf(observed)
     for (const [name, complaint] of this.complaints(words, draft, observed)) {
       const known = this.server(name) ?? fileValue(name, this.variables.values(name))
       const suggested = suggestedValues(name, complaint)
-      // A value that fits may be named beside one that does not.
+      // An error may also name a variable whose value is fine, so a value is only replaced by a suggestion, or if it
+      // was made up.
       if (name in draft.env) set(name, ...suggested, ...(this.madeUp.has(name) ? ['1', 'false'] : []))
       else set(name, known, ...(/one of|enum|option|choices/i.test(complaint) ? suggested : []), guessedValue(name))
       if (known === undefined && changes.has(name)) this.madeUp.add(name)
     }
-    // A service that ends at the first missing variable would take a try for each.
+    // A service that exits at the first missing variable would cost a run for each, so all required ones are set now.
     if ([...changes.keys()].some(name => this.madeUp.has(name) && !(name in draft.env)) && ++this.rounds > 1)
       for (const name of new VariableUses(codeOf(this.service, ownFiles(this.service))).read) {
         if (
@@ -158,7 +163,7 @@ export class VariablesLearner implements Learner {
       : undefined
   }
 
-  /** For libraries that complain about a key without naming its variable: clients of APIs, and Node's ciphers. */
+  /** Proposes keys when an API client or a cipher of Node.js complains about a key without naming its variable. */
   private keys(words: string, unset: readonly string[]): readonly (readonly [string, readonly string[]])[] {
     if (/Invalid key length/.test(words))
       return [...this.madeUp].filter(name => CIPHER_KEY.test(name)).map(name => [name, keysOf(32)])
@@ -189,7 +194,7 @@ export class VariablesLearner implements Learner {
     return serverValue(name, this.variables.values(name)[0], { uses, hasPostgres, stores })
   }
 
-  /** Any name serves for a topic or a group, but none does not. */
+  /** Makes up the name of a topic or a consumer group. Any name works, but the variable must have a value. */
   private kafkaName(name: string): string | undefined {
     if (
       !KAFKA_NAME.test(name) ||
@@ -212,15 +217,16 @@ export class VariablesLearner implements Learner {
     return names.length === 0 ? undefined : { ...changed(draft, new Map(values)), isGuess: true }
   }
 
-  /** A value might switch on what a trial does not need. */
+  /** An optional variable stays unset, because a value might switch on a feature that a trial does not need. */
   private isOptional(name: string): boolean {
     return this.uses.hasDefault(name) || TLS.test(name) || this.uses.isCondition(name)
   }
 
-  /** The variables that errors name, each with the words around it. */
+  /** Returns the variables that error messages name, each with the text around it. */
   private complaints(words: string, { env }: Draft, { variables }: Observed): ReadonlyMap<string, string> {
     const found = new Map<string, string>()
-    // An issue of zod is an object of several lines; other validators join their sentences.
+    // The output is split into single errors. Zod prints an object of several lines, and other validators join
+    // sentences.
     const pieces = words.split(/^\s*\},?$/m).flatMap(part => {
       const issue = part.slice(part.search(/^\s*\{$(?![^]*^\s*\{$)/m))
       return /\bpath"?: \[/.test(issue)
@@ -232,7 +238,7 @@ export class VariablesLearner implements Learner {
         words,
       )
     for (const piece of pieces) {
-      // A library knows TWILIO_ACCOUNT_SID as `accountSid`.
+      // A library may report TWILIO_ACCOUNT_SID under the name of its option, `accountSid`.
       for (const word of /(?:start|begin) with/.test(piece) ? (piece.match(/\b[a-z]+(?:[A-Z][a-z]+)+\b/g) ?? []) : []) {
         const name = Object.keys(env).find(one => one.endsWith(word.replace(/[A-Z]/g, '_$&').toUpperCase()))
         if (name !== undefined) found.set(name, piece)
@@ -241,9 +247,9 @@ export class VariablesLearner implements Learner {
         const isRead = name.includes('_') && this.uses.isDeclared(name)
         const isVariable =
           variables.has(name) || name in env || isRead || (name === 'PORT' && this.uses.names.has(name))
-        const isOwn = this.uses.names.has(name) || this.variables.values(name).length > 0 || isList
+        const isOfProject = this.uses.names.has(name) || this.variables.values(name).length > 0 || isList
         const isNamed = COMPLAINT.test(piece) || (isList && !(name in env) && variables.get(name) !== true)
-        if (isVariable && isOwn && isNamed && (name === 'NODE_ENV' || !LEFT_OUT.test(name)))
+        if (isVariable && isOfProject && isNamed && (name === 'NODE_ENV' || !LEFT_OUT.test(name)))
           found.set(name, `${found.get(name) ?? ''}\n${piece}`)
       }
     }

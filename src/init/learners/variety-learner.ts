@@ -1,6 +1,7 @@
 /**
- * Makes records that work more varied, since equal records hide mistakes: further kinds of event, different amounts,
- * and for a real process shared rows. Each step is a guess, and is undone if the service does less with it.
+ * Varies the records once `trial init` has found some that work, because equal records hide mistakes. It adds further
+ * kinds of event, different amounts and, for a real process, records that share database rows. Each change is a guess,
+ * and is undone if the service does less with the new records.
  */
 import { cellsOf } from '../../service/observation/rows.ts'
 import { tableOf } from '../../service/row-writes.ts'
@@ -17,7 +18,7 @@ import { workingKinds } from './candidates-learner.ts'
 
 export class VarietyLearner implements Learner {
   private readonly tried = new Set<string>()
-  /** By topic, the kinds that worked in a try in which others did not. */
+  /** For each topic, the kinds of event that worked when all kinds were tried together. */
   private readonly proven = new Map<string, RecordPlan['kinds']>()
 
   propose(draft: Draft, observed: Observed): Proposal | undefined {
@@ -85,21 +86,28 @@ export class VarietyLearner implements Learner {
   }
 }
 
-/** Each with its table. The place of a change to a seeded row also names the column, as in `table cards.balance`. */
+/**
+ * Maps each sink with side effects to its table. A change to a seeded row also names the column: `table cards.balance`.
+ */
 const placesIn = ({ records }: Observed): ReadonlyMap<string, string | undefined> =>
   new Map(records.flatMap(({ sideEffects }) => sideEffects.map(one => [one.place, tableOfEffect(one)] as const)))
 
 const tableOfEffect = ({ place, seeded }: Trace): string | undefined => tableOf(seeded?.sink ?? place)
 
-/** @param beside a table in which ids need not show any more */
-function isAsGood(now: Observed, before: Observed, beside?: string): boolean {
+/**
+ * Tells whether the service does as much with the varied records as it did before.
+ * @param exceptTable a table in which the records' ids need not appear any more
+ */
+function isAsGood(now: Observed, before: Observed, exceptTable?: string): boolean {
   const places = placesIn(now)
   const [repeated, earlier] = [repetitionsIn(now), repetitionsIn(before)]
   const timesOf = ({ times }: typeof repeated): string => JSON.stringify([...times].map(([, counts]) => [...counts]))
   return (
     !now.isStuck &&
     workingTopics(before).every(topic => workingTopics(now).includes(topic)) &&
-    [...placesIn(before)].every(([place, table]) => places.has(place) || (beside !== undefined && table === beside)) &&
+    [...placesIn(before)].every(
+      ([place, table]) => places.has(place) || (exceptTable !== undefined && table === exceptTable),
+    ) &&
     repeated.duplicated.every(place => earlier.duplicated.includes(place)) &&
     timesOf(repeated) === timesOf(earlier) &&
     (now.failedStatements.length === 0 || before.failedStatements.length > 0) &&
@@ -107,7 +115,7 @@ function isAsGood(now: Observed, before: Observed, beside?: string): boolean {
   )
 }
 
-/** The numbers that are named like amounts, or that the service stores or passes on. */
+/** Returns the numeric fields that are named like amounts, or whose values the service stores or passes on. */
 function amountsOf(feed: DraftFeed, { records }: Observed): readonly Path[] {
   const effects = records.flatMap(({ topic, sideEffects }) => (topic === feed.topic ? sideEffects : []))
   const cells = new Set(effects.flatMap(effect => [...cellsOf(effect).values()].map(Number)))
