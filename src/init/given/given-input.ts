@@ -1,4 +1,7 @@
-/** What the user has given to `trial init`: sample records, requests, variables and setup commands. */
+/**
+ * Reads and validates what the user gives to `trial init` on the command line: sample records, sample requests,
+ * environment variables and setup commands.
+ */
 import { LimitError } from '../../base/input-limits.ts'
 import { type Sample, type SampleFile, scanSamples } from '../../service/feeds/samples/read-samples.ts'
 import { credentialWarnings } from '../../service/feeds/samples/sample-secrets.ts'
@@ -18,39 +21,39 @@ import { credentialsIn, distinctiveCredentialsIn } from '../../base/secrets/cred
 import { valuesOfCommand } from '../written-values.ts'
 
 export interface GivenRecords {
-  /** Undefined: neither the flag nor the file names it, so it is tried on each topic that the service reads. */
+  /** If neither the flag nor the file names a topic, the samples are tried on each topic that the service reads. */
   readonly topic: string | undefined
-  /** The likeliest first. */
+  /** The ways to make input from the samples, the likeliest first. */
   readonly plans: readonly RecordPlan[]
 }
 
 export interface GivenRoute {
   readonly method: string
-  /** With `{id}` where it carries the id. */
+  /** The path has `{id}` where it carries the request's id. */
   readonly path: string
-  /** The likeliest first. */
+  /** The ways to make input from the samples, the likeliest first. */
   readonly plans: readonly RecordPlan[]
 }
 
 export interface GivenInput {
   readonly records: readonly GivenRecords[]
   readonly routes: readonly GivenRoute[]
-  /** Relative to the project, with the variables that they set. */
+  /** Maps the path of each env file, relative to the project, to the variables that the file sets. */
   readonly envFiles?: ReadonlyMap<string, Readonly<Record<string, string>>>
   readonly env?: Readonly<Record<string, string>>
-  /** Lines for a shell. */
+  /** The setup commands, as shell lines. */
   readonly setup?: readonly string[]
 }
 
 export const NO_INPUT: GivenInput = { records: [], routes: [] }
 
-/** Gives the path of a file within the project. */
+/** Converts a file's path to a path relative to the project. */
 type InProject = (file: string) => string
 
-/** Gets a sentence about a part of a file that is not used, or that holds credentials. */
+/** Receives a note for the user about a part of a file that is not used, or that holds credentials. */
 type Note = (sentence: string) => void
 
-/** The few samples that are tried are chosen among so many. */
+/** At most this many samples are read from a file. The few that are tried are chosen among them. */
 const MAX_READ = 5_000
 const MAX_NAMED_LINES = 5
 
@@ -72,7 +75,11 @@ export function firstSamples(source: SampleText, file: string, note: Note = () =
   return read
 }
 
-/** @param word `[TOPIC=]FILE`. @throws TrialError('input') */
+/**
+ * Reads the samples that `--record` names.
+ * @param word the flag's value, `[TOPIC=]FILE`
+ * @throws TrialError('input')
+ */
 export function givenRecords(word: string, inProject: InProject, note?: Note): readonly GivenRecords[] {
   const [, named, file = word] = /^([\w.-]+)=(.+)$/s.exec(word) ?? []
   const { samples, hasMore } = firstSamples(readSampleText(file), file, note)
@@ -92,7 +99,11 @@ export function givenRecords(word: string, inProject: InProject, note?: Note): r
   }))
 }
 
-/** @param word `[[METHOD ]PATH=]FILE`. @throws TrialError('input' | 'usage') */
+/**
+ * Reads the samples or the OpenAPI file that `--request` names.
+ * @param word the flag's value, `[[METHOD ]PATH=]FILE`
+ * @throws TrialError('input' | 'usage')
+ */
 export function givenRoutes(word: string, inProject: InProject, note?: Note): readonly GivenRoute[] {
   const [, method = 'POST', path, file = word] = /^(?:([A-Za-z]+) +)?(\/.*)=([^=]+)$/s.exec(word) ?? []
   const named = path && `${method.toUpperCase()} ${path}`
@@ -125,7 +136,10 @@ export function givenEnvFile(file: string): Readonly<Record<string, string>> {
   return variables
 }
 
-/** The line goes into the config, which people commit. @throws TrialError('usage') if it has a credential */
+/**
+ * Checks a `--setup` command, which goes into a config that people commit.
+ * @throws TrialError('usage') if the command contains a credential
+ */
 export function givenSetup(line: string): string {
   const values = valuesOfCommand(line.replace(/["']/g, '').split(/\s+/))
   const credentials = values.flatMap(({ name, value }) => credentialsIn(name, value))

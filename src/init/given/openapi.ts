@@ -1,4 +1,7 @@
-/** Makes requests from the operations of an OpenAPI or Swagger file, by their examples or else by their schemas. */
+/**
+ * Makes HTTP requests from the OpenAPI or Swagger file that the user gives to `trial init`. A request's body comes from
+ * the operation's example, or else from its schema.
+ */
 import { checkLimit, withinDepth } from '../../base/input-limits.ts'
 import { withPlainLines } from '../../formats/read-text.ts'
 import { dataOfNode, parseYamlNodes } from '../../formats/yaml-nodes.ts'
@@ -27,13 +30,13 @@ const METHODS = ['post', 'put', 'patch']
 const MAX_DEPTH = 12
 
 interface DescribedRoute extends GivenRoute {
-  /** Its path as the file has it, with `{id}` for each parameter. */
+  /** The path as the file has it, with `{id}` for each parameter. */
   readonly template: string
 }
 
 /**
- * Those without parameters in their paths come first, since they need no rows.
- * @returns undefined for a file of another kind
+ * Routes without path parameters come first, since they need no existing database rows.
+ * @returns undefined if the file is not an OpenAPI or Swagger file
  * @throws TrialError('input')
  */
 export function openApiRoutes(source: string, name: string): readonly DescribedRoute[] | undefined {
@@ -43,7 +46,7 @@ export function openApiRoutes(source: string, name: string): readonly DescribedR
   return api.routes().toSorted((a, b) => Number(a.path.includes(ID)) - Number(b.path.includes(ID)))
 }
 
-/** Spares a file of samples the parser of YAML and its limits. */
+/** This quick test keeps a file of samples away from the YAML parser and its limits. */
 export const mayBeOpenApi = (source: string): boolean => /\b(?:openapi|swagger)["']?\s*:\s*["']?\d/.test(source)
 
 function documentIn(source: string, name: string): Foreign {
@@ -56,7 +59,7 @@ function documentIn(source: string, name: string): Foreign {
 }
 
 class OpenApi {
-  /** The schemas that were visited. References may repeat one any number of times. */
+  /** Counts the visited schemas against a limit, because references may repeat a schema any number of times. */
   private expanded = 0
   private readonly document: Foreign
   private readonly name: string
@@ -85,7 +88,7 @@ class OpenApi {
     })
   }
 
-  /** The path with a value for each of its parameters, and for those of the query that are required. */
+  /** Fills in the path parameters, and appends the required query parameters. */
   private target(path: string, parameters: readonly Foreign[]): string {
     const valueOf = (name: string): string => {
       const one = parameters.find(parameter => parameter.name === name) ?? {}
@@ -97,7 +100,7 @@ class OpenApi {
     return path.replace(/\{([^}]*)\}/g, (_, name: string) => valueOf(name)) + (pairs && `?${pairs}`)
   }
 
-  /** The likeliest first. */
+  /** Returns the possible bodies of an operation: first from its example, then from its schema. */
   private bodiesOf(operation: Foreign, parameters: readonly Foreign[]): readonly Shape[] {
     const content = Object.entries<Foreign>(this.resolved(operation.requestBody).content ?? {})
     const media = content.find(([type]) => /json|\*\/\*/.test(type))?.[1] ?? parameters.find(one => one.in === 'body')
@@ -120,7 +123,7 @@ class OpenApi {
     const parts = [...(schema.allOf ?? []), ...(choice ? [choice] : [])].flatMap(one => inner(one))
     const type = [schema.type].flat().find(one => one !== 'null')
     if (type === 'object' || schema.properties !== undefined) {
-      // A type that contains itself ends with its required fields.
+      // Deeply nested objects get only their required fields, so that a recursive type comes to an end.
       const isSent = (name: string, one: Foreign): boolean =>
         this.resolved(one).readOnly !== true && (depth < MAX_DEPTH / 4 || schema.required?.includes(name) === true)
       const own = Object.entries<Foreign>(schema.properties ?? {}).filter(([name, one]) => isSent(name, one))
@@ -142,7 +145,7 @@ class OpenApi {
     return field !== undefined && isLeaf(field) ? [[path, field]] : []
   }
 
-  /** A reference to another file, or to nothing, stands for a schema that says nothing. */
+  /** Follows `$ref`. A reference to another file, or a broken reference, gives an empty schema. */
   private readonly resolved = (given: Foreign): Foreign => {
     let found = given
     for (let steps = 0; typeof found?.$ref === 'string' && steps < MAX_DEPTH; steps++) {
@@ -158,7 +161,7 @@ function patternOf(source: string | undefined): RegExp | undefined {
   try {
     return source === undefined ? undefined : new RegExp(source)
   } catch {
-    // It is in the syntax of another language.
+    // The pattern uses the regular expression syntax of another language.
     return undefined
   }
 }

@@ -1,4 +1,7 @@
-/** Chooses the fields of the user's samples that get the id. */
+/**
+ * Turns the sample records that the user gives to `trial init` into templates. Its main task is to choose the fields
+ * that get the id, the unique number by which a trial follows each record into the service's output.
+ */
 import { WrittenNumber } from '../../base/exact-json.ts'
 import { checkLimit } from '../../base/input-limits.ts'
 import type { Sample } from '../../service/feeds/samples/read-samples.ts'
@@ -25,11 +28,11 @@ import {
   text,
 } from '../records/shape.ts'
 
-/** A try must show each of them. */
+/** At most this many samples are used, because one short run must send them all. */
 const MAX_SAMPLES = 12
-/** A field with more values names no kind of event. */
+/** A field with more distinct values than this is not taken for an event type. */
 const MAX_KINDS = 8
-/** An id that no sample is likely to hold. */
+/** This number marks the place of the id in a template. No sample is likely to contain it. */
 const MARKER = 1_987_654
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i
 
@@ -41,7 +44,7 @@ interface SampleField {
 
 function fieldsIn(sample: SampleParts): readonly SampleField[] {
   const fields: SampleField[] = []
-  // A list around the whole value that has one item is only an envelope.
+  // If the whole value is a list of one item, that list is only an envelope, and does not count for `isInList`.
   const start = Array.isArray(sample.value) && sample.value.length === 1 ? 2 : 0
   mapFields(sample, (value, names) =>
     fields.push({ path: pathOf(...names), value, isInList: names.slice(start).some(name => /^\d+$/.test(name)) }),
@@ -50,9 +53,9 @@ function fieldsIn(sample: SampleParts): readonly SampleField[] {
 }
 
 /**
- * @param file relative to the project
- * @param count of all samples that the definition would take from the file
- * @returns the samples with varied amounts, if they have any, and then with their own
+ * @param file the sample file, relative to the project
+ * @param count the number of samples that the definition would take from the file
+ * @returns a plan with varied amounts, if the samples have amounts, and then a plan with the original values
  */
 export function samplePlans(all: readonly Sample[], file: string, count = all.length): readonly RecordPlan[] {
   const samples = representatives(all)
@@ -62,13 +65,13 @@ export function samplePlans(all: readonly Sample[], file: string, count = all.le
   const kinds = samples.map(sample => ({ shape: shapeOfSample(sample, ids), rows: [], sample: sample.number }))
   const amounts = fields.filter(({ path, value }) => !ids.has(path) && isAmount(path) && Number(value) >= 2)
   const plain = { from: file, kinds, amounts: [], samples: { file, count, ids: [...ids] } }
-  // The first try varies the amounts, which saves a start of the service. They may have to fit each other, though.
+  // Varied amounts are tried first, which saves a run. The originals follow, as amounts may have to match each other.
   return amounts.length === 0 ? [plain] : [{ ...plain, amounts: pathsOf(amounts) }, plain]
 }
 
 const pathsOf = (fields: readonly SampleField[]): readonly Path[] => [...new Set(fields.map(({ path }) => path))]
 
-/** Of many samples, those that have a field or a kind of event which no earlier one has. */
+/** If there are too many samples, keeps those that have a field or an event type that no earlier sample has. */
 function representatives(samples: readonly Sample[]): readonly Sample[] {
   if (samples.length <= MAX_SAMPLES) return samples
   const all = samples.map(sample => [...fieldsOfSample(sample)])
@@ -86,7 +89,10 @@ function representatives(samples: readonly Sample[]): readonly Sample[] {
   return samples.filter(isNew).slice(0, MAX_SAMPLES)
 }
 
-/** All fields that name something, or else the first field. A key or header that repeats one of them follows it. */
+/**
+ * Chooses the fields that get the id: all identifiers, or else the first field. A key or header with the same value as
+ * a chosen field gets the id too.
+ */
 export function idFields(samples: readonly SampleParts[]): ReadonlySet<Path> {
   const fields = samples.flatMap(fieldsIn)
   const ofValue = fields.filter(({ path }) => path.startsWith('value'))
@@ -98,13 +104,13 @@ export function idFields(samples: readonly SampleParts[]): ReadonlySet<Path> {
   const isCopy = (field: SampleField, paths: readonly Path[]): boolean =>
     ofValue.some(({ path, value }) => String(value) === String(field.value) && paths.includes(path))
   // A service may dispatch on a key or header that is a plain word, such as `order`.
-  const isOwnId = (field: SampleField): boolean => names(field) && /\d/.test(String(field.value))
+  const isSeparateId = (field: SampleField): boolean => names(field) && /\d/.test(String(field.value))
   const envelope = fields.filter(field => !ofValue.includes(field))
-  const ofEnvelope = envelope.filter(field => isCopy(field, chosen) || (!isCopy(field, others) && isOwnId(field)))
+  const ofEnvelope = envelope.filter(field => isCopy(field, chosen) || (!isCopy(field, others) && isSeparateId(field)))
   return new Set([...chosen, ...pathsOf(ofEnvelope), ...pathsOf(fields.filter(({ value }) => looksLikeId(value)))])
 }
 
-/** What the records from a sample look like. */
+/** Describes the records that are made from a sample, with the id in the fields `ids` and constants elsewhere. */
 export function shapeOfSample(sample: SampleParts, ids: ReadonlySet<Path>): Shape {
   const uuids: string[] = []
   const parts = mapFields(sample, (field, names) => (ids.has(pathOf(...names)) ? withId(field, MARKER, uuids) : field))
@@ -125,7 +131,7 @@ export function shapeOfSample(sample: SampleParts, ids: ReadonlySet<Path>): Shap
   return shape
 }
 
-/** The fields of JSON inside a string may refer to rows, too. */
+/** Parses a JSON object inside a string, because its fields may refer to database rows too. */
 function objectIn(data: unknown): object | undefined {
   try {
     return typeof data === 'string' && data.trimStart().startsWith('{') ? (JSON.parse(data) as object) : undefined
