@@ -1,6 +1,7 @@
 /**
- * Learns the HTTP requests of a service, after all else is learned. Only routes whose requests reach Kafka are taken,
- * and beside records that work only if these go on working.
+ * Learns the HTTP requests that a trial sends to a simulated service, as the last stage of `trial init`. It keeps only
+ * routes whose requests lead to a Kafka record. If input records already work, requests are only added if those records
+ * go on working.
  */
 import { SERVICE_PROBE } from '../../service/probe.ts'
 import { LOAD_BALANCER } from '../../service/requests/load-balancer.ts'
@@ -22,18 +23,18 @@ import { nameOf, needsLogin, outcomeText, type ProbedRoute, RequestProbe } from 
 import { hasPlainRoute, hasRoute, type Route, routesIn } from './routers.ts'
 
 const MAX_PROBES = 5
-/** Requests in a row that a route may refuse. Beside records that work, requests must cost little. */
+/** A route may refuse this many requests in a row. The search gives up sooner if input records already work. */
 const MAX_REFUSED = 100
 const MAX_REFUSED_BESIDE_RECORDS = 12
-/** Each route takes its share of the requests of a trial. */
+/** Only a few routes are kept, because they share the requests of a trial. */
 const MAX_KEPT = 3
-const MAX_TOLD = 4
-/** A service may refuse a request without them, or take equal ones for repetitions. */
+const MAX_REPORTED = 4
+/** These headers get the id. A service may refuse a request without them, or drop a request with a repeated value. */
 const ID_HEADER = /^(?:x-)?idempotency-key$/
 const REACHES_KAFKA = /^topic |outbox/i
 
 export interface RequestLearning {
-  /** Those that remove what stops a handler, such as a missing table. */
+  /** The learners that fix what stops a handler, such as a missing table. */
   readonly learners: readonly Learner[]
   readonly run: Run
   readonly tries: ((because: string) => void) | undefined
@@ -76,14 +77,14 @@ export async function learnRequests(known: LearnedService, learning: RequestLear
   }
 }
 
-/** The topics exist, and get no records. */
+/** Moves the feeds to `writes`, so that their topics exist but get no records. */
 const withoutFeeds = (draft: Draft): Draft => ({
   ...draft,
   feeds: [],
   writes: [...new Set([...draft.writes, ...draft.feeds.map(({ topic }) => topic)])],
 })
 
-/** A client that creates no topics only asks for the one that it wants to write. */
+/** Adds the output topics. Topics that were only looked up count too, as a client cannot write to a missing topic. */
 function withTopics(draft: Draft, { topics }: Observed): Draft {
   const asked = [...topics.lookedUp].filter(topic => !topics.reads.has(topic))
   const added = [...topics.writes, ...asked].filter(
@@ -135,7 +136,7 @@ async function search(
 const reachesKafka = ({ route, outcome }: FoundRoute): boolean =>
   regularPlaces(nameOf(route), outcome).some(place => REACHES_KAFKA.test(place))
 
-/** Tries the requests as a trial sends them, and drops the routes that do not work so. */
+/** Tries the requests as a trial would send them, and drops the routes that then fail. */
 async function confirm(
   known: LearnedService,
   first: Draft,
@@ -144,7 +145,7 @@ async function confirm(
   written: (draft: Draft, routes: readonly FoundRoute[]) => Draft,
 ) {
   let draft = first
-  // Under another name, an outbox only shows when its relay has run.
+  // If no route seems to reach Kafka, all are tried: an outbox table with another name only shows once its relay runs.
   let kept = (found.some(reachesKafka) || known.hasSideEffects ? found.filter(reachesKafka) : found).slice(0, MAX_KEPT)
   for (let round = 0; round < MAX_PROBES && kept.length > 0; round++) {
     tries?.(`with requests to ${kept.map(({ route }) => nameOf(route)).join(', ')}`)
@@ -184,7 +185,7 @@ function whyNone(routes: readonly ProbedRoute[], found: readonly FoundRoute[]): 
     found.some(one => one.route === route) ? 'its id is in no record' : `the last try got ${outcomeText(route.outcome)}`
   return [
     `It listens for HTTP, but no ${routes.length === 0 ? 'route' : 'request'} was found that writes its id to Kafka.`,
-    ...routes.slice(0, MAX_TOLD).map(route => `  ${nameOf(route)}: ${fate(route)}`),
+    ...routes.slice(0, MAX_REPORTED).map(route => `  ${nameOf(route)}: ${fate(route)}`),
     '  If there is such a request, write:',
     `  requests: [{ path: '${path}',${headers} body: id => ({ id }) }],`,
   ]

@@ -1,4 +1,7 @@
-/** Finds the relay of an outbox that is a program of its own. It is taken to have the settings of its service. */
+/**
+ * Finds an outbox relay that is a separate program, and adds it to the draft config of `trial init`. The relay is
+ * assumed to need the same settings as its service.
+ */
 import type { Draft } from '../draft.ts'
 import { TESTS } from '../find-programs.ts'
 import { ProgramCode } from '../parsers/code/program-code.ts'
@@ -7,9 +10,9 @@ import { SOURCE } from '../sources.ts'
 import type { FoundService } from '../survey.ts'
 import { programOf } from './responders.ts'
 
-const NAMED = /(?:outbox|relay|publisher|poller)[^/]*(?:\/(?:index|main)\.\w+)?$/i
+const RELAY_FILE = /(?:outbox|relay|publisher|poller)[^/]*(?:\/(?:index|main)\.\w+)?$/i
 
-/** @returns undefined if the project has none, or the draft has other programs already */
+/** @returns undefined if the project has no relay, or if the draft already has other programs */
 export function withRelay(draft: Draft, { sources, folder, files }: FoundService): Draft | undefined {
   if (draft.programs !== undefined) return undefined
   const { project } = sources
@@ -17,7 +20,7 @@ export function withRelay(draft: Draft, { sources, folder, files }: FoundService
     file => isBelow(folder, file) && SOURCE.test(file) && !TESTS.test(file) && !files.includes(file),
   )
   const entry = others
-    .filter(file => NAMED.test(file))
+    .filter(file => RELAY_FILE.test(file))
     .find(file => {
       const code = new ProgramCode(project, sources.reachable(file))
       const isImported = others.some(other => other !== file && sources.reachable(other).includes(file))

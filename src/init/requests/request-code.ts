@@ -1,4 +1,4 @@
-/** Writes the routes that were found as `requests` of a definition. */
+/** Writes the HTTP routes that `trial init` has found as the source code of the config's `requests` field. */
 import { block, quoted } from '../config-text.ts'
 import type { Draft } from '../draft.ts'
 import { FeedCode } from '../records/feed-code.ts'
@@ -9,11 +9,11 @@ import { ANY_PARAMETER, PARAMETER, type ProbedRoute } from './request-probe.ts'
 
 export interface FoundRoute extends Learned {
   readonly route: ProbedRoute
-  /** By place, where a request has several side effects. */
+  /** The number of side effects in each sink where a request has more than one. */
   readonly times?: ReadonlyMap<string, number> | undefined
 }
 
-/** @param hasPorts the service has several servers */
+/** @param hasPorts true if the service listens on several ports, so that each request must name its port */
 export function withRoutes(
   draft: Draft,
   found: readonly FoundRoute[],
@@ -24,7 +24,7 @@ export function withRoutes(
   const responses = common.responses()
   const codes = found.map(one => requestCode(one, idHeaders, hasPorts))
   const requests = block('requests: ', codes, '[]').slice('requests: '.length)
-  // What the records need comes first. If a request then lacks something, its try shows that.
+  // Seeds and responses for the records take precedence. If a request then lacks something, the next run shows it.
   const seeded = withServiceSeed(draft, draft.seededKinds ?? found)
   return { ...seeded, fields: { ...(responses && { responses }), ...seeded.fields, requests } }
 }
@@ -33,7 +33,7 @@ function requestCode({ route, shape, rows, times }: FoundRoute, idHeaders: reado
   const key = shape.get('key') ?? constant(ANY_PARAMETER)
   const parameter = key.is === 'text' ? key.template : key.is === 'id' ? ID : String(leafValue(key, 0))
   const template = route.path.replace(PARAMETER, () => parameter)
-  // As the key, so that a UUID in the path is written as the same one in the body and the rows.
+  // The path is written like a record's key, so that a UUID in it equals the UUID in the body and in the seeded rows.
   const sent = changed(shape, [
     ['key', template.includes(ID) ? text(template) : constant(template)],
     ...idHeaders.map(name => [pathOf('headers', name), text(`request-${ID}`)] as const),

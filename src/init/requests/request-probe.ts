@@ -1,6 +1,7 @@
 /**
- * Finds the routes of a running service, and lets the probe of records search a body for each: to that probe a route is
- * a topic whose handler sends an HTTP request. A record's key stands in the parameters of the path.
+ * Finds the HTTP routes of a running simulated service, and a body that each route accepts, for `trial init`. It reuses
+ * the search for working records (`Probe`): each route is presented as a topic whose handler sends an HTTP request. The
+ * record's value becomes the body, and its key fills the path parameters.
  */
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
@@ -18,35 +19,35 @@ const MAX_ROUTES = 6
 const MAX_CANDIDATES = 40
 const MAX_START_MS = 40_000
 const STEP_MS = 200
-/** A second server, or a producer, is ready by then. */
+/** After the first port opens, a second server or a producer gets this long to become ready. */
 const WARM_UP_MS = 2_000
-/** The likeliest first. */
+/** The methods that may change data, the likeliest first. */
 const METHODS = ['POST', 'PUT', 'PATCH', 'DELETE']
-/** Routes that operate a service, and are not its work. */
+/** Matches routes for operating a service, such as health checks, which are not its real work. */
 const OPERATIONAL =
   /\b(?:health\w*|metrics|seed|shutdown|stop|pause|resume|reset|replay|log-?(?:in|out)|sign-?in|graphql)\b/i
 export const PARAMETER = /:\w+(?:\([^)]*\)|\{[^}]*\})?\??/g
-/** Of a request whose key the search has left out. */
+/** This value fills the path parameters if the search has not chosen a key. */
 export const ANY_PARAMETER = 'k1'
 
 export interface ProbedRoute extends Route {
   readonly port: number
-  /** To its latest request. */
+  /** The outcome of the latest request to this route. */
   outcome: Outcome
-  /** Requests in a row, up to the latest. */
+  /** The number of requests that the route has refused since it last accepted one. */
   refused: number
 }
 
 export interface ProbeOptions {
   readonly program: string
-  /** Those that the source seems to have, for a server without a known router. */
+  /** The routes that the source code suggests. They are used if the server has no known router. */
   readonly candidates: readonly Route[]
   readonly hints: Hints
   /** Names of headers that get the id in each request. */
   readonly idHeaders: readonly string[]
   /** A route that refuses so many requests in a row gets no more. */
   readonly maxRefused: number
-  /** Routes with parameters are left out. */
+  /** If true, routes with path parameters are left out. */
   readonly isPlainOnly: boolean
 }
 
@@ -55,13 +56,13 @@ export const needsLogin = ({ outcome }: ProbedRoute): boolean =>
   typeof outcome !== 'string' && (outcome.status === 401 || outcome.status === 403)
 
 export class RequestProbe implements ServiceProbe {
-  /** Consumers keep their records: a request may wait for a reply. */
+  /** Kafka clients are not instrumented, so consumers still get their records: a request may wait for a reply. */
   readonly rewriterOf: RewriterOf = file =>
     routerRewriterOf(file) ?? (/node_modules.(?:kafkajs|@platformatic)\b/.test(file) ? undefined : rewriterOf(file))
-  /** Undefined until they are known. */
+  /** The routes are undefined until `run` has found them. */
   routes: readonly ProbedRoute[] | undefined = undefined
   private readonly options: ProbeOptions
-  /** Until the routes are known it has nothing to search, and only serves the instrumented code. */
+  /** Until the routes are known, this probe searches nothing, and only answers the calls of instrumented code. */
   private probe: Probe
 
   constructor(options: ProbeOptions) {
@@ -77,7 +78,7 @@ export class RequestProbe implements ServiceProbe {
     this.probe.produced(record)
   }
 
-  /** After the run. @returns what was found, by the names of routes */
+  /** Ends the search after the run, and returns what was found for each route, by the route's name. */
   close(): ReadonlyMap<string, Learned> {
     this.probe.close()
     return this.probe.learned
@@ -96,7 +97,7 @@ export class RequestProbe implements ServiceProbe {
         hints,
       )
     }
-    // In a task of its own, since the probe first makes new `Libraries` for this process.
+    // Each route is registered in a separate task, because `probe.run` must first create this process's `Libraries`.
     for (const route of this.searched) env.spawn('route', this.offer(route, process))
     yield* this.probe.run(process)
   }
@@ -112,12 +113,12 @@ export class RequestProbe implements ServiceProbe {
     yield* env.sleep(msToUs(WARM_UP_MS)).wait()
     const seen = likely(routers.routes)
     const found: ProbedRoute[] = []
-    // Hono also lists the routes of an application that is mounted in another, without their prefix.
+    // Each route is tested, because Hono also lists the routes of a mounted application without their prefix.
     for (const route of seen.length > 0 ? seen : likely(this.options.candidates))
       for (const port of ports()) {
         const message = messageOf(route, ANY_PARAMETER, {}, Buffer.from('{}'))
         const outcome = yield* exchange(env, { program: '', env, port }, message).outcome.wait()
-        if (isUnknown(route, outcome)) continue
+        if (isMissingRoute(route, outcome)) continue
         found.push({ ...route, port, outcome, refused: 0 })
         break
       }
@@ -145,7 +146,9 @@ export class RequestProbe implements ServiceProbe {
   }
 }
 
-/** Those that may change something, each once. One without parameters needs no rows to exist. */
+/**
+ * Keeps the distinct routes that may change data. Routes without parameters come first, as they need no existing rows.
+ */
 function likely(routes: readonly Route[]): readonly Route[] {
   const rank = ({ method, path }: Route): number => METHODS.indexOf(method) + (path.includes(':') ? METHODS.length : 0)
   return [...new Map(routes.map(route => [nameOf(route), route])).values()]
@@ -154,8 +157,8 @@ function likely(routes: readonly Route[]): readonly Route[] {
     .slice(0, MAX_CANDIDATES)
 }
 
-/** A handler may also respond with 404, for something that the request names. Routers say it in these words. */
-const isUnknown = ({ method }: Route, outcome: Outcome): boolean =>
+/** Tells whether a route does not exist. A handler may answer 404 too, so the body must be a router's standard text. */
+const isMissingRoute = ({ method }: Route, outcome: Outcome): boolean =>
   typeof outcome !== 'string' &&
   (outcome.status === 405 ||
     (outcome.status === 404 &&
@@ -181,7 +184,7 @@ export const outcomeText = (outcome: Outcome): string =>
         .trim()
         .slice(0, 200)}`.trim()
 
-/** With the fields of the response, which may be the errors of a validator. */
+/** Makes an error whose cause is the JSON body of the response, which may list a validator's errors. */
 function refusalOf(outcome: Outcome): Error {
   const error = new Error(outcomeText(outcome))
   try {

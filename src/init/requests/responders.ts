@@ -1,6 +1,7 @@
 /**
- * Request and reply over Kafka, as NestJS does it: a service that reads `TOPIC.reply` waits for the program with
- * `@MessagePattern('TOPIC')`. That program is learned by itself, and then runs beside the service.
+ * Supports request and reply over Kafka, as NestJS does it, in `trial init`. A service that reads `TOPIC.reply` waits
+ * for a responder, the program with `@MessagePattern('TOPIC')`. The responder is learned separately, and then runs
+ * beside the service.
  */
 import type { Draft, DraftProgram, Learner } from '../draft.ts'
 import type { LearnedService } from '../learn-service.ts'
@@ -8,18 +9,18 @@ import { REPLIES } from '../records/outcome.ts'
 import { codeOf, type FoundService, ownFiles } from '../survey.ts'
 
 const MAX_RESPONDERS = 2
-/** One more than the partitions that a topic has by default. */
+/** This number of instances is one more than a topic's default number of partitions. */
 const TOO_MANY_INSTANCES = '4'
 
-/** The topics on which the service asks others. */
+/** Returns the topics to which the service sends requests. */
 function askedTopics({ observed }: LearnedService): readonly string[] {
   const { reads = new Set<string>(), lookedUp = [] } = observed?.topics ?? {}
   const asked = [...reads, ...lookedUp].flatMap(topic => /^(.+)\.reply$/.exec(topic)?.[1] ?? [])
-  // Who reads the requests only writes the replies.
+  // A service that reads the request topic is itself the responder.
   return [...new Set(asked)].filter(topic => !reads.has(topic))
 }
 
-/** The programs whose source seems to reply to the service; those with the most of its topics first. */
+/** Returns the programs that seem to reply to the service, starting with the program that serves the most topics. */
 export function findResponders(known: LearnedService, programs: readonly FoundService[]): readonly FoundService[] {
   const asked = askedTopics(known)
   const patternsOf = (one: FoundService, files = one.files) => codeOf(one, files).callsOf('MessagePattern')
@@ -37,13 +38,21 @@ export function findResponders(known: LearnedService, programs: readonly FoundSe
   return [...new Set(replying)].sort((a, b) => count(b) - count(a)).slice(0, MAX_RESPONDERS)
 }
 
-/** Puts the responders into each draft of the service. The topics that only they read are no feeds. */
+/**
+ * Puts the responders into each draft of the service. Topics that only responders read get no records from the trial.
+ */
 export function respondersLearner(known: LearnedService, responders: readonly LearnedService[]): Learner {
-  const own = known.observed!.topics.reads
+  const serviceTopics = known.observed!.topics.reads
   const replies = askedTopics(known).map(topic => `${topic}.reply`)
   const drafts = responders.map(({ draft }) => draft)
-  const theirs = drafts.flatMap(({ feeds }) => feeds.map(({ topic }) => topic)).filter(topic => !own.has(topic))
-  const written = [...theirs, ...replies, ...drafts.flatMap(({ writes }) => writes.filter(topic => topic !== REPLIES))]
+  const responderTopics = drafts
+    .flatMap(({ feeds }) => feeds.map(({ topic }) => topic))
+    .filter(topic => !serviceTopics.has(topic))
+  const written = [
+    ...responderTopics,
+    ...replies,
+    ...drafts.flatMap(({ writes }) => writes.filter(topic => topic !== REPLIES)),
+  ]
   const does = `more than the 3 partitions of ${replies[0]}: NestJS needs one for each instance`
   return {
     prepare(draft) {
@@ -52,7 +61,7 @@ export function respondersLearner(known: LearnedService, responders: readonly Le
         ...draft,
         ...(postgres && { postgres }),
         stores: Object.assign({}, ...drafts.map(one => one.stores), draft.stores),
-        feeds: draft.feeds.filter(({ topic }) => !theirs.includes(topic)),
+        feeds: draft.feeds.filter(({ topic }) => !responderTopics.includes(topic)),
         writes: [...new Set([...draft.writes, ...written])],
         programs: drafts.map(programOf),
         offers: [
@@ -66,5 +75,5 @@ export function respondersLearner(known: LearnedService, responders: readonly Le
   }
 }
 
-/** One instance of it runs beside the service. */
+/** Turns a draft into a program that runs beside the service, with one instance. */
 export const programOf = (draft: Draft): DraftProgram => ({ ...draft, fields: { instances: '1' } })

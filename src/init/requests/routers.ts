@@ -1,6 +1,7 @@
 /**
- * Learns the routes of a probed service from its router: Express, find-my-way (Fastify, Restify), @koa/router or Hono.
- * NestJS uses one of the first two. Of a server without a known router, the source gives candidates.
+ * Finds the HTTP routes of a simulated service for `trial init`, by instrumenting its router: Express, find-my-way
+ * (Fastify, Restify), @koa/router or Hono. NestJS uses one of the first two. If the router is unknown, the routes are
+ * guessed from the source code.
  */
 import type { ProgramCode } from '../parsers/code/program-code.ts'
 import { calleeOf, type Expression, isComparison, isOperation, stringsAmong } from '../parsers/code/syntax.ts'
@@ -12,11 +13,11 @@ export const ROUTERS = '$trialRouters'
 
 export interface Route {
   readonly method: string
-  /** With `:name` for each parameter. */
+  /** The path has `:name` for each parameter. */
   readonly path: string
 }
 
-/** The files of a package, a place in them, and the code that is put there, at `$&`. */
+/** Each entry has a pattern for a router's file, a pattern for code in it, and the replacement (`$&` is the match). */
 const REWRITES: readonly (readonly [RegExp, RegExp, string])[] = [
   [
     /\/(?:express\w*\/lib\/router|router\/lib)\/layer\.js$/,
@@ -26,7 +27,7 @@ const REWRITES: readonly (readonly [RegExp, RegExp, string])[] = [
   [/\/find-my-way\/index\.js$/, /\.on = function on \(method, path.*\{/, `$&${ROUTERS}.add(method, path);`],
   [/\/(?:@koa\/|koa-)router\/.*\.m?js$/, /dispatch\w*\.router = this/, `${ROUTERS}.koa.add(this);$&`],
   [/\/hono\/dist\/(?:cjs\/)?hono-base\.js$/, /this\.routes\.push\(r\)/, `${ROUTERS}.add(r.method, r.path);$&`],
-  // Its response names only the first problem, and not its place.
+  // Fastify's response names only the first validation error, without its field, so the errors are captured here.
   [
     /\/fastify\/lib\/validation\.js$/,
     /function wrapValidationError \(result, dataVar.*\{/,
@@ -36,13 +37,13 @@ const REWRITES: readonly (readonly [RegExp, RegExp, string])[] = [
 
 export function routerRewriterOf(file: string): ((source: string) => string) | undefined {
   const [, place, code] = REWRITES.find(([files]) => files.test(file.replaceAll('\\', '/'))) ?? []
-  // In a replacement, `$t` means itself.
+  // `$t` has no special meaning in a replacement string, so `$trialRouters` needs no escaping.
   return place && (source => source.replace(place, code!))
 }
 
-/** Of one incarnation of the service. */
+/** Collects the routes that one process of the service registers. */
 export class Routers {
-  /** Those of Express, with their paths. */
+  /** The layers of Express, each with its path. */
   readonly layers = new Map<Foreign, unknown>()
   readonly koa = new Set<Foreign>()
   private readonly added: Route[] = []
@@ -82,12 +83,12 @@ const PATH = /^(?:POST )?(\/[\w/:.-]*)$/
 const pathsIn = (given: Expression | undefined): readonly string[] =>
   stringsAmong([given]).flatMap(text => PATH.exec(text)?.[1] ?? [])
 
-/** Those that the source seems to have. A server that looks at no path takes `/`. */
+/** Guesses the routes from the source code. `POST /` is always included, for a server that ignores the path. */
 export function routesIn(code: ProgramCode): readonly Route[] {
   const compared = code.expressions.flatMap(one => {
     const [subject, other] =
       calleeOf(one) === 'startsWith' ? [one.of!.of, one.items[0]] : isComparison(one) ? one.items : []
-    // The subject of a switch may be computed.
+    // A `case` of a switch counts whatever it is compared with, since that value may be computed.
     return isOperation(one, '==') || /url|path/i.test(subject?.text ?? '') ? pathsIn(other) : []
   })
   return [
@@ -97,7 +98,7 @@ export function routesIn(code: ProgramCode): readonly Route[] {
   ]
 }
 
-/** The start of the path of each call with one of these names. */
+/** Returns the path, or its constant beginning, of each call to one of these methods. */
 const declaredPaths = (code: ProgramCode, ...methods: readonly string[]): readonly string[] =>
   stringsAmong(
     code.callsOf(...methods).map(({ items: [path] }) => (isOperation(path, '+') ? path!.items[0] : path)),
@@ -107,7 +108,9 @@ export const hasRoute = (code: ProgramCode): boolean =>
   declaredPaths(code, 'post', 'put', 'patch').length + code.callsOf('Post', 'Put', 'Patch').length > 0 ||
   code.strings.includes('POST')
 
-/** One without parameters. The others need rows, and to search for those is dear. */
+/**
+ * Tells whether the code has a POST route without parameters. Other routes need rows, which are costly to search for.
+ */
 export const hasPlainRoute = (code: ProgramCode): boolean =>
   declaredPaths(code, 'post').some(path => !path.includes(':')) ||
   code.callsOf('Post').some(({ items: [path] }) => !path?.text.includes(':')) ||
