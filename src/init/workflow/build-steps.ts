@@ -1,4 +1,6 @@
-/** The steps of a workflow that install the toolchain of a service with a `command`, and build the service. */
+/**
+ * Makes the steps of a GitHub Actions workflow that install the toolchain of a service with a `command`, and build it.
+ */
 import { posix } from 'node:path'
 import { type Checkout, exists, type FoundCommand, upFrom } from '../command/found-command.ts'
 import { javaVersionOf } from '../parsers/jvm-builds.ts'
@@ -43,7 +45,9 @@ export function buildSteps(checkout: Checkout, program: FoundCommand, executable
   }
 }
 
-/** Every build makes `.venv`, but the definition may name another environment, or none. */
+/**
+ * Makes the command find Python. Every build creates `.venv`, but the command may name another environment, or none.
+ */
 function interpreterSteps(folder: string, executable: string): readonly WorkflowStep[] {
   if (!executable.includes('/')) return [runIn(folder, 'echo "$PWD/.venv/bin" >> "$GITHUB_PATH"')]
   const environment = /^([^/].*)\/bin\/[^/]+$/.exec(posix.normalize(executable))?.[1] ?? '.venv'

@@ -1,10 +1,15 @@
-/** The steps of a workflow that install Node and Kafka Trial, with the project's own package manager. */
+/**
+ * Makes the steps of a GitHub Actions workflow that install Node.js and Kafka Trial with the project's package manager.
+ */
 import { posix } from 'node:path'
 import { type Checkout, exists, upFrom } from '../command/found-command.ts'
 import { readJson } from '../project.ts'
 import { runIn, type WorkflowStep } from './workflow-step.ts'
 
-/** Where a project without `package.json` keeps the package. A name would install whatever a registry has under it. */
+/**
+ * A project without package.json commits Kafka Trial as this file. Installing it by name would fetch whatever a
+ * registry has under that name.
+ */
 export const PACKAGE_FILE = '.github/kafka-trial.tgz'
 
 const LOCK_FILES = [
@@ -25,7 +30,9 @@ const setupNode = (inputs: WorkflowStep['with'] = {}): WorkflowStep => ({
   with: { 'node-version': 22, ...inputs },
 })
 
-/** By default the action asks the package manager of `package.json` for its cache, and fails if it is missing. */
+/**
+ * By default, setup-node asks the package manager in package.json for its cache, and fails if that is not installed.
+ */
 const NO_CACHE = { 'package-manager-cache': false }
 
 export const globalSetup = (packages: readonly string[]): NodeSetup => ({

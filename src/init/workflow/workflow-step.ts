@@ -1,4 +1,4 @@
-/** A step of a job of GitHub Actions. */
+/** Defines a step of a GitHub Actions job, for the workflow that `trial init` writes. */
 
 export interface WorkflowStep {
   readonly name?: string
@@ -10,7 +10,7 @@ export interface WorkflowStep {
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** @param folder relative to the repository */
+/** @param folder the working directory, relative to the repository */
 export const runIn = (folder: string, run: string): WorkflowStep => ({
   run,
   ...(folder !== '' && { 'working-directory': folder }),

@@ -1,4 +1,4 @@
-/** Makes the workflow for GitHub Actions that builds a project and runs its trials. */
+/** Makes the GitHub Actions workflow that `trial init` writes. The workflow builds the project and runs its trials. */
 import { posix } from 'node:path'
 import { Document } from 'yaml'
 import { findCommands } from '../command/find-commands.ts'
@@ -13,7 +13,7 @@ import { UNKNOWN_PACKAGES } from '../command/find-python.ts'
 /** A service of the config file that has a `command`. */
 interface ConfiguredCommand {
   readonly name: string
-  /** Where it starts, relative to the repository. */
+  /** The folder in which the command starts, relative to the repository. */
   readonly folder: string
   readonly executable: string
 }
@@ -28,7 +28,7 @@ export interface WorkflowRequest {
   readonly built?: readonly string[]
   /** True if the project itself depends on Kafka Trial. */
   readonly hasPackage: boolean
-  /** What a global installation of Kafka Trial needs beside it. */
+  /** The packages that must be installed beside a global Kafka Trial. */
   readonly packages: readonly string[]
   /** PGlite's package and version, if a service runs on it. */
   readonly pglite?: string | undefined
