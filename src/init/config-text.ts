@@ -1,11 +1,11 @@
-/** Writes a draft as the text of a config file with `defineService`. */
+/** Turns a draft of `trial init` into the source text of a config file that calls `defineService`. */
 import type { Code, Draft, DraftFeed, DraftMigration, DraftProgram } from './draft.ts'
 import { offerComments } from './offers.ts'
 import { isBelow } from './project.ts'
 import { suggestedConditions } from './suggested-conditions.ts'
 
 const WIDTH = 120
-/** Of the fields of the definition. */
+/** The indentation of the definition's fields in the config file. */
 const INDENTATION = 6
 
 export const quoted = (text: string): string =>
@@ -16,7 +16,7 @@ export const keyText = (name: string): string => (/^(?:[A-Za-z_$][\w$]*|[1-9]\d*
 const listed = (texts: readonly string[]): string => `[${texts.map(quoted).join(', ')}]`
 
 /**
- * @param root the way from the config file to the project, such as `./`
+ * @param root the path from the config file to the project, such as `./`
  * @param here the folder of the config file, if it is below the project
  */
 export function configText(draft: Draft, root: string, here = ''): string {
@@ -35,15 +35,15 @@ ${indented(body, INDENTATION)}
 `
 }
 
-/** A module that exports the argument of `defineService`. */
+/** Returns the text of a module that exports the argument of `defineService`. */
 export const definitionText = (draft: Draft, root: string, here = ''): string =>
   `import { uuidOf } from 'kafka-trial'\nexport default {\n${fieldsText(draft, root, here)}\n}`
 
-/** A path below the folder of the config does not leave that folder. */
+/** Fills in `{root}`. A path inside the config's folder starts with `./` instead of going up and down again. */
 const withRoot = (code: string, root: string, here: string): string =>
   code.replaceAll(`{root}${here}/`, './').replaceAll('{root}', root)
 
-/** Writes the paths and the code of one program, without its secrets. */
+/** Returns the functions that write a program's paths (`path`) and its fields without secrets (`own`). */
 function writerOf({ written }: DraftProgram, root: string, here: string) {
   const path = (file: string): string =>
     quoted(
@@ -54,7 +54,10 @@ function writerOf({ written }: DraftProgram, root: string, here: string) {
   return { path, own }
 }
 
-/** The fields that say how a program starts. @param between stands after its command */
+/**
+ * Writes the fields that say how a program starts.
+ * @param between fields to put after `command` or `entry`
+ */
 function startFields(program: DraftProgram, path: (file: string) => string, between: readonly string[] = []) {
   const { entry, preload, cwd, ports, database, written, envFile = [], setup = [] } = program
   const commandText = (one: string | readonly string[]): string =>
@@ -94,7 +97,7 @@ function fieldsText(draft: Draft, root: string, here: string): string {
   const { path, own } = writerOf(draft, root, here)
   const programs = (draft.programs ?? []).map(program => programText(program, root, here))
   const feed = ({ topic, fields, records }: DraftFeed): string => {
-    // Variants take a function for the user's own, unless its feed says otherwise.
+    // A trial does not vary records from a function, which may be the user's, unless the feed has `vary: true`.
     const isGuessed = command === undefined && records !== undefined && records.samples === undefined
     return block('', [`name: ${quoted(topic)}`, ...own(fields), ...(isGuessed ? ['vary: true'] : [])], '{}', 2)
   }
@@ -118,7 +121,7 @@ function fieldsText(draft: Draft, root: string, here: string): string {
     `name: ${quoted(name)}`,
     ...startFields(draft, path, command ? ['isolate: true'] : []),
     ...field('services', programs, '{}'),
-    // Those of a command are learned if they are left out.
+    // A `command` without known input gets no `feeds`, so that the trial learns its topics when it runs.
     ...(command && feeds.length === 0 && requests === undefined
       ? []
       : inputs(feeds.map(feed), requests === undefined ? [] : own({ requests }))),
@@ -181,7 +184,10 @@ const indented = (text: string, by: number): string => text.replace(/^(?=.)/gm, 
 const field = (name: string, items: readonly string[], brackets: string): readonly string[] =>
   items.length === 0 ? [] : [block(`${name}: `, items, brackets)]
 
-/** A list or an object: on one line if it fits, else a line for each part. @param depth its further indentation */
+/**
+ * Writes a list or an object on one line if it fits, and otherwise with one item on each line.
+ * @param depth the indentation beyond that of the definition's fields
+ */
 export function block(start: string, items: readonly string[], [open, close]: string, depth = 0): string {
   const space = open === '{' ? ' ' : ''
   const line = `${start}${open}${space}${items.join(', ')}${space}${close}`

@@ -1,4 +1,7 @@
-/** Names that suggest a dead-letter sink. They only lead to a line in the config, which the user can change. */
+/**
+ * Guesses from their names which topics and tables hold dead letters. `trial init` only turns a guess into a line of
+ * the config, which the user can change.
+ */
 import { sinkName } from '../base/sink-name.ts'
 import { filesIn } from './command/found-command.ts'
 import { wordsIn } from './command/names.ts'
@@ -17,17 +20,17 @@ const SUGGESTIVE =
 
 export const namesDeadLetters = (name: string): boolean => UNMISTAKABLE.test(wordsIn(name).join(' '))
 
-/** Also true for `payment.failed`, which may be a regular result. */
+/** This test is looser than `namesDeadLetters`: it also accepts `payment.failed`, which may be a regular result. */
 export const suggestsDeadLetters = (name: string): boolean =>
   namesDeadLetters(name) || SUGGESTIVE.test(wordsIn(name).join(' '))
 
 const SETTINGS_FILE = /\.(?:ya?ml|properties|toml|ini)$/
-/** Kafka's rule for names. */
+/** Matches a legal topic name. */
 const TOPIC = /^[a-z\d][\w.-]{0,248}$/i
 
 /**
- * Only faults lead to a dead-letter topic, so its name has to come from the source or from a setting. A text counts
- * only where a topic stands: an event type or a counter may have such a name, too.
+ * Finds dead-letter topics in the source and the settings, since a run without faults does not write to them. A string
+ * counts only where it is used as a topic, because an event type or a counter may have such a name too.
  */
 export function deadLetterTopicsIn(
   code: ProgramCode,
@@ -44,7 +47,7 @@ export function deadLetterTopicsIn(
   return [...topicsIn(code), ...values, ...derived].filter(name => suggestsDeadLetters(name) && TOPIC.test(name))
 }
 
-/** The `.dlq` of `topic + ".dlq"`, or of `"${app.topic}.dlq"`. */
+/** Returns the suffix `.dlq` of an expression such as `topic + ".dlq"` or `"${app.topic}.dlq"`. */
 function suffixOf(code: ProgramCode, expression: Expression): string | undefined {
   const { is, text, items } = expression
   const afterPlaceholder = is === 'string' && text.includes('}') ? text.slice(text.lastIndexOf('}') + 1) : undefined
@@ -52,14 +55,14 @@ function suffixOf(code: ProgramCode, expression: Expression): string | undefined
   return end && '._-'.includes(end[0]!) ? end : undefined
 }
 
-/** The settings in the files below a folder that may name a topic. */
+/** Returns the keys and values of those settings files below a folder that may name a dead-letter topic. */
 export const topicSettingsIn = (project: Project, folder: string): readonly (readonly [string, string])[] =>
   filesIn(project, folder, SETTINGS_FILE)
     .filter(file => suggestsDeadLetters(project.text(file) ?? ''))
     .flatMap(file => unlessRefused(() => documentsIn(file, project.text(file)!).flat()) ?? [])
     .map(({ key, value }) => [key, value])
 
-/** The tables and collections, as sinks, that the source names and whose names suggest dead letters. */
+/** Returns the sink names of the tables and collections in the source whose names suggest dead letters. */
 export function deadLetterTablesIn(code: ProgramCode, scripts: readonly string[]): readonly string[] {
   const tables = [...code.strings, ...scripts].filter(suggestsDeadLetters).flatMap(writtenTablesIn)
   const calls = code.calls.filter(call => calleeOf(call).toLowerCase().endsWith('collection'))

@@ -1,4 +1,7 @@
-/** A config file that is not written yet, what a try of it has shown, and the learners that improve it. */
+/**
+ * Defines the types with which `trial init` learns a config. A draft is a config that is not written yet. A try is a
+ * short run of a draft without faults. Learners look at what a try has shown, and propose a better draft.
+ */
 import type { SinkRole } from '../../checkers/sinks.ts'
 import type { ReadonlyOutside } from '../../workloads/outside.ts'
 import type { MigrationCommand, PortProtocol } from '../service/definition/definition.ts'
@@ -12,31 +15,31 @@ import type { History } from '../history/operation.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { ResolvedService } from '../service/definition/resolved-service.ts'
 
-/** Paths are relative to the project. */
+/** A service definition in the making. Its paths are relative to the project. */
 export interface Draft {
   readonly name: string
   readonly entry: string
-  /** In place of `entry`. */
+  /** If set, this command starts the service as a real process, and `entry` is not used. */
   readonly command?: readonly string[]
   readonly args: readonly string[]
   readonly preload: readonly string[]
-  /** Empty for the folder of the project. */
+  /** The working directory. It is empty for the project's top folder. */
   readonly cwd: string
   readonly env: Readonly<Record<string, string>>
-  /** Unusual ports to which the service connects, and what it expects there. */
+  /** The protocols that the service expects at the non-standard ports to which it connects. */
   readonly ports: Readonly<Record<number, PortProtocol>>
   readonly envFile?: readonly string[]
-  /** Each is a line for a shell, or the words of a command. */
+  /** The setup commands, each as a shell line or as a list of words. */
   readonly setup?: readonly (string | readonly string[])[]
-  /** The port of its `requests`, if the program does not take it from a variable. */
+  /** The port that HTTP requests go to, if the program does not take it from a variable. */
   readonly requestPort?: number
-  /** That of this program alone. */
+  /** A database that only this program uses. */
   readonly database?: { readonly name: string; readonly migrations: readonly string[] }
-  /** Those that run beside the main program. They are written as `services`. */
+  /** The programs that run beside the main program. The config lists them under `services`. */
   readonly programs?: readonly DraftProgram[]
   readonly feeds: readonly DraftFeed[]
   readonly writes: readonly string[]
-  /** Roles by the names of sinks. They are proposed after the last try. */
+  /** The role of each sink, by its name. The roles are proposed after the last try. */
   readonly sinks?: Readonly<Record<string, SinkRole>>
   /** The entries of `sinks` that allow `handled-twice`. */
   readonly repeatingSinks?: readonly string[]
@@ -47,51 +50,51 @@ export interface Draft {
   readonly sqlite?: { readonly file: string | undefined; readonly migrations: readonly DraftMigration[] }
   /** The kinds of record and request whose constant rows are in `seed` of `fields`. */
   readonly seededKinds?: readonly RecordKind[] | undefined
-  /** Further fields of `defineService`, as code by their names. */
+  /** Further fields of `defineService`, as source code. */
   readonly fields: Code
-  /** Statements before the definition, such as imports. */
+  /** Statements that precede the definition in the config file, such as imports. */
   readonly prelude: readonly string[]
   /** Keeps the secrets of the project out of the text of this draft. */
   readonly written: WrittenValues
-  /** Those that a learner has found, beside the general ones of offers.ts. */
+  /** Optional settings that learners have found, in addition to the general ones of offers.ts. */
   readonly offers?: readonly Offer[]
 }
 
-/** A further program of a draft. Its name is also its host name. */
+/** A program that runs beside the main program of a draft. Its name is also its host name. */
 export interface DraftProgram extends Pick<
   Draft,
   'name' | 'entry' | 'command' | 'args' | 'preload' | 'cwd' | 'env' | 'ports' | 'database' | 'envFile' | 'setup'
 > {
-  /** Its further fields, such as `instances`. */
+  /** Further fields of the program's definition, such as `instances`. */
   readonly fields: Code
-  /** Knows the secrets of this program. */
+  /** Keeps the secrets of this program out of the config. */
   readonly written: WrittenValues
 }
 
 /** A field of `defineService` that the config has in a comment, ready to be switched on. */
 export interface Offer {
   readonly field: string
-  /** Its value, on one line. */
+  /** The field's value, as one line of code. */
   readonly code: string
   /** A few words on what the trial then does. */
   readonly does: string
 }
 
 /**
- * Code by the name of a field: `{ value: 'id => JSON.stringify({ id })' }`. It may have several lines, indented from
- * column 0. In it `{root}` stands for the way from the config file to the project, such as `./`.
+ * Maps field names to source code, as in `{ value: 'id => JSON.stringify({ id })' }`. The code may have several lines,
+ * indented from column 0. `{root}` stands for the path from the config file to the project, such as `./`.
  */
 export type Code = Readonly<Record<string, string>>
 
 export interface DraftFeed {
   readonly topic: string
-  /** Without `name`. */
+  /** The feed's fields other than `name`. */
   readonly fields: Code
-  /** What `fields` were written from. */
+  /** The description of the records from which `fields` was generated. */
   readonly records?: RecordPlan | undefined
 }
 
-/** A file or folder of the project, or a command. */
+/** A migration is a file or folder of the project, an SQL statement, or a command. */
 export type DraftMigration = string | (MigrationCommand & { readonly isOfPackage: boolean })
 
 export interface DraftPostgres {
@@ -103,24 +106,24 @@ export interface DraftPostgres {
 
 interface DraftStore {
   readonly migrations: readonly DraftMigration[]
-  /** Its further fields. */
+  /** Further fields of the store's definition. */
   readonly fields: Code
 }
 
 export interface ObservedRecord {
   readonly id: number
   readonly topic: string
-  /** The rows, records and calls that carry its id. */
+  /** The rows, output records and HTTP calls that carry this record's id. */
   readonly sideEffects: readonly Trace[]
 }
 
-/** What one short run without faults has shown. Nothing in it is masked: output must pass `masked`. */
+/** The result of a try. Secrets in it are not masked, so pass any output through `masked`. */
 export interface Observed extends ServiceWatch {
-  /** Undefined: the definition itself was refused. `folder` is where its paths begin. */
+  /** Undefined if the definition itself was refused. The definition's paths are relative to `folder`. */
   readonly service?:
     | { readonly definition: ResolvedService; readonly folder: string; readonly setup?: Workload['setup'] }
     | undefined
-  /** Why the service was not started, such as a migration that failed. `output` is that of a `setup` command. */
+  /** Why the service was not started, such as a failed migration. `output` comes from a `setup` command. */
   readonly refusal:
     | { readonly message: string; readonly hint: string | undefined; readonly output?: readonly string[] | undefined }
     | undefined
@@ -130,31 +133,31 @@ export interface Observed extends ServiceWatch {
     readonly lookedUp: ReadonlySet<string>
     readonly groups: ReadonlySet<string>
   }
-  /** Those that the service had to process. Empty if it never fetched one. */
+  /** The input records that the service had to process. The list is empty if it never fetched a record. */
   readonly records: readonly ObservedRecord[]
-  /** It ended, or had not read all records, when its time was over. */
+  /** True if the service exited, or had not read all records when the time was up. */
   readonly isStuck: boolean
   /** All rows, written records and calls, also those without an id. */
   readonly sideEffects: readonly Trace[]
   /** All rows, written records and calls at the end, with the seeded rows. */
   readonly state: readonly Trace[]
-  /** The tables, as `tableOf` names them, to which it has sent an update. */
+  /** The tables to which the service has sent an update, as `tableOf` names them. */
   readonly updated: ReadonlySet<string>
-  /** Only of a real process, whose try is also judged. */
+  /** Only set for a real process, whose try also gets a verdict. */
   readonly process?: CommandSurvey
-  /** The sinks that it has changed since its first input, with or without ids. */
+  /** The sinks that the service has changed since its first input, with or without ids. */
   readonly written: readonly string[]
-  /** All tables of its PostgreSQL or MySQL, as sinks. */
+  /** All tables of the service's PostgreSQL or MySQL, as sink names. */
   readonly tables: readonly string[]
   readonly history: History
-  /** Of the run: it has the given entries, and the database until the next try. */
+  /** The run's state outside the cluster, including `RunOptions.given`. Its database is valid until the next try. */
   readonly outside: ReadonlyOutside
 }
 
 export interface RunOptions {
-  /** For the progress line. */
+  /** The reason for the try, which the progress line shows. */
   readonly because?: string
-  /** The records are guesses, which one instance is enough to tell apart. */
+  /** Runs a single instance, which is enough to find out which guessed records work. */
   readonly isAlone?: boolean
   /** Entries with which the run's `outside` begins. */
   readonly given?: ReadonlyOutside
@@ -164,25 +167,25 @@ export interface RunOptions {
   readonly restarts?: boolean
 }
 
-/** A further try, for a learner that has its own question. */
+/** Tries a draft. A learner may call this function if it needs an extra try. */
 export type Run = (draft: Draft, options?: RunOptions) => Promise<Observed>
 
 export interface Proposal {
   readonly draft: Draft
-  /** For the progress line: `records of orders get the field total`. */
+  /** The reason that the progress line shows, such as `records of orders get the field total`. */
   readonly because: string
-  /** It is taken back if the service gets no further with it. */
+  /** If true, the proposal is undone when the service gets no further with it. */
   readonly isGuess?: boolean
-  /** It is taken back unless its try meets this. */
+  /** Compares the proposal's try with the previous try. The proposal is undone if the result is false. */
   readonly isKept?: (now: Observed, before: Observed) => boolean
 }
 
-/** Improves one part of a draft. It lives as long as one `trial init`, and remembers what it has tried. */
+/** A learner improves one part of a draft. It lives for one `trial init`, and remembers what it has tried. */
 export interface Learner {
   /** Called before each try: fills in what needs no run, such as first records for a topic that is new. */
   prepare?(draft: Draft): Draft
-  /** @returns undefined if it has no further idea */
+  /** @returns undefined if the learner has nothing more to propose */
   propose(draft: Draft, observed: Observed, run: Run): Proposal | undefined | Promise<Proposal | undefined>
-  /** Lines for the user on the draft that is written: `assumes` what was learned, `lacks` what to write by hand. */
+  /** Describes the final draft to the user: `assumes` lists what was learned, and `lacks` what to write by hand. */
   tell?(draft: Draft, observed: Observed): { readonly assumes?: readonly string[]; readonly lacks?: readonly string[] }
 }

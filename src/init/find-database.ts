@@ -1,4 +1,7 @@
-/** Finds hints that a service uses PostgreSQL or SQLite. */
+/**
+ * Detects from the source code whether a Node.js service uses PostgreSQL or SQLite, for the first draft of the config
+ * that `trial init` writes.
+ */
 import { posix } from 'node:path'
 import { extensionsIn } from '../service/databases/migrations.ts'
 import { EXTENSIONS } from '../service/definition/definition.ts'
@@ -11,13 +14,13 @@ import { SOURCE } from './sources.ts'
 import { codeOf, type FoundService } from './survey.ts'
 import type { Variables } from './variables.ts'
 
-/** Packages that speak PostgreSQL's protocol over a socket of Node, or that load one that does. */
+/** Matches the PostgreSQL drivers that use a Node.js socket, and the packages that load such a driver. */
 const POSTGRES =
   /^(?:pg|postgres|pg-promise|slonik|@databases\/pg|postgres-pool|pg-pool|@prisma\/adapter-pg|@mikro-orm\/postgresql|drizzle-orm\/(?:node-postgres|postgres-js))$/
 const SQLITE = /^(?:better-sqlite3|sqlite3|node:sqlite|drizzle-orm\/(?:better-sqlite3|node-sqlite))$/
 const SQLITE_FILE = /^(?:(?:file|sqlite):(?:\/\/)?)?([\w./-]+\.(?:db|sqlite)3?)$/
 
-/** How ORMs and query builders are told which database they have. */
+/** Tells whether the code configures an ORM or a query builder with one of these dialects. */
 export const namesDialect = (code: ProgramCode, ...dialects: readonly string[]): boolean =>
   stringsAmong(code.valuesNamed(/^(?:client|dialect|type)$/)).some(name => dialects.includes(name))
 
@@ -34,23 +37,26 @@ export const usesPostgres = (service: FoundService, files: readonly string[]): b
   (declaredPackages(service).some(name => POSTGRES.test(name)) &&
     namesDialect(codeOf(service, files), 'pg', 'postgres', 'postgresql'))
 
-/** Beside PostgreSQL, a layer such as knex has SQLite for its tests. */
+/** A service with PostgreSQL must import SQLite directly to count, since knex and ORMs often use SQLite for tests. */
 export const usesSqlite = (service: FoundService): boolean =>
   usesPostgres(service, service.files)
     ? service.files.some(file => service.sources.importsOf(file).some(name => SQLITE.test(name)))
     : uses(service, service.files, SQLITE) || namesSqlite(codeOf(service))
 
-/** Below the project, or a whole path. Undefined: it is only known when the program runs. */
+/** Returns the database file, relative to the project or absolute, or undefined if the source does not show it. */
 export function sqliteFileOf(service: FoundService, variables: Variables): string | undefined {
   const { words, expressions } = codeOf(service)
-  // The end of `${folder}/app.db` is no path.
+  // Parts of concatenations are skipped: the end of `${folder}/app.db` is not a whole path.
   const strings = stringsAmong(expressions.filter(({ parent }) => !isOperation(parent, '+')))
   const given = variables.names.filter(name => words.includes(name)).map(name => variables.values(name)[0]!.value)
   const [name] = [...given, ...strings].flatMap(text => SQLITE_FILE.exec(text)?.[1] ?? [])
   return name === undefined || name.startsWith('/') ? name : posix.join(service.folder, name)
 }
 
-/** Those that programs create. Migrations and entities are loaded by patterns, so no import leads to them. */
+/**
+ * Returns the PostgreSQL extensions that the service's code creates. It also reads files that are not imported, because
+ * migrations and entities are loaded by glob patterns.
+ */
 export function extensionsOf(service: FoundService): readonly string[] {
   const near = service.sources.project.files.filter(
     file => isBelow(service.home, file) && SOURCE.test(file) && !TESTS.test(file),
@@ -60,7 +66,7 @@ export function extensionsOf(service: FoundService): readonly string[] {
     stringsAmong(code.callsOf(...names).map(({ items }) => items[0]))
   const named = [
     ...code.strings.flatMap(extensionsIn),
-    // TypeORM creates those that its columns need.
+    // TypeORM creates the extensions that its column types need.
     ...[
       ...firstArguments('Column', 'PrimaryColumn'),
       ...stringsAmong(code.valuesNamed(/^(?:type|uuidExtension)$/)),

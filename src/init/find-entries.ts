@@ -1,4 +1,7 @@
-/** Finds the programs of a project: what its scripts and container files start, and what is usually the main file. */
+/**
+ * Finds the entry files of a Node.js package for `trial init`. It looks at the scripts and fields of package.json, at
+ * container files, and at the usual names of main files.
+ */
 import { posix } from 'node:path'
 import { lineAt } from '../formats/read-text.ts'
 import { plainText, sourceOf as syntaxOf } from './parsers/code/program-code.ts'
@@ -13,14 +16,14 @@ export interface Entry {
   readonly args: readonly string[]
   readonly preload?: readonly string[]
   readonly variables: Readonly<Record<string, string>>
-  /** What starts it: "`npm start` runs it". */
+  /** Why the file is taken for an entry, such as "`npm start` starts it". */
   readonly because: string
   readonly place?: Place
-  /** The file that the command names, if `file` is its source. */
+  /** The compiled file that the command names, if `file` is its source. */
   readonly built?: string
 }
 
-/** The most likely first. */
+/** Matches the names of scripts that may start a service. `FIRST` lists the likeliest names in order. */
 const SCRIPTS =
   /^(?:start(?::prod(?:uction)?)?|serve|worker|consumer|consume|dev|start:dev|develop|.*(?:start|work|consum|dev|service|listen|subscri|process|kafka).*)$/
 const FIRST = ['start:prod', 'start', 'serve', 'worker', 'consumer', 'dev', 'start:dev']
@@ -56,7 +59,7 @@ export function findEntries(sources: Sources): readonly Entry[] {
   return [...found.values()]
 }
 
-/** The source of a program: a built file stands for what it was built from. */
+/** Returns the source file for a path, which may name a compiled file. */
 function sourceOf(sources: Sources, path: string): string | undefined {
   const normal = posix.normalize(path).replace(/^\.\//, '')
   for (const source of sourcePaths(sources.project, normal)) {
@@ -86,9 +89,7 @@ function fromScripts(project: Project): Entry[] {
     })
 }
 
-/**
- * `CMD ["node", "dist/main.js"]` in a Dockerfile, `worker: node main.js` in a Procfile, `command:` of docker-compose
- */
+/** Reads `CMD` in a Dockerfile, the lines of a Procfile, and `command:` in a Compose file. */
 function fromContainers(project: Project): Entry[] {
   const scripts = (readJson(project, 'package.json')?.['scripts'] ?? {}) as Readonly<Record<string, string>>
   return startLinesOf(project).flatMap(({ file, line, command, isBuild }) => {

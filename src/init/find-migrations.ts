@@ -1,4 +1,7 @@
-/** Finds all that may create the tables of a service: commands of its package, and files with SQL or programs. */
+/**
+ * Finds the ways in which a project may create the tables of a Node.js service: package scripts, SQL files, migration
+ * programs and ORM models. `trial init` tries these candidates in order.
+ */
 import { posix } from 'node:path'
 import { SYNCHRONIZE } from '../service/databases/migrations.ts'
 import type { DraftMigration } from './draft.ts'
@@ -15,16 +18,19 @@ import { sourcePaths } from './typescript-project.ts'
 
 export interface FoundMigrations {
   readonly migrations: readonly DraftMigration[]
-  /** Of the project: those that they run or load. None for SQL that is copied from a text. */
+  /** The project files that the migrations run or load. The list is empty for SQL that was extracted from a file. */
   readonly files: readonly string[]
 }
 
-const PROGRAM = /(?:^|\/)migrations?\/(?!index\.)[^/]+(?<!\.d)\.[cm]?[jt]s$/
-/** Calls by which the tools of all languages run migrations, or create the tables of their models. */
+const MIGRATION_PROGRAM = /(?:^|\/)migrations?\/(?!index\.)[^/]+(?<!\.d)\.[cm]?[jt]s$/
+/** Matches the calls, in any language, that run migrations or create tables from models. */
 const MIGRATING =
   /(?:^|\.)(?:migrate\.(?:latest|New\w*)|runMigrations|migrateToLatest|updateSchema|get[mM]igrator\.up|migrator\.up|create_all|AutoMigrate|generate_schemas|goose\.Up\w*|Schema\.Create|Flyway\.configure|command\.upgrade)$/
 
-/** The tools note what they have run, so files that ran before would run twice. */
+/**
+ * Tells whether a program migrates its database when it starts. The config must then not run the same files first: the
+ * tool would find no record of them, and would run them again.
+ */
 export function migratesAtStart(project: Project, files: readonly string[]): boolean {
   return new ProgramCode(project, files).expressions.some(one => {
     const { is, text, named, parent } = one
@@ -33,7 +39,7 @@ export function migratesAtStart(project: Project, files: readonly string[]): boo
         named.has('migrationsFolder') || ['migrationsRun', 'synchronize'].some(key => named.get(key)?.text === 'true')
       )
     if (is === 'string') return createsTable(text) || (text.endsWith('.sql') && SOURCE.test(one.source.path))
-    // Only that of Sequelize takes no path.
+    // Sequelize's `sync()` takes no path, unlike the `sync` functions of file libraries.
     if (text === 'sync')
       return (
         is === 'member' &&
@@ -48,10 +54,10 @@ export function migratesAtStart(project: Project, files: readonly string[]): boo
 export const createsItsTables = ({ sources, files }: FoundService): boolean =>
   migratesAtStart(
     sources.project,
-    files.filter(file => !PROGRAM.test(file)),
+    files.filter(file => !MIGRATION_PROGRAM.test(file)),
   )
 
-/** @returns the most likely first: those of the application, of its package, and then of the whole project */
+/** @returns the candidates of the application first, then those of its package, then those of the whole project */
 export function findMigrations(service: FoundService): readonly FoundMigrations[] {
   const { sources, home, folder } = service
   const { project } = sources
@@ -77,7 +83,7 @@ export function findMigrations(service: FoundService): readonly FoundMigrations[
   return found.sort((a, b) => distance(a) - distance(b))
 }
 
-/** The statements that create tables and types in the strings of a source file, a script or a Markdown file. */
+/** Extracts the statements that create tables and types from a source file, a script or a Markdown file. */
 export function definitionsOf(project: Project, file: string): readonly string[] {
   // Most files need not be parsed.
   if (!project.text(file)?.toLowerCase().includes('create')) return []
@@ -91,8 +97,8 @@ export function definitionsOf(project: Project, file: string): readonly string[]
 }
 
 /**
- * Tables that another service creates in a shared database, or that the README tells its reader to create. This reads
- * the whole repository, so call it only when tables are missing.
+ * Finds the tables that another service creates in a shared database, or that the README tells its reader to create.
+ * This function reads the whole repository, so call it only when tables are missing.
  */
 export function quotedTables(
   project: Project,
@@ -100,14 +106,14 @@ export function quotedTables(
   others = /\.(?:md|sh)$/,
 ): readonly FoundMigrations[] {
   return project.files
-    .filter(file => (SOURCE.test(file) || others.test(file)) && !PROGRAM.test(file) && !files.includes(file))
+    .filter(file => (SOURCE.test(file) || others.test(file)) && !MIGRATION_PROGRAM.test(file) && !files.includes(file))
     .flatMap(file => {
       const migrations = definitionsOf(project, file)
       return migrations.length === 0 ? [] : { migrations, files: [] }
     })
 }
 
-/** A generated client has a copy of its schema. */
+/** Skips `generated` folders, because a generated Prisma client holds a copy of its schema. */
 function prismaSchemas(project: Project): readonly FoundMigrations[] {
   const all = project.files.filter(file => file.endsWith('.prisma') && !/(?:^|\/)generated\//.test(file))
   return all
@@ -118,7 +124,7 @@ function prismaSchemas(project: Project): readonly FoundMigrations[] {
     })
 }
 
-/** Of TypeORM, MikroORM or Sequelize. */
+/** Tells whether a file declares an entity of TypeORM, MikroORM or Sequelize. */
 const declaresEntity = (project: Project, file: string): boolean =>
   new ProgramCode(project, [file]).expressions.some(one =>
     one.source.annotations.includes(one)
@@ -141,14 +147,16 @@ export const synchronizes = (migration: DraftMigration | undefined): boolean =>
   typeof migration === 'object' && migration.entry === SYNCHRONIZE
 
 function programFolders(project: Project): readonly FoundMigrations[] {
-  const files = project.files.filter(file => PROGRAM.test(file) && new ProgramCode(project, [file]).mentions('up'))
+  const files = project.files.filter(
+    file => MIGRATION_PROGRAM.test(file) && new ProgramCode(project, [file]).mentions('up'),
+  )
   return [...new Set(files.map(posix.dirname))].map(folder => ({
     migrations: [folder],
     files: files.filter(file => posix.dirname(file) === folder),
   }))
 }
 
-/** The commands of tools, and their files. */
+/** Pairs the command of each migration tool with the file of its package that the command runs. */
 const TOOLS: readonly (readonly [RegExp, string])[] = [
   [/(?:^|\/)knex(?:\/bin\/cli\.js)?$/, 'knex/bin/cli.js'],
   [/(?:^|\/)typeorm(?:-ts-node-\w+|\/cli(?:\.js)?)?$/, 'typeorm/cli.js'],
@@ -158,7 +166,7 @@ const TOOLS: readonly (readonly [RegExp, string])[] = [
 ]
 const SCRIPTS = /migrat|(?:db|database|schema)\W?(?:init|setup|sync|up\b)|(?:init|setup)\W?(?:db|database)/i
 const OTHER_SCRIPTS = /undo|down|revert|rollback|make|create|new|generate|status|show|list|reset|test|start|drop/
-/** What those tools load without being told. */
+/** Matches the settings files that the migration tools load by default. */
 const SETTINGS =
   /^(?:knexfile\.[cm]?[jt]s|ormconfig\.\w+|database\.json|(?:.*\/)?config\/(?:config|database)\.(?:c?js|json))$/
 
@@ -196,14 +204,14 @@ function commandsOf({ sources, folder }: FoundService, programs: readonly string
     const args = words
       .slice(words.findIndex(word => tool[0].test(word)) + 1)
       .filter(word => word !== '--')
-      // A built file stands for its source.
+      // A compiled file is replaced by its source file.
       .map(word =>
         SOURCE.test(word) && fileAt(word) !== undefined ? posix.relative(`/${folder}`, `/${fileAt(word)}`) : word,
       )
-    // Their manuals leave the direction to the caller: `npm run migrate up`.
+    // Scripts for node-pg-migrate and db-migrate often leave the direction to the caller: `npm run migrate up`.
     if (tool[1].includes('-migrate/') && !args.includes('up')) args.unshift('up')
     const settings = own.files.filter(file => SETTINGS.test(file)).map(file => posix.join(folder, file))
-    // Without a command, it is the script that others call with one.
+    // A script without a subcommand is only a wrapper that other scripts call.
     if (args.some(arg => /migrat|^up$|sync$/.test(arg)))
       add({ entry: tool[1], isOfPackage: true, args }, [
         ...args.flatMap(arg => (arg.includes('.') ? (fileAt(arg) ?? []) : [])),
@@ -213,17 +221,17 @@ function commandsOf({ sources, folder }: FoundService, programs: readonly string
   return [...found.values()]
 }
 
-/** Undoes a migration, or fills tables for tests. */
-const OTHER =
+/** Matches SQL files that undo a migration, or that hold seeds, test data or queries. */
+const NOT_MIGRATION =
   /(?:^|[._/-])(?:undo|rollback|revert|drop)\.sql$|(?:^|\/)(?:down|undo|drop|seeds?|tests?|fixtures?|queries)\//i
-/** The harness leaves out these by itself. */
+/** A trial skips down migrations anyway, so a folder may contain them. */
 const DOWN = /(?:^|[._/-])down\.sql$/i
 
 export function sqlFolders(project: Project): readonly FoundMigrations[] {
   const sql = project.files.filter(file => file.endsWith('.sql') && !DOWN.test(file))
   const folders = new Map<string, string[]>()
-  for (const file of sql.filter(one => !OTHER.test(one))) {
-    // `prisma/migrations/20260101_first/migration.sql`: one folder for each step.
+  for (const file of sql.filter(one => !NOT_MIGRATION.test(one))) {
+    // Some tools have a subfolder for each migration, as in `prisma/migrations/20260101_first/migration.sql`.
     const folder = /^(.*)\/[^/]+\/(?:migration|up)\.sql$/.exec(file)?.[1] ?? posix.dirname(file)
     folders.set(folder, [...(folders.get(folder) ?? []), file])
   }
@@ -232,9 +240,9 @@ export function sqlFolders(project: Project): readonly FoundMigrations[] {
     .filter(([, files]) => files.some(creates))
     .sort(([a], [b]) => rank(a) - rank(b))
     .flatMap(([folder, files]) => {
-      // The whole folder, if no other file with SQL is in it: later ones count by themselves.
+      // The config names the folder if it has no other SQL files, so that future migrations are included too.
       const isWhole = folder !== '.' && sql.every(file => !isBelow(folder, file) || files.includes(file))
-      // Files may also be for different databases, or for another kind of them.
+      // The files may be meant for different databases or dialects, so each file is also a candidate by itself.
       const single = files.length > 1 && rank(folder) > 1 ? files.filter(creates) : []
       return [
         { migrations: isWhole ? [folder] : files, files },

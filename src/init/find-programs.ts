@@ -1,4 +1,4 @@
-/** Finds all programs of a project that may have a Kafka client, in all of its packages. */
+/** Lists the Node.js programs in all packages of a project, so that `trial init` can look for Kafka clients in them. */
 import { posix } from 'node:path'
 import { type Entry, findEntries } from './find-entries.ts'
 import { CONSUMER_APIS } from './kafka-clients.ts'
@@ -11,7 +11,7 @@ import { SOURCE, Sources } from './sources.ts'
 
 export interface Program {
   readonly entry: Entry
-  /** Folder of its package. */
+  /** The folder of the program's package. */
   readonly folder: string
   readonly name: string
 }
@@ -20,7 +20,7 @@ export const TESTS = /(?:^|\/)(?:tests?|__tests__|__mocks__|spec|e2e)\/|[.-](?:t
 const APP =
   /^(?:.*\/)?(?:apps|services|packages|microservices|workers)\/(?:[^/]+\/)??([^/]+)\/(?:src\/)?(?:main|index|server|app)\.[cm]?[jt]s$/
 
-/** By the calls and decorators with which clients read topics. */
+/** Tells whether the code uses a call or decorator with which Kafka clients read topics. */
 export const readsTopics = (code: ProgramCode): boolean =>
   code.mentions('eachMessage', 'eachBatch') ||
   code.callsOf(...CONSUMER_APIS.node).length > 0 ||
@@ -72,24 +72,24 @@ export function findPrograms(sources: Sources, below: string): readonly Program[
     candidates.some(({ entry: { file } }) => file !== entry.file && sources.reachable(file).includes(entry.file))
   const programs = candidates.filter(program => !isLibrary(program))
   const reached = new Set(programs.flatMap(({ entry }) => sources.reachable(entry.file)))
-  const strays = own.filter(file => SOURCE.test(file) && !reached.has(file))
-  const consumes = new Set(strays.filter(file => readsTopics(new ProgramCode(project, [file]))))
+  const unreached = own.filter(file => SOURCE.test(file) && !reached.has(file))
+  const consumes = new Set(unreached.filter(file => readsTopics(new ProgramCode(project, [file]))))
   if (consumes.size === 0) return programs
-  // The program is the file that no other one imports.
-  const imported = new Set(strays.flatMap(file => sources.reachable(file).slice(1)))
-  const tops = strays.filter(file => !imported.has(file) && sources.reachable(file).some(one => consumes.has(one)))
+  // Some consumer code belongs to no known program. Its entry is the file that reaches it and that nothing imports.
+  const imported = new Set(unreached.flatMap(file => sources.reachable(file).slice(1)))
+  const roots = unreached.filter(file => !imported.has(file) && sources.reachable(file).some(one => consumes.has(one)))
   const nameOf = (file: string): string =>
     posix.basename(/\/(?:index|main)\.\w+$/.test(file) ? posix.dirname(file) : file)
-  return [...programs, ...tops.map(file => programAt(file, 'no script starts it, but it reads a topic', nameOf(file)))]
+  return [...programs, ...roots.map(file => programAt(file, 'no script starts it, but it reads a topic', nameOf(file)))]
 }
 
-/** Applications may share one `package.json`: `apps/billing/src/main.ts`. */
+/** Takes the name from a path such as `apps/billing/src/main.ts`, since applications may share one package.json. */
 function appName(file: string, folder: string): string | undefined {
   const name = APP.exec(file.replace('/src/', '/'))?.[1]
   return name === posix.basename(folder) ? undefined : name
 }
 
-/** The main files that `nest-cli.json` and Nx's `project.json` name. */
+/** Returns the main files that `nest-cli.json` and Nx's `project.json` name. */
 function declaredApps(sources: Sources, files: readonly string[]): readonly string[] {
   const { project } = sources
   return files.flatMap(file => {

@@ -1,4 +1,7 @@
-/** Finds hints that a service uses Redis, MongoDB or MySQL, and the values of the variables that lead to them. */
+/**
+ * Detects from the source code whether a Node.js service uses Redis, MongoDB or MySQL. It also chooses the values with
+ * which `trial init` points the service's environment variables at the trial's servers.
+ */
 import { STORE_NAMES, type StoreName, STORES } from '../service/definition/stores.ts'
 import { namesDialect, usesPostgres } from './find-database.ts'
 import { loadedDrivers } from './loaded-drivers.ts'
@@ -8,7 +11,7 @@ import { startLinesOf } from './parsers/start-lines.ts'
 import { codeOf, type FoundService, usesTransport } from './survey.ts'
 import type { VariableUses } from './variable-uses.ts'
 
-/** Clients, and packages that load one. */
+/** Matches the clients of each store, and the packages that load such a client. */
 const STORE_PACKAGES: Readonly<Record<StoreName, RegExp>> = {
   redis:
     /^(?:ioredis|iovalkey|redis|@redis\/client|bull|bullmq|bee-queue|redlock|@keyv\/(?:redis|valkey)|@nestjs\/bull(?:mq)?|(?:@[\w-]+\/)?(?:nestjs-|cache-manager-)?(?:io)?redis(?:-store|-yet)?|@[\w-]+\/nestjs-(?:io)?redis)$/,
@@ -21,13 +24,13 @@ export function storesIn(service: FoundService, files: readonly string[]): reado
   const { sources } = service
   const imports = files.flatMap(file => sources.importsOf(file).filter(name => !sources.resolve(name, file)))
   const code = codeOf(service, files)
-  // How TypeORM, Sequelize, knex and NestJS are told which store they have.
+  // TypeORM, Sequelize, knex and NestJS name their store in an option.
   const isNamed = {
     redis: usesTransport(code, 'REDIS'),
     mongodb: namesDialect(code, 'mongodb'),
     mysql: namesDialect(code, 'mysql', 'mysql2', 'mariadb'),
   }
-  // A layer whose dialect is a setting has the driver that is installed.
+  // An ORM may take its dialect from a setting. Then the installed driver shows which database it uses.
   const drivers = usesPostgres(service, files) ? [] : loadedDrivers(service, files)
   return STORE_NAMES.filter(
     store =>
@@ -47,8 +50,8 @@ const NAMED: Readonly<Record<StoreName, RegExp>> = {
   mysql: /MYSQL|MARIA/,
 }
 const URL_NAME = /(?:URL|URI|DSN|CONN(?:ECTION)?(?:_?STR(?:ING)?)?)$/
-/** A trial has one server, which is neither of these. */
-const OF_MANY = /SENTINEL|CLUSTER/
+/** Variables for Redis Sentinel or a cluster are left alone, because a trial has a single server. */
+const MULTI_SERVER = /SENTINEL|CLUSTER/
 
 export interface StoreSurrounding {
   readonly uses: VariableUses
@@ -56,8 +59,9 @@ export interface StoreSurrounding {
 }
 
 /**
- * @param text its value in the project's files, or empty
- * @param isOfDatabase its name, such as DB_HOST, stands for the service's main database, and that is not PostgreSQL
+ * Returns the value that points a variable at a store of the trial, or undefined if the variable is not for a store.
+ * @param text the variable's value in the project's files, or empty
+ * @param isOfDatabase true if the name, such as DB_HOST, refers to a main database that is not PostgreSQL
  */
 export function storeValue(
   variable: string,
@@ -70,7 +74,7 @@ export function storeValue(
   const store =
     byScheme ??
     (text.includes('://') ? undefined : stores.find(one => NAMED[one].test(name) || (isOfDatabase && one !== 'redis')))
-  if (store === undefined || OF_MANY.test(name)) return undefined
+  if (store === undefined || MULTI_SERVER.test(name)) return undefined
   const { port, url } = STORES[store]
   const isBare = /^[\w.-]+(?::\d+)?$/.test(text)
   if (byScheme !== undefined || (URL_NAME.test(name) && !isBare)) {
@@ -87,7 +91,7 @@ export function storeValue(
   return /(?:DATABASE|NAME|DB)$/.test(name) ? 'app' : undefined
 }
 
-/** The project runs its Redis so that a power loss takes the last second. */
+/** Tells whether the project runs Redis with `appendfsync everysec`, where a power loss drops the last second. */
 export function syncsEverySecond({ sources: { project } }: FoundService): boolean {
   const ofFiles = project.files
     .filter(file => /(?:redis|valkey)[\w.-]*\.conf$/.test(file))

@@ -1,13 +1,14 @@
 /**
- * The names by which a program with a Kafka client is recognised before it runs. A connection would be better
- * evidence, but to get it `init` would have to start every script of a project. Other programs need `-- COMMAND`.
+ * Lists the package and API names by which `trial init` recognises a program with a Kafka client. A connection would be
+ * better evidence, but `init` would have to start every script of a project to see it. The user can name any other
+ * program with `-- COMMAND`.
  */
 
-/** A package with `kafka` in its name, or one of the clients and stream processors without it. */
+/** These patterns match packages with `kafka` in their names, and the clients and stream processors without it. */
 export const GO_CLIENT = /^[\w.-]+\.\w+\/.*(?:kafka|sarama|franz-go|goka)/i
 export const PYTHON_CLIENT = /kafka|faust|faststream|quixstreams|kstreams|bytewax/
 
-/** The names with which each client's API reads topics. They rank programs, and a try decides. */
+/** Each client's API reads topics through these names. They only rank the programs: a run shows which one consumes. */
 export const CONSUMER_APIS = {
   go: [
     // segmentio/kafka-go, confluent-kafka-go and Sarama

@@ -1,4 +1,7 @@
-/** Gives the learner what it needs for a simulated service: a first draft from its source, and the probe. */
+/**
+ * Learns the config of a Node.js service that runs in the simulation. It makes a first draft from the source code, and
+ * passes the draft with the learners for this runtime to the main loop of `trial init` (learn.ts).
+ */
 import { sinkName } from '../base/sink-name.ts'
 import type { Draft, Learner } from './draft.ts'
 import { sqliteFileOf, usesPostgres, usesSqlite } from './find-database.ts'
@@ -26,13 +29,13 @@ import { checked } from './try-draft.ts'
 export interface LearnedService extends Learned {
   readonly service: FoundService
   readonly obstacle: Obstacle | undefined
-  /** Statements still miss a table, so a verdict would be about a service that half works. */
+  /** True if SQL statements still fail on a missing table, so that a verdict would be about a half-working service. */
   readonly lacksTables: boolean
-  /** Goes on to learn the HTTP requests that it takes. Absent if it was not tried. */
+  /** Goes on to learn the HTTP requests that the service takes. It is absent if the service was not run. */
   readonly withRequests?: () => Promise<LearnedService>
 }
 
-function begin(service: FoundService, isTried: boolean) {
+function firstDraft(service: FoundService, isTried: boolean) {
   const { name, entry, folder, home, sources } = service
   const given = new Variables(sources.project, home)
   const candidates = findMigrations(service)
@@ -72,9 +75,9 @@ function begin(service: FoundService, isTried: boolean) {
 
 const FEED = "  feeds: [{ name: 'YOUR_TOPIC', value: id => ({ id }) }],"
 
-/** What the source alone tells. */
+/** Makes a draft from the source code alone, without running the service. */
 export function surmiseService(service: FoundService, given: GivenInput = NO_INPUT): LearnedService {
-  const { draft: first, variables } = begin(service, false)
+  const { draft: first, variables } = firstDraft(service, false)
   const { draft, assumes } = surmise(first, given)
   const lacks = [
     ...(draft.entry === '' ? ['No program is known. Write:', "  entry: './YOUR_PROGRAM.js',"] : []),
@@ -95,13 +98,13 @@ export function surmiseService(service: FoundService, given: GivenInput = NO_INP
   }
 }
 
-/** @param others learners that come first */
+/** @param others further learners, which are asked first */
 export async function learnService(
   service: FoundService,
   learning: Learning,
   others: readonly Learner[] = [],
 ): Promise<LearnedService> {
-  const { draft: first, tables, variables } = begin(service, true)
+  const { draft: first, tables, variables } = firstDraft(service, true)
   const records = new RecordsLearner({ project: service.sources.project, files: service.files }, learning.given.records)
   const whileReading: Learner = {
     propose: (draft, observed, run) => (isReading(observed) ? records.propose(draft, observed, run) : undefined),
@@ -135,12 +138,12 @@ export async function learnService(
   return { ...learned, withRequests: async () => (isSearched ? learnRequests(learned, ofRequests) : learned) }
 }
 
-/** The draft that is written. */
+/** Returns the draft that goes into the config file, with its `sinks`. */
 export function finalDraft({ service, draft, observed, hasSideEffects }: LearnedService): Draft {
   const { records = [], written = [], tables = [], topics } = observed ?? {}
   const reads = [...(topics?.reads ?? [])]
   const withIds = records.flatMap(({ sideEffects }) => sideEffects.map(({ place, seeded }) => seeded?.sink ?? place))
-  // A listed topic counts as the end of a record's way, which would hide a loss after a retry topic.
+  // A topic that the service also reads is no result. If a retry topic counted as one, a later loss would be hidden.
   const ends = written.filter(sink => !reads.some(topic => sinkName('topic', topic) === sink))
   const final = withSinks(draft, {
     project: service.sources.project,
@@ -150,7 +153,8 @@ export function finalDraft({ service, draft, observed, hasSideEffects }: Learned
     observed,
     known: [...written, ...tables, ...[...(topics?.lookedUp ?? [])].map(topic => sinkName('topic', topic))],
   })
-  // A config without a checked feed does not load. Dead letters alone do not let a trial pass.
+  // A config without a checked feed does not load. Checking the feeds is safe if their records only became dead
+  // letters, because dead letters alone do not let a trial pass.
   const areDeadLetters = withIds.every(sink => final.sinks?.[sink] === 'dead-letter')
   return !hasSideEffects && areDeadLetters ? { ...final, feeds: final.feeds.map(checked) } : final
 }

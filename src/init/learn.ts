@@ -1,4 +1,8 @@
-/** The learner of `trial init`, for both runtimes: tries a draft, and takes the first proposal to improve it. */
+/**
+ * Runs the main loop of `trial init`, for simulated services and real processes alike. The loop tries a draft config in
+ * a short run without faults, asks the learners in turn for an improvement, and tries the first proposal. It ends when
+ * no learner proposes anything, or when the tries are used up.
+ */
 import type { Draft, Learner, Observed, Proposal, Run } from './draft.ts'
 import type { GivenInput, GivenRecords } from './given/given-input.ts'
 import { CandidatesLearner, type RecordGuesses } from './learners/candidates-learner.ts'
@@ -13,39 +17,39 @@ import { type Hints, NO_HINTS } from './records/hints.ts'
 import { GivenLearner } from './learners/given-learner.ts'
 import { failedStage, stageNumber } from './stages.ts'
 
-/** A try of a real process takes real time. */
+/** A `command` gets fewer tries, because a real process takes real time. */
 const MAX_TRIES = { entry: 40, command: 14 }
 
 /** What learning needs from its caller. */
 export interface Learning {
   readonly run: Run
   readonly given: GivenInput
-  /** Is told why each try is made. */
+  /** Is called before each try, with the reason for the try. */
   tries?(because: string): void
-  /** Is told why a try has failed, or why a guess is undone. */
+  /** Is called with the reason why a try has failed, or why a guess is undone. */
   fails?(why: string): void
-  /** Gets the first draft before any try, and then each better one. */
+  /** Is called with the first draft before any try, and then with each better draft. */
   keeps?(draft: Draft): void
 }
 
 /** What differs between the runtimes: how a service is brought to read, and where guessed records come from. */
 export interface RuntimeLearners {
-  /** They come before records are chosen. */
+  /** These learners get the service to start and read. They are asked before records are chosen. */
   readonly starting: readonly Learner[]
   readonly guesses?: RecordGuesses
-  /** For the rows that are seeded for a real process. */
+  /** Hints for the values of the rows that are seeded for a real process. */
   readonly hints?: Hints
-  /** They come when no candidate for the records is left. */
+  /** These learners are asked when no candidate for the records is left. */
   readonly later?: readonly Learner[]
-  /** The fed topics whose records have side effects, but without their ids. */
+  /** Returns the input topics whose records have side effects that do not carry the records' ids. */
   withoutIds?(draft: Draft, observed: Observed): readonly string[]
 }
 
 export interface Learned {
   readonly draft: Draft
-  /** In the last try that was kept. Undefined: it was not tried. */
+  /** The result of the last try that was kept, or undefined if the draft was not tried. */
   readonly observed: Observed | undefined
-  /** Records of some topic, or requests, have side effects. */
+  /** True if the requests, or the records of some topic, have side effects. */
   readonly hasSideEffects: boolean
   /** The files of the user's samples that had no side effect. */
   readonly failedSamples: readonly string[]
@@ -56,12 +60,13 @@ export interface Learned {
   readonly plain?: Draft | undefined
 }
 
-/** The topics that samples name are fed from the first try on, and before the others. */
+/** Makes the topics that the user's samples name the first feeds of the draft. */
 function withGivenTopics(draft: Draft, { records }: GivenInput, isTried: boolean): Draft {
   const topics = new Set(records.flatMap(({ topic }) => topic ?? []))
   const added = [...topics].filter(topic => !draft.feeds.some(feed => feed.topic === topic))
   const named = [...topics].map(topic => draft.feeds.find(feed => feed.topic === topic) ?? { topic, fields: {} })
-  // The source has missed a topic that the user knows, so its others are doubtful. The try shows which are read.
+  // If the source analysis missed a topic that the user named, its other topics are doubtful too, and are dropped. The
+  // try will show which topics the service reads.
   const isDoubtful = isTried && added.length > 0 && records.every(({ topic }) => topic !== undefined)
   const feeds = [...named, ...(isDoubtful ? [] : draft.feeds.filter(({ topic }) => !topics.has(topic)))]
   return { ...draft, feeds, writes: draft.writes.filter(topic => !added.includes(topic)) }
@@ -70,7 +75,7 @@ function withGivenTopics(draft: Draft, { records }: GivenInput, isTried: boolean
 const prepared = (draft: Draft, learners: readonly Learner[]): Draft =>
   learners.reduce((before, learner) => learner.prepare?.(before) ?? before, draft)
 
-/** A first draft with the likeliest records and requests, without a try. */
+/** Completes a draft with the likeliest records and requests, without running the service. */
 export function surmise(first: Draft, given: GivenInput, guesses?: RecordGuesses): Learned {
   const [routes, candidates] = [new RoutesLearner(given.routes), new CandidatesLearner(given.records, guesses)]
   const draft = prepared(withGivenTopics(first, given, false), [routes, candidates, new GivenLearner(given)])
@@ -78,12 +83,12 @@ export function surmise(first: Draft, given: GivenInput, guesses?: RecordGuesses
   return { draft, observed: undefined, hasSideEffects: false, failedSamples: [], assumes, lacks: [] }
 }
 
-/** `first` may have several `programs`. A try is judged by the side effects of all of them. */
+/** Improves the draft `first`. If it has several `programs`, the side effects of all programs count. */
 export async function learn(first: Draft, own: RuntimeLearners, learning: Learning) {
   const { given, tries, fails, keeps } = learning
   const [checks, variety] = [new ChecksLearner(given.records), new VarietyLearner()]
   const candidates = new CandidatesLearner(given.records, own.guesses)
-  const [ofUser, routes] = [new GivenLearner(given), new RoutesLearner(given.routes)]
+  const [givenLearner, routes] = [new GivenLearner(given), new RoutesLearner(given.routes)]
   const common = [routes, new SeedsLearner(own.hints ?? NO_HINTS), candidates]
   const closing = [ownGuessesLearner(), checks, variety]
   const learners: readonly Learner[] = [...own.starting, ...common, ...(own.later ?? []), ...closing]
@@ -99,7 +104,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   let latest!: { readonly draft: Draft; readonly observed: Observed }
   let plain: typeof latest | undefined
   while (next !== undefined) {
-    const draft = prepared(next.draft, [...learners, ofUser])
+    const draft = prepared(next.draft, [...learners, givenLearner])
     if (latest === undefined) keeps?.(draft)
     const observed = await run(draft, { because: next.because })
     const isKept = next.isKept ?? (next.isGuess === true ? isFurther : undefined)
@@ -113,7 +118,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
     }
     next = undefined
     const asked = hasNoServer(latest.draft, latest.observed) ? own.starting : learners
-    for (const learner of left > 0 ? [ofUser, ...asked] : []) {
+    for (const learner of left > 0 ? [givenLearner, ...asked] : []) {
       next ??= await learner.propose(latest.draft, latest.observed, run)
       if (next !== undefined && learner === variety) plain ??= latest
       if (next !== undefined) break
@@ -121,7 +126,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   }
   const { observed } = latest
   const draft = checks.finished(latest.draft, observed)
-  const told = [ofUser, ...common, ...closing].map((one: Learner) => one.tell?.(draft, observed) ?? {})
+  const told = [givenLearner, ...common, ...closing].map((one: Learner) => one.tell?.(draft, observed) ?? {})
   const others = workingTopics(observed).filter(source => !draft.feeds.some(({ topic }) => topic === source))
   const working = [...checks.working(latest.draft, observed), ...(own.withoutIds?.(draft, observed) ?? [])]
   // Of several files for one topic, the first that works is taken.
@@ -143,9 +148,9 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   } satisfies Learned
 }
 
-/** Another error at the same stage may be a later one. */
+/** Tells whether a try got further. A different error counts as progress, since it may come from later code. */
 function isFurther(now: Observed, before: Observed): boolean {
-  // Records may only seem to get less far, once they no longer go round in retries.
+  // Fixing a missing table always counts, although the score may fall when records stop going to retry topics.
   if (missingNames(before).length > 0 && isReading(now) && now.failedStatements.length === 0) return true
   const gain = progressOf(now) - progressOf(before)
   return gain > 0 || (gain === 0 && failureOf(now) !== failureOf(before))

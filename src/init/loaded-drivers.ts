@@ -1,14 +1,17 @@
-/** Finds the database drivers that a package such as an ORM loads for a service, which never imports them itself. */
+/**
+ * Finds the database drivers that an ORM or a similar package loads for a Node.js service. `trial init` cannot see
+ * these drivers among the service's imports.
+ */
 import { posix } from 'node:path'
 import { upFrom } from './command/found-command.ts'
 import { readJson } from './project.ts'
 import { dependenciesOf, type FoundService } from './survey.ts'
 
-/** Those that the service or its workspace declares. */
+/** Returns the dependencies that the service's package or its workspace declares. */
 export const declaredPackages = ({ sources: { project }, folder }: FoundService): readonly string[] =>
   [folder, ''].flatMap(one => dependenciesOf(project, one))
 
-/** The peer dependencies of an installed package, each with whether it is optional. */
+/** Returns the peer dependencies of an installed package, and tells for each whether it is optional. */
 function peersOf({ sources: { project }, folder }: FoundService, name: string) {
   const manifest = upFrom(folder)
     .map(one => readJson(project, posix.join(one, 'node_modules', name, 'package.json')))
@@ -19,8 +22,8 @@ function peersOf({ sources: { project }, folder }: FoundService, name: string) {
 }
 
 /**
- * A package names the drivers that it can load as peer dependencies, and the service declares the one that it uses.
- * @param files whose imports count
+ * An ORM names the drivers that it can load as peer dependencies, and the service declares the driver that it uses.
+ * @param files the files whose imports count
  */
 export function loadedDrivers(service: FoundService, files: readonly string[]): readonly string[] {
   const declared = declaredPackages(service)

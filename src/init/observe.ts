@@ -1,4 +1,7 @@
-/** Runs a service once without faults, in either runtime, and returns what it did. */
+/**
+ * Runs a service once without faults, in the simulation or as a real process, and collects what it did. The learners of
+ * `trial init` improve the config from this result.
+ */
 import type { FinishedRun, Workload } from '../../workloads/contract.ts'
 import type { ReadonlyOutside } from '../../workloads/outside.ts'
 import { parseSink, sinkName } from '../base/sink-name.ts'
@@ -35,13 +38,16 @@ const serviceOf = ({ serviceDefinition, userCode, setup }: Workload): NonNullabl
 
 interface FailedSetup {
   readonly output: readonly string[]
-  /** The databases that it has connected to, and that the definition lacks. */
+  /** The databases to which the setup command has connected, and which the definition lacks. */
   readonly missing: readonly Address[]
 }
 
-/** A service that was not started. @throws the error itself, unless another definition could avoid it */
+/**
+ * Turns an error that kept the service from starting into the result of a try.
+ * @throws the error itself, unless another definition could avoid it
+ */
 export function refused(error: TrialError & { setup?: FailedSetup }, workload?: Workload): Observed {
-  // By its name: the config may have loaded this package a second time.
+  // The check uses the error's name, because the config may have loaded a second copy of this package.
   if (!(error instanceof Error) || error.name !== 'TrialError' || error.code === 'output') throw error
   return {
     ...newWatch(),
@@ -82,7 +88,7 @@ const NO_SURVEY: CommandSurvey = {
   output: [],
 }
 
-/** @param load makes the workload, whose definition may be refused too */
+/** @param load makes the workload; an error from it also counts as a refusal */
 export async function observeCommand(load: () => Promise<Workload>, options: SurveyOptions): Promise<Observed> {
   let workload: Workload | undefined
   try {
@@ -144,7 +150,7 @@ const NO_WORK: Work = {
   history: [],
 }
 
-/** What the input of a run has led to, whatever the definition says about its sinks and checks. */
+/** Collects the side effects of a run's input, ignoring the sinks and checks that the definition names. */
 function workOf(ended: Pick<FinishedRun, 'history' | 'outside' | 'isDrained'>, given: ResolvedService): Work {
   const { history, outside, isDrained } = ended
   const [traffic, sideEffects, tables] = [TRAFFIC.in(outside), TRACES.in(outside), tablesOf(outside)]
@@ -161,7 +167,7 @@ function workOf(ended: Pick<FinishedRun, 'history' | 'outside' | 'isDrained'>, g
   const steps = run.steps.map(step => ({ ...step, isWaiting: false }))
   const located = locateSteps({ ...run, steps, forwarded: [] }, new Sinks(definition))
   const all = withTopicsAsResults(located, () => true).filter(({ isRequired }) => isRequired)
-  // Behind a loop the other records never get their turn.
+  // If the service looped on a record, the records behind it were never processed, and are left out.
   const done = hasLooped({ outside }) ? all.filter(({ results }) => results.size > 0) : []
   const records = (done.length > 0 ? done : all).map(({ id, source, results }) => ({
     id,

@@ -1,4 +1,7 @@
-/** Names what keeps a service from running in a trial, whatever the config says. */
+/**
+ * Finds the problems that no config can solve, such as a missing package, a native add-on or a server that a trial does
+ * not have. `trial init` reports such an obstacle to the user, with advice.
+ */
 import { posix } from 'node:path'
 import type { Observed } from './draft.ts'
 import { isServed, protocolOf } from './learners/connections-learner.ts'
@@ -17,7 +20,7 @@ export interface Obstacle {
 
 const AGAIN = 'and run `trial init` again'
 
-/** The systems to which the service has connected, and which a trial does not have. */
+/** Returns the systems to which the service has connected, and which a trial does not have. */
 export const absentSystems = ({ connections }: Observed): readonly string[] => [
   ...new Set(connections.flatMap(connection => protocolOf(connection) ?? []).filter(protocol => !isServed(protocol))),
 ]
@@ -30,7 +33,7 @@ const system = (name: string): Obstacle => ({
     `tested with \`trial serve\``,
 })
 
-/** The simulation cannot run it, but a real process can. */
+/** The simulation cannot run a native add-on, but a real process can. */
 const addOn = (name: string): Obstacle => ({ kind: 'native', name, text: `${name} is a native add-on` })
 
 const PRISMA_ENGINE = "Prisma's query engine"
@@ -41,13 +44,13 @@ const hasPrisma = ({ sources, files }: FoundService): boolean =>
 const hasAdapter = ({ sources, files }: FoundService): boolean =>
   files.some(file => sources.importsOf(file).some(name => name.startsWith('@prisma/adapter-')))
 
-/** As far as the source tells. */
+/** Detects a native add-on from the source code alone. */
 export function addOnOf(service: FoundService): Obstacle | undefined {
   if (NATIVE_CLIENT.test(service.client)) return addOn(service.client)
   return hasPrisma(service) && !hasAdapter(service) ? addOn(PRISMA_ENGINE) : undefined
 }
 
-/** Undefined if records have side effects: what is imported and never needed stops nothing. */
+/** Returns undefined if records have side effects, because the service then works without whatever is missing. */
 export function obstacleOf(service: FoundService, observed: Observed): Obstacle | undefined {
   if (workingTopics(observed).length > 0) return undefined
   const words = wordsOf(observed)
@@ -62,7 +65,7 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
         text: `Prisma's client is not generated. Run \`npx prisma generate\`, ${AGAIN}`,
       }
   }
-  const lacking = lackOf(service, observed)
+  const lacking = missingDependencyOf(service, observed)
   if (lacking !== undefined) return lacking
   const { refusal } = observed
   const wanted = /@electric-sql\/pglite|(?<= needs the program )\S+/.exec(refusal?.message ?? '')?.[0]
@@ -74,8 +77,8 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
   return name === undefined ? undefined : addOn(name)
 }
 
-/** A package or a file without which the service has ended, as it would with Node. */
-function lackOf(service: FoundService, { ends }: Observed): Obstacle | undefined {
+/** Detects that the service has exited on a missing package or file, as it would outside a trial. */
+function missingDependencyOf(service: FoundService, { ends }: Observed): Obstacle | undefined {
   const { sources, entry, files } = service
   const { project } = sources
   const [end = ''] = ends
@@ -111,7 +114,7 @@ function lackOf(service: FoundService, { ends }: Observed): Obstacle | undefined
 
 export const commandIn = (command: string, folder: string): string => `\`${command}\` in ${folder || 'the top folder'}`
 
-/** @param imported by a file of the package in `folder`, which may have forgotten to declare it */
+/** @param imported the missing module, if the package in `folder` imports it; the package may not declare it */
 function installCommand(project: Project, folder: string, imported: string | undefined): string {
   const above = packagesOf(project).filter(one => isBelow(one.folder, folder))
   const has = (at: string, file: string): boolean => project.files.includes(posix.join(at, file))

@@ -1,10 +1,10 @@
 /**
- * What a user can ask of a trial beyond the default. The config that `trial init` writes has each offer as one line in
- * a comment, and its output names them. Only the user knows whether the service promises these things.
+ * Chooses the optional settings ("offers") that `trial init` writes into the config as commented-out lines, and names
+ * in its output. They are off by default, because only the user knows what the service promises.
  */
 import type { Draft, Offer } from './draft.ts'
 
-/** Each returns the offers that fit a draft. What only a try shows, a learner puts into `Draft.offers`. */
+/** Each function returns the offers that fit a draft. Learners put offers that depend on a run into `Draft.offers`. */
 const OFFERINGS: readonly ((draft: Draft) => readonly Offer[])[] = [
   ({ offers = [] }) => offers,
   ofFeeds,
@@ -17,12 +17,12 @@ const OFFERINGS: readonly ((draft: Draft) => readonly Offer[])[] = [
   ],
 ]
 
-/** The others need the simulation. */
-const OF_COMMANDS = ['ordered', 'allowed']
+/** A service with a `command` gets only these offers. The other offers need the simulation. */
+const COMMAND_OFFERS = ['ordered', 'allowed']
 
 function ofFeeds({ feeds, command }: Draft): readonly Offer[] {
   if (feeds.length === 0) return []
-  // A key with the id is another one in each record.
+  // A key that is made from the id differs in each record.
   const repeatsKeys = feeds.some(({ fields }) => !fields['key']?.startsWith('id =>'))
   return [
     // The trials of a simulated service check the order by themselves, and report a risk.
@@ -34,10 +34,10 @@ function ofFeeds({ feeds, command }: Draft): readonly Offer[] {
   ]
 }
 
-/** One for each field that the draft has not set. */
+/** Returns at most one offer for each field that the draft has not set. */
 export function offersOf(draft: Draft): readonly Offer[] {
   const all = OFFERINGS.flatMap(offering => offering(draft)).filter(
-    ({ field }) => draft.command === undefined || OF_COMMANDS.includes(field),
+    ({ field }) => draft.command === undefined || COMMAND_OFFERS.includes(field),
   )
   return all.filter(
     ({ field }, index) => !(field in draft.fields) && all.findIndex(one => one.field === field) === index,

@@ -1,9 +1,9 @@
-/** The packages of a project: one, or several in a monorepo. */
+/** Lists the npm packages of a project for `trial init`. A monorepo has several. */
 import { posix } from 'node:path'
 import { type Project, readJson } from './project.ts'
 
 export interface Package {
-  /** Empty for the folder of the project. */
+  /** The folder is empty for the project's top folder. */
   readonly folder: string
   readonly name: string | undefined
 }
@@ -22,7 +22,7 @@ export function packagesOf(project: Project): readonly Package[] {
 
 const depthOf = (folder: string): number => (folder === '' ? 0 : folder.split('/').length)
 
-/** The nearest folder above a file that has a file with this name. */
+/** Returns the nearest folder above the file `from` that contains a file called `name`. */
 export function nearestFolder(files: ReadonlySet<string>, from: string, name: string): string | undefined {
   for (let folder = posix.dirname(from); ; folder = posix.dirname(folder)) {
     if (files.has(posix.join(folder, name))) return folder === '.' ? '' : folder

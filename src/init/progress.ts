@@ -1,4 +1,7 @@
-/** How far a service got in a try, and what stopped it. */
+/**
+ * Measures how far a service got in a try (a short run without faults), and collects the errors that stopped it. The
+ * learners of `trial init` use these functions to compare tries.
+ */
 import { stripVTControlCharacters } from 'node:util'
 import { LOAD_BALANCER } from '../service/requests/load-balancer.ts'
 import { SERVICE_ACTIVITY } from '../service/service-activity.ts'
@@ -8,20 +11,20 @@ import { isForFailures } from './records/outcome.ts'
 
 const RETRIES = /^topic .*retry/i
 
-/** A dead letter or a retry shows that a record did not fit. */
+/** Dead letters and retries do not count as side effects: they show that the service rejected the record. */
 export function hasSideEffects({ topic, sideEffects }: ObservedRecord): boolean {
-  // To store dead letters is the regular work of a service that reads them.
+  // A service that reads a dead-letter topic does its regular work when it stores those records.
   const isFailure = (place: string): boolean =>
     (namesDeadLetters(place) || RETRIES.test(place)) && !(namesDeadLetters(topic) && !place.startsWith('topic '))
   return sideEffects.some(({ place }) => !isFailure(place))
 }
 
-/** Topics and routes all of whose records had a side effect. */
+/** Returns the topics and HTTP routes for which every record or request had a side effect. */
 export function workingTopics({ records, process }: Observed): readonly string[] {
   const failed = new Set(records.flatMap(record => (hasSideEffects(record) ? [] : record.topic)))
   const sources = new Set(records.map(({ topic }) => topic))
   const withIds = [...sources].filter(topic => !failed.has(topic))
-  // The verdict of a process also knows the writes that have no ids.
+  // The verdict on a real process also takes account of writes that carry no ids.
   if (process?.verdict !== 'valid' || process.places.every(isForFailures)) return withIds
   return [
     ...new Set([
@@ -33,11 +36,11 @@ export function workingTopics({ records, process }: Observed): readonly string[]
 
 export const hasCrashed = ({ outside }: Observed): boolean => SERVICE_ACTIVITY.in(outside).crashes.all.length > 0
 
-/** The real process that should get the requests has never listened. Other records and topics cannot change that. */
+/** True if a real process should take HTTP requests but never listened. Other records cannot change that. */
 export const hasNoServer = ({ fields }: Draft, { process, outside }: Observed): boolean =>
   process?.run !== undefined && 'requests' in fields && LOAD_BALANCER.in(outside).ports.size === 0
 
-/** Larger is further. */
+/** Scores a try. A higher score means that the service got further. */
 export function progressOf(observed: Observed): number {
   const { refusal, connections, topics, records, ends } = observed
   const steps = [
@@ -57,15 +60,15 @@ export function progressOf(observed: Observed): number {
   )
 }
 
-/** It runs and reads: what is left is a matter of its records. */
+/** True if the service runs and fetches records, so that only the content of the records may still be wrong. */
 export const isReading = ({ records }: Observed): boolean => records.length > 0
 
-/** Each topic that is checked has side effects. */
+/** True if some input has side effects, and so has every checked topic. (`checked` is only ever set to false.) */
 export const works = (draft: Draft, observed: Observed): boolean =>
   workingTopics(observed).length > 0 &&
   draft.feeds.every(({ topic, fields }) => 'checked' in fields || workingTopics(observed).includes(topic))
 
-/** All that the service and the harness have said, without the calls of stacks. */
+/** Returns all log lines and error messages of a try as one text, without stack frames. */
 export function wordsOf({ refusal, log, ends }: Observed): string {
   const all = [
     ...log,
@@ -79,9 +82,10 @@ export function wordsOf({ refusal, log, ends }: Observed): string {
 
 const MAX_NAMED = 12
 
+/** Lists names for a message, and shortens a long list. */
 export const named = (names: readonly string[]): string =>
   names.slice(0, MAX_NAMED).join(', ') + (names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '')
 
-/** Differs if a try has failed in another way. */
+/** Returns a signature of the failure, by which two tries can be told to have failed in different ways. */
 export const failureOf = ({ refusal, ends, failedStatements, process }: Observed): string =>
   [refusal?.message, ends[0] ?? process?.output.at(-1), failedStatements[0]?.fields.get('M')].join().replace(/\d+/g, '')

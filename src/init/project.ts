@@ -1,14 +1,14 @@
-/** The files of a user's project, as far as `trial init` reads them. */
+/** Gives `trial init` read access to the files of the user's project, on disk or in memory. */
 import { join, posix } from 'node:path'
 import { parseJsonFile } from '../base/file-text.ts'
 import { listFiles, readText } from '../service/project-files.ts'
 
 export interface Project {
-  /** Undefined for one in memory. */
+  /** The folder is undefined for a project in memory. */
   readonly folder?: string
-  /** Relative paths, separated by `/`, in order. */
+  /** The sorted paths of the files, relative to the project and separated by `/`. */
   readonly files: readonly string[]
-  /** Text of a file, or undefined if it does not exist or is too large. */
+  /** Returns the text of a file, or undefined if the file does not exist or is too large. */
   text(path: string): string | undefined
 }
 
@@ -20,7 +20,7 @@ export interface Place {
 
 export const placeText = ({ file, line }: Place): string => `${file}:${line}`
 
-/** @param first a folder in it whose files are listed before all others */
+/** @param first a subfolder whose files are listed before all others */
 export function openProject(folder: string, first = ''): Project {
   const texts = new Map<string, string | undefined>()
   return {
@@ -33,7 +33,7 @@ export function openProject(folder: string, first = ''): Project {
   }
 }
 
-/** A project in memory: paths and their texts. */
+/** Makes a project in memory from paths and their texts. */
 export function projectOf(texts: Readonly<Record<string, string>>): Project {
   return {
     files: Object.keys(texts).sort(),
@@ -43,7 +43,7 @@ export function projectOf(texts: Readonly<Record<string, string>>): Project {
 
 export const isBelow = (folder: string, path: string): boolean => folder === '' || `${path}/`.startsWith(`${folder}/`)
 
-/** The part of a project below a folder, with paths relative to it. */
+/** Returns the part of a project below a folder, with paths relative to that folder. */
 export function projectBelow(project: Project, folder: string): Project {
   if (folder === '') return project
   const start = `${folder}/`
@@ -62,7 +62,7 @@ export function readJson(project: Project, path: string): Readonly<Record<string
   }
 }
 
-/** npm and Node refuse such a package, too. @throws TrialError('input') if its package.json is not JSON */
+/** @throws TrialError('input') if the folder's package.json is not JSON, which npm and Node.js refuse too */
 export function checkManifest(project: Project, folder: string): void {
   const path = posix.join(folder, 'package.json')
   const text = project.text(path)

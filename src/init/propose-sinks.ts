@@ -1,4 +1,7 @@
-/** Proposes the `sinks` of a definition, from what the service wrote without faults and from names. */
+/**
+ * Proposes the `sinks` of the config that `trial init` writes: the tables, topics and endpoints that receive a
+ * service's side effects. Their roles come from what the service wrote without faults, and from their names.
+ */
 import type { SinkRole } from '../../checkers/sinks.ts'
 import { masked } from '../base/secrets/secrets.ts'
 import { isSameSink, parseSink, sinkName } from '../base/sink-name.ts'
@@ -21,9 +24,9 @@ interface SinkEvidence {
   readonly project: Project
   /** The source files of the service. */
   readonly files: readonly string[]
-  /** The sinks in which its work ended. Empty unless the service works: it may have rejected its records. */
+  /** The sinks that got the service's results. The list is empty if the service may have rejected its records. */
   readonly results: readonly string[]
-  /** The topics that it reads, beside the feeds. */
+  /** The topics that the service reads, in addition to the feeds. */
   readonly reads: readonly string[]
   /** Further sinks that are known to exist. */
   readonly known: readonly string[]
@@ -42,7 +45,8 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   const deadLetters = candidates(draft, evidence, reads).filter(sink =>
     isRead(sink) ? namesDeadLetters(sink) && !reads.every(namesDeadLetters) : suggestsDeadLetters(sink),
   )
-  // Some topics are only in `writes` so that they exist. As the only result topics, they would leave trials unknown.
+  // Some topics are only in `writes` so that they exist. If they were the only result topics, every verdict would be
+  // unknown, so they get the role `bookkeeping`.
   const unused =
     results.length === 0 || results.some(isTopic) ? [] : draft.writes.map(topicSink).filter(sink => !isRead(sink))
 
@@ -60,7 +64,7 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   return { ...draft, sinks: written, relayedTopics: relayed.filter(topic => written[topic] === 'result') }
 }
 
-/** Allows duplicates only in these places, because the service's own `allowed` would hide them in all other sinks. */
+/** Allows duplicates in these sinks only. The service-wide `allowed` would hide duplicates in all other sinks too. */
 export function withRepeatsAllowed(draft: Draft, places: readonly string[]): Draft {
   const known = draft.repeatingSinks ?? []
   const added = places
@@ -69,27 +73,34 @@ export function withRepeatsAllowed(draft: Draft, places: readonly string[]): Dra
   return added.length === 0 ? draft : { ...draft, repeatingSinks: [...new Set([...known, ...added])] }
 }
 
-/** A name with an id is another one in each trial, and the name of a host may be a secret. */
+/**
+ * Tells whether a sink may be named in the config. A name with an id changes in each trial, and a host may be secret.
+ */
 const isWritable = (sink: string, { written }: Draft): boolean =>
   idsIn(sink).size === 0 &&
   !sink.includes('{id}') &&
   written.text(sink) === sink &&
   (parseSink(sink).kind !== 'call' || masked(sink) === sink)
 
-/** The entry of a host would also accept duplicates at its other endpoints. */
+/**
+ * Names the endpoint of an HTTP call. An entry for the whole host would allow duplicates at its other endpoints too.
+ */
 const endpointOf = (call: string): string =>
   withoutIds(withoutCredentials(call))
     .split('/')
     .map((segment, at) => (at > 2 && segment.includes('{') ? '*' : segment))
     .join('/')
 
-/** A call stands for its host, since paths vary. A table is named without its file, or the change of a seeded row. */
+/**
+ * Returns the key of a sink in `sinks`. An HTTP call is named by its host, since paths vary. A table's name loses any
+ * suffix that names its database file or the change of a seeded row.
+ */
 function entryOf(sink: string): string {
   const { kind, name } = parseSink(sink)
   return kind === 'table' || kind === 'collection' ? sinkName(kind, name.replace(/ (?:in |\().*/, '')) : hostOf(sink)
 }
 
-/** The topics, tables and collections that the service may write. */
+/** Returns the topics, tables and collections that the service may write. */
 function candidates(draft: Draft, { project, files, known }: SinkEvidence, reads: readonly string[]) {
   const { postgres, sqlite, stores = {}, written } = draft
   const databases = [postgres, sqlite, stores.mysql, stores.mongodb].filter(database => database !== undefined)
@@ -109,7 +120,7 @@ function candidates(draft: Draft, { project, files, known }: SinkEvidence, reads
   ]
 }
 
-/** Lines for the user about the settings that weaken the check. */
+/** Returns lines that tell the user which settings weaken the check. */
 export function sinkAssumptions({
   sinks = {},
   repeatingSinks = [],

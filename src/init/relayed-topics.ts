@@ -1,4 +1,7 @@
-/** Finds the topics to which a relay sends stored rows, as an outbox relay does. A relay cannot avoid copies. */
+/**
+ * Finds the topics to which a relay sends stored rows, as an outbox relay does. A relay cannot avoid duplicates, so
+ * `trial init` marks these topics as at-least-once.
+ */
 import { groupBy } from '../base/group-by.ts'
 import { parseSink } from '../base/sink-name.ts'
 import type { Micros } from '../base/time.ts'
@@ -11,22 +14,22 @@ interface Send {
   readonly time: Micros
 }
 
-/** @returns the topics as sinks */
+/** @returns the sink names of the topics */
 export function relayedTopics({ outside, records }: Pick<Observed, 'outside' | 'records'>): readonly string[] {
   const { committed, searches } = ROW_WRITES.in(outside)
-  const steps = new Set(records.map(({ id }) => id))
+  const inputIds = new Set(records.map(({ id }) => id))
   const sends = OPERATIONS.in(outside)
     .writes.filter(({ sink }) => parseSink(sink).kind === 'topic')
-    .flatMap(({ sink, ids, time }) => [...ids].flatMap(id => (steps.has(id) ? { sink, id, time } : [])))
+    .flatMap(({ sink, ids, time }) => [...ids].flatMap(id => (inputIds.has(id) ? { sink, id, time } : [])))
   const changesOf = (table: string) => committed.filter(write => write.table === table && write.hasChanged)
-  return [...groupBy(sends, ({ sink }) => sink)].flatMap(([topic, own]) =>
-    [...searches].some(([table, times]) => isRelayed(own, changesOf(table), times)) ? topic : [],
+  return [...groupBy(sends, ({ sink }) => sink)].flatMap(([topic, topicSends]) =>
+    [...searches].some(([table, times]) => isRelayed(topicSends, changesOf(table), times)) ? topic : [],
   )
 }
 
 /**
- * A handler may also store a row, read it back, send it and update it. Only a relay searches the table when no row
- * waits there.
+ * Tells whether the sends follow the pattern of a relay: store a row, find it, send it and mark it. A handler may do
+ * the same, but only a relay also polls the table while no row waits there.
  */
 function isRelayed(sends: readonly Send[], changes: readonly RowWrite[], searches: readonly Micros[]): boolean {
   const storedAt = sends.map(({ id }) => changes.find(({ transactionIds }) => transactionIds.has(id))?.time ?? Infinity)

@@ -1,20 +1,24 @@
-/** Tells a record with several side effects, such as the two entries of a transfer, from one that is handled twice. */
+/**
+ * Counts the side effects of each record in a run without faults. `trial init` uses the counts to tell a record with
+ * several side effects, such as the two entries of a transfer, from a record that is handled twice, and to choose how
+ * many records a trial sends.
+ */
 import { msToUs } from '../base/time.ts'
 import { TRAFFIC } from '../service/traffic/service-traffic.ts'
 import type { Observed } from './draft.ts'
 
-/** A long series may differ a little from record to record. */
+/** A count is expected if every record reaches this share of the largest count, since long series vary a little. */
 const MIN_SHARE = 0.9
-/** Of a trial. Each is a request, and an event that a report follows. */
+/** A trial should have at most this many side effects, since each costs a request and an event in the report. */
 const MAX_SIDE_EFFECTS = 480
 const [MIN_RECORDS, USUAL_RECORDS] = [2, 60]
-/** Of a trial, in virtual time. */
+/** The service's work in a trial should take at most this much virtual time. */
 const MAX_WORK_US = msToUs(300_000)
 
 export interface Repetitions {
-  /** By topic and place: how many different side effects each record has there at least. */
+  /** For each input topic and sink, the number of different side effects that every record has there, if above one. */
   readonly times: ReadonlyMap<string, ReadonlyMap<string, number>>
-  /** Places in which a record has more than that. */
+  /** The sinks in which some record has more side effects than expected. */
   readonly duplicated: readonly string[]
 }
 
@@ -22,9 +26,9 @@ export function repetitionsIn({ records }: Pick<Observed, 'records'>): Repetitio
   const times = new Map<string, Map<string, number>>()
   const duplicated = new Set<string>()
   for (const topic of new Set(records.map(record => record.topic))) {
-    const own = records.filter(record => record.topic === topic).map(({ sideEffects }) => sideEffects)
-    for (const place of new Set(own.flat().map(one => one.place))) {
-      const texts = own.map(all => all.filter(one => one.place === place).map(({ text }) => text))
+    const effectsByRecord = records.filter(record => record.topic === topic).map(({ sideEffects }) => sideEffects)
+    for (const place of new Set(effectsByRecord.flat().map(one => one.place))) {
+      const texts = effectsByRecord.map(all => all.filter(one => one.place === place).map(({ text }) => text))
       const most = Math.max(...texts.map(({ length }) => length))
       const least = Math.min(...texts.map(all => new Set(all).size))
       const expected = least >= MIN_SHARE * most ? least : 1
@@ -35,7 +39,7 @@ export function repetitionsIn({ records }: Pick<Observed, 'records'>): Repetitio
   return { times, duplicated: [...duplicated] }
 }
 
-/** The smallest and largest number of records with which a trial stays quick; undefined: the usual ones. */
+/** Returns a range for the number of records that keeps a trial quick, or undefined if the default will do. */
 export function recordsFor({ records }: Pick<Observed, 'records'>, eachUs = 0): readonly [number, number] | undefined {
   const each = records.reduce((sum, { sideEffects }) => sum + sideEffects.length, 0) / (records.length || 1)
   const most = Math.floor(Math.min(MAX_SIDE_EFFECTS / each, MAX_WORK_US / eachUs))
@@ -43,7 +47,7 @@ export function recordsFor({ records }: Pick<Observed, 'records'>, eachUs = 0): 
   return most < USUAL_RECORDS ? [least, Math.max(most, least + 1)] : undefined
 }
 
-/** How long the service takes for a record that waits: the median time between the ends of two. */
+/** Estimates the time that the service takes for a record, as the median gap between two finished records. */
 export function timeOfRecord({ outside }: Pick<Observed, 'outside'>): number {
   const { arrivals = [], firstFetchAt = 0 } = TRAFFIC.in(outside)?.lateWork ?? {}
   const ends = [firstFetchAt, ...new Map(arrivals).values()].sort((a, b) => a - b)
@@ -51,7 +55,7 @@ export function timeOfRecord({ outside }: Pick<Observed, 'outside'>): number {
   return gaps.sort((a, b) => a - b)[gaps.length >> 1] ?? 0
 }
 
-/** The service went round in a loop, or lost its membership over its work. Such duplicates are nothing to allow. */
+/** True if the service looped, or was expelled from its group while it worked. Such duplicates must not be allowed. */
 export function hasLooped({ outside }: Pick<Observed, 'outside'>): boolean {
   const traffic = TRAFFIC.in(outside)
   return traffic !== undefined && (traffic.livelock !== undefined || traffic.rereads.wasExpelled)

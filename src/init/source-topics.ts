@@ -1,4 +1,7 @@
-/** The texts that stand where the source of a program has a topic. */
+/**
+ * Finds the strings that a program's source code uses as topic names, for topics that a run of `trial init` does not
+ * show.
+ */
 import { wordsIn } from './command/names.ts'
 import { variableReadBy } from './command/source-settings.ts'
 import type { ProgramCode } from './parsers/code/program-code.ts'
@@ -7,7 +10,7 @@ import { resolved } from '../formats/placeholders.ts'
 
 /** The calls of Kafka's clients whose first argument is a topic. */
 const SENDING = ['send', 'send_and_wait', 'produce', 'publish', 'emit', 'to', 'ProducerRecord', 'TopicPartition']
-const MAX_STEPS = 4
+const MAX_DEPTH = 4
 
 export const namesTopic = (name: string): boolean => wordsIn(name).some(word => word === 'topic' || word === 'topics')
 
@@ -27,12 +30,12 @@ function topicExpressions(code: ProgramCode): readonly Expression[] {
   ]
 }
 
-/** The texts that an expression may stand for. */
-function textsOf(code: ProgramCode, expression: Expression, steps = 0): readonly string[] {
+/** Returns the strings that an expression may evaluate to. */
+function textsOf(code: ProgramCode, expression: Expression, depth = 0): readonly string[] {
   const { is, items, named } = expression
   const text = variableReadBy(code, expression)?.fallback ?? code.constantOf(expression)
   if (text !== undefined) return [resolved(text, [])]
   const hasChoices = is === 'list' || is === 'object' || (is === 'operation' && !isOperation(expression, '+'))
   const inner = hasChoices ? [...items, ...named.values()] : code.valuesOf(expression)
-  return steps > MAX_STEPS ? [] : inner.flatMap(one => textsOf(code, one, steps + 1))
+  return depth > MAX_DEPTH ? [] : inner.flatMap(one => textsOf(code, one, depth + 1))
 }

@@ -1,4 +1,7 @@
-/** The modules of a project, and what they import. */
+/**
+ * Resolves the imports of a Node.js project without running it, so that `trial init` knows which files belong to a
+ * program.
+ */
 import { posix } from 'node:path'
 import { nearestFolder, packagesOf } from './packages.ts'
 import { importsIn } from './parsers/code/typescript.ts'
@@ -14,7 +17,7 @@ export class Sources {
   private readonly reached = new Map<string, readonly string[]>()
   private readonly imported = new Map<string, readonly string[]>()
   private readonly requests = new Map<string, ReturnType<typeof importsIn>>()
-  /** By the folder of `tsconfig.json`. */
+  /** The path aliases, by the folder of their `tsconfig.json`. */
   private readonly aliases = new Map<string, ReturnType<typeof pathAliases>>()
 
   private packages: ReturnType<typeof packagesOf> | undefined = undefined
@@ -24,7 +27,7 @@ export class Sources {
     this.files = new Set(project.files)
   }
 
-  /** The source file that a path means, as Node and TypeScript find it. */
+  /** Resolves a path to a source file, trying extensions and index files as Node.js and TypeScript do. */
   fileAt(path: string): string | undefined {
     const normal = posix.normalize(path).replace(/^\.\/|\/$/g, '')
     // TypeScript imports `./orders.js` where the file is `orders.ts`.
@@ -37,7 +40,7 @@ export class Sources {
     return candidates.find(candidate => this.files.has(candidate) && SOURCE.test(candidate))
   }
 
-  /** The file of the project that an import names; undefined for packages. */
+  /** Returns the project file that an import names, or undefined for an external package. */
   resolve(specifier: string, from: string): string | undefined {
     if (specifier.startsWith('.')) return this.fileAt(posix.join(posix.dirname(from), specifier))
     const paths = this.aliasesIn(nearestFolder(this.files, from, 'tsconfig.json') ?? '')(specifier)
@@ -57,7 +60,7 @@ export class Sources {
     return aliases
   }
 
-  /** `imports` of package.json, and `_moduleAliases` of the package module-alias. */
+  /** Resolves a specifier by `imports` in package.json, or by `_moduleAliases` of the package module-alias. */
   private byManifest(specifier: string, from: string): readonly string[] {
     const folder = nearestFolder(this.files, from, 'package.json') ?? ''
     const { imports, _moduleAliases: aliases } = readJson(this.project, posix.join(folder, 'package.json')) ?? {}
@@ -69,7 +72,7 @@ export class Sources {
     })
   }
 
-  /** Other packages of a monorepo: `@shop/topics` -> `packages/topics/src`. */
+  /** Resolves an import of another package in a monorepo, such as `@shop/topics` to `packages/topics/src`. */
   private inPackages(specifier: string): readonly string[] {
     this.packages ??= packagesOf(this.project)
     return this.packages.flatMap(({ folder, name }) => {
@@ -79,7 +82,7 @@ export class Sources {
     })
   }
 
-  /** What a module imports, by the text of the import. */
+  /** Returns the specifiers that a module imports, except computed ones. */
   importsOf(file: string): readonly string[] {
     return this.requestsOf(file).flatMap(parts => (parts.length === 1 ? parts : []))
   }
@@ -90,7 +93,7 @@ export class Sources {
     return this.requests.get(file)!
   }
 
-  /** All files that `import(`./${mode}.config`)` may mean. */
+  /** Returns all files that a computed import may load, such as one of `./${mode}.config`. */
   private computedImports(file: string): readonly string[] {
     return this.requestsOf(file).flatMap(([start, ...others]) => {
       const end = others.at(-1)
@@ -103,7 +106,7 @@ export class Sources {
     })
   }
 
-  /** The file itself and all files of the project that it imports, the nearest first. */
+  /** Returns the file and all project files that it imports directly or indirectly, the nearest first. */
   reachable(entry: string): readonly string[] {
     let known = this.reached.get(entry)
     if (known === undefined) this.reached.set(entry, (known = this.reachableAnew(entry)))

@@ -1,4 +1,7 @@
-/** The stages through which a service goes with a record, and the first one that a try has not passed. */
+/**
+ * Tells how far a service got in a try (a short run without faults), as a stage from "set up" to "committed". `trial
+ * init` uses the first failed stage to compare tries and to tell the user what went wrong.
+ */
 import { BROKER_PORT } from '../config/cluster.ts'
 import { LOAD_BALANCER } from '../service/requests/load-balancer.ts'
 import { SENT_REQUESTS } from '../service/requests/sent-requests.ts'
@@ -11,7 +14,7 @@ const STAGES = ['set up', 'started', 'connected', 'subscribed', 'fetched', 'wrot
 
 export type Stage = (typeof STAGES)[number]
 
-/** The feeds and routes whose input must have side effects. */
+/** Returns the topics and HTTP routes whose input must have side effects. */
 export function inputsOf({ service, outside }: Observed) {
   const { feeds = [], requests = [], api } = service?.definition ?? {}
   const topics = feeds.flatMap(({ name, checked }) => (name === NO_TOPIC || checked === false ? [] : name))
@@ -19,7 +22,7 @@ export function inputsOf({ service, outside }: Observed) {
   return { topics, routes, takesRequests: requests.length > 0 || api !== undefined }
 }
 
-/** Whether each stage was passed. One that does not apply, as to a service that only takes requests, is left out. */
+/** Tells for each stage whether it was passed. A service that only takes requests has no consumer stages. */
 export function passedStages(observed: Observed): ReadonlyMap<Stage, boolean> {
   const { refusal, ends, connections, topics: asked, outside } = observed
   const { topics, routes, takesRequests } = inputsOf(observed)
@@ -45,5 +48,5 @@ export function passedStages(observed: Observed): ReadonlyMap<Stage, boolean> {
 export const failedStage = (observed: Observed): Stage | undefined =>
   [...passedStages(observed)].find(([, isPassed]) => !isPassed)?.[0]
 
-/** Larger is further. */
+/** Returns the position of the first failed stage, or of the last stage if none failed. */
 export const stageNumber = (observed: Observed): number => STAGES.indexOf(failedStage(observed) ?? 'committed')

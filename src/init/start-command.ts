@@ -1,11 +1,14 @@
-/** Finds the file that a command line starts: `NODE_ENV=production node --enable-source-maps dist/main.js`. */
+/**
+ * Finds the file that a command line starts, such as `dist/main.js` in `NODE_ENV=production node dist/main.js`. `trial
+ * init` reads package scripts and container files with it.
+ */
 import { commandsRunBy } from './parsers/shell.ts'
 
 export interface StartedFile {
-  /** As written: it may lack its ending or lie in a folder of built files. */
+  /** The path as the command has it. It may lack its extension, or name a compiled file. */
   readonly path: string
   readonly args: readonly string[]
-  /** Modules that it loads first. */
+  /** The modules that the command preloads, as with `--require`. */
   readonly preload?: readonly string[]
   /** Variables that the command sets. */
   readonly variables: Readonly<Record<string, string>>
@@ -20,7 +23,7 @@ const WITH_VALUE =
 /** Programs that run the rest of their command line. */
 const PREFIXES =
   /^(?:npx|cross-env|cross-env-shell|env|exec|dotenv|dotenvx|env-cmd|dumb-init|tini|yarn|pnpm|time|nice|wait-on|c8|nyc)$/
-/** Of scripts that call scripts. */
+/** Limits how deeply scripts that call other scripts are followed. */
 const MAX_DEPTH = 4
 const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s
 const FILE = /\.[cm]?[jt]sx?$/
@@ -40,18 +43,18 @@ export function startedFile(
 }
 
 /**
- * The words of each command of a line, with the scripts that it calls put in: `npm run typeorm -- migration:run`.
- * `init` tries these commands as migrations, so it follows neither `npm start` and `npm test` nor the calls of a called
- * script, which lead to the service, to its tests, or to the steps of a build.
+ * Splits a line into commands, and expands calls of scripts such as `npm run typeorm -- migration:run`. `init` tries
+ * these commands as migrations. It therefore expands only one level, and neither `npm start` nor `npm test`, since
+ * those lead to the service, its tests or its build.
  */
 export function expandedCommands(
   line: string,
   scripts: Readonly<Record<string, string>>,
 ): readonly (readonly string[])[] {
   return commandsRunBy(line).flatMap(words => {
-    const start = words.findIndex((_, at) => isScript(words.slice(at), scripts) !== undefined)
+    const start = words.findIndex((_, at) => scriptNameOf(words.slice(at), scripts) !== undefined)
     if (start < 0) return [words]
-    const script = isScript(words.slice(start), scripts)!
+    const script = scriptNameOf(words.slice(start), scripts)!
     const end = words.indexOf(script, start + 1)
     if (words[start] === 'npm' && !words.slice(start, end).includes('run')) return [words]
     const args = words.slice(end + 1).filter(word => word !== '--')
@@ -73,13 +76,13 @@ export function startedBy(
   for (;;) {
     const assignment = ASSIGNMENT.exec(words[0] ?? '')
     if (assignment !== null) variables[assignment[1]!] = assignment[2]!
-    else if (!PREFIXES.test(words[0] ?? '') || isScript(words, scripts)) break
+    else if (!PREFIXES.test(words[0] ?? '') || scriptNameOf(words, scripts)) break
     words.shift()
-    // `dotenv -e .env -- node main.js`
+    // A wrapper's options are skipped, as in `dotenv -e .env -- node main.js`.
     if (assignment === null) words.splice(0, words.indexOf('--') + 1)
     while (assignment === null && words[0]?.startsWith('-') === true) words.shift()
   }
-  const script = isScript(words, scripts)
+  const script = scriptNameOf(words, scripts)
   if (script !== undefined) {
     const inner = depth > MAX_DEPTH ? undefined : startedFile(scripts[script]!, scripts, depth + 1)
     return inner && { ...inner, variables: { ...inner.variables, ...variables } }
@@ -97,8 +100,8 @@ export function startedBy(
   return { ...programIn(words), variables }
 }
 
-/** The name of the script that `npm start` or `yarn worker` runs. */
-function isScript(
+/** Returns the name of the script that a command such as `npm start` or `yarn worker` runs. */
+function scriptNameOf(
   [program, ...words]: readonly string[],
   scripts: Readonly<Record<string, string>>,
 ): string | undefined {
@@ -110,7 +113,7 @@ function isScript(
 const COMPILERS = /^(?:ts-node|tsx|tsconfig-paths|jiti|@swc|@babel|esbuild|source-map)/
 const AGENTS = /instrument|telemetry|trac(?:e|ing)|sentry|newrelic|(?<![a-z])(?:otel|apm)/
 
-/** A trial runs TypeScript by itself, and has no use for agents that observe a process. */
+/** Compilers and monitoring agents are not preloaded: a trial runs TypeScript by itself, and needs no telemetry. */
 const isPreloaded = (module: string): boolean => !COMPILERS.test(module) && !AGENTS.test(module)
 
 function programIn(words: string[]): Omit<StartedFile, 'variables'> {

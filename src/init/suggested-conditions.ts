@@ -1,4 +1,7 @@
-/** The `conditions` that `trial init` writes: modest bounds, for the conditions that this service can meet. */
+/**
+ * Chooses the `conditions` that `trial init` writes into a config. A condition is something ordinary in production,
+ * such as a backlog. Each condition that applies to the service and has a suggested bound gets that bound.
+ */
 import { CATALOGUE } from '../plan/conditions/catalogue.ts'
 import { whyNotTried } from '../plan/conditions/named-conditions.ts'
 import { writtenAmount } from '../plan/conditions/units.ts'
@@ -9,10 +12,10 @@ import { TopicSchemas } from '../service/registry/topic-schemas.ts'
 import { factsOf } from '../service/workload/service-facts.ts'
 import type { Draft } from './draft.ts'
 
-/** The code of each entry. */
+/** Returns the source code of each entry of `conditions`. */
 export function suggestedConditions(draft: Draft): readonly string[] {
   const { name, entry, command, feeds, fields, postgres, stores = {} } = draft
-  // The functions of a draft are still code, and no condition depends on them.
+  // The draft's functions are still source text. No condition depends on them, so an outline of the service is enough.
   const outline = resolveService({
     name,
     ...(command === undefined ? { entry } : { command }),

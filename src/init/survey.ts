@@ -1,4 +1,7 @@
-/** Looks for programs with a Kafka client in a project. What the source tells are only hints: a try decides. */
+/**
+ * Finds the Node.js programs of a project that have a Kafka client, and ranks them for `trial init`. The source code
+ * only gives hints: `init` then runs a program to see what it really does.
+ */
 import { posix } from 'node:path'
 import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
 import type { Entry } from './find-entries.ts'
@@ -12,15 +15,15 @@ import { checkManifest, isBelow, type Project, readJson } from './project.ts'
 import { Sources } from './sources.ts'
 
 export interface FoundService {
-  /** In the form that workloads have; unique in the project. */
+  /** The name is a valid workload name, and is unique in the project. */
   readonly name: string
   readonly entry: Entry
-  /** Of its package, in which `npm start` starts it. */
+  /** The folder of the service's package, where `npm start` runs. */
   readonly folder: string
-  /** Of the application: below that of its package, if several share one. */
+  /** The folder of the application. It lies below `folder` if several applications share one package. */
   readonly home: string
   readonly client: string
-  /** Its source seems to read topics. */
+  /** True if the source code seems to read topics. */
   readonly isConsumer: boolean
   /** The entry and the files of the project that it imports, the nearest first. */
   readonly files: readonly string[]
@@ -28,11 +31,11 @@ export interface FoundService {
 }
 
 export const NATIVE_CLIENT = /^(?:@confluentinc\/kafka-javascript|node-rdkafka)$/
-/** Also packages around a client, such as `nestjs-kafka` and `kafkajs-stream`. */
+/** Matches Kafka clients, and wrappers such as `nestjs-kafka` and `kafkajs-stream`. */
 const CLIENT =
   /^(?!@types\/|@testcontainers\/|kafka-trial|@kafkajs\/|kafkajs-(?:snappy|lz4))(?:@[\w.-]+\/)?[\w.-]*kafka[\w.-]*$/
 const NEST = '@nestjs/microservices'
-/** The name of a service is also its host name. */
+/** A service must not be named like a server, because its name is also its host name. */
 const SERVERS = /^(?:kafka|broker|redpanda|postgres|postgresql|redis|mongodb|mysql|db|database|localhost)(?:-?\d+)?$/
 
 /**
@@ -47,12 +50,12 @@ export function findServices(project: Project, below = ''): readonly FoundServic
     const client = clientIn(sources, sources.reachable(program.entry.file))
     return client === undefined ? [] : serviceAt(sources, program, client)
   })
-  const services = found.length > 0 ? found : presumed(sources, programs, below)
+  const services = found.length > 0 ? found : servicesByDependency(sources, programs, below)
   const ranks = new Map(services.map(service => [service, likelihood(service)]))
-  return withOwnNames(services.toSorted((a, b) => ranks.get(b)! - ranks.get(a)!))
+  return withUniqueNames(services.toSorted((a, b) => ranks.get(b)! - ranks.get(a)!))
 }
 
-/** For a file that the user names. */
+/** Describes the service whose entry file the user has named with `--service`. */
 export function serviceOfFile(project: Project, file: string, folder: string): FoundService {
   const sources = new Sources(project)
   const entry = { file, args: [], variables: {}, because: '--service names it' }
@@ -61,8 +64,8 @@ export function serviceOfFile(project: Project, file: string, folder: string): F
 
 const NO_ENTRY: Entry = { file: '', args: [], variables: {}, because: 'no script or main file was found' }
 
-/** A package that depends on a client may load it in a way that is not seen. */
-function presumed(sources: Sources, programs: readonly Program[], below: string): readonly FoundService[] {
+/** Falls back on package.json, since a package may load its Kafka client without a visible import. */
+function servicesByDependency(sources: Sources, programs: readonly Program[], below: string): readonly FoundService[] {
   return packagesOf(sources.project).flatMap(({ folder, name = folder }) => {
     const client = dependenciesOf(sources.project, folder).find(one => CLIENT.test(one))
     if (client === undefined || !isBelow(below, folder)) return []
@@ -92,18 +95,18 @@ function serviceAt(sources: Sources, { entry, folder, name }: Program, client: s
   }
 }
 
-/** The files of the application itself: a shared library has much that it does not use. */
+/** Returns the service's files without shared libraries, which hold much code that the service does not use. */
 export const ownFiles = ({ files, home }: FoundService): readonly string[] => files.filter(file => isBelow(home, file))
 
 export const codeOf = (service: FoundService, files = service.files): ProgramCode =>
   new ProgramCode(service.sources.project, files)
 
-/** By a statement in a string, or by a call with one of these names. */
+/** Tells whether the code has an SQL INSERT, or calls `insert`, `save` or a function named in `calls`. */
 export const writesData = (code: ProgramCode, ...calls: readonly string[]): boolean =>
   code.calls.some(call => ['insert', 'save', ...calls].includes(calleeOf(call).toLowerCase())) ||
   code.strings.some(insertsRows)
 
-/** A trial feeds topics, so a consumer comes first, and then one that seems to leave something. */
+/** Scores a service. A trial fills topics, so consumers rank first, and programs that write data break a tie. */
 function likelihood(service: FoundService): number {
   const { isConsumer, entry, name } = service
   const own = codeOf(service, ownFiles(service))
@@ -135,7 +138,7 @@ function clientIn(sources: Sources, files: readonly string[]): string | undefine
   return clients.find(name => !NATIVE_CLIENT.test(name)) ?? clients[0]
 }
 
-function withOwnNames(services: readonly FoundService[]): readonly FoundService[] {
+function withUniqueNames(services: readonly FoundService[]): readonly FoundService[] {
   const taken = new Set<string>()
   return services.map(service => {
     const longer = nameOf(`${service.name}-${posix.parse(service.entry.file).name}`, '')
@@ -148,7 +151,7 @@ function withOwnNames(services: readonly FoundService[]): readonly FoundService[
   })
 }
 
-/** A name for `trial run`, in the form that workloads have, and unlike those that ship. */
+/** Makes a valid workload name that differs from the names of servers and of the built-in workloads. */
 export function nameOf(name: string, file: string): string {
   const plain = posix
     .basename(name === '' ? file : name)

@@ -1,4 +1,7 @@
-/** Tries a draft with a `command`: real processes get their baseline records, without faults. */
+/**
+ * Tries a draft config of `trial init` that has a `command`: it starts the real processes, and sends them records
+ * without faults.
+ */
 import { dirname, resolve } from 'node:path'
 import type { ServiceOptions } from '../service/definition/definition.ts'
 import { serviceIn } from '../service/workload/define-service.ts'
@@ -9,7 +12,7 @@ import type { DraftFeed, Run } from './draft.ts'
 import { observeCommand } from './observe.ts'
 import { checked, type ConfigPlace } from './try-draft.ts'
 
-/** The first batch has at least so many records in each topic, and one for each partition. */
+/** The first batch has at least this many records in each topic, and at least one for each partition. */
 const FIRST_RECORDS = 6
 
 export const commandTries =
@@ -25,7 +28,10 @@ export const commandTries =
     return observeCommand(load, options)
   }
 
-/** Each kind must get a record. A guess gets partitions of its own, so that it does not wait behind a wrong one. */
+/**
+ * Adds partitions so that each kind of record is sent. Guessed kinds get separate partitions, so that a right guess
+ * does not wait behind a wrong one that blocks the consumer.
+ */
 function withPartitions(feed: DraftFeed, kinds: number, areGuesses: boolean): DraftFeed {
   const partitions = areGuesses ? 2 * kinds : kinds
   const isNeeded = kinds > (areGuesses ? 1 : FIRST_RECORDS)

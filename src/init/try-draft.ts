@@ -1,4 +1,7 @@
-/** Tries a draft in one short run without faults and with one instance, and returns what the service did. */
+/**
+ * Tries a draft config of `trial init` in the simulation: it runs one instance of the service briefly without faults,
+ * and returns what the service did.
+ */
 import type { Workload } from '../../workloads/contract.ts'
 import { msToUs } from '../base/time.ts'
 import type { TrialError } from '../base/trial-error.ts'
@@ -12,20 +15,20 @@ import type { Draft, DraftFeed, Observed, RunOptions } from './draft.ts'
 import { observeSimulated, refused } from './observe.ts'
 import type { Switches } from '../config/switches.ts'
 
-/** A definition needs a feed, even if nobody reads it. */
+/** This dummy topic is fed while no input is known, because a definition needs a feed. */
 export const NO_TOPIC = 'trial-init'
 const RECORDS_PER_TOPIC = 4
 export const MAX_ROUTES = 8
-/** Nobody may read the feeds, or a handler may fail for ever: the run would last until its time is over. */
+/** Limits the wait after the last record, since the service may never read the feeds, or may fail for ever. */
 const SETTLE_MS = 30_000
-/** A service has joined its group by then, so that it also gets the records if it begins at the end of a topic. */
+/** The service has joined its group by this time, so it gets the records even if it starts at the latest offset. */
 const FIRST_SEND_US = msToUs(12_000)
 const BETWEEN_SENDS_US = msToUs(50)
 
 export interface ConfigPlace {
-  /** Where the config will be; nothing is written. */
+  /** The future path of the config file. A try does not write the file. */
   readonly file: string
-  /** The way from there to the project, such as `./`. */
+  /** The path from the config file to the project, such as `./`. */
   readonly root: string
   /** The folder of the config, if it is below the project. */
   readonly here?: string
@@ -57,12 +60,12 @@ export async function tryDraft(
   }
 }
 
-/** Each kind gets two records, and each shared entity several. */
+/** Each kind of record is sent twice, or more often if records share rows or vary their amounts. */
 const recordsNeeded = ({ records }: DraftFeed): number =>
   (records?.kinds.length ?? 1) * (records?.shared === undefined ? 2 : 3 * SHARED_NUMBERS.length) +
   (records?.amounts?.length ? AMOUNT_VALUES : 0)
 
-/** The feed without `checked: false`: the try is to show what its records do. */
+/** Removes `checked: false` from a feed, so that the try shows what its records do. */
 export const checked = ({ fields: { checked: _, ...fields }, ...feed }: DraftFeed): DraftFeed => ({ ...feed, fields })
 
 /** Each topic gets the same number of records, one topic after the other. */
@@ -86,7 +89,7 @@ function planOf(workload: Workload, topics: readonly string[], each: number, set
   }
 }
 
-/** As many for each route as a topic gets records. @param plan has their client, and other operations with ids */
+/** Plans `RECORDS_PER_TOPIC` requests for each route, with ids above those that the plan already uses. */
 function requestsOf(workload: Workload, { operations, clients }: Plan): Plan['operations'] {
   if (!clients.some(({ host }) => host === CALLER_HOST)) return []
   const all = baselinePlan(workload, MAX_ROUTES).operations.filter(operation => operation.f === 'request')

@@ -1,4 +1,7 @@
-/** Tries a service in one trial without faults, to see whether the records that it gets have a side effect. */
+/**
+ * Runs one whole trial of a service without faults, so that `trial init` and `trial doctor` can tell whether
+ * the service's input has side effects.
+ */
 import type { Finding, PlaceCounts } from '../../checkers/contract.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../plan/generate-options.ts'
@@ -9,12 +12,12 @@ import type { TrialResult } from '../trial/trial-result.ts'
 
 export interface TriedService {
   readonly verdict: TrialResult['verdict']
-  /** Records that were sent to the topics of the service, and requests that it has accepted. */
+  /** The number of records sent to the service's topics, plus the requests that the service accepted. */
   readonly records: number
   readonly sideEffects: PlaceCounts | undefined
-  /** The first problem. */
+  /** The finding that matters most, if there is any. */
   readonly finding: Finding | undefined
-  /** Why the trial could not be judged. */
+  /** Why the verdict is unknown. */
   readonly reason: string | undefined
   readonly isReferenceStuck: boolean
 }

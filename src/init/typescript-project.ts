@@ -1,4 +1,4 @@
-/** What `tsconfig.json` says: where the sources of built files are, and which names stand for folders. */
+/** Reads `tsconfig.json` for `trial init`, to map compiled files back to their sources and to resolve path aliases. */
 import { posix } from 'node:path'
 import { jsonWithCommentsIn } from './parsers/code/data.ts'
 import type { Project } from './project.ts'
@@ -8,7 +8,7 @@ interface CompilerOptions {
   readonly rootDir?: string
   readonly baseUrl?: string
   readonly paths?: Readonly<Record<string, readonly string[]>>
-  /** Of the file that has `paths`. */
+  /** The folder of the tsconfig file that defines `paths`. */
   readonly pathsFolder?: string
 }
 
@@ -31,7 +31,7 @@ function optionsOf(project: Project, file = 'tsconfig.json', depth = 0): Compile
   }
 }
 
-/** Folders of sources that may belong to a built file, the most likely first: `dist/main.js` -> `src/main`, `main`. */
+/** Returns the possible sources of a compiled file, the likeliest first: `dist/main.js` gives `src/main` and `main`. */
 export function sourcePaths(project: Project, built: string): readonly string[] {
   const { outDir, rootDir } = optionsOf(project, 'tsconfig.build.json')
   const other = optionsOf(project)

@@ -1,11 +1,17 @@
-/** What the source of a service for Node does with its environment variables. */
+/**
+ * Analyses how the source code of a Node.js service uses its environment variables, so that `trial init` can tell which
+ * variables need a value, and in which form.
+ */
 import { variableReadBy } from './command/source-settings.ts'
 import type { ProgramCode } from './parsers/code/program-code.ts'
 import { calleeOf, type Expression, isComparison, isOperation, partsOf, stringsAmong } from './parsers/code/syntax.ts'
 
 export const VARIABLE_NAME = /\b[A-Z][A-Z\d]*(?:_[A-Z\d]+)+\b|\b[A-Z]{3,}\b/g
 
-/** The outermost expression that still has the value. @param isConverted also through a call such as `Number(a)` */
+/**
+ * Returns the outermost expression that passes on the value of `use`.
+ * @param isConverted true to also pass through a call such as `Number(a)`
+ */
 function outermost(use: Expression, isConverted = false): Expression {
   const { parent } = use
   const isLast = parent?.items.at(-1) === use
@@ -14,7 +20,7 @@ function outermost(use: Expression, isConverted = false): Expression {
 }
 
 export class VariableUses {
-  /** All that may be variables, in the order of the files. */
+  /** All words of the source that look like variable names, in the order of the files. */
   readonly names: ReadonlySet<string>
   private readonly code: ProgramCode
 
@@ -23,7 +29,7 @@ export class VariableUses {
     this.names = new Set(code.words.flatMap(word => word.match(VARIABLE_NAME) ?? []))
   }
 
-  /** Those that it plainly reads, also through a function of its own such as `required('A')`. */
+  /** The variables that the code clearly reads, directly or through a helper such as `required('A')`. */
   get read(): readonly string[] {
     const names = this.code.expressions.flatMap(
       one =>
@@ -33,12 +39,12 @@ export class VariableUses {
     return [...new Set([...names.filter(name => this.names.has(name)), ...this.databaseUrls])]
   }
 
-  /** Those that the settings of Sequelize name. */
+  /** The variables that Sequelize's `use_env_variable` names. */
   get databaseUrls(): readonly string[] {
     return stringsAmong(this.code.valuesNamed(/^use_env_variable$/))
   }
 
-  /** It is read, or stands in a string, a key or a typed field, as in the schema of a validator. */
+  /** True if the variable is read, or appears as a string, a key or a typed field, as in a validator's schema. */
   isDeclared(name: string): boolean {
     return (
       this.usesOf(name).some(({ is, of }) => (is === 'member' ? of?.text === 'env' : is !== 'name')) ||
@@ -47,7 +53,10 @@ export class VariableUses {
     )
   }
 
-  /** `process.env.A ?? 'a'`, `get('A', 'a')`, `{ A = 'a' } = process.env`, `A: z.string().default('a')` */
+  /**
+   * True if the code can do without the variable, as in `process.env.A ?? 'a'`, `get('A', 'a')`, `{ A = 'a' } =
+   * process.env` and `A: z.string().default('a')`.
+   */
   hasDefault(name: string): boolean {
     const isValue = (one: Expression | undefined): boolean =>
       one !== undefined && !(one.is === 'string' && (one.text === '' || /^[A-Z]+_/.test(one.text)))
@@ -63,19 +72,19 @@ export class VariableUses {
         return isComparison(parent) || (isOperation(parent, 'if') && parent!.items[1] === whole)
       }) ||
       this.rulesOf(name).flatMap(partsOf).some(isOfRule) ||
-      // A field of a class that a validator fills.
+      // The default may also be the initial value of a field in a class that a validator fills.
       this.code.types.some(({ fields }) =>
         fields?.some(one => one.name === name && ['string', 'number', 'boolean'].includes(one.value?.is ?? '')),
       )
     )
   }
 
-  /** `if (process.env.A)`, `process.env.A && b` */
+  /** True if the variable is used as a condition, as in `if (process.env.A)` and `process.env.A && b`. */
   isCondition(name: string): boolean {
     return this.usesOf(name).some(use => isOperation(outermost(use).parent, 'test', '&&'))
   }
 
-  /** It is split at its commas: at once, by its validator, or under the name that it is assigned to. */
+  /** True if the value is split at commas: directly, by its validator, or after it was assigned to another name. */
   isList(name: string): boolean {
     const uses = this.usesOf(name)
     const splits = this.code.commaSplits
@@ -88,7 +97,7 @@ export class VariableUses {
     )
   }
 
-  /** The program appends a path to it. */
+  /** True if the program appends a path to the value. */
   isPrefix(name: string): boolean {
     return this.usesOf(name).some(use => {
       const whole = outermost(use)
@@ -97,7 +106,7 @@ export class VariableUses {
     })
   }
 
-  /** `env.A`, `env['A']`, `get('A')`, or `A` by itself. */
+  /** Finds the uses of a variable: `env.A`, `env['A']`, `get('A')`, or `A` by itself. */
   private usesOf(name: string): readonly Expression[] {
     return this.code.expressions.flatMap(one => {
       if (one.text !== name) return []
@@ -105,7 +114,7 @@ export class VariableUses {
     })
   }
 
-  /** The values of the keys with its name. */
+  /** Returns the values of object keys that are named like the variable, such as the rules of a validator. */
   private rulesOf(name: string): readonly Expression[] {
     return this.code.expressions.flatMap(({ named }) => named.get(name) ?? [])
   }

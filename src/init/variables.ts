@@ -1,4 +1,7 @@
-/** Values of environment variables, as the files of a project give them: `.env`, examples of it, and Docker's files. */
+/**
+ * Collects the values that a project's files give to environment variables, for `trial init`. It reads `.env` files,
+ * examples such as `.env.example`, Compose files and Dockerfiles.
+ */
 import { posix } from 'node:path'
 import type { SettingValue } from '../base/secrets/credentials.ts'
 import { isEnvFile, isExampleFile } from '../base/secrets/env-file.ts'
@@ -12,7 +15,7 @@ import { isBelow, type Place, type Project } from './project.ts'
 
 export interface GivenValue extends Place {
   readonly value: string
-  /** It is from a `.env` that is no example. */
+  /** True if the value comes from, or is built from, a real `.env` file rather than an example. */
   readonly isPrivate: boolean
 }
 
@@ -20,10 +23,13 @@ interface Found extends GivenValue {
   readonly name: string
 }
 
-/** What examples have where the reader is to put something. */
+/** Matches the blanks that examples leave for the reader to fill in, such as `<your key>`. */
 const NO_VALUE = /^(?:<.*>|\{\{.*\}\}|\$[A-Z_]+|\$\{[^{}]*\}|\.{3}|\*+|)$/
 
-/** The nearest file wins, then a file in use before an example, then files of Docker; those for tests come last. */
+/**
+ * Ranks a file, and the lowest rank wins. Nearer files come first. In one folder, real env files precede examples, and
+ * Docker's files follow. Files for tests come last.
+ */
 function rankOf(file: string): number {
   const kind = isEnvFile(file)
     ? isExampleFile(file)
@@ -39,16 +45,16 @@ function rankOf(file: string): number {
   return (/test|e2e|\bci\b/.test(posix.basename(file)) ? 100 : 0) + kind - 10 * ownerOf(file).split('/').length
 }
 
-/** The folder for which a file is, with a slash at its end. */
+/** Returns the folder to which a file applies, with a final slash. A file in `app/config/` applies to `app/`. */
 const ownerOf = (file: string): string =>
   file.replace(/(?<=^|\/)(?:(?:envs?|configs?|\.?docker|deploy|infra)\/)*[^/]*$/, '')
 
 export class Variables {
   private readonly given = new Map<string, GivenValue[]>()
-  /** What other tools may read from the private env files. It is never used as a value, but it is masked. */
+  /** The values that other parsers would read from the private env files. They are never used, only masked. */
   private readonly readings: SettingValue[][] = []
 
-  /** @param folder of the program; files beside it and in the folders above count */
+  /** @param folder the program's folder; files in it and in the folders above it count */
   constructor(project: Project, folder: string) {
     const files = project.files
       .filter(file => isEnvFile(file) || isComposeFile(file) || isDockerfile(file))
@@ -70,7 +76,7 @@ export class Variables {
     return [...given, ...this.readings].flat()
   }
 
-  /** The first one counts. */
+  /** Returns all values of a variable. The first value takes precedence. */
   values(name: string): readonly GivenValue[] {
     return this.given.get(name) ?? []
   }
@@ -94,7 +100,7 @@ export class Variables {
     for (const given of [...new Map(all.map(one => [one.name, one])).values(), ...all]) this.add(given)
   }
 
-  /** The container that is built from the folder, or has its name, comes first */
+  /** Reads a Compose file. The container that is built from `folder`, or is named after it, takes precedence. */
   private readCompose(project: Project, file: string, folder: string): void {
     const name = folder.split('/').findLast(part => part !== 'src') ?? ''
     const distance = ({ name: own, build }: ComposeService): number => {
@@ -122,7 +128,7 @@ export class Variables {
       }
   }
 
-  /** A value is private if one that is filled into it is. */
+  /** Interpolates a value. The result is private if any variable that is filled in is private. */
   private filled(fill: (lookup: VariableLookup) => string) {
     let isPrivate = false
     const value = fill(name => {

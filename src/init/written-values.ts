@@ -1,4 +1,4 @@
-/** The check that values pass before `trial init` writes them. People commit the config, so it must hold no secret. */
+/** Replaces secrets in the values that `trial init` writes into a config, because people commit that file. */
 import { credentialsIn, distinctiveCredentialsIn, secretsIn, type SettingValue } from '../base/secrets/credentials.ts'
 import { isHarmless, isSecretName } from '../base/secrets/env-file.ts'
 import { generatedPartsOf } from '../base/secrets/generated-parts.ts'
@@ -13,11 +13,11 @@ const confidentialParts = (name: string, value: string): readonly string[] =>
 export const isConfidential = ({ name, value, isPrivate }: SettingValue): boolean =>
   !isHarmless(name, value) && (isPrivate || isSecretName(name) || confidentialParts(name, value).length > 0)
 
-/** A trial accepts every login, so an address needs none. */
+/** Removes the credentials from a URL. The servers of a trial accept every login. */
 export const withoutUser = (value: string): string => value.replace(/\/\/[^/@\s]+@/g, '//')
 export const withoutUserAndQuery = (url: string): string => withoutUser(url).replace(/\?.*/, '')
 
-/** The values that a start command gives: its variables, `--name=value` and `--name value`. */
+/** Returns the values in a start command: its variables, and arguments such as `--name=value` and `--name value`. */
 export const valuesOfCommand = (words: readonly string[], variables: Readonly<Record<string, string>> = {}) =>
   [...Object.entries(variables), ...words.map((_, at) => argumentAt(words, at))].map(([name, value]): SettingValue => ({
     name,
@@ -32,7 +32,10 @@ function argumentAt(words: readonly string[], at: number): readonly [name: strin
   return [/^-[\w.-]+$/.test(words[at - 1] ?? '') && !word.startsWith('-') ? words[at - 1]! : 'argument', word]
 }
 
-/** It compares with the values of the project, because those that `init` makes up look like credentials on purpose. */
+/**
+ * Recognises secrets by comparing text with the values in the project's files. Their shape would not be enough, because
+ * the values that `init` makes up look like credentials on purpose.
+ */
 export class WrittenValues {
   // Private fields keep the secrets out of a draft that is printed or compared.
   readonly #given: readonly SettingValue[]
@@ -40,8 +43,8 @@ export class WrittenValues {
   readonly #open: ReadonlyMap<string, string>
 
   /**
-   * Output masks the secrets among these values from now on.
-   * @param open by name, values that are written as they are
+   * Also registers the secrets among `given`, so that all later output masks them.
+   * @param open the values, by name, that may be written unchanged
    */
   constructor(given: readonly SettingValue[], open: ReadonlyMap<string, string> = new Map()) {
     for (const setting of given) for (const secret of secretsIn(setting)) addSecret(setting.name, secret)
@@ -58,7 +61,10 @@ export class WrittenValues {
       .sort((a, b) => b.length - a.length)
   }
 
-  /** One that knows the values of both. @param open as for the constructor */
+  /**
+   * Returns an instance that knows the values of both instances.
+   * @param open the values that may be written unchanged
+   */
   and(other: WrittenValues, open: ReadonlyMap<string, string>): WrittenValues {
     return new WrittenValues([...this.#given, ...other.#given], open)
   }
@@ -75,7 +81,7 @@ export class WrittenValues {
     return isSecret || this.text(value) !== value ? placeholderOf(name, value) : value
   }
 
-  /** The variables that are written with a placeholder. */
+  /** Returns the names of the variables that are written with a placeholder. */
   replacedIn(env: Readonly<Record<string, string>>): readonly string[] {
     return Object.keys(env).filter(name => {
       const written = this.setting(name, env[name]!)
@@ -101,13 +107,15 @@ export class WrittenValues {
     const parts = confidentialParts(name, value)
     if (whole === value || parts.includes(value) || /^[\w+.-]+:\/\//.test(value)) return whole
     const patterns = parts.map(part => new RegExp(`(?<![\\w.-])${literalPattern(part)}(?![\\w.-])`, 'g'))
-    // A password that is escaped in a URL does not stand in the text as it is.
+    // A password that is escaped in a URL cannot be found in the text, so the whole argument is replaced.
     if (parts.length === 0 || patterns.some(pattern => value.search(pattern) < 0)) return whole
     const shown = patterns.reduce((rest, one) => rest.replace(one, part => placeholderOf('secret', part)), value)
     return this.text(shown) === shown ? shown : whole
   }
 
-  /** For code and SQL. `*` takes the place of a credential, because a key of `responses` then still matches. */
+  /**
+   * Replaces each credential in code or SQL by `*`, which is a wildcard, so that a key of `responses` still matches.
+   */
   text(text: string): string {
     return this.#credentials.reduce((rest, credential) => rest.replaceAll(credential, '*'), text)
   }
