@@ -19,15 +19,32 @@ const folderOf = ({ moduleIds }) =>
   moduleIds.length > 0 && moduleIds.every(id => id.startsWith(join(ROOT, 'bench'))) ? 'bench/parts' : 'src/parts'
 
 /** Drops names, and positions within a source line. They are most of a map, and a stack trace needs only the line. */
-function withLinesOnly(map, code) {
+function withLinesOnly(map, code, removedColumns) {
   // No stack trace names a line that only closes a block.
   const onlyCloses = code.split('\n').map(line => /^\s*}[,;]?$/.test(line))
   const beginsLine = ([, file, line], index, all) =>
     index === 0 || file !== all[index - 1][1] || line !== all[index - 1][2]
   const lines = decode(map.mappings).map((segments, at) =>
-    onlyCloses[at] ? [] : segments.filter(beginsLine).map(one => one.slice(0, 4)),
+    onlyCloses[at]
+      ? []
+      : segments
+          .filter(beginsLine)
+          .map(([column, ...to]) => [Math.max(0, column - removedColumns[at]), ...to.slice(0, 3)]),
   )
   return { ...map, names: [], mappings: encode(lines) }
+}
+
+/** The bundler indents with tabs and the sources with spaces, so a line of a source that begins with a tab is text. */
+const hasIndentedText = ({ moduleIds }) => moduleIds.some(id => existsSync(id) && /^\t/m.test(readFileSync(id, 'utf8')))
+
+/** Writes a chunk again without its indentation, which only makes the package larger, and with a smaller map. */
+function writeSmaller(chunk, map) {
+  const lines = chunk.code.split('\n')
+  const indentation = hasIndentedText(chunk) ? /^/ : /^\t*/
+  const widths = lines.map(line => indentation.exec(line)[0].length)
+  const path = join(ROOT, 'dist', chunk.fileName)
+  writeFileSync(path, lines.map((line, at) => line.slice(widths[at])).join('\n'))
+  writeFileSync(`${path}.map`, JSON.stringify(withLinesOnly(map, chunk.code, widths)))
 }
 
 const program = await rolldown({
@@ -55,8 +72,8 @@ const { output } = await program.write({
 })
 await program.close()
 for (const { fileName, source } of output.filter(file => file.fileName.endsWith('.map'))) {
-  const { code } = output.find(file => `${file.fileName}.map` === fileName)
-  writeFileSync(join(ROOT, 'dist', fileName), JSON.stringify(withLinesOnly(JSON.parse(source), code)))
+  const chunk = output.find(file => `${file.fileName}.map` === fileName)
+  writeSmaller(chunk, JSON.parse(source))
 }
 mkdirSync(join(ROOT, NOTES), { recursive: true })
 writeFileSync(join(ROOT, NOTES, 'program.json'), JSON.stringify({ files: output.map(({ fileName }) => fileName) }))
