@@ -1,6 +1,7 @@
 /**
- * Reads the values that drivers send in PostgreSQL's binary format. Their types need not be on the wire, so the bytes
- * decide. That is enough to show a value and to find an id in it, and nothing else may rely on it.
+ * Decodes the parameters that drivers send in PostgreSQL's binary format. A message need not name their types, so each
+ * type is guessed from the bytes. That is enough to show a value and to find a record's id in it, but nothing else may
+ * rely on the guess.
  */
 import { isUtf8 } from 'node:buffer'
 
@@ -25,7 +26,7 @@ export function boundValues(message: Uint8Array): readonly BoundValue[] {
   }))
 }
 
-/** Values that follow each other, each after its length. */
+/** Reads `count` consecutive values, each prefixed with its length. */
 export function sizedValues(view: Buffer, from: number, count: number): (Buffer | null)[] {
   let at = from
   return Array.from({ length: count }, () => {
@@ -56,7 +57,7 @@ function asNumber(bytes: Buffer): string | undefined {
   return String(Math.abs(float) > 1e-9 && Math.abs(float) < 1e15 ? float : whole)
 }
 
-/** Digits of base 10000, after their count, the weight of the first, the sign and the scale. */
+/** A `numeric` has four header fields (digit count, weight, sign, scale), followed by digits of base 10000. */
 function asNumeric(bytes: Buffer): string | undefined {
   if (bytes.length < 10 || bytes.length !== 8 + 2 * bytes.readUInt16BE(0)) return undefined
   const [weight, sign, scale] = [bytes.readInt16BE(2), bytes.readUInt16BE(4), bytes.readUInt16BE(6)]
@@ -69,7 +70,7 @@ function asNumeric(bytes: Buffer): string | undefined {
   return `${sign === NEGATIVE ? '-' : ''}${whole}${scale === 0 ? '' : `.${fraction}`}`
 }
 
-/** Of one dimension, as in `= ANY($1)` and `unnest($1)`. */
+/** Decodes a one-dimensional array, as drivers send for `= ANY($1)` and `unnest($1)`. */
 function asArray(bytes: Buffer): string | undefined {
   if (bytes.length < 24 || bytes.readInt32BE(0) !== 1 || bytes.readUInt32BE(4) > 1) return undefined
   const count = bytes.readUInt32BE(12)
@@ -79,7 +80,7 @@ function asArray(bytes: Buffer): string | undefined {
       .map(one => (one === null ? 'NULL' : guessedText(one)))
       .join()}}`
   } catch {
-    // Other bytes only begin like one.
+    // The bytes only began like an array.
     return undefined
   }
 }

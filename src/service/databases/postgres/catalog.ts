@@ -1,10 +1,13 @@
-/** What the server must know of the schema: roles, their settings, and what functions may do unseen. */
+/**
+ * Caches what the simulated PostgreSQL server needs from the system catalogs: the roles, their default settings, and
+ * the source of functions, whose effects the text of a statement does not show.
+ */
 import type { PostgresDatabase } from './database.ts'
 import type { Setting } from './session-state.ts'
 
 /**
- * Migrations run as the superuser, also those that the service's user runs in reality and whose tables it would own.
- * So a role counts only if the schema says what it may do with tables.
+ * Selects the roles whose privileges are enforced: those for which the schema has grants, policies or memberships.
+ * Migrations run as the superuser here, so any other role would lack access to tables that it owns in production.
  */
 export const RESTRICTED_ROLES = `
   select rolname from pg_roles r where not rolsuper and rolcanlogin and (
@@ -34,19 +37,19 @@ export class Catalog {
     this.read()
   }
 
-  /** Call when a transaction with these command tags has ended. */
+  /** Reads the catalogs again if needed. Call it with the command tags of each transaction that has ended. */
   update(tags: readonly string[]): void {
     if (tags.some(tag => /FUNCTION|PROCEDURE|ROLE|DATABASE|GRANT|POLICY|^DO$/.test(tag))) this.read()
   }
 
-  /** What a session of this user begins with. `asked`: by the client. */
+  /** Returns the initial settings of a user's session. `asked` holds those that the client sent at login. */
   defaultsOf(user: string, asked: readonly Setting[]): Setting[] {
     const ofRole = this.settings.flatMap(({ role, setting }) => (role === '' || role === user ? [setting] : []))
     const authorization: Setting[] = this.restricted.includes(user) ? [['session_authorization', user]] : []
     return [...new Map([...ofRole, ...asked]), ...authorization]
   }
 
-  /** As the recovery after a crash does. */
+  /** Truncates unlogged tables, as PostgreSQL's crash recovery does. */
   emptyUnloggedTables(): void {
     const names = this.database.query(UNLOGGED).map(({ name }) => name)
     if (names.length === 0) return

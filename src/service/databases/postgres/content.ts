@@ -1,10 +1,13 @@
-/** How the harness reads the committed content of PostgreSQL, with PGlite and with a real server. */
+/**
+ * Defines how the harness reads PostgreSQL's committed rows and advances its sequences, both with PGlite and with a
+ * real server.
+ */
 import { PostgresError, type PostgresRow, type PostgresValue } from './rows.ts'
 
 /** The rows of one table. */
 export interface PostgresTable {
   readonly name: string
-  /** Columns of the primary key; empty: it has none. */
+  /** The columns of the primary key, or an empty list if the table has none. */
   readonly primaryKey: readonly string[]
   readonly rows: readonly PostgresRow[]
 }
@@ -20,7 +23,7 @@ export const TABLES = `
   order by 1`
 
 const SEQUENCES = `select oid from pg_class where relkind = 'S' and relpersistence <> 't' order by 1`
-/** Advances by whole increments, and leaves most of the range to the service. */
+/** Advances a sequence by whole increments, and by at most a sixteenth of its remaining range. */
 const ADVANCE = `
   select setval(seqrelid, (next + seqincrement * least(ceil($2::numeric / abs(seqincrement)) - 1,
     floor((case when seqincrement > 0 then seqmax else seqmin end - next::numeric) / seqincrement / 16)))::bigint)
@@ -32,7 +35,7 @@ interface Queried {
 }
 
 export interface PostgresContent extends Queried {
-  /** All tables that are not PostgreSQL's own. @throws PostgresError for a locked table, unless it `skipsLocked` */
+  /** Reads all tables but the system tables. @throws PostgresError for a locked table, unless `skipsLocked` is set */
   tables(skipsLocked?: boolean): readonly PostgresTable[]
   /** Skips about `count` values of each sequence that is neither locked nor used up. */
   advanceSequences(count: number): void

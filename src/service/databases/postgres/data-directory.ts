@@ -1,6 +1,6 @@
 /**
- * The files of a new database, as `initdb` creates them. That takes seconds, so they are kept for later processes. They
- * are the same each time, because the clock is frozen and random bytes are fixed.
+ * Provides the data directory of an empty PGlite database. Running `initdb` takes seconds, so its files are cached on
+ * disk. They are the same each time, because the clock is frozen and random bytes are fixed.
  */
 import { createRequire } from 'node:module'
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
@@ -14,17 +14,17 @@ import type { Program } from './web-assembly.ts'
 
 export const DATA_DIRECTORY = '/pglite/data'
 
-/** Path below the data directory, and the bytes of a file; null: a folder. */
+/** Each entry has a path within the data directory, and the file's bytes, or null for a folder. */
 export type DataFiles = readonly (readonly [path: string, bytes: Uint8Array | null])[]
 
-/** Small files of the write-ahead log: PostgreSQL writes each as a whole. */
+/** Keeps the segments of the write-ahead log small, because PostgreSQL writes each new segment in full. */
 const OPTIONS = ['--wal-segsize=1']
 
 export async function dataDirectory(pglite: PglitePackage, program: Program): Promise<DataFiles> {
   try {
     return deserialize(brotliDecompressSync(readFileSync(keptFile(pglite)))) as DataFiles
   } catch {
-    // Not there yet, or damaged.
+    // The cache file is missing or damaged.
   }
   const files = await createDatabase(pglite, program)
   try {
@@ -34,7 +34,7 @@ export async function dataDirectory(pglite: PglitePackage, program: Program): Pr
     writeFileSync(part, brotliCompressSync(serialize(files), { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } }))
     renameSync(part, kept)
   } catch {
-    // The next process creates them again.
+    // Without a cache file, the next process runs `initdb` again.
   }
   return files
 }
@@ -52,8 +52,8 @@ async function createDatabase(pglite: PglitePackage, program: Program): Promise<
 }
 
 /**
- * `initdb` runs in a process that PGlite starts itself, so clock and random numbers are replaced for all code
- * meanwhile.
+ * Runs `work` with a fixed clock and fixed random bytes. Both are replaced globally, because PGlite starts `initdb`
+ * itself and offers no hook for them.
  */
 async function withFixedAnswers<T>(work: () => Promise<T>): Promise<T> {
   const crypto = createRequire(import.meta.url)('node:crypto') as { randomFillSync: unknown }
@@ -76,7 +76,7 @@ async function withFixedAnswers<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** 2026-01-01 */
+/** The time at which every database is created: 2026-01-01. */
 export const CREATED_MS = 1_767_225_600_000
 
 function listFiles(files: FileSystem): DataFiles {

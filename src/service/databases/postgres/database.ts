@@ -1,4 +1,7 @@
-/** A PostgreSQL with the tables of one workload. Each trial begins with the same content. */
+/**
+ * Holds a PGlite database with the migrated schema of one workload. The harness resets it to that snapshot before each
+ * trial, and queries it for the checks.
+ */
 import { type PostgresContent, type PostgresTable, skipSequenceValues, tableOf, TABLES } from './content.ts'
 import { FIRST_PROCESSES } from './process-pool.ts'
 import type { PglitePackage } from './pglite-package.ts'
@@ -12,10 +15,10 @@ import { EXTENSIONS } from '../../definition/definition.ts'
 
 type Started = Promise<{ readonly processes: Processes; readonly empty: ProcessesState }>
 
-/** By the names of the extensions. */
+/** The running PostgreSQL instances, keyed by the names of their extensions. */
 const started = new Map<string, Started>()
 
-/** Starts PostgreSQL when the first workload needs it. Workloads with the same extensions use the same one, in turn. */
+/** Starts PostgreSQL on first use. Workloads with the same extensions take turns on one instance. */
 function startOnce(pglite: PglitePackage, wanted: readonly string[]): Started {
   const extensions = EXTENSIONS.filter(name => wanted.includes(name))
   const known =
@@ -28,11 +31,11 @@ function startOnce(pglite: PglitePackage, wanted: readonly string[]): Started {
   return known
 }
 
-/** So long after the migrations, all times have passed for which PostgreSQL can have asked. */
+/** By this long after the migrations, every timer that PostgreSQL set during them has expired. */
 const LATER_MS = 10 * 365 * 86_400_000
 const betweenTrials: Outside = { clock: () => CREATED_MS, byte: () => 1, sleep() {}, alarm() {} }
 
-/** One process belongs to the harness, which must see only what is committed. */
+/** Runs messages, by default in the process reserved for the harness, which must see only committed rows. */
 function run(
   processes: Processes,
   messages: Uint8Array,
@@ -44,7 +47,7 @@ function run(
   return process.handleAtOnce(messages)
 }
 
-/** A statement of the harness is cancelled when it would wait for a lock. */
+/** The SQLSTATE of a cancelled statement. A query of the harness is cancelled if it would wait for a lock. */
 const CANCELLED = '57014'
 
 export class PostgresDatabase implements PostgresContent {
@@ -52,12 +55,12 @@ export class PostgresDatabase implements PostgresContent {
   readonly statements: Statements
   /** Wall clock of the server when it ran the latest statement, for queries of the harness. */
   nowMs = CREATED_MS
-  /** A commit without `synchronous_commit` is younger than the next flush of the log. */
+  /** Whether a commit without `synchronous_commit` has happened since the last flush of the log. */
   hasUnsyncedCommit = false
-  /** The latest result of `tables`. The drain asks more than once. */
+  /** Caches the result of `tables`, which the end of a trial asks for several times. */
   private read: { readonly transactionId: unknown; readonly tables: readonly PostgresTable[] } | undefined = undefined
   private migrated: ProcessesState
-  /** Rows that migrations insert may have random keys, which must differ. */
+  /** Supplies varying random bytes, because migrations may insert rows with random keys, which must differ. */
   private readonly whileMigrating: Outside
   private readonly migratedAtMs: number
 
@@ -69,12 +72,12 @@ export class PostgresDatabase implements PostgresContent {
     this.migrated = empty
   }
 
-  /** Those that run statements of clients. */
+  /** The processes that serve clients: all but the one reserved for the harness. */
   get forClients(): readonly PostgresProcess[] {
     return this.processes.all.toSpliced(FIRST_PROCESSES, 1)
   }
 
-  /** `migrate` creates the tables. */
+  /** Creates a database, and calls `migrate` to create its tables. */
   static async create(
     pglite: PglitePackage,
     migrate: (database: PostgresDatabase) => Promise<void>,
@@ -94,7 +97,7 @@ export class PostgresDatabase implements PostgresContent {
     rowsOf(run(this.processes, queryMessage(sql), undefined, outside))
   }
 
-  /** Runs a file of SQL. `copied`: the rows of each `COPY ... FROM stdin` in it. @throws PostgresError */
+  /** Runs a file of SQL. `copied` has the rows of each `COPY ... FROM stdin` in it. @throws PostgresError */
   executeScript(sql: string, copied: readonly string[]): void {
     const { processes } = this
     const rows = copied.flatMap(text => [message('d', Buffer.from(text)), message('c')])
@@ -105,12 +108,12 @@ export class PostgresDatabase implements PostgresContent {
       this.execute('set session authorization postgres; reset all')
   }
 
-  /** Lets every trial begin with the present content. */
+  /** Takes the snapshot with which every trial begins. */
   private keep(): void {
     const { processes } = this
     for (const process of processes.all) {
       for (const sql of ['rollback', 'discard all']) run(processes, queryMessage(sql), process)
-      // PostgreSQL has asked for a signal long ago, and asks for no other before it has got this one.
+      // Deliver the pending alarm, because PostgreSQL sets no new timer while it believes that one is pending.
       process.outside = { ...betweenTrials, clock: () => this.migratedAtMs + LATER_MS }
       process.signalAlarm()
     }
@@ -138,7 +141,7 @@ export class PostgresDatabase implements PostgresContent {
     return rowsOf(run(processes, statementMessages(sql, values), undefined, { ...betweenTrials, clock: () => nowMs }))
   }
 
-  /** Call it when a client may have committed. */
+  /** Drops the cached tables. Call it whenever a client may have committed. */
   changed(): void {
     this.read = undefined
   }

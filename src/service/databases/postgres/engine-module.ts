@@ -1,4 +1,7 @@
-/** What is used of the module that Emscripten makes of PostgreSQL: its functions, and its file system in memory. */
+/**
+ * Declares the parts of PGlite's Emscripten module that the harness uses: PostgreSQL's exported C functions, and the
+ * in-memory file system.
+ */
 
 import type { Instance, Memory, Program } from './web-assembly.ts'
 
@@ -6,7 +9,7 @@ export interface FileNode {
   name: string
   parent: FileNode
   mode: number
-  /** Of a file its bytes, of a folder its entries. */
+  /** The bytes of a file, or the entries of a folder. */
   contents: Uint8Array | Record<string, FileNode>
   usedBytes: number
   node_ops: object
@@ -71,7 +74,7 @@ export interface EngineImports {
   readonly wasi_snapshot_preview1: Record<string, ImportedFunction>
 }
 
-/** Options of the module, which the file system may change. */
+/** The Emscripten options that PGlite lets a custom file system override. */
 export interface EngineOptions {
   preRun: ((module: EngineModule) => void)[]
   instantiateWasm(imports: EngineImports, done: (instance: Instance, module: Program) => void): object

@@ -1,4 +1,7 @@
-/** An instance of PostgreSQL's WebAssembly program, whose clock, randomness, waits and socket lead to the harness. */
+/**
+ * An engine is one instance of PostgreSQL's WebAssembly program (PGlite). This file loads it and redirects its clock,
+ * random bytes, waits and client socket to the harness, so that it runs deterministically.
+ */
 import { invariant } from '../../../base/assert.ts'
 import type { EngineImports, EngineModule, EngineOptions, FileSystem, ImportedFunction } from './engine-module.ts'
 import { archivesOf } from './extensions.ts'
@@ -6,15 +9,14 @@ import type { Health } from './health.ts'
 import type { PglitePackage } from './pglite-package.ts'
 import { type Instance, type Memory, type Program, webAssembly } from './web-assembly.ts'
 
-/** All that the program learns from outside. */
+/** Supplies PostgreSQL with time, random bytes and timers in place of an operating system. */
 export interface Outside {
   /** Wall clock in milliseconds, with a fraction. */
   clock(): number
-  /** A random byte. */
   byte(): number
-  /** The process sleeps for so many milliseconds, where it cannot be suspended. */
+  /** Reports a sleep of `ms` in a statement that cannot be suspended. */
   sleep(ms: number): void
-  /** The process asks for a signal after `ms`, which replaces an earlier request; 0: no signal. */
+  /** Requests SIGALRM after `ms`, replacing any earlier request. Zero cancels the request. */
   alarm(ms: number): void
 }
 
@@ -37,7 +39,7 @@ const MAX_CLOCK_READS = 10_000_000
 export class Engine {
   outside: Outside
   onWait: (ms?: number) => void = () => {}
-  /** Called before the program reads the wall clock. It is the only way to act in the middle of its start. */
+  /** Called before the program reads the wall clock. This is the only hook into PostgreSQL's start-up. */
   onClock: (() => void) | undefined = undefined
   memory!: Memory
   exports!: Instance['exports']
@@ -175,7 +177,7 @@ export class Engine {
       this.outside.alarm(ms)
       return 0
     })
-    // See `withWaitHook`. Afterwards the process looks at its latch again.
+    // `withWaitHook` routes PostgreSQL's waits here. After this returns, the process checks its latch again.
     replace(env, '__syscall_poll', (_events: number, _count: number, ms: number) => {
       if (ms !== 0) this.onWait(ms < 0 ? undefined : ms)
       return 0

@@ -1,4 +1,7 @@
-/** The extensions that `CREATE EXTENSION` can find. Each costs time when PostgreSQL starts, so it gets only some. */
+/**
+ * Locates the archives that PGlite needs for `CREATE EXTENSION`. Each extension slows PostgreSQL's start, so callers
+ * name only those that a workload uses.
+ */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { PglitePackage } from './pglite-package.ts'

@@ -1,6 +1,6 @@
 /**
- * Copies of all files of the database. A copy is cheap: it notes the present bytes of each file, and a write to noted
- * bytes goes to a copy of them.
+ * Takes and restores snapshots of PGlite's in-memory data directory. Snapshots are copy-on-write: they refer to the
+ * current buffer of each file, and a later write copies that buffer first.
  */
 import type { FileNode, FileStream, FileSystem } from './engine-module.ts'
 
@@ -14,7 +14,7 @@ export class FileImages {
   readonly root: FileNode
   private readonly noted = new WeakSet<Uint8Array>()
 
-  /** `path`: the folder to copy; it must contain a file. */
+  /** `path` is the folder to take snapshots of. It must contain a file. */
   constructor(files: FileSystem, path: string) {
     this.files = files
     this.root = files.lookupPath(path).node
@@ -49,7 +49,7 @@ export class FileImages {
     return { folders, files }
   }
 
-  /** @returns a function that must be called for the file system of each process which has files open */
+  /** Restores a snapshot. @returns a function that points the open files of a process to the restored files */
   restore({ folders, files }: FileImage): (opened: FileSystem) => void {
     for (const [folder, entries] of folders) {
       folder.contents = { ...entries }
@@ -67,7 +67,7 @@ export class FileImages {
     }
   }
 
-  /** A file that was created again has the same path as before, but another node. */
+  /** Finds the current node at the path of `node`. A file that was created again has a new node. */
   private present(node: FileNode): FileNode {
     const path: string[] = []
     for (let at = node; at !== this.root; at = at.parent) {
@@ -82,7 +82,7 @@ export class FileImages {
 
 export type StreamImage = readonly (readonly [FileStream, number, number] | null)[]
 
-/** The open files of one process. */
+/** Saves the open file descriptors of one process, with their positions and flags. */
 export function takeStreams({ streams }: FileSystem): StreamImage {
   return Array.from(streams, stream => (stream ? [stream, stream.position, stream.flags] : null))
 }

@@ -1,6 +1,7 @@
 /**
- * Processes that take turns in one engine, which works because a process keeps no call stack between statements. They
- * start much faster than an engine loads, and also in the middle of a trial, which cannot wait for asynchronous work.
+ * Runs additional PostgreSQL backend processes in one shared engine (WebAssembly instance), by swapping their private
+ * memory in and out. That works because a process keeps no call stack between statements. Such a process starts quickly
+ * and synchronously, so it can be added in the middle of a trial, when no engine can be loaded.
  */
 import { InvariantError } from '../../../base/assert.ts'
 import type { Engine, Outside } from './engine.ts'
@@ -17,12 +18,12 @@ export interface Joining {
   join(process: PostgresProcess): void
 }
 
-/** Copying memory for this many turns takes about as long as loading an engine. */
+/** Swapping a process in this many times takes about as long as loading an engine for it. */
 const TURNS_PER_ENGINE = 250
 
 interface Guest {
   readonly copy: MemoryCopy
-  /** What the next turn of the process begins with. */
+  /** The state to swap in when the process runs next. */
   saved?: OwnState
   turns: number
   ownEngine?: Engine
@@ -32,17 +33,17 @@ export class FurtherProcesses {
   private readonly engine: Engine
   private readonly main: () => void
   private readonly shared: readonly Range[]
-  /** Stands for whichever process is in the engine. */
+  /** Gives access to whichever process is swapped in at the moment. */
   private readonly present = new PostgresProcess(() => this.engine)
   private readonly guests = new WeakMap<PostgresProcess, Guest>()
   private readonly firstMemorySize: number
   private resident: Guest | undefined = undefined
-  /** Each start begins with this state, so that none depends on an earlier trial. */
+  /** Each process starts from this state, so that no start depends on an earlier trial. */
   private unstarted: OwnState | undefined = undefined
   /** An engine loads a library only once, at one address. So all processes continue from this state. */
   private withLibraries: OwnState | undefined = undefined
 
-  /** `main` starts the program in the engine. `shared`: where shared memory is. */
+  /** `main` starts the program in the engine. `shared` has the address ranges of shared memory. */
   constructor(engine: Engine, main: () => void, shared: readonly Range[]) {
     this.engine = engine
     this.main = main
@@ -78,7 +79,7 @@ export class FurtherProcesses {
     return process
   }
 
-  /** Restores any process. One that takes turns gets its memory with its next turn, which may never come. */
+  /** Restores a process. If it shares the engine, the copying is put off until the process next runs. */
   restore(process: PostgresProcess, state: OwnState): void {
     const guest = this.guests.get(process)
     if (guest === undefined || guest.ownEngine !== undefined) return placeOwn(process, state)
@@ -93,7 +94,7 @@ export class FurtherProcesses {
     return ownEngine === undefined && turns >= TURNS_PER_ENGINE && fits
   }
 
-  /** The process must be restored before it runs in that engine. */
+  /** Assigns a dedicated engine to the process, which must be restored before it runs there. */
   move(process: PostgresProcess, engine: Engine): void {
     this.guests.get(process)!.ownEngine = engine
   }

@@ -1,8 +1,7 @@
-/** Copies of parts of a program's memory. */
+/** Saves and restores ranges of WebAssembly memory, for snapshots of PostgreSQL's processes and shared memory. */
 
 import type { Memory } from './web-assembly.ts'
 
-/** Address and length. */
 export type Range = readonly [at: number, length: number]
 
 export interface Copy {
@@ -15,7 +14,7 @@ const PAGE_SIZE = 32_768
 /** The different contents that pages have had, by their address. */
 export type Pages = Map<number, Buffer[]>
 
-/** A copy that is kept for long. It shares equal pages with others: most of a process is the same in all. */
+/** A long-lived copy. It shares equal pages with other copies, since processes differ in few pages. */
 export class LastingCopy implements Copy {
   private readonly known: Pages
   private readonly pages: (readonly [at: number, bytes: Buffer])[] = []
@@ -42,7 +41,7 @@ export class LastingCopy implements Copy {
   }
 }
 
-/** A copy of some ranges, one after the other. Its buffer is used again, because new memory is slow at first. */
+/** A short-lived copy in one buffer. The buffer is reused, because the first access to new memory is slow. */
 export class MemoryCopy implements Copy {
   private bytes = new Uint8Array()
   private ranges: readonly Range[] = []
@@ -73,7 +72,7 @@ export function carry(from: Memory, to: Memory, ranges: readonly Range[]): void 
   for (const [at, length] of ranges) new Uint8Array(to.buffer, at, length).set(new Uint8Array(from.buffer, at, length))
 }
 
-/** All memory below `end` that lies in none of the ranges, which must be in order. */
+/** Returns the gaps between the sorted `ranges`, from address 0 to `end`. */
 export function others(ranges: readonly Range[], end: number): Range[] {
   const result: Range[] = []
   let at = 0

@@ -1,9 +1,8 @@
-/** Copies of what a process does not share with the others: its private memory and its open files. */
+/** Saves and restores what one PostgreSQL process does not share with others: private memory and open files. */
 import { restoreStreams, type StreamImage, takeStreams } from './file-images.ts'
 import { type Copy, others, type Range } from './memory-copies.ts'
 import type { PostgresProcess } from './process.ts'
 
-/** What belongs to one process. */
 export interface OwnState<C extends Copy = Copy> {
   readonly memory: C
   readonly end: number
@@ -17,7 +16,7 @@ export function takeOwn<C extends Copy>(process: PostgresProcess, copy: C, share
 }
 
 export function placeOwn(process: PostgresProcess, { memory, end, streams }: OwnState): void {
-  // New memory is zero, and PostgreSQL depends on it.
+  // PostgreSQL expects newly allocated memory to be zero, so clear what lies beyond the restored heap.
   new Uint8Array(process.memory.buffer).fill(0, end, Math.max(end, process.memoryEnd))
   memory.restore(process.memory)
   restoreStreams(process.files, streams)

@@ -1,6 +1,6 @@
 /**
- * Loads PGlite: PostgreSQL, compiled to WebAssembly. It is an optional package, and this folder depends on its inner
- * workings, so only the versions that were tried are accepted.
+ * Finds and loads PGlite, which is PostgreSQL compiled to WebAssembly. The package is optional. This folder depends on
+ * its internals, so only the tested version is accepted.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

@@ -1,7 +1,7 @@
 /**
- * Which session has which process. There are more sessions than processes, so a session lends its process between two
- * transactions, and gets its settings and prepared statements back with the next one. When no session can lend its
- * process, the pool grows.
+ * Assigns PostgreSQL backend processes to client sessions, much as PgBouncer does in transaction mode. A session may
+ * lose its process between transactions, and its settings and prepared statements are then restored in the next process
+ * that it gets. When no session can give up its process, the pool grows.
  */
 import type { Env, Timer } from '../../../sim-api/env.ts'
 import type { PostgresDatabase } from './database.ts'
@@ -14,7 +14,7 @@ import type { Session } from './session.ts'
 export const FIRST_PROCESSES = 7
 /** How many sessions can have a process at once. */
 export const MAX_PROCESSES = 32
-/** A session queues so long for statements that are about to end, as it would for a processor of a real server. */
+/** A session waits this long for a busy process before the pool grows, as it might wait for a CPU in reality. */
 const MAX_QUEUE_US = 100_000
 
 export const TOO_MANY_SESSIONS =
@@ -24,9 +24,9 @@ export const TOO_MANY_SESSIONS =
 /** What the pool needs from its server. */
 interface PoolServer {
   run(process: PostgresProcess, messages: Uint8Array): Uint8Array
-  /** Asks for a process again, for all sessions that have work. */
+  /** Makes every session that has pending work ask for a process again. */
   work(): void
-  /** A session waits, and the pool cannot grow any further. */
+  /** Reports that a session has to wait because the pool cannot grow any further. */
   exhausted(): void
 }
 
@@ -34,7 +34,7 @@ export class ProcessPool {
   private readonly env: Env
   private readonly database: PostgresDatabase
   private readonly server: PoolServer
-  /** The session that has used its process last comes last. */
+  /** The sessions that have a process, with the least recently used first. */
   private readonly holders = new Set<Session>()
   private readonly waiting = new Map<Session, Timer>()
   /** Sessions that have queued for `MAX_QUEUE_US`. */
@@ -46,7 +46,7 @@ export class ProcessPool {
     this.server = server
   }
 
-  /** Gives the session a process for its next unit. @returns false: it must wait */
+  /** Gives the session a process for its next request. @returns false if the session must wait */
   provide(session: Session): boolean {
     if (!session.keepsProcess && session.wantsToKeepProcess) this.updateKeepers()
     const isReady = session.process !== undefined || this.lendTo(session)
@@ -63,7 +63,7 @@ export class ProcessPool {
     return isReady
   }
 
-  /** Takes its process from a session. */
+  /** Takes the process away from a session, and cleans it for the next session. */
   release(session: Session): void {
     this.forget(session)
     if (session.process !== undefined) this.clean(session.process)
@@ -85,7 +85,7 @@ export class ProcessPool {
     this.overdue.delete(session)
   }
 
-  /** When processes become scarce, finds the sessions that only seemed to need theirs. */
+  /** When processes become scarce, asks PostgreSQL which sessions really have state that ties them to a process. */
   private updateKeepers(): void {
     const keepers = [...this.holders].filter(one => one.keepsProcess)
     if (keepers.length >= FIRST_PROCESSES - 1) for (const holder of this.holders) this.askState(holder)
@@ -119,7 +119,7 @@ export class ProcessPool {
     return undefined
   }
 
-  /** @returns false: the session cannot be asked now */
+  /** Reads the session's state from its process. @returns false if the session is busy or in a transaction */
   private askState(session: Session): boolean {
     if (session.isBusy || session.isInTransaction) return false
     session.readState(sql => rowsOf(this.server.run(session.process!, queryMessage(sql))))

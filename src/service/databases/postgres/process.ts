@@ -1,6 +1,6 @@
 /**
- * One process of PostgreSQL: memory and open files in an instance of the program. It asks the outside for time, random
- * bytes and input, and comes back here when it would have to wait.
+ * Represents one PostgreSQL backend process: its memory and open files within an engine (WebAssembly instance). The
+ * harness uses it to run protocol messages, deliver signals, and read PostgreSQL's global variables.
  */
 import { invariant } from '../../../base/assert.ts'
 import type { EngineModule, FileSystem } from './engine-module.ts'
@@ -10,13 +10,13 @@ import type { Instance, Memory } from './web-assembly.ts'
 
 export type { Outside }
 
-/** The program leaves the code of a failed statement with this status. */
+/** PGlite throws an exit with this status when a statement fails. */
 const STATEMENT_FAILED = 100
 /** A cancelled statement may look at its latch a few times before it ends. */
 const MAX_WAITS = 100
 
 export class PostgresProcess {
-  /** Addresses of its process id: that of `pg_backend_pid()`, and those of `pg_locks` and `pg_stat_activity`. */
+  /** The addresses that hold its process id, for `pg_backend_pid()`, `pg_locks` and `pg_stat_activity`. */
   idAddresses: readonly number[] = []
   /** Address of the latch with which other processes wake this one. */
   latch = 0
@@ -35,7 +35,7 @@ export class PostgresProcess {
     this.enter().outside = outside
   }
 
-  /** What happens when the process waits for another one, or sleeps for `ms`. */
+  /** Sets the callback for when the process waits for another process, or sleeps for `ms`. */
   set onWait(onWait: (ms?: number) => void) {
     this.enter().onWait = onWait
   }
@@ -67,7 +67,7 @@ export class PostgresProcess {
     return this.read(pointer)
   }
 
-  /** The part of the stack that no statement needs before it begins. */
+  /** The unused part of the stack, which snapshots can leave out. */
   get freeStack(): Range {
     const start = this.addressOf('__heap_base') - STACK_SIZE
     return [start, this.module.stackSave() - start]
@@ -79,7 +79,7 @@ export class PostgresProcess {
     return this.withTexts([name], at => module.UTF8ToString(module._GetConfigOption(at, 1, 0)))
   }
 
-  /** Sets a setting of our own, whose name has a dot. */
+  /** Sets a custom setting, that is, one whose name has a dot. */
   setCustom(name: string, value: string): void {
     this.withTexts([name, value], (...at) => this.module._SetConfigOption(at[0]!, at[1]!, PGC_USERSET, PGC_S_SESSION))
   }
@@ -105,21 +105,21 @@ export class PostgresProcess {
     new DataView(this.memory.buffer).setUint32(address, value, true)
   }
 
-  /** Delivers the signal that the process has asked for. */
+  /** Delivers the SIGALRM that the process has requested. */
   signalAlarm(): void {
     this.signal(() =>
       (this.exports['_emscripten_timeout'] as (timer: number, now: number) => void)(0, this.outside.clock()),
     )
   }
 
-  /** Lets the process look for what others have told it. */
+  /** Delivers SIGUSR1, which makes the process check for messages from other processes, such as NOTIFY. */
   signalMessage(): void {
     const table = this.exports['__indirect_function_table'] as { get(at: number): (...given: number[]) => void }
     const handler = this.read(this.enter().signalHandlers + SIGUSR1 * HANDLER_SIZE)
     this.signal(() => table.get(handler)(SIGUSR1, 0, 0))
   }
 
-  /** The process takes signals only if it has the id that Emscripten gives to all. */
+  /** Signal handlers work only under the process id that Emscripten reports, so that id is set meanwhile. */
   private signal(deliver: () => void): void {
     const own = this.addressOf('MyProcPid')
     const id = this.read(own)
@@ -128,7 +128,7 @@ export class PostgresProcess {
     this.write(own, id)
   }
 
-  /** Ends the statement with an error, while it waits. */
+  /** Cancels the waiting statement, which then fails with an error. */
   cancel(): void {
     this.write(this.addressOf('QueryCancelPending'), 1)
     this.write(this.addressOf('InterruptPending'), 1)
@@ -173,7 +173,7 @@ export class PostgresProcess {
     return this.handle(messages)
   }
 
-  /** What a client gets after it has logged in. */
+  /** Returns the messages that a client gets after it has logged in. */
   greet(): Uint8Array {
     return this.enter().exchange(new Uint8Array(), () => this.module._pgl_sendConnData())
   }

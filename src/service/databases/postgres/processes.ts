@@ -1,6 +1,7 @@
 /**
- * Several processes of one PostgreSQL in one thread. All use the files of the first. PostgreSQL's shared memory is
- * carried from the process that ran last to the next process.
+ * Runs several backend processes of one PostgreSQL in a single thread, although PGlite supports only one. All use the
+ * data directory of the first process. Shared memory is emulated by copying it from the process that ran last to the
+ * process that runs next. This file also takes and restores snapshots of the whole database.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,7 +23,7 @@ import { webAssembly } from './web-assembly.ts'
 
 const SETTINGS = [
   'shared_buffers=1MB',
-  // Shared memory is copied all the time and grows with the sum of these three, so clients get all the slots.
+  // Shared memory is copied often and grows with the sum of these three limits, so only the first is generous.
   'max_connections=37',
   'autovacuum_worker_slots=1',
   'max_wal_senders=0',
@@ -31,16 +32,19 @@ const SETTINGS = [
   'min_dynamic_shared_memory=3MB',
 ]
 
-/** For functions in PL/pgSQL, and for text search. */
+/** These libraries are always loaded, for functions in PL/pgSQL and for text search. */
 const LIBRARIES = ['plpgsql', 'dict_snowball']
 
-/** Many services use no more processes than these. Only they and the last process begin with engines of their own. */
+/**
+ * This many processes, and the last one, start with a dedicated engine (WebAssembly instance). The others share an
+ * engine, since many services never use them.
+ */
 const FIRST_ENGINES = 2
 
-/** A number that memory holds for no other reason, so that its copies can be found. */
+/** The first process id. It is an unlikely number, so that a search of memory finds only copies of the id. */
 const FIRST_ID = 0x3a5c_7100
 
-/** In TransamVariablesData, behind nextOid and oidCount. */
+/** The offset of nextXid in PostgreSQL's TransamVariablesData, after nextOid and oidCount. */
 const NEXT_XID_OFFSET = 8
 
 /** A clock that is frozen, and random bytes that are the same each time. */
@@ -80,7 +84,7 @@ export class Processes {
   private shared!: SharedMemory
   private files!: FileImages
   private readonly pages: Pages = new Map()
-  /** Its memory holds the present shared memory. */
+  /** The process that ran last, and so holds the current content of shared memory. */
   private current!: PostgresProcess
 
   private constructor(extensions: readonly string[], signalHandlers: number) {
@@ -115,8 +119,8 @@ export class Processes {
   }
 
   /**
-   * Gives an engine of its own to each process that has often taken turns, and in that case restores `state`. The
-   * process keeps its memory byte for byte, so a trial cannot tell in which engine it runs.
+   * Moves each process that was often swapped in to a dedicated engine, and in that case restores `state`. The process
+   * keeps its memory byte for byte, so a trial cannot tell in which engine it runs.
    */
   async addEngines(state: ProcessesState): Promise<void> {
     for (const process of state.own.keys()) {
@@ -139,7 +143,7 @@ export class Processes {
   grow(further = this.further): PostgresProcess {
     const { readings, libraries } = this
     const present = this.takeShared(new MemoryCopy(), this.shared.all)
-    // Until it joins, the process takes itself for a new server and removes files that the others need.
+    // Until it joins, the process acts as a new server and removes files that the others need.
     this.files.restore(this.firstFiles)
     const process = this.health.guard(() =>
       further.start({
@@ -158,8 +162,8 @@ export class Processes {
   }
 
   /**
-   * Starts a process in an engine of its own. It creates shared memory, which is exchanged for the present one before
-   * the process registers there: between the two it reads the clock for the last time.
+   * Starts a process in a dedicated engine. The process creates fresh shared memory and then registers in it. It reads
+   * the clock between those steps, and that hook swaps in the shared memory of the running processes.
    */
   private async startNext(): Promise<void> {
     const { current, shared } = this
@@ -195,7 +199,7 @@ export class Processes {
     ;(own.lookupPath('/pglite').node.contents as Record<string, FileNode>)['data'] = this.files.root
   }
 
-  /** PostgreSQL knows its processes by their ids, but Emscripten gives the same to all. */
+  /** Assigns a unique process id. PostgreSQL tells processes apart by id, but Emscripten gives all the same. */
   private giveId(process: PostgresProcess): void {
     process.write(process.addressOf('MyProcPid'), FIRST_ID + this.all.length)
   }
@@ -210,7 +214,7 @@ export class Processes {
     process.latch = process.read(process.addressOf('MyLatch'))
   }
 
-  /** Gives the process the id of the session that it serves, or with `undefined` its own. */
+  /** Sets the process id to the id of the session that the process serves, or by default to the original id. */
   rename(process: PostgresProcess, id = FIRST_ID + this.all.indexOf(process)): void {
     this.use(process)
     for (const address of process.idAddresses) process.write(address, id)
@@ -220,7 +224,7 @@ export class Processes {
     return process.read(process.addressOf('MyProc')) === 0
   }
 
-  /** Notes everything: the memory of all processes, and all files. */
+  /** Takes a snapshot of the memory of all processes, and of all files. */
   take(): ProcessesState {
     const { all, current } = this
     const copy = (): Copy => new LastingCopy(this.pages)
@@ -252,21 +256,21 @@ export class Processes {
     return takeOwn(process, copy, this.shared.all)
   }
 
-  /** The next transaction that writes gets it. */
+  /** The transaction id that the next writing transaction will get. */
   get nextTransactionId(): number {
     const { current } = this
     return current.read(current.read(current.addressOf('TransamVariables')) + NEXT_XID_OFFSET)
   }
 
-  /** Whether another process has woken this one, which waits. */
+  /** Whether another process has set the latch of this waiting process. */
   isWoken(process: PostgresProcess): boolean {
     return this.current.read(process.latch) !== 0
   }
 
-  /** Makes the present shared memory that of this process, which runs next. */
+  /** Copies shared memory into the process that is about to run. */
   use(process: PostgresProcess): void {
     if (this.current === process) return
-    // Reading the current process after the next one would cost two more turns if they share an engine.
+    // Read the current process first. The other order costs two more swaps if both processes share an engine.
     const used = this.shared.used(this.current)
     carry(this.current.memory, process.memory, used)
     this.current = process

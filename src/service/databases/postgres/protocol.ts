@@ -1,6 +1,6 @@
 /**
- * Messages between PostgreSQL and its clients (protocol 3): a letter, the length as four bytes, and the content. The
- * first message of a client has no letter.
+ * Builds and parses messages of PostgreSQL's wire protocol, version 3. A message has a type letter, a four-byte length,
+ * and its content. A client's startup message has no type letter.
  */
 
 export interface Message {
@@ -33,7 +33,7 @@ export function splitMessages(bytes: Uint8Array): { readonly messages: readonly 
   return { messages, rest: view.subarray(at) }
 }
 
-/** Texts that follow each other in a message, each with a zero at its end. */
+/** Reads consecutive zero-terminated strings, starting at offset `from`. */
 export function textsOf(bytes: Uint8Array, from: number): string[] {
   return Buffer.from(bytes.buffer, bytes.byteOffset + from, bytes.length - from)
     .toString()
@@ -44,7 +44,7 @@ export function errorMessage(severity: 'ERROR' | 'FATAL', code: string, text: st
   return message('E', `S${severity}`, `V${severity}`, `C${code}`, `M${text}`, Uint8Array.of(0))
 }
 
-/** What PostgreSQL has completed, such as `INSERT 0 1`. */
+/** Returns the tags of the CommandComplete messages, such as `INSERT 0 1`. */
 export const commandTags = (messages: readonly Message[]): string[] =>
   messages.flatMap(({ type, bytes }) => (type === 'C' ? [textsOf(bytes, 5)[0]!] : []))
 
@@ -53,7 +53,10 @@ export function errorFields({ bytes }: Message): ReadonlyMap<string, string> {
   return new Map(textsOf(bytes, 5).map(field => [field.slice(0, 1), field.slice(1)]))
 }
 
-/** Codes in the place of a protocol version: for TLS and for GSS, and to cancel a statement. */
+/**
+ * A client's first message may have one of these codes in place of a protocol version, to request TLS or GSS
+ * encryption, or to cancel a statement.
+ */
 export const ASKS_FOR_TLS = 80_877_103
 export const ASKS_TO_ENCRYPT: ReadonlySet<number> = new Set([ASKS_FOR_TLS, 80_877_104])
 export const CANCELS = 80_877_102

@@ -1,11 +1,11 @@
-/** Replication connections, which only a real server has. */
+/** Recognises replication connections to PostgreSQL. Only a real server supports them, so PGlite refuses them. */
 import { TrialError } from '../../../base/trial-error.ts'
 
-/** @param parameters of the first message */
+/** @param parameters the parameters of the client's startup message */
 export const isReplication = (parameters: ReadonlyMap<string, string>): boolean =>
   !/^(?:false|off|no|0)$/i.test(parameters.get('replication') ?? 'false')
 
-/** The client could catch an error and go on without its changes, so the run ends. */
+/** This error ends the run, because a client could ignore a mere SQL error and go on without its change stream. */
 export const refusedReplication = (): TrialError =>
   new TrialError(
     'config',

@@ -1,4 +1,4 @@
-/** Runs SQL for the harness itself, and reads rows from the response. */
+/** Encodes the harness's own queries as PostgreSQL messages, and decodes the rows in the responses. */
 import { errorFields, message, type Message, splitMessages, textsOf } from './protocol.ts'
 
 export type PostgresValue = string | number | boolean | null
@@ -15,7 +15,7 @@ export class PostgresError extends Error {
   }
 }
 
-/** One statement with its parameters, `$1` and so on. */
+/** Encodes one statement and its parameters in the extended query protocol. */
 export function statementMessages(sql: string, values: readonly PostgresValue[]): Uint8Array {
   const count = Buffer.alloc(2)
   count.writeInt16BE(values.length)
@@ -52,11 +52,11 @@ export function rowsOf(answer: Uint8Array): PostgresRow[] {
   return rows
 }
 
-/** Gives a value its name and type. */
+/** Converts the text of a value to a pair of column name and typed value. */
 type Column = (text: string | null) => readonly [string, PostgresValue]
 
 const BOOLEAN = 16
-/** int8, int2, int4, oid, float4, float8 */
+/** The type ids of int8, int2, int4, oid, float4 and float8. */
 const NUMBERS: ReadonlySet<number> = new Set([20, 21, 23, 26, 700, 701])
 
 function columnsOf({ bytes }: Message): readonly Column[] {

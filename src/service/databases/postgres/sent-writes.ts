@@ -9,10 +9,10 @@ export class SentWrites {
   private readonly prepared = new Map<string, boolean>()
   private rest: Uint8Array = new Uint8Array()
 
-  /** @returns the messages with the text or the values of a write that are complete now */
+  /** Reads more bytes of the client. @returns the newly completed messages that hold a write's SQL or values */
   read(bytes: Uint8Array): readonly Uint8Array[] {
     let unread = Buffer.concat([this.rest, bytes])
-    // The messages before the login have no letter, and begin with their length.
+    // Skip the startup messages, which have no type letter and begin with their length.
     while (unread[0] === 0) {
       const length = unread.length < 4 ? Infinity : Math.max(4, unread.readInt32BE())
       this.rest = unread

@@ -1,4 +1,4 @@
-/** What a process of the database learns from outside: time and randomness of the simulation. */
+/** Supplies one PostgreSQL process with the simulation's virtual time, seeded random bytes and timers. */
 import { msToUs } from '../../../base/time.ts'
 import type { Env, Timer } from '../../../sim-api/env.ts'
 import type { Outside } from './process.ts'
@@ -37,7 +37,7 @@ export class ServerOutside implements Outside {
     this.slept += ms
   }
 
-  /** @returns microseconds by which the response is late */
+  /** Resets the time slept. @returns that time in microseconds, by which the response must be delayed */
   takeSleep(): number {
     const { slept } = this
     this.slept = 0

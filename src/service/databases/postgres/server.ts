@@ -1,6 +1,7 @@
 /**
- * The database as a process of the simulation, on port 5432 of its machine. What was committed outlives the process.
- * All else ends with it: sessions, open transactions, locks and the rows of unlogged tables.
+ * Serves a PGlite database on port 5432 of a simulated machine. It schedules the requests of client sessions on backend
+ * processes, one unit at a time (a query, or the messages up to a Sync), and injects faults. Committed data survive a
+ * crash of the server. Sessions, open transactions, locks and the rows of unlogged tables do not.
  */
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
@@ -26,11 +27,11 @@ export const POSTGRES_PORT = 5432
 const NEVER_WAITS = /^\s*(?:begin|start transaction|rollback)[\w\s]*;?\s*$/i
 const SLEEPS = /pg_sleep/i
 const UNSYNCED = /synchronous_commit\W+(?:to\W+)?(?:off|false|no|0)\b/i
-/** From when a commit is durable until the client is told. */
+/** The delay between the end of a statement and its response. A crash in between hides a durable commit. */
 const TELL_US = { least: 50, range: 500 }
-/** tcp_keepalives_idle, as operators set it: the locks of a client without power are free soon. */
+/** A typical tcp_keepalives_idle. It frees the locks of a client whose machine has lost power. */
 const IDLE_US = 10_000_000
-/** Three times wal_writer_delay: so long a commit without `synchronous_commit` may be lost. */
+/** A commit without `synchronous_commit` can be lost for this long: three times wal_writer_delay. */
 const UNSYNCED_US = 600_000
 const LOG = 'postgres/wal'
 
@@ -38,9 +39,9 @@ interface Running {
   readonly session: Session
   readonly unit: Unit
   readonly isCommit: boolean
-  /** How many units of the server ran before it. */
+  /** How many units were put in front to restore the session's state. The client does not get their responses. */
   readonly missing: number
-  /** It has got a transaction id, as writes need one. */
+  /** Whether the unit was assigned a transaction id, which only writes need. */
   hasWritten: boolean
   readonly isUnsynced: boolean
   sleep?: Timer
@@ -58,7 +59,7 @@ export class PostgresServer {
   private readonly pool: ProcessPool
   private readonly catalog: Catalog
   private readonly errors: StatementErrors
-  /** Sessions that end instead of the response to their running unit. */
+  /** The sessions whose connection a fault will close in place of the next response. */
   private readonly lost = new Set<Session>()
   /** The unit that each process runs. */
   private readonly running = new Map<PostgresProcess, Running>()
@@ -67,7 +68,7 @@ export class PostgresServer {
   private opened = 0
   private told = 0
 
-  /** `isFirst`: nothing has used the database since its reset. `changed` is called when a client has changed rows. */
+  /** `isFirst` says that the database is unused since its reset. `changed` is called when a client changes rows. */
   constructor(
     env: Env,
     database: PostgresDatabase,
@@ -88,7 +89,7 @@ export class PostgresServer {
     if (!isFirst) {
       statements.endWaiting(process => this.outsideOf(process))
       for (const process of forClients) {
-        // The alarm for which it had asked has ended with the server, and it would ask for no other.
+        // The process's timer died with the previous server, and it sets no new timer until it gets that alarm.
         statements.alarmLater(process)
         this.pool.clean(process)
       }
@@ -126,7 +127,7 @@ export class PostgresServer {
     this.catalog.emptyUnloggedTables()
   }
 
-  /** Lets a client in. Its number is its process id. */
+  /** Completes a client's login. The id of the session serves as its backend process id. */
   greet(session: Session): void {
     const refusal = this.errors.atConnect(session)
     if (refusal !== undefined) return this.terminate(session, refusal)
@@ -141,7 +142,7 @@ export class PostgresServer {
     if (!session.isBusy) this.end(session)
   }
 
-  /** Begins all work for which there is a process. */
+  /** Starts the next unit of every session that can get a process. */
   work(): void {
     for (const [session, timeout] of this.sessions) {
       if (!session.hasWork || timeout.expireIfDue() || !this.pool.provide(session)) continue
@@ -164,7 +165,7 @@ export class PostgresServer {
     })
   }
 
-  /** A client asks for the end of a statement of another session. */
+  /** Cancels the running statement of the session with this id. */
   cancel(id: number): void {
     const process = this.sessionOf(id)?.process
     if (process !== undefined) this.signal(process, 'cancel')
@@ -181,7 +182,7 @@ export class PostgresServer {
     this.cancel(session.id)
   }
 
-  /** The log reaches the disk before the commit counts. A crash before that undoes it. */
+  /** Syncs the simulated write-ahead log and only then runs the commit, so a crash before the sync loses it. */
   private *commit(session: Session, unit: Unit): Task<void> {
     const { env } = this
     const client = session.connection.peer
@@ -219,7 +220,7 @@ export class PostgresServer {
     )
   }
 
-  /** Lets a process work on its unit until it ends or waits, and then those that it has woken. */
+  /** Runs a process until its unit ends or waits, and then resumes the processes that it has woken. */
   private advance(process: PostgresProcess, step: (outside: ServerOutside) => Uint8Array | undefined): void {
     const running = this.running.get(process)!
     const { processes } = this.database
@@ -236,7 +237,7 @@ export class PostgresServer {
   private suspend(process: PostgresProcess, running: Running): void {
     this.sessions.get(running.session)!.arm(process, 'waiting')
     const ms = this.statements.sleepsMs(process)
-    // If it woke up a microsecond early by its own clock, it would sleep for the whole time again.
+    // Add a millisecond: a process that wakes slightly early by its own clock would sleep the whole time again.
     if (ms !== undefined) running.sleep = this.env.timer(msToUs(ms + 1), () => this.resume(process))
   }
 
@@ -287,7 +288,7 @@ export class PostgresServer {
     }
     if (this.lost.delete(session)) session.close()
     session.isBusy = false
-    // The client knows already that it may send rows.
+    // Leave out CopyInResponse, which the client has already got, and the notices that stand for signals.
     const sent = messages.filter(one => one.type !== 'G' && signalIn(one) === undefined)
     session.send(Buffer.concat(sent.map(({ bytes }) => bytes)))
     if (hasChanged) this.changed()
@@ -306,7 +307,7 @@ export class PostgresServer {
     else if (signal === 'alarm') this.statements.alarmLater(process)
   }
 
-  /** Sends what others have notified. PostgreSQL knows which sessions listen. */
+  /** Delivers pending NOTIFY messages to idle sessions that have run LISTEN. */
   private notifyListeners(): void {
     for (const session of this.sessions.keys()) {
       const { process } = session
@@ -330,7 +331,10 @@ export class PostgresServer {
   }
 }
 
-/** The error would be ours, not the service's. */
+/**
+ * Ends the run if `currval` or `lastval` failed after the pool took the session's process away. The harness would have
+ * caused that error, not the service.
+ */
 function refuseLostSequence(messages: readonly Message[]): void {
   const errors = messages.filter(({ type }) => type === 'E').map(errorFields)
   if (!errors.some(fields => fields.get('C') === '55000' && /^(?:curr|last)val/.test(fields.get('M') ?? ''))) return

@@ -1,6 +1,6 @@
 /**
- * `pg_cancel_backend` and `pg_terminate_backend`. The processes cannot send signals, and an idle session may have no
- * process. So these functions are replaced by ones that ask the server, with a notice that no client gets.
+ * Emulates `pg_cancel_backend` and `pg_terminate_backend` for PGlite, whose processes cannot signal each other. Both
+ * are replaced by functions that raise a special notice. The simulated server intercepts the notice and acts on it.
  */
 import { errorFields, type Message } from './protocol.ts'
 
@@ -28,7 +28,7 @@ export const SIGNAL_FUNCTIONS = replaced('cancel', '') + replaced('terminate', '
 
 export const maySignal = (sql: string): boolean => /pg_(?:cancel|terminate)_backend/i.test(sql)
 
-/** @returns undefined: the message is for the client */
+/** Parses such a notice. @returns undefined for any other message, which is meant for the client */
 export function signalIn(notice: Message): SessionSignal | undefined {
   if (notice.type !== 'N') return undefined
   const fields = errorFields(notice)

@@ -1,15 +1,15 @@
 /**
- * What a session leaves behind in its process. The text of its statements only tells when it is worth asking;
- * PostgreSQL gives the answer.
+ * Holds the patterns and queries that find a session's state in its PostgreSQL process, so that the pool can move the
+ * session to another process. The patterns only tell when the state may have changed. The queries give the answer.
  */
 
 const MAY_BIND =
   /\b(?:listen|temp|temporary|pg_temp)\b|(?:^|[;/\n])\s*prepare\b|_advisory_lock(?:_shared)?\s*\(|\bwith\s+hold\b/i
 const MAY_SET = /set_config|(?:^|[;/\n'$]|\b(?:begin|then|else))\s*(?:set|reset|discard|deallocate)\s+(?!local\b)/i
-/** PostgreSQL lists no settings whose names have a dot. */
+/** `pg_settings` omits custom settings (names with a dot), so their names are taken from the SQL. */
 const CUSTOM_SETTING = /(?:set_config\s*\(\s*'|\bset\s+(?:session\s+)?)"?(\w+(?:"?\."?\w+)+)/gi
 
-/** Whether this SQL may leave what exists only in its process: a lock, a listener, a table, a cursor. */
+/** Whether this SQL may tie the session to its process, by an advisory lock, LISTEN, temporary table or cursor. */
 export const mayBind = (sql: string): boolean => MAY_BIND.test(sql)
 
 /** Whether this SQL may change settings, or drop prepared statements. */
@@ -27,7 +27,7 @@ export const BOUND_QUERY = `
 
 export const PREPARED_QUERY = 'select name from pg_catalog.pg_prepared_statements'
 
-/** Settings that the session has made. Roles come last: they may lack the right to make the others. */
+/** Selects the settings that a session has changed. Roles come last, as a role may not be allowed to set the rest. */
 export const settingsQuery = (custom: Iterable<string>): string => `
   select name, value from (
     select name, 0 from pg_catalog.pg_settings where source = 'session' and name !~ '^transaction_(iso|read|def)'
@@ -43,7 +43,7 @@ export type Setting = readonly [name: string, value: string]
 export const setStatement = ([name, value]: Setting): string =>
   `select pg_catalog.set_config(${literal(name)}, ${literal(value)}, false)`
 
-/** What a session has begun with is its default: RESET and DISCARD return to it. */
+/** Builds a statement that applies a session's initial setting again after RESET or DISCARD has removed it. */
 export const defaultStatement = (setting: Setting): string => {
   const name = literal(setting[0])
   return `${setStatement(setting)} where coalesce(
@@ -52,13 +52,10 @@ export const defaultStatement = (setting: Setting): string => {
       or coalesce(pg_catalog.current_setting(${name}, true), '') = '')`
 }
 
-/**
- * `-c name=value` or `--name=value`, as on the command line of the server. A backslash stands before a space in a
- * value.
- */
+/** Matches `-c name=value` or `--name=value`, as on the server's command line. A backslash escapes a space. */
 const OPTION = /(?:^|\s)(?:-c\s*|--)([\w.-]+)=((?:\\.|[^\s\\])*)/g
 
-/** What the `options` of a connection ask for. */
+/** Parses the settings in the `options` parameter of a connection. */
 export const settingsOfOptions = (options: string): Setting[] =>
   [...options.matchAll(OPTION)].map(([, name = '', value = '']) => [
     name.replaceAll('-', '_'),

@@ -1,6 +1,6 @@
 /**
- * The timeouts that end a whole session. The server keeps them in the place of PostgreSQL, whose processes must never
- * exit.
+ * Implements PostgreSQL's timeouts that end a whole session. The simulated server enforces them itself, because
+ * PostgreSQL would exit the backend process, and a PGlite process must never exit.
  */
 import { msToUs } from '../../../base/time.ts'
 import type { Env, Timer } from '../../../sim-api/env.ts'
@@ -35,7 +35,9 @@ export class SessionTimeout {
     this.transactionMs = this.env.wallClock()
   }
 
-  /** Call when the process has stopped: it waits within a statement, or for the client. */
+  /**
+   * Sets the earliest timeout that applies. Call it when the process starts to wait, in a statement or for the client.
+   */
   arm(process: PostgresProcess, state: 'waiting' | 'idle' | 'idle in transaction'): void {
     this.cancel()
     const now = this.env.wallClock()
@@ -50,7 +52,10 @@ export class SessionTimeout {
     this.next = { ...first, timer: this.env.timer(msToUs(Math.max(0, first.atMs - now)), () => this.fire()) }
   }
 
-  /** Call before the process gets its alarm: the wall clock may have jumped. @returns whether the session has ended */
+  /**
+   * Ends the session if its timeout is due. Call it before the process gets an alarm, because the wall clock may have
+   * jumped. @returns whether the session has ended
+   */
   expireIfDue(): boolean {
     const isDue = this.next !== undefined && this.env.wallClock() + 1 >= this.next.atMs
     if (isDue) this.fire()

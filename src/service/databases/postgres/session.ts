@@ -1,4 +1,8 @@
-/** One connection of a client, and the state that PostgreSQL keeps for it. */
+/**
+ * Represents one client connection to the simulated PostgreSQL server. It handles the login, queues the client's
+ * requests as units (a query, or the messages up to a Sync), and tracks the transaction, settings and prepared
+ * statements, so that the pool can move the session to another backend process.
+ */
 import { type Chunk, chunkFrame, type Connection } from '../../../sim-api/network.ts'
 import type { Catalog } from './catalog.ts'
 import type { PostgresProcess } from './process.ts'
@@ -30,7 +34,7 @@ import {
 } from './session-state.ts'
 import { hasEffect, type Preparation, type SessionState, type Unit, UnitReader } from './units.ts'
 
-/** Parameters of the first message that are no settings. */
+/** These parameters of the startup message are not settings. */
 const NO_SETTINGS: ReadonlySet<string> = new Set(['user', 'database', 'replication', 'options'])
 
 /** Type of the response to a Parse message. */
@@ -42,29 +46,29 @@ const WITHOUT_LOCKS = /^(?:BEGIN|START TRANSACTION|SET|SHOW)$/
 export class Session implements SessionState {
   readonly id: number
   readonly connection: Connection
-  /** It can be lent to another session between two transactions. */
+  /** The pool may give this process to another session between two transactions. */
   process: PostgresProcess | undefined = undefined
-  /** What its process must run before the next unit, to know settings and prepared statements. */
+  /** The messages that restore settings and prepared statements in a new process, before the next unit. */
   private missing: readonly Uint8Array[] = []
   /** Statements that bring back its defaults after a RESET. */
   private defaultsDue: string[] = []
-  /** `I`: no transaction is open. */
+  /** The transaction status of the latest ReadyForQuery. `I` means that no transaction is open. */
   status = 'I'
-  /** The open transaction has found or changed something. That of a worker that polls an empty table has not. */
+  /** Whether the open transaction has found or changed anything. Polling an empty table does not count. */
   hasEffects = false
-  /** The open transaction has done more than begin. */
+  /** Whether the open transaction has run a statement that may take locks. */
   private hasLocks = false
   /** Command tags of the open transaction. */
   private tags: string[] = []
-  /** The client has sent no Sync after its latest messages, so their transaction is open too. */
+  /** Whether the client's latest messages still lack a Sync, which keeps their implicit transaction open. */
   private lacksSync = false
   /** A unit of work has begun, and its response is not sent yet. */
   isBusy = false
   isClosed = false
   isListening = false
-  /** It has lost what cannot be restored: the values of `currval`. */
+  /** Whether the session has ever given up its process, and so lost the values of `currval`. */
   hasLent = false
-  /** It must keep its process, for what exists only there; `maybe`: PostgreSQL has not been asked yet. */
+  /** Whether state such as an advisory lock ties the session to its process. `maybe` means not yet queried. */
   private bound: 'yes' | 'no' | 'maybe' = 'no'
   /** The running unit may open a transaction. */
   private isOpening = false
@@ -75,7 +79,7 @@ export class Session implements SessionState {
   private first: Uint8Array = new Uint8Array()
   private hasStarted = false
   private defaults: readonly Setting[] = []
-  /** What another process needs to be like its own; undefined: PostgreSQL must be asked. */
+  /** The settings to restore in another process, or undefined if they must be queried again. */
   private settings: readonly Setting[] | undefined = []
   private readonly customSettings = new Set<string>()
   /** Parse messages of the statements with a name, which live as long as the session. */
@@ -99,7 +103,7 @@ export class Session implements SessionState {
     return !this.isBusy && this.units.length > 0
   }
 
-  /** The client has said goodbye, and has all responses. */
+  /** Whether the client has sent Terminate and has got all its responses. */
   get isLeaving(): boolean {
     return this.reader.isOver && !this.isBusy && this.units.length === 0
   }
@@ -118,29 +122,28 @@ export class Session implements SessionState {
     return /^(?:repeatable|serializable)/.test(this.process!.setting('transaction_isolation'))
   }
 
-  /** A transaction or other state depends on the process. */
+  /** Whether a transaction or other state prevents the pool from taking the process away. */
   get keepsProcess(): boolean {
     return this.isInTransaction || this.isOpening || this.bound !== 'no'
   }
 
-  /** Its next unit may open a transaction, or bind the session. */
+  /** Whether the next unit may open a transaction or otherwise tie the session to its process. */
   get wantsToKeepProcess(): boolean {
     return this.units[0]!.statements.some(sql => BEGINS.test(sql) || mayBind(sql))
   }
 
-  /** Others may have to wait for it. */
   get mayHaveLocks(): boolean {
     return this.hasLocks || this.lacksSync || this.bound !== 'no'
   }
 
-  /** Makes a process like the one that the session had. */
+  /** Adopts a process, and queues the messages that restore the session's state in it. */
   takes(process: PostgresProcess): void {
     this.process = process
     const prepared = [...this.prepared.values()].map(({ bytes }) => Buffer.concat([bytes, message('S')]))
     this.missing = [...this.settings!.map(one => queryMessage(setStatement(one))), ...prepared]
   }
 
-  /** Learns from its idle process what statements may have changed. */
+  /** Queries the idle process for the session state that earlier statements may have changed. */
   readState(query: (sql: string) => readonly PostgresRow[]): void {
     if (this.bound === 'maybe') this.bound = query(BOUND_QUERY)[0]!['bound'] === true ? 'yes' : 'no'
     this.isListening &&= this.bound === 'yes'
@@ -196,7 +199,7 @@ export class Session implements SessionState {
     this.catalog.update(tags.splice(0))
   }
 
-  /** `parsed`: how many Parse messages have succeeded. */
+  /** `parsed` is the number of Parse messages that succeeded. */
   private notePrepared(prepares: readonly Preparation[], parsed: number): void {
     let left = parsed
     for (const { name, parse } of prepares) {
@@ -218,7 +221,7 @@ export class Session implements SessionState {
     else this.server.work()
   }
 
-  /** Reads one of the first messages. @returns false when none is complete, or the connection has ended */
+  /** Reads one startup message. @returns false if none is complete, or the connection has ended */
   private start(): boolean {
     const view = Buffer.from(this.first)
     if (view.length < 8 || view.length < view.readInt32BE(0)) return false
@@ -226,7 +229,7 @@ export class Session implements SessionState {
     this.first = view.subarray(request.length)
     const code = request.readInt32BE(4)
     if (ASKS_TO_ENCRYPT.has(code)) {
-      // The TLS sockets of a service carry plain bytes, so nothing changes here after a yes.
+      // Simulated TLS sockets carry plain bytes, so accepting TLS changes nothing here.
       this.send(Buffer.from(code === ASKS_FOR_TLS ? 'S' : 'N'))
       return true
     }

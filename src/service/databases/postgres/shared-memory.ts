@@ -1,6 +1,6 @@
 /**
- * Where PostgreSQL's shared memory is, and which parts of it have been used. It is copied whenever another process
- * runs, so parts that nothing has written yet are left out.
+ * Locates PostgreSQL's shared memory within a PGlite process, and finds the parts in use. Shared memory is copied at
+ * every switch between processes, so leaving out the unwritten parts saves time.
  */
 import { invariant } from '../../../base/assert.ts'
 import type { Range } from './memory-copies.ts'
@@ -8,7 +8,7 @@ import type { PostgresProcess } from './process.ts'
 import { queryMessage } from './protocol.ts'
 import { rowsOf } from './rows.ts'
 
-/** First numbers of the two areas of shared memory. */
+/** The magic numbers at the start of the main segment and of the control segment of dynamic shared memory. */
 const SEGMENT = 679_834_894
 const CONTROL = 0x9a50_3d32
 const CONTROL_SIZE = 8_192
@@ -20,19 +20,19 @@ const ITEM_SIZE = 24
 const FIRST_PAGE = 8
 const PAGE_COUNT = 12
 const PAGE_SIZE = 4_096
-/** The manager of free pages keeps its lists in the first free ones. */
+/** PostgreSQL's free page manager keeps its lists in the first free pages, so this many more are copied. */
 const MANAGER_PAGES = 16
 
 const ROOM_FOR_SEGMENTS = "select off, allocated_size as size from pg_shmem_allocations where name = 'Preallocated DSM'"
 
 export class SharedMemory {
-  /** In the order of their addresses. */
+  /** Both segments, in the order of their addresses. */
   readonly all: readonly Range[]
   readonly segment: Range
   private readonly control: Range
-  /** Dynamic segments are taken from its begin. */
+  /** The area reserved for dynamic segments, which are allocated from its start. */
   private readonly room: Range
-  /** It never falls: a page that is free again may still hold a list of the manager. */
+  /** This is a high-water mark, because a freed page may still hold a list of the free page manager. */
   private usedPages = 0
 
   constructor(process: PostgresProcess) {
@@ -48,7 +48,7 @@ export class SharedMemory {
     this.room = [this.segment[0] + Number(room['off']), Number(room['size'])]
   }
 
-  /** @param process it holds the present shared memory */
+  /** Returns the ranges in use. `process` must hold the current content of shared memory. */
   used(process: PostgresProcess): readonly Range[] {
     const [control] = this.control
     for (let index = process.read(control + ITEM_COUNT) - 1; index >= 0; index--) {

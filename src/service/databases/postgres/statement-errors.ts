@@ -15,7 +15,7 @@ import { shortened } from '../../../base/shortened.ts'
 
 /** Neither a portal nor a prepared statement has this name. */
 const MISSING = 'kafka_trial_injected_error'
-/** `deadlock_timeout`, and a short `statement_timeout` or `lock_timeout`. */
+/** The delay of errors that follow a wait: the default `deadlock_timeout`, or a short statement or lock timeout. */
 const WAITED_US = msToUs(1_000)
 const MAX_SUBJECT = 400
 
@@ -35,13 +35,16 @@ const REFUSALS: { readonly [Name in InjectedErrorName]?: Refusal } = {
 export const TERMINATED: Fatal = { code: '57P01', text: 'terminating connection due to administrator command' }
 const TOO_MANY: Fatal = { code: '53300', text: 'sorry, too many clients already' }
 
-/** `terminated`: the session ends before the statement runs. `connection-lost`: it ends instead of the response. */
+/**
+ * What a fault does to a statement. `terminated` ends the session before the statement runs, and `connection-lost` ends
+ * it in place of the response. Otherwise a failing `unit` runs instead, after a delay.
+ */
 export type StatementFate = 'terminated' | 'connection-lost' | { readonly unit: Unit; readonly afterUs: Micros }
 
 export class StatementErrors {
   private readonly env: Env
   private readonly dependencies: Dependencies
-  /** Those that the open transaction of a session has named: its COMMIT names none. */
+  /** The record ids that each session's open transaction has mentioned, since its COMMIT mentions none. */
   private readonly ids = new WeakMap<SessionState, readonly number[]>()
   private readonly refusals = new WeakMap<Unit, Refusal>()
 
@@ -50,13 +53,13 @@ export class StatementErrors {
     this.dependencies = dependencies
   }
 
-  /** @returns the error with which a new session must end */
+  /** @returns the error with which a fault refuses a new session, if any */
   atConnect({ connection: { peer } }: SessionState): Fatal | undefined {
     const use = { client: peer, operations: ['connect'], subject: 'a new session', ids: [] } as const
     return this.dependencies.use(this.env, use) && TOO_MANY
   }
 
-  /** @param isCommit the unit would commit changes. @returns undefined: no fault hits it */
+  /** Decides whether a fault hits the unit. `isCommit` says that the unit would commit changes. */
   fateOf(session: SessionState, unit: Unit, isCommit: boolean): StatementFate | undefined {
     const [first] = unit.statements
     if (first === undefined || session.status === 'E' || runningAt(unit) < 0) return undefined
@@ -97,7 +100,7 @@ export class StatementErrors {
   }
 }
 
-/** BEGIN, SET, ROLLBACK and the like are none: they take no locks and write nothing. */
+/** Classifies statements for the choice of faults. BEGIN, SET, ROLLBACK and the like get no faults. */
 function operationsOf(
   statements: readonly SqlStatement[],
   session: SessionState,
@@ -116,7 +119,7 @@ function operationsOf(
   ]
 }
 
-/** The first message that runs a statement; -1: the unit only binds one, as for a cursor. */
+/** Returns the index of the first message that runs a statement, or -1 if the unit only binds, as for a cursor. */
 const runningAt = ({ bytes }: Unit): number =>
   splitMessages(bytes).messages.findIndex(({ type }) => type === 'Q' || type === 'E')
 

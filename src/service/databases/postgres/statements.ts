@@ -1,10 +1,8 @@
 /**
- * Runs the statements of several processes, of which some wait for others.
- *
- * A statement that sleeps, or must wait for a lock, keeps its locks and its place in PostgreSQL's queue, but the code
- * that waits cannot be kept. When it is woken, the statement runs again from the state in which it began, with the same
- * responses from outside, up to the point where it waited. There the present state is put in place, and PostgreSQL goes
- * on with it.
+ * Runs statements in PGlite's processes, and lets a statement sleep or wait for a lock while others run. A waiting
+ * statement keeps its locks and its place in PostgreSQL's lock queue, but its WebAssembly call stack cannot be saved.
+ * So when it wakes, it is replayed from its initial snapshot, with the same clock readings and random bytes, up to the
+ * wait. There the current shared memory and files are swapped in, and PostgreSQL continues.
  */
 import { defined, invariant } from '../../../base/assert.ts'
 import { Suspended } from './health.ts'
@@ -13,14 +11,14 @@ import { type OwnState, placeOwn } from './own-state.ts'
 import type { Outside, PostgresProcess } from './process.ts'
 import type { Processes, SharedState } from './processes.ts'
 
-/** `alarm`: the time has come for which the process asked; `cancel`: the client no longer wants the statement. */
+/** `alarm` says that a timer of the process has expired, and `cancel` that the statement is to be cancelled. */
 export type Signal = 'alarm' | 'cancel'
 
-/** From the begin of the statement, or from when it was woken, until it waits or ends. */
+/** A phase lasts from the start or the wake-up of a statement until the statement waits or ends. */
 interface Phase {
   readonly shared: SharedState<MemoryCopy>
   readonly signal: Signal | undefined
-  /** Of the outside, in order. */
+  /** The clock readings and random bytes of this phase, recorded in order for the replay. */
   readonly answers: number[]
 }
 
@@ -28,7 +26,7 @@ interface Statement {
   readonly messages: Uint8Array
   readonly own: OwnState<MemoryCopy>
   readonly phases: Phase[]
-  /** For how long it sleeps now; undefined: it waits for another process. */
+  /** How long the statement sleeps, or undefined if it waits for another process. */
   sleepsMs?: number | undefined
 }
 
@@ -44,9 +42,8 @@ export class Statements {
   }
 
   /**
-   * Runs messages of a client. `mayWait`: other processes may have locks, or the statement may sleep. That costs a copy
-   * of the memory; without it, a statement that must wait fails.
-   * @returns the response; undefined: the statement waits
+   * Runs messages of a client. Set `mayWait` if the statement may sleep or meet a lock. That costs a snapshot of
+   * memory, but without it a statement that must wait fails. @returns the response, or undefined if the statement waits
    */
   begin(process: PostgresProcess, messages: Uint8Array, outside: Outside, mayWait: boolean): Uint8Array | undefined {
     const { processes } = this
@@ -70,7 +67,7 @@ export class Statements {
     return process.handleAtOnce(messages)
   }
 
-  /** For how long a waiting process sleeps; undefined: it waits for another one. */
+  /** Returns how long a waiting process sleeps, or undefined if it waits for another process. */
   sleepsMs(process: PostgresProcess): number | undefined {
     return this.waiting.get(process)?.sleepsMs
   }
@@ -79,12 +76,12 @@ export class Statements {
     return process !== undefined && this.waiting.has(process)
   }
 
-  /** The time has come for which a process asked that does nothing now. It learns of it with its next statement. */
+  /** Queues an alarm for an idle process, to be delivered with its next statement. */
   alarmLater(process: PostgresProcess): void {
     this.alarmed.add(process)
   }
 
-  /** Others have told a process something that does nothing now. It learns of it with its next statement. */
+  /** Queues SIGUSR1 for an idle process, so that it checks for notifications with its next statement. */
   tell(process: PostgresProcess): void {
     this.told.add(process)
   }
@@ -94,7 +91,7 @@ export class Statements {
     return this.waiting.has(process) && this.processes.isWoken(process)
   }
 
-  /** Continues a statement that waits. @returns the response; undefined: it waits again */
+  /** Continues a waiting statement. @returns the response, or undefined if the statement waits again */
   resume(process: PostgresProcess, outside: Outside, signal?: Signal): Uint8Array | undefined {
     const statement = defined(this.waiting.get(process), 'the process does not wait')
     this.waiting.delete(process)
@@ -110,7 +107,7 @@ export class Statements {
       if (this.isWaiting(process)) this.resume(process, outsideOf(process), 'cancel')
   }
 
-  /** Forgets all statements that wait, because the whole state is exchanged. */
+  /** Forgets all waiting statements and pending signals, before the database is reset. */
   clear(): void {
     for (const statement of this.waiting.values()) this.release(statement)
     this.waiting.clear()

@@ -1,6 +1,6 @@
 /**
- * Cuts what a client sends into units of work: a query, or all messages up to a Sync. The rows of a COPY come after its
- * statement, and belong to its unit.
+ * Splits what a client sends to PostgreSQL into units, which the server runs and answers as a whole. A unit is a simple
+ * query, or all messages up to a Sync or Flush. The rows of a COPY belong to the unit of their statement.
  */
 import { classifyStatement } from '../../../base/sql/classify.ts'
 import type { Env } from '../../../sim-api/env.ts'
@@ -28,21 +28,21 @@ export interface Unit {
 export interface SettledUnit {
   readonly unit: Unit
   readonly response: readonly Message[]
-  /** Its transaction has got an id during it, as the first write needs one. */
+  /** Whether the unit has written. With PGlite, only the first write of a transaction is noticed. */
   readonly hasWritten: boolean
-  /** Its error comes from a fault. */
+  /** Whether the unit's error was injected by a fault. */
   readonly isInjected: boolean
-  /** As in `Catalog`. */
+  /** The lower-case names of the functions and procedures that may write. */
   readonly volatileRoutines: readonly string[]
 }
 
 /** Whether a command tag says that the statement has changed rows. */
 export const changesRows = (tag: string): boolean => /^(?:INSERT 0|UPDATE|DELETE|MERGE|COPY) [1-9]/.test(tag)
 
-/** What faults and the notes on writes need to know of a session. */
+/** What fault injection and the tracking of writes need to know of a session. */
 export interface SessionState {
   readonly connection: Connection
-  /** `I`: no transaction is open. */
+  /** The transaction status of the latest ReadyForQuery. `I` means that no transaction is open. */
   readonly status: string
   readonly isInTransaction: boolean
   /** The open transaction has found or changed something. */
@@ -55,7 +55,7 @@ export interface SessionState {
 const ONLY_READS = new Set(
   'SELECT SHOW SET RESET BEGIN ROLLBACK LISTEN UNLISTEN DISCARD EXPLAIN VALUES TABLE'.split(' '),
 )
-/** What PostgreSQL answers to statements that leave nothing to commit. */
+/** Matches the command tags of statements that leave nothing to commit. */
 const WITHOUT_EFFECT = /^(?:BEGIN|START TRANSACTION|SET|SHOW|(?:SELECT|UPDATE|DELETE|INSERT 0) 0)$/
 
 export const hasEffect = (response: readonly Message[]): boolean =>
@@ -68,11 +68,11 @@ export function isCommit({ status, hasEffects }: SessionState, { statements }: U
   return (hasEffects || statements.length > 1) && classified.some(({ verb }) => verb === 'COMMIT')
 }
 
-/** A COMMIT after an error is answered with ROLLBACK. */
+/** Checks the response to a commit. PostgreSQL answers a COMMIT after an error with ROLLBACK. */
 export const hasCommitted = (messages: readonly Message[]): boolean =>
   !messages.some(({ type }) => type === 'E') && !commandTags(messages).includes('ROLLBACK')
 
-/** For the trace. */
+/** Adds the unit's statements and their results to the trace. */
 export function observeUnit(env: Env, client: string, { statements }: Unit, response: readonly Message[]): void {
   if (!env.isTraced) return
   const results = response.flatMap(one =>
@@ -82,7 +82,7 @@ export function observeUnit(env: Env, client: string, { statements }: Unit, resp
     env.observe({ kind: 'database-statement', client, sql, result: results[index] ?? '' })
 }
 
-/** A statement gets a name, or loses it. The name '' stands for the latest one without a name. */
+/** A Parse message that prepares a statement, or without `parse` a Close. The name '' is the unnamed statement. */
 export interface Preparation {
   readonly name: string
   readonly parse: Message | undefined
@@ -104,7 +104,7 @@ export class UnitReader {
   private messages: Message[] = []
   private copy: Copy | undefined = undefined
 
-  /** `send`: gives the client permission to send the rows of a COPY; undefined: a real server does that. */
+  /** `send` passes CopyInResponse to the client. It is undefined if a real server sends that message. */
   constructor(send: ((bytes: Uint8Array) => void) | undefined) {
     this.send = send
   }
@@ -119,7 +119,7 @@ export class UnitReader {
   private take(one: Message): Unit | undefined {
     if (one.type === TERMINATE) this.isOver = true
     if (this.copy !== undefined) return this.takeRow(this.copy, one)
-    // Rows of a COPY that has failed.
+    // Ignore whatever follows Terminate, and the rows of a COPY that has failed.
     if (this.isOver || one.type === COPY_DATA || COPY_ENDS.includes(one.type)) return undefined
     this.messages.push(one)
     if (!ENDS_UNIT.includes(one.type)) return undefined
@@ -129,12 +129,12 @@ export class UnitReader {
     if (this.send === undefined || !unit.statements.some(sql => COPIES_IN.test(sql))) return unit
     const isExtended = one.type !== 'Q'
     this.copy = { statement: isExtended ? statement.slice(0, -1) : statement, rows: [], isExtended }
-    // The rows are text, whatever their columns.
+    // This CopyInResponse announces the text format and no columns.
     this.send(message('G', Uint8Array.of(0, 0, 0)))
     return undefined
   }
 
-  /** While rows come, Sync and Flush mean nothing. */
+  /** Collects a message during a COPY. PostgreSQL ignores Sync and Flush until the rows have ended. */
   private takeRow({ statement, rows, isExtended }: Copy, one: Message): Unit | undefined {
     const isComplete = rows.length > 0 && COPY_ENDS.includes(rows.at(-1)!.type)
     const isRow = one.type === COPY_DATA || COPY_ENDS.includes(one.type)
@@ -169,7 +169,7 @@ const LONGEST_PARAMETER = 200
 
 /** Puts the values of a Bind message in place of `$1` and so on. */
 function withParameters(sql: string, { bytes }: Message): string {
-  // Settings are set again from this text.
+  // The values of `set_config` are not shortened, because the names of custom settings are read from this text.
   const longest = /\bset_config\b/i.test(sql) ? Infinity : LONGEST_PARAMETER
   const values = boundValues(bytes).map(({ bytes: value, isBinary }) => {
     if (value === null) return 'null'

@@ -1,7 +1,7 @@
 /**
- * PostgreSQL waits in `poll`: for locks, for other processes and for time. PGlite has only one process, and its
- * compiler has replaced `poll` by nothing, so that a process which waits would never return. This changes the program:
- * it calls the import `__syscall_poll` there.
+ * Patches PGlite's WebAssembly binary so that the harness learns when PostgreSQL waits for a lock, a process or a
+ * timer. PostgreSQL waits in `poll`, which PGlite's compiler has removed, so a waiting process would spin forever. The
+ * patch inserts a call to the import `__syscall_poll` at that place.
  */
 import { invariant, InvariantError } from '../../../base/assert.ts'
 
@@ -46,7 +46,7 @@ export function withWaitHook(program: Uint8Array): Uint8Array {
   ])
 }
 
-/** Begin and end of the code in `raise` that finds the handler of a signal: the address of the table is in between. */
+/** These instructions in `raise` come before and after the address of the table of signal handlers. */
 const BEFORE_TABLE = [0x41, 20, 0x6c, 0x41]
 const AFTER_TABLE = [0x6a, 0x22, 1, 0x2d, 0, 12, 0x41, 4, 0x71]
 
@@ -62,7 +62,7 @@ export function signalHandlersOf(program: Uint8Array): number {
   throw new InvariantError('the program has no table of signal handlers')
 }
 
-/** Where the function begins that contains this place, and where its body is. */
+/** Finds the start and the body of the function that contains the offset `place`. */
 function functionAround(code: Uint8Array, place: number): { start: number; body: { from: number; length: number } } {
   const reader = new Reader(code)
   reader.number()
@@ -103,7 +103,7 @@ function functionImports(reader: Reader): string[] {
   return names
 }
 
-/** An unsigned number in the variable length of WebAssembly (LEB128). */
+/** Encodes an unsigned number as LEB128, WebAssembly's variable-length format. */
 function encoded(value: number): number[] {
   return value < 128 ? [value] : [(value & 127) | 128, ...encoded(value >>> 7)]
 }
@@ -143,7 +143,7 @@ class Reader {
     return Buffer.from(this.take(this.number())).toString()
   }
 
-  /** The type of an import: function, table, memory, global or tag. */
+  /** Skips the type of an import, whose kind is function, table, memory, global or tag. */
   skipType(kind: number): void {
     if (kind === FUNCTION) this.number()
     else if (kind === 1 || kind === 2) {

@@ -1,4 +1,4 @@
-/** The part of WebAssembly that is used here. The types of the project have none, because its targets have no DOM. */
+/** Declares the part of the WebAssembly API that PGlite's host needs, since the project compiles without DOM types. */
 
 export interface Memory {
   readonly buffer: ArrayBuffer

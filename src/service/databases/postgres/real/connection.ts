@@ -1,4 +1,4 @@
-/** A synchronous connection of the harness to the real PostgreSQL. */
+/** Gives the harness a synchronous connection to a real PostgreSQL server, for migrations, seeds and checks. */
 import type { SizeOf } from '../../stores/framer.ts'
 import type { RealServer, Wire } from '../../stores/real-server.ts'
 import { message, queryMessage, startupMessage } from '../protocol.ts'
@@ -17,12 +17,12 @@ export const sizeOfMessage: SizeOf = bytes => {
 }
 
 export class ControlConnection {
-  /** `I`: no transaction is open. */
+  /** The transaction status of the latest ReadyForQuery. `I` means that no transaction is open. */
   status = 'I'
   private readonly server: RealServer
   private wire!: Wire
 
-  /** Waits for a server that is starting. @throws PostgresError */
+  /** Connects, and retries while the server is starting up. @throws PostgresError */
   constructor(server: RealServer, database: string, parameters: Readonly<Record<string, string>> = {}) {
     this.server = server
     const login = { user: OWN_ROLE, database, client_encoding: 'UTF8', ...parameters }
@@ -38,7 +38,7 @@ export class ControlConnection {
     }, 10)
   }
 
-  /** A client may have terminated it. @throws TrialError('internal') if the server has ended */
+  /** A client can close this connection with `pg_terminate_backend`. @throws TrialError if the server has ended */
   get isClosed(): boolean {
     return this.server.waitAtMost(0, () => this.wire.isClosed || this.wire.hasMessage)
   }
@@ -75,7 +75,7 @@ export class ControlConnection {
       this.status = String.fromCharCode(one[5]!)
       return rowsOf(Buffer.concat(response))
     }
-    // A fatal error says why.
+    // If the server sent a fatal error before it closed the connection, this throws that error.
     rowsOf(Buffer.concat(response))
     return this.server.fail('has closed a connection')
   }

@@ -1,6 +1,6 @@
 /**
- * The databases and roles of the real server, as the harness manages and reads them. A client may log in under any
- * name: an unknown user becomes a superuser, and an unknown database begins as a copy of the main one.
+ * Creates, seeds and reads the databases and roles of a real PostgreSQL server for the harness. A client may log in
+ * under any name: an unknown user becomes a superuser, and an unknown database begins as a copy of the main database.
  */
 import { quotedName } from '../../sqlite/connection.ts'
 import type { RealServer } from '../../stores/real-server.ts'
@@ -9,25 +9,25 @@ import { type PostgresTable, skipSequenceValues, tableOf, TABLES } from '../cont
 import { PostgresError, type PostgresRow, type PostgresValue } from '../rows.ts'
 import { ControlConnection, OWN_ROLE } from './connection.ts'
 
-/** The main database after the migrations. Only one without sessions can be copied. */
+/** A copy of the migrated main database. PostgreSQL can only copy a database that has no sessions. */
 const TEMPLATE = 'kafka_trial_migrated'
-/** Sessions of the harness stay out of those of the service, whose DROP DATABASE would wait for them. */
+/** The harness connects to a separate database, because its session would block a DROP DATABASE of the service. */
 const OWN_DATABASE = 'kafka_trial'
 const NAMES = `select datname as name from pg_database
   where datallowconn and not datistemplate and datname <> '${OWN_DATABASE}' order by 1`
-/** PostGIS, for example, brings thousands of rows. */
+/** Leaves out the tables of extensions. PostGIS, for example, brings thousands of rows. */
 const OWN_TABLES = `select * from (${TABLES}) as tables
   where name::regclass::oid not in (select objid from pg_depend where classid = 'pg_class'::regclass and deptype = 'e')`
 const COPY_SETTINGS = `
   insert into pg_db_role_setting select copy.oid, setrole, setconfig
   from pg_db_role_setting, pg_database copy, pg_database source
   where setdatabase = source.oid and source.datname = $1 and copy.datname = $2`
-/** The thread of the harness waits too, so the holder of a lock could not go on. */
+/** The harness must not wait for a lock: its queries block the thread, so the holder could never release it. */
 const NEVER_WAITS = { lock_timeout: '100', statement_timeout: '0', default_transaction_read_only: 'off' }
 const LOCKED = '55P03'
-/** No such table, schema, column, type or function. */
+/** The SQLSTATEs for a missing table, schema, column, type or function. */
 const NOT_HERE: ReadonlySet<string> = new Set(['42P01', '3F000', '42703', '42704', '42883'])
-/** Tells apart the rows of tables that have one name in several databases. */
+/** This added column tells apart the rows of tables that have the same name in several databases. */
 const DATABASE_COLUMN = '(database)'
 const NAMES_DATABASE = /^\s*\\c(?:onnect)?\s+"?([^\s"]+)"?\s/
 
@@ -39,13 +39,13 @@ export interface RefusedSeed {
 }
 
 /**
- * What the runs of one service have shown so far. A reference run needs it from its start, or the first rows of a
- * database would seem to be the work of the record at which a client first connects.
+ * Remembers the databases that earlier runs of a service have used. A reference run creates them at its start.
+ * Otherwise their initial rows would look like side effects of the record during which a client first connects.
  */
 export class KnownDatabases {
-  /** Those that clients have logged in to. */
+  /** The databases that clients have logged in to. */
   readonly used = new Set<string>()
-  /** Those that did not exist then. */
+  /** The databases that did not exist at login, and were copied from the template. */
   readonly copies = new Set<string>()
 }
 
@@ -82,7 +82,7 @@ export class Databases {
     return this.exists(database) ? database : this.main
   }
 
-  /** Makes the template, and fills the databases that were only created with it. @returns the main database */
+  /** Creates the template, and copies it into the databases that migrations left empty. @returns the main database */
   finishMigrations(hasOwnDatabases: boolean): string {
     const names = this.names()
     const filled = names.filter(name => this.within(name, connection => connection.query(OWN_TABLES).length > 0))
@@ -117,17 +117,17 @@ export class Databases {
     return null
   }
 
-  /** Also of the databases that were created later. */
+  /** Returns the rows as they were right after seeding, including those of databases that were created later. */
   seededTables(): readonly PostgresTable[] {
     return this.read([...this.seeded.keys()].sort()).flatMap(name => this.seeded.get(name)!)
   }
 
-  /** @throws PostgresError for a locked table, unless it `skipsLocked` */
+  /** @throws PostgresError for a locked table, unless `skipsLocked` is set */
   tables(skipsLocked: boolean): readonly PostgresTable[] {
     return this.read(this.names()).flatMap(name => this.tablesOf(name, skipsLocked))
   }
 
-  /** Asks the one database of the service that has the tables, or the one after `\connect`. @throws PostgresError */
+  /** Queries the database that has the tables, or that a leading `\connect` names. @throws PostgresError */
   query(sql: string, values: readonly PostgresValue[]): readonly PostgresRow[] {
     const [line = '', named] = NAMES_DATABASE.exec(sql) ?? []
     const used = this.names().filter(name => this.known.used.has(name))
@@ -147,7 +147,7 @@ export class Databases {
     throw new PostgresError('42P09', `the query fits several of the databases ${names.join(', ')}: ${hint}`)
   }
 
-  /** Also transaction ids and positions in the log, which change data capture puts into its records. */
+  /** Advances sequences, and also the transaction id and log position, which change data capture puts in records. */
   advanceSequences(count: number): void {
     this.control.execute('select pg_current_xact_id(), pg_switch_wal()')
     for (const name of this.names()) this.within(name, connection => skipSequenceValues(connection, count))
@@ -159,7 +159,9 @@ export class Databases {
     return routines.flatMap(({ name, volatility }) => (volatility === 'v' ? String(name) : []))
   }
 
-  /** Changes when a transaction that has written ends, and when that of this backend writes for the first time. */
+  /**
+   * Returns a value that changes when any writing transaction ends, or when this backend's transaction first writes.
+   */
   writeMark(pid: number): string {
     const sql = `select pg_snapshot_xmax(pg_current_snapshot())::text as ended,
       (select backend_xid::text from pg_stat_activity where pid = $1) as open`
@@ -182,7 +184,7 @@ export class Databases {
     return this.control.query(NAMES).map(({ name }) => String(name))
   }
 
-  /** A main database that has only been copied is no part of the service's state. */
+  /** Selects the databases to read. The main database is left out if clients have used only other databases. */
   private read(names: readonly string[]): readonly string[] {
     const { used } = this.known
     return used.size === 0 || used.has(this.main) ? names : names.filter(name => name !== this.main)
@@ -257,7 +259,7 @@ export class Databases {
   }
 }
 
-/** Leaves its transaction open. @returns the statements that have failed */
+/** Runs the seeds in a transaction that it leaves open. @returns the statements that have failed */
 function insertSeeds(connection: ControlConnection, statements: readonly string[]): RefusedSeed[] {
   connection.execute('begin')
   return statements.flatMap((sql, index) => {
@@ -266,7 +268,7 @@ function insertSeeds(connection: ControlConnection, statements: readonly string[
       return []
     } catch (error) {
       if (!(error instanceof PostgresError)) throw error
-      // A syntax error comes before the savepoint.
+      // A syntax error rejects the whole query, so the savepoint was never set.
       connection.execute(error.code === '42601' ? 'rollback; begin' : 'rollback to seed')
       return { index, code: error.code, message: error.message }
     }

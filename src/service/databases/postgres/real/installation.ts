@@ -8,7 +8,7 @@ import { isPublic } from '../../stores/real-server.ts'
 
 /** The name that `trial init` writes as `server`. It is the same on all machines. */
 const POSTGRES_PROGRAM = 'postgres'
-/** `pg_current_snapshot` came with it. */
+/** The harness needs `pg_current_snapshot`, which came with this version. */
 const OLDEST_VERSION = 13
 
 const PROGRAM: ServerProgram = {
@@ -39,8 +39,8 @@ function newestInstalled(): string | undefined {
 }
 
 /**
- * @param server of the definition: a name on the PATH, or a path that begins at `folder`
- * @throws TrialError('config')
+ * Finds the programs for the definition's `server`, which is a name on the PATH or a path relative to `folder`. @throws
+ * TrialError('config')
  */
 export function findPostgres(server: string, folder: string): Installation {
   const versioned = server === POSTGRES_PROGRAM && onPath([server]) === undefined ? newestInstalled() : undefined
@@ -60,7 +60,7 @@ export function findPostgres(server: string, folder: string): Installation {
   return { path: real, version, initdb }
 }
 
-/** @returns the value for `postgres: { server }`; undefined: no server that a trial can use is installed */
+/** @returns the value for `postgres: { server }`, or undefined if no usable server is installed */
 export function installedPostgres(): string | undefined {
   try {
     findPostgres(POSTGRES_PROGRAM, '.')

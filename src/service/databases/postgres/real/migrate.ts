@@ -1,4 +1,4 @@
-/** Runs the migrations of a service on the real server, and leaves the data with which each run begins. */
+/** Runs a service's migrations on a real PostgreSQL server, to produce the data with which each run begins. */
 import { TrialError } from '../../../../base/trial-error.ts'
 import type { Env } from '../../../../sim-api/env.ts'
 import { POSTGRES } from '../../../runtime/routes.ts'
@@ -15,9 +15,9 @@ const POLL_US = 1_000
 
 export interface MigrationWork {
   readonly migrations: readonly Migration[]
-  /** Those that the definition names. */
+  /** The extensions that the service definition names. */
   readonly extensions: readonly string[]
-  /** Programs have databases of their own, so none of these is the model of the others. */
+  /** Whether the service's programs have separate databases, so that none is the template for the others. */
   readonly hasOwnDatabases?: boolean
   readonly afterwards?: AfterMigrations | undefined
   runProgram(migration: Extract<Migration, { readonly program: string }>, store: MigratedStore): Promise<void>
@@ -42,7 +42,7 @@ export async function migrate(postmaster: Postmaster, work: MigrationWork): Prom
       await work.afterwards?.run(inVirtualTime(postmaster, databases))
       return databases.finishMigrations(work.hasOwnDatabases === true)
     } catch (error) {
-      // The error may have ended a transaction, so the migrations begin again.
+      // Start over with the missing role or database created first, since the error may have aborted a transaction.
       if (!(error instanceof MissingObject) || missing.has(error.statement)) throw error
       missing.add(error.statement)
     }
@@ -56,7 +56,10 @@ function checkExtensions(connection: ControlConnection, wanted: readonly string[
     throw new TrialError('config', `the PostgreSQL of \`server\` has no extension ${missing}`, 'install its package')
 }
 
-/** A program for Node runs in a simulation, whose time must not run away while the server works. */
+/**
+ * Relays a migration program that runs in a simulation to the real server. Polling holds virtual time back while a
+ * response is due, so that the program does not time out.
+ */
 function inVirtualTime({ real }: Postmaster, databases: Databases): MigratedStore {
   const wires = new Map<number, Wire>()
   const serve = (env: Env): void => {

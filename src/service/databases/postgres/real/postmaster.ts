@@ -1,6 +1,7 @@
 /**
- * The process of a real PostgreSQL and its data directories. It listens only on a Unix socket in a private temporary
- * folder. Every run starts it on a new copy of the migrated directory, so no role, slot or database is left over.
+ * Starts a real PostgreSQL server and manages its data directories. The server listens only on a Unix socket in a
+ * private temporary folder. Every run gets a new copy of the migrated directory, so no role, slot or database is left
+ * over.
  */
 import { join } from 'node:path'
 import { RealServer } from '../../stores/real-server.ts'
@@ -13,7 +14,7 @@ const SETTINGS = `listen_addresses= port=5432 fsync=off full_page_writes=off wal
   dynamic_shared_memory_type=mmap restart_after_crash=off archive_mode=off logging_collector=off log_min_messages=fatal
   log_min_error_statement=panic`
 const OF_INITDB = `--username=${OWN_ROLE} --auth=trust --encoding=UTF8 --locale=C --no-sync --wal-segsize=1`
-/** libpq refuses to connect under an unknown service. So dblink, foreign tables and subscriptions reach nobody. */
+/** libpq refuses to connect when PGSERVICE is unknown, so dblink, foreign tables and subscriptions reach no server. */
 const WITHOUT_OTHER_SERVERS = 'PGSERVICE=a trial connects to no other server'
 
 const EMPTY = 'empty'
@@ -40,7 +41,7 @@ export class Postmaster {
     return join(this.real.folder, SOCKET)
   }
 
-  /** Starts the server without any data. After an orderly shutdown, what it has then is the start of each run. */
+  /** Starts an empty server for the migrations. Its directory, after a clean shutdown, is copied for each run. */
   startEmpty(): void {
     this.start(EMPTY, MIGRATED, 'INT')
     const connection = new ControlConnection(this.real, 'postgres')
@@ -53,7 +54,7 @@ export class Postmaster {
     this.start(MIGRATED, RUNNING, 'QUIT')
   }
 
-  /** After SIGKILL, the server would leave its children and a segment of shared memory behind. */
+  /** `stopSignal` is never SIGKILL, which would leave child processes and a shared memory segment behind. */
   private start(from: string, directory: string, stopSignal: 'INT' | 'QUIT'): void {
     const { real } = this
     real.run('/bin/sh', ['-c', 'PATH=$PATH:/bin:/usr/bin; rm -rf "$1" && cp -Rp "$0" "$1"', from, directory])

@@ -1,4 +1,7 @@
-/** The real PostgreSQL of one run: live, with a server whose responses are recorded, or from that recording. */
+/**
+ * Connects one run to a real PostgreSQL. A live run starts the server and records its responses, and a replay takes
+ * them from the recording without a server.
+ */
 import { connect, type Socket } from 'node:net'
 import { optionalKey, type Outside } from '../../../../../workloads/outside.ts'
 import { fullFolderError } from '../../../../backend/processes/full-folder.ts'
@@ -13,7 +16,7 @@ import { Postmaster } from './postmaster.ts'
 import { type Answer, liveAnswers, recordedAnswers, RecordedDatabase } from './recorded-database.ts'
 import { type RelayOptions, RelayServer, type ServerLink } from './relay-server.ts'
 
-/** Bytes are in base64. */
+/** Data from the server, in base64, or the end of a session. */
 type SessionEvent = { readonly id: number; readonly incarnation: number } & (
   | { readonly kind: 'data'; readonly bytes: string }
   | { readonly kind: 'close' }
@@ -25,7 +28,7 @@ export type PostgresEvent = SessionEvent | Answer
 export interface Recorder {
   /** Passes the event into the simulation, which hands it to `receive`. */
   enter(event: PostgresEvent): void
-  /** Only stores it, so it may be called from within the simulation. */
+  /** Stores the event without delivering it, so this may be called from within the simulation. */
   keep(event: PostgresEvent): void
 }
 
@@ -37,7 +40,7 @@ interface Installed {
   migrated?: { readonly key: unknown; readonly main: string } | undefined
 }
 
-/** By the path of the program. */
+/** The servers of this thread, keyed by the path of their program. */
 const installed = new Map<string, Installed>()
 
 interface Live {
@@ -60,7 +63,7 @@ export class RealPostgres {
     )
   }
 
-  /** @returns undefined: the run had PGlite */
+  /** @returns undefined if the recorded run used PGlite */
   static replaying(events: readonly PostgresEvent[]): RealPostgres | undefined {
     return events.length === 0 ? undefined : new RealPostgres(events.filter(event => event.kind === 'answer'))
   }
@@ -86,12 +89,12 @@ export class RealPostgres {
     }
   }
 
-  /** Starts an incarnation of the machine's process. The sessions of the previous one end. */
+  /** Starts a new incarnation of the simulated relay in front of the server. The previous relay's sessions end. */
   serve(env: Env, outside: Outside, options: Omit<RelayOptions, 'link' | 'database'>): void {
     const { live, database } = this
     this.recorder = POSTGRES_RECORDER.in(outside)
     this.closeSockets()
-    // So that even the recording of a service that never connects shows which server it had.
+    // Record one answer, so that a replay knows of the real server even if the service never connects.
     database.ask('volatileRoutines')
     this.server = new RelayServer(env, { ...options, database, link: live && this.linkFor(live, env.incarnation) })
   }
@@ -100,14 +103,14 @@ export class RealPostgres {
     const { server } = this
     if (event.kind === 'answer' || server?.env.isAlive !== true || event.incarnation !== server.env.incarnation) return
     const { env } = server
-    // Within the process, so that an error counts as that of the database.
+    // The timer runs this inside the simulated database process, so that an error is attributed to the database.
     env.timer(0, () => {
       if (event.kind === 'close') server.ended(event.id)
       else server.received(event.id, Buffer.from(event.bytes, 'base64'))
     })
   }
 
-  /** Called after the run, which gets no verdict if its server has failed. The data stay until the next run. */
+  /** Ends the run, and throws if the server has failed. The data stay readable until the next run. */
   end(): void {
     const { live, database } = this
     this.closeSockets()
@@ -151,7 +154,7 @@ export class RealPostgres {
         sockets.set(id, socket)
         this.sockets.add(socket)
       },
-      // The simulation may use its buffer again.
+      // Copy the bytes, because the simulation may reuse its buffer.
       write: (id, bytes) => void sockets.get(id)?.write(new Uint8Array(bytes)),
       close(id) {
         sockets.get(id)?.destroySoon()

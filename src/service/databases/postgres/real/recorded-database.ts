@@ -1,6 +1,6 @@
 /**
- * What the harness reads from the real server in one run: rows, the outcome of seeds, the results of a check's queries.
- * A live run records each answer, and a replay gives the same ones without a server.
+ * Records what the harness reads from a real PostgreSQL during a run: tables, the outcome of seeds, and the results of
+ * a check's queries. A replay gets the same answers from the recording, without a server.
  */
 import { createHash } from 'node:crypto'
 import { TrialError } from '../../../../base/trial-error.ts'
@@ -35,11 +35,11 @@ export const liveAnswers =
     return answer
   }
 
-/** JSON would turn them into null. */
+/** Keeps Infinity and NaN as strings, because JSON would turn them into null. */
 const withInfinities = (_key: string, value: unknown): unknown =>
   typeof value === 'number' && !Number.isFinite(value) ? String(value) : value
 
-/** A report may ask more often than the run did, and gets the last answer again. */
+/** Replays the answers to each question in order. The last one repeats, as a report may ask more often than the run. */
 export function recordedAnswers(recorded: readonly Answer[]): Answers {
   const left = new Map<string, Answer[]>()
   for (const answer of recorded) left.set(answer.question, [...(left.get(answer.question) ?? []), answer])
@@ -55,7 +55,7 @@ export function recordedAnswers(recorded: readonly Answer[]): Answers {
 }
 
 export class RecordedDatabase implements PostgresContent {
-  /** The first error of the harness. Code of a check must not catch it. */
+  /** The first error of the harness. It is kept here because the code of a check might catch it. */
   failure: TrialError | undefined = undefined
   private readonly answers: Answers
 

@@ -1,6 +1,7 @@
 /**
- * The machine `postgres` in front of a real server. It injects errors and notes writes as the machine with PGlite does.
- * It knows the server only as something to write to and as a source of inputs, so a replay gives the same events.
+ * Relays client sessions from the simulated machine `postgres` to a real server. It injects errors and reports writes
+ * as the PGlite server does, one unit at a time (a query, or the messages up to a Sync). All responses of the real
+ * server arrive as recorded inputs, so a replay gives the same events.
  */
 import { classifySql } from '../../../../base/sql/classify.ts'
 import type { Env, Timer } from '../../../../sim-api/env.ts'
@@ -13,13 +14,13 @@ import { changesRows, hasCommitted, isCommit, observeUnit, type SettledUnit, typ
 import type { RecordedDatabase } from './recorded-database.ts'
 import { RelaySession, type RunningUnit } from './relay-session.ts'
 
-/** As for PGlite: the locks of a client without power are free soon. */
+/** The keepalive time, as with PGlite. It frees the locks of a client whose machine has lost power. */
 const IDLE_US = 10_000_000
 /** A unit that takes longer is taken to wait for a lock, and others may run. */
 const TURN_US = 50_000
 const CHANGES_ROUTINES = /FUNCTION|PROCEDURE|^DO$/
 
-/** The sessions of the real server, by the numbers of their clients. */
+/** The connections to the real server, keyed by session id. */
 export interface ServerLink {
   /** @returns the database that a login leads to */
   admit(user: string, database: string): string
@@ -29,7 +30,7 @@ export interface ServerLink {
 }
 
 export interface RelayOptions {
-  /** Undefined in a replay. */
+  /** A replay has no link. */
   readonly link: ServerLink | undefined
   /** These are absent during migrations. */
   readonly database?: RecordedDatabase
@@ -46,13 +47,14 @@ export class RelayServer {
   private readonly errors: StatementErrors
   private readonly sessions = new Map<number, RelaySession>()
   /**
-   * The server runs one unit at a time, apart from those that wait. Responses on different sockets could otherwise
-   * overtake each other, and the state comparison would derive a wrong order of commits.
+   * The session whose unit is running. The server runs one unit at a time, apart from those that wait. Responses on
+   * different sockets could otherwise overtake each other, and the state comparison would derive a wrong order of
+   * commits.
    */
   private turn: { readonly session: RelaySession; readonly timer: Timer } | undefined = undefined
-  /** Undefined: the server must be asked. */
+  /** The cached names of the routines that may write, or undefined if they must be queried again. */
   private routines: readonly string[] | undefined = undefined
-  /** Their open transactions have changed routines. */
+  /** The sessions whose open transactions have changed routines. */
   private readonly definers = new WeakSet<RelaySession>()
   private opened = 0
 
@@ -71,7 +73,7 @@ export class RelayServer {
     return [...this.sessions.values()].some(session => session.awaitsResponse)
   }
 
-  /** Bytes of the real server. */
+  /** Handles bytes from the real server. */
   received(id: number, bytes: Uint8Array): void {
     this.sessions.get(id)?.received(bytes)
     this.work()
@@ -100,13 +102,13 @@ export class RelayServer {
 
   work(): void {
     if (this.turn?.session.isAnswered === true) this.settle(this.turn.session)
-    // A unit that has waited ends after the one that has released its lock.
+    // Settle waiting units only after the running unit, which may be the one that released their locks.
     if (this.turn !== undefined) return
     for (const session of this.sessions.values()) if (session.isAnswered) this.settle(session)
     for (const session of this.sessions.values()) {
       const unit = session.next()
       if (unit === undefined || !this.begin(session, unit)) continue
-      // The others come first next time.
+      // Move the session to the end, so that the others go first next time.
       this.sessions.delete(session.id)
       this.sessions.set(session.id, session)
       return
@@ -143,7 +145,7 @@ export class RelayServer {
     return true
   }
 
-  /** Whether the command tags may not tell if the unit has written. */
+  /** Whether the unit may write without a command tag that says so, as through a function. */
   private mayHideWrite({ statements }: Unit): boolean {
     return statements
       .flatMap(sql => classifySql(sql, 'postgres'))

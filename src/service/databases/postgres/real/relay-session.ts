@@ -1,4 +1,7 @@
-/** One connection of a client to the real server: it cuts requests into units, and finds the end of each response. */
+/**
+ * Relays one client connection to a real PostgreSQL. It splits the requests into units (a query, or the messages up to
+ * a Sync), and finds the end of each unit's response.
+ */
 import { type Chunk, chunkFrame, type Connection } from '../../../../sim-api/network.ts'
 import {
   ASKS_TO_ENCRYPT,
@@ -19,9 +22,9 @@ const RESPONSES = '123TnCIs'
 export interface RunningUnit {
   readonly unit: Unit
   readonly isCommit: boolean
-  /** The connection ends instead of the response. */
+  /** Whether a fault will close the connection in place of the response. */
   readonly isLost: boolean
-  /** As `Databases#writeMark` gave it before the unit; undefined: the response will show what it has written. */
+  /** The result of `Databases#writeMark` before the unit, or undefined if the response will show any write. */
   readonly mark: string | undefined
   readonly response: Message[]
   /** What the client has sent for its COPY. */
@@ -33,13 +36,13 @@ export class RelaySession implements SessionState {
   readonly connection: Connection
   status = 'I'
   hasEffects = false
-  /** No fault of a real process depends on it. */
+  /** This is always false, because real processes get no injected serialization failures. */
   readonly isIsolated = false
-  /** Of its backend. */
+  /** The process id of the session's backend in the real server. */
   pid = 0
   isClosed = false
   running: RunningUnit | undefined = undefined
-  /** `raw`: a replication connection or a request to cancel, whose bytes pass as they are. */
+  /** `raw` is for replication connections and cancel requests, whose bytes are passed on unchanged. */
   private phase: 'new' | 'login' | 'units' | 'raw' = 'new'
   private lacksSync = false
   /** After an error, the server ignores all messages before a Sync. */
@@ -126,7 +129,7 @@ export class RelaySession implements SessionState {
     this.passRows()
   }
 
-  /** How many messages of a response the client has already got, up to its latest permission to send rows. */
+  /** Counts the messages that the client has already got: those up to the latest CopyInResponse. */
   toldOf(response: readonly Message[], ignored = 0): number {
     return response.slice(0, response.length - ignored).findLastIndex(({ type }) => type === 'G') + 1
   }
@@ -154,7 +157,7 @@ export class RelaySession implements SessionState {
     this.server.work()
   }
 
-  /** A COPY of the simple protocol ends with its last row, and one of the extended protocol with the Sync after it. */
+  /** Forwards the rows of a COPY, up to CopyDone or CopyFail, and in the extended protocol up to the next Sync. */
   private passRows(): void {
     while (this.isCopying && this.unread.length > 0) {
       const { type, bytes } = this.unread.shift()!
@@ -168,7 +171,7 @@ export class RelaySession implements SessionState {
     }
   }
 
-  /** Reads one of the first messages. @returns false when none is complete, or no messages with types follow */
+  /** Reads one startup message. @returns false if none is complete, or if no regular messages will follow */
   private start(): boolean {
     const view = Buffer.from(this.fromClient)
     if (view.length < 8 || view.length < view.readInt32BE(0)) return false

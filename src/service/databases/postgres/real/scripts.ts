@@ -1,4 +1,4 @@
-/** Runs migrations in SQL on the real server as psql would: statement by statement, and in the database they name. */
+/** Runs SQL migrations on a real PostgreSQL as psql would: statement by statement, and following `\connect`. */
 import { TrialError } from '../../../../base/trial-error.ts'
 import { IGNORED_COMMANDS, ON_SUPERUSER, readableParts, SETS_ENCODING, unknownCommand } from '../../postgres-scripts.ts'
 import { quotedName } from '../../sqlite/connection.ts'
@@ -8,13 +8,16 @@ import { PostgresError } from '../rows.ts'
 import { ControlConnection } from './connection.ts'
 
 const MISSING = /^(role|database) "(.*)" does not exist$/s
-/** `postgres` and the templates are there already, also for the output of pg_dumpall. */
+/** Matches statements on `postgres` and the templates, as pg_dumpall writes them. These databases already exist. */
 const ON_FIRST_DATABASE = /^(?:create|drop) database (?:if exists )?"?(?:postgres|template[01])"? /
 const CONNECT = /^\\c(?:onnect)?\s+(?:-reuse-previous=\w+\s+)?(?:"dbname='(.*)'"|"([^"]*)"|'([^']*)'|([^\s;]+))/
 
-/** A dump names owners, and the first script of a container names the database that the image has created. */
+/**
+ * A script needs a role or database that it does not create, such as an owner in a dump, or the database that a
+ * container image provides.
+ */
 export class MissingObject extends TrialError {
-  /** Creates it. */
+  /** The SQL that creates the missing object. */
   statement = ''
 }
 
@@ -72,7 +75,7 @@ export function runScript(server: RealServer, name: string, text: string): void 
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error
     const [sentence, hint] = [`PostgreSQL refused ${name}: ${error.message}`, 'see `migrations` of `postgres`']
-    // The error has no field for the name.
+    // PostgreSQL's error has no field for the missing name, so the name is parsed from the message.
     const [, kind, missing] = MISSING.exec(error.message) ?? []
     if (missing === undefined) throw new TrialError('config', sentence, hint)
     const statement = `create ${kind} ${quotedName(missing)}${kind === 'role' ? ' superuser' : ''}`
