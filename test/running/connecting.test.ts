@@ -34,6 +34,7 @@ describe('the login', () => {
   it.each([
     ['', 'file', 'a//b};"/*'],
     ['sasl.username=kcat\nsasl.password=a\\b#c', 'kcat', 'a\\b#c'],
+    ['sasl.password=a\\user\\\nsasl.username=CORP\\ursula', 'CORP\\ursula', 'a\\user\\'],
     ["sasl.username=kcat\nsasl.jaas.config=a.Module required username='java' password='{a}';", 'java', '{a}'],
   ])('with the settings %j is that of %s', (settings, username, password) => {
     expect(accessWith(settings).sasl).toEqual({ mechanism: 'PLAIN', username, password })

@@ -36,7 +36,7 @@ export interface ClusterAccess {
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 const JAVA_CLASS = /^(?:sasl|ssl)\..*\.class$/
 /** Only librdkafka has these settings, and its tools do not read a backslash as an escape. */
-const UNESCAPED = /^(?:sasl\.(?:username|password)|ssl\.(?:ca|key|certificate)\.location)$/
+const UNESCAPED_LINE = /^[ \t]*(?:sasl\.(?:username|password)|ssl\.(?:ca|key|certificate)\.location)[ \t]*=.*/gm
 const JAAS_FLAG = /^-Djava\.security\.auth\.login\.config==?(?:file:)?(.+)/
 
 export const addressText = ({ host, port }: BrokerAddress): string =>
@@ -50,8 +50,9 @@ export function clusterAccess(
 ): ClusterAccess {
   const bootstrap = bootstrapServer.split(',').map(addressOf)
   if (file === undefined) return { bootstrap }
-  const entries = new Map(propertyEntries(file, readConfigText(file)).map(entry => [entry.key, entry]))
-  const valueOf = (name: string): string => entries.get(name)![UNESCAPED.test(name) ? 'escapedValue' : 'value'].trim()
+  const text = readConfigText(file).replace(UNESCAPED_LINE, line => line.replaceAll('\\', '\\\\'))
+  const entries = new Map(propertyEntries(file, text).map(entry => [entry.key, entry]))
+  const valueOf = (name: string): string => entries.get(name)!.value.trim()
   const get: FirstSetting = (...names) => {
     const name = names.find(one => entries.has(one))
     if (name === undefined) return undefined
