@@ -1,6 +1,6 @@
 /**
- * The modules of Node as a service sees them. Each is decided here: some are as they are, since they only compute; some
- * are replaced, since they reach time, randomness or the outside; the use of all others is refused by name.
+ * Provides Node's built-in modules to a service that runs inside the simulation. Modules that only compute are passed
+ * through. Modules that use time, randomness or I/O are replaced. The others load, but throw when they are used.
  */
 import { createRequire } from 'node:module'
 import type { Incarnation } from '../incarnation.ts'
@@ -11,7 +11,7 @@ import { replacedModules } from './replaced-modules.ts'
 
 const real = createRequire(import.meta.url)
 
-/** These only compute, or work with streams that they get. */
+/** These modules only compute, or work on streams that the caller supplies. */
 const PURE: ReadonlySet<string> = new Set([
   '_http_common',
   '_http_incoming',
@@ -61,7 +61,7 @@ const REFUSED: ReadonlyMap<string, string | undefined> = new Map([
   ['wasi', undefined],
 ])
 
-/** What works in refused modules: libraries find out from it where they run. */
+/** These members of refused modules work, because libraries use them to detect their environment. */
 const ANSWERS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   cluster: {
     isMaster: true,
@@ -79,7 +79,7 @@ const ANSWERS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   trace_events: { getEnabledCategories: () => undefined },
 }
 
-/** Some warn when they are loaded, or cannot be loaded in every thread. What a service loads does not matter there. */
+/** Loads a real module quietly. Some modules warn on loading, and some cannot be loaded in a worker thread. */
 function exportsOf(name: string): Readonly<Record<string, unknown>> {
   const { emitWarning } = process
   process.emitWarning = () => {}
@@ -93,14 +93,14 @@ function exportsOf(name: string): Readonly<Record<string, unknown>> {
   }
 }
 
-/** Versions of Node have different modules. */
+/** The set of built-in modules differs between versions of Node. */
 const isUnknown = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ERR_UNKNOWN_BUILTIN_MODULE'
 
 export function builtinsOf(incarnation: Incarnation, parts: Parts, sqlite: () => unknown): (name: string) => unknown {
   const replaced = { ...replacedModules(incarnation, parts), ...contextsOf(incarnation, parts) }
   const loaded = new Map<string, unknown>()
   const load = (name: string): unknown => {
-    // Also where Node lacks it.
+    // The simulation offers `node:sqlite` even on versions of Node that lack it.
     if (name === 'sqlite') return sqlite()
     const make = replaced[name]
     if (make !== undefined)

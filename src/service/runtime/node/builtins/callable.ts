@@ -1,14 +1,17 @@
-/** Classes that programs also call as functions. */
+/**
+ * Helps the simulation's replacements for Node's classes behave like the originals, which programs may call without
+ * `new`, extend with `util.inherits`, or test with `instanceof`.
+ */
 
 type AnyClass = new (...given: never[]) => object
 
-/** What the next `new` of an inheritable class sets up, instead of an object of its own. */
+/** During `Base.call(this)`, this holds the object that the constructor must initialize instead of a new one. */
 let adopted: object | undefined
 const inheritable = new WeakSet<object>()
 
 /**
- * A class of Node as the base of one of ours that programs may inherit from in the old style: with `util.inherits`, and
- * `Base.call(this)` in the constructor.
+ * Wraps a class of Node so that our subclasses of it support old-style inheritance, in which a program uses
+ * `util.inherits` and calls `Base.call(this)` in its constructor.
  */
 export function oldStyle<T extends AnyClass>(Base: T): T {
   const base = new Proxy(Base, {
@@ -29,7 +32,7 @@ function hasOldStyleBase(Class: object): boolean {
   return base !== null && (inheritable.has(base) || hasOldStyleBase(base))
 }
 
-/** Classes of Node can be called without `new`. */
+/** Lets a class be called without `new`, as many of Node's classes can be. */
 export function callable<T extends AnyClass>(Class: T): T {
   const isInheritable = hasOldStyleBase(Class)
   const visible: T = new Proxy(Class, {
@@ -47,8 +50,8 @@ export function callable<T extends AnyClass>(Class: T): T {
 }
 
 /**
- * For a class that stands for one of Node: objects that Node made itself are instances, too. Subclasses inherit this
- * method, and have only their own instances.
+ * Returns a `Symbol.hasInstance` method for a replacement of `Real`, so that objects that Node created also pass
+ * `instanceof`. Subclasses inherit the method, but keep the ordinary test.
  */
 export const instancesOf = (Real: Function): PropertyDescriptor => ({
   value(this: object, one: unknown) {
@@ -58,7 +61,7 @@ export const instancesOf = (Real: Function): PropertyDescriptor => ({
   },
 })
 
-/** `promisify` then gives the values of the callback the same names as for the function of Node. */
+/** Makes `promisify` name the callback values of the replacement as it names those of Node's function. */
 export function withNamedValues<T extends Function>(real: Function, own: T): T {
   const names = Object.getOwnPropertySymbols(real).find(({ description }) => description === 'customPromisifyArgs')
   if (names !== undefined) Object.defineProperty(own, names, { value: Reflect.get(real, names) })

@@ -1,4 +1,4 @@
-/** The clocks of a service: `Date`, `Intl.DateTimeFormat`, `performance` and `process.hrtime`, all in virtual time. */
+/** Replaces `Date`, `Intl.DateTimeFormat`, `performance` and `process.hrtime`, so a service reads virtual time. */
 import { createHistogram } from 'node:perf_hooks'
 import { type Micros, type Millis, US_PER_MS, US_PER_SECOND, usToMs } from '../../../../base/time.ts'
 import type { Env } from '../../../../sim-api/env.ts'
@@ -6,13 +6,13 @@ import { callable, instancesOf } from './callable.ts'
 
 const NS_PER_US = 1_000
 const NS_PER_SECOND = 1e9
-/** So many reads take no time. */
+/** A process may read its clock this often at one instant before the reads start to advance it. */
 const FREE_READS = 1_000
 
 /**
- * Time as the code of one process sees it. Virtual time is paused while code runs, so a loop that waits for the next
- * millisecond would never end. After many reads at one instant, each further read puts this clock ahead; then it waits
- * until virtual time has caught up.
+ * The time that one process sees. Virtual time is paused while code runs, so a loop that waits for the next millisecond
+ * would never end. After many reads at one instant, each further read therefore moves this clock ahead. The clock then
+ * stays put until virtual time has caught up.
  */
 class ProcessClock {
   private readonly env: Env
@@ -61,7 +61,7 @@ export function clocksOf(env: Env) {
   }
 }
 
-/** `Date` without arguments, and `Date.now`, read the wall clock of the machine. */
+/** Returns a `Date` class in which `new Date()` and `Date.now()` read the simulated machine's wall clock. */
 function dateOf(clock: ProcessClock): DateConstructor {
   const RealDate = Date
   function VirtualDate(...given: readonly unknown[]): string | Date {
@@ -76,7 +76,7 @@ function dateOf(clock: ProcessClock): DateConstructor {
     name: { value: 'Date' },
     length: { value: RealDate.length },
     prototype: { value: prototype, writable: false },
-    // Dates that Node makes are dates, too.
+    // Dates that Node itself creates must also pass `instanceof Date`.
     [Symbol.hasInstance]: instancesOf(RealDate),
     now: { value: () => clock.wallClock(), writable: true, configurable: true },
     parse: { value: RealDate.parse, writable: true, configurable: true },
@@ -85,7 +85,7 @@ function dateOf(clock: ProcessClock): DateConstructor {
   return VirtualDate as unknown as DateConstructor
 }
 
-/** `Intl`: its formats of dates take the virtual date of now if they get none. */
+/** Returns an `Intl` whose date formats use the current virtual time when they are given no date. */
 function intlOf(clock: ProcessClock): typeof Intl {
   class DateTimeFormat extends Intl.DateTimeFormat {
     override formatToParts(date?: Date | number): Intl.DateTimeFormatPart[] {
@@ -177,5 +177,5 @@ export class SilentObserver {
   takeRecords = () => []
 }
 
-/** The event loop is never late. */
+/** Returns an empty histogram, because the simulated event loop is never late. */
 export const monitorEventLoopDelay = () => Object.assign(createHistogram(), { enable: () => true, disable: () => true })

@@ -1,6 +1,6 @@
 /**
- * `node:v8` and `node:vm` for a service: figures that do not change, and contexts with its own clock and random
- * numbers.
+ * Replaces `node:v8` and `node:vm` for a simulated service. Heap statistics are constant, and new contexts use the
+ * service's virtual clock and seeded random numbers, so that runs are repeatable.
  */
 import * as realV8 from 'node:v8'
 import * as realVm from 'node:vm'
@@ -68,7 +68,7 @@ function vmOf(incarnation: Incarnation, { clocks, randomSource }: Parts) {
   }
   const createContext = (given: object = {}, options?: realVm.CreateContextOptions): realVm.Context =>
     realVm.isContext(given) ? given : prepare(realVm.createContext(given, withoutLoader(options)))
-  /** Other contexts have no modules of the trial. */
+  /** Refuses `import()` in another context, where it would load real modules instead of simulated ones. */
   const refuseImports = (code: string, options: unknown): void => {
     if (hasLoader(options) && /\bimport\s*\(/.test(code))
       refuse(

@@ -1,6 +1,6 @@
 /**
- * `node:crypto` for a service: randomness is drawn from the plan. What Node computes in other threads is computed at
- * once, and its callback follows.
+ * Replaces `node:crypto` for a simulated service, so that its random values come from the trial's seed. Work that Node
+ * would do in its thread pool is done synchronously, and the callback runs in a later event.
  */
 import * as realCrypto from 'node:crypto'
 import type { Incarnation } from '../incarnation.ts'
@@ -18,11 +18,11 @@ type Given = readonly unknown[]
 type Method = (...given: never[]) => unknown
 type WebCrypto = realCrypto.webcrypto.Crypto
 
-/** Their result depends on nothing but their arguments. */
+/** These asynchronous functions are deterministic, so their synchronous forms can compute the results. */
 const COMPUTED = ['argon2', 'hkdf', 'pbkdf2', 'scrypt', 'checkPrime'] as const
 
 export interface RandomSource {
-  /** Between 0 and 1, without 1. */
+  /** Returns a number from 0 (inclusive) to 1 (exclusive). */
   random(): number
   fill<T extends ArrayBufferView | ArrayBuffer>(target: T): T
   bytes(size: number): Buffer
@@ -57,7 +57,7 @@ function randomUUID({ bytes }: RandomSource): string {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-')
 }
 
-/** `crypto`, the global. */
+/** Builds the global `crypto` object (Web Crypto). */
 export function webcryptoOf(incarnation: Incarnation, randomSource: RandomSource): WebCrypto {
   const { webcrypto } = realCrypto
   const subtle = new Proxy(webcrypto.subtle, {
@@ -94,7 +94,7 @@ export function cryptoOf(incarnation: Incarnation, randomSource: RandomSource, w
     }
     incarnation.later(() => done(...(outcome as [unknown])))
   }
-  /** Functions of `node:crypto` return their value, or pass it to a callback. */
+  /** Returns the result, or passes it to the callback if there is one, as functions of `node:crypto` do. */
   const either = <T>(done: unknown, code: () => T): T | undefined => {
     if (typeof done !== 'function') return code()
     later(done as Done, code)

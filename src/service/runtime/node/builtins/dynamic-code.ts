@@ -1,6 +1,6 @@
 /**
- * Code that a service makes from text: with `Function` and its asynchronous and generator kinds, `eval` and `vm`. Left
- * to Node, it would see the globals of the harness, and its `import()` would load the real modules of Node.
+ * Keeps code that a service compiles from strings (with `eval`, `vm` or a `Function` constructor) inside the
+ * simulation. Otherwise that code would see the harness's globals, and its `import()` would load Node's real modules.
  */
 import { resolve } from 'node:path'
 import { Script } from 'node:vm'
@@ -18,15 +18,15 @@ import { runningProcess } from '../thread.ts'
 
 type Given = readonly unknown[]
 
-/** `import()` as in this file; undefined: as in the program. */
+/** Performs `import(id)` relative to the file `from`, or relative to the program if `from` is undefined. */
 export type Import = (id: unknown, from: string | undefined) => Promise<unknown>
 
-/** What converted code finds under the name `IMPORT`. */
+/** Converted code calls this object, under the name `IMPORT`, in place of `import()` and `eval`. */
 export interface Importer {
   (id: unknown): Promise<unknown>
   /** Converts the argument of a direct `eval`. */
   readonly code: (code: unknown) => unknown
-  /** Stands for `eval` wherever it is not called directly. */
+  /** Replaces `eval` wherever it is not called directly. */
   readonly eval: (code: unknown) => unknown
 }
 
@@ -34,7 +34,7 @@ export interface Importer {
 const FILE = resolve('eval.js')
 const MAX_CACHED_TEXTS = 1_000
 
-/** In a script of its own, Node refuses an `import()` that was not converted. In this module it would load. */
+/** Compiles in a separate script, where Node rejects an unconverted `import()`. In this module it would succeed. */
 const compile = new Script('(...texts) => new Function(...texts)').runInThisContext() as (
   ...texts: readonly string[]
 ) => CodeWithGlobals
@@ -63,7 +63,7 @@ export class DynamicCode {
     return Object.assign((id: unknown) => this.load(id, file), { code: converted, eval: this.eval })
   }
 
-  /** Indirect `eval`: what the code declares with `var` and `function` becomes global. */
+  /** Implements indirect `eval`, in which `var` and `function` declarations become globals. */
   readonly eval = (code: unknown): unknown => {
     if (typeof code !== 'string') return code
     const names = declaredIn(code)
@@ -74,11 +74,11 @@ export class DynamicCode {
     return result
   }
 
-  /** @param keywords such as `async function` @param given as for `Function` */
+  /** Works like `Function(...given)`. `keywords` selects the kind of function, such as `async function`. */
   makeFunction(keywords: string, given: Given): object {
     const texts = given.map(String)
     const body = texts.pop() ?? ''
-    // How libraries find the global object.
+    // Libraries find the global object with `Function('return this')()`.
     if (keywords === 'function' && /^\s*return this;?\s*$/.test(body)) return () => this.scope
     const text = `(${keywords} anonymous(${texts.join(',')}\n) {\n${body}\n})`
     return this.compiled(converted(text), text) as object
@@ -86,7 +86,7 @@ export class DynamicCode {
 
   private compiled(expression: string, original: string): unknown {
     const [before, after] = this.names.around(original, IMPORT)
-    // As in Node, names of modules are relative to the file that has made the code.
+    // As in Node, module specifiers are relative to the file that created the code.
     const importer = this.importerAt(needsConversion(original) ? callingFile() : undefined)
     return this.bindings.evaluate(compile(BINDINGS, before + expression + after), importer)
   }
@@ -108,12 +108,18 @@ function running(): DynamicCode | undefined {
 
 const CONSTRUCTORS = Object.entries(FUNCTION_KINDS).map(([keywords, Real]) => makingFunctions(Real, keywords, running))
 
-/** Every function leads to its constructor, and all processes share these prototypes. `Pristine` restores them. */
+/**
+ * Redirects `fn.constructor` to the running service's compiler. All simulated processes share these prototypes, and
+ * `Pristine` restores them.
+ */
 function replaceConstructors(): void {
   for (const value of CONSTRUCTORS) Object.defineProperty(value.prototype, 'constructor', { value })
 }
 
-/** Parsing takes long, and each process makes the same texts again. Code that is wrong gets its error from V8. */
+/**
+ * Caches a parse, because each process compiles the same strings. For invalid code it uses `otherwise`, and leaves the
+ * syntax error to V8.
+ */
 function cached<T>(read: (code: string) => T, otherwise: (code: string) => T): (code: string) => T {
   const known = new Map<string, T>()
   return code => {

@@ -1,4 +1,4 @@
-/** Web events in virtual time: `AbortSignal.timeout`, the time stamps of events, and messages between ports. */
+/** Runs web events in virtual time for a service: `AbortSignal.timeout`, event timestamps and message channels. */
 import { EventEmitter } from 'node:events'
 import type { Incarnation } from '../incarnation.ts'
 import type { Timers } from './timers.ts'
@@ -18,7 +18,7 @@ export function abortSignalOf(timers: Timers): typeof AbortSignal {
   })
 }
 
-/** `Event` and `CustomEvent`. */
+/** Returns `Event` and `CustomEvent` classes whose `timeStamp` is in virtual time. */
 export function eventsOf(now: () => number): Readonly<Record<'Event' | 'CustomEvent', unknown>> {
   const timed = <T extends typeof Event>(Base: T): T => {
     const Timed = class extends (Base as typeof Event) {
@@ -30,7 +30,7 @@ export function eventsOf(now: () => number): Readonly<Record<'Event' | 'CustomEv
     }
     Object.defineProperties(Timed, {
       name: { value: Base.name },
-      // Events that Node makes are events, too.
+      // Events that Node itself creates must also pass `instanceof`.
       [Symbol.hasInstance]: instancesOf(Base),
     })
     return Timed as unknown as T
@@ -82,7 +82,7 @@ class Port extends EventEmitter {
     this.emit('message', data)
   }
 
-  /** `receiveMessageOnPort` */
+  /** Implements `receiveMessageOnPort` of `node:worker_threads`. */
   receive(): { readonly message: unknown } | undefined {
     return this.waiting.length === 0 ? undefined : { message: this.waiting.shift() }
   }

@@ -1,6 +1,6 @@
 /**
- * The globals of a service. Each global of Node is decided here: most only compute and are as they are; those that
- * reach time, randomness or the outside are replaced; the use of the others is refused.
+ * Builds the globals that a simulated service gets in place of Node's. Globals that use time, randomness or I/O are
+ * replaced, and unsupported ones throw when they are used. scope.ts lists the globals that are passed through.
  */
 import type { Incarnation } from '../incarnation.ts'
 import { queueMicrotaskOf } from './events.ts'
@@ -9,7 +9,6 @@ import { jsonOf } from './json.ts'
 import type { Parts } from './parts.ts'
 import { refuse } from './refuse.ts'
 
-/** Names of the globals that a service does not get from the harness. */
 export function globalsOf(incarnation: Incarnation, parts: Parts): Record<string, unknown> {
   const { clocks, output, webcrypto, process } = parts
   const globals: Record<string, unknown> = {
@@ -20,7 +19,7 @@ export function globalsOf(incarnation: Incarnation, parts: Parts): Record<string
     Intl: clocks.Intl,
     JSON: jsonOf(),
     PerformanceObserver: SilentObserver,
-    // Packages for decorators add to it.
+    // The service gets a copy, because packages such as reflect-metadata add methods to `Reflect`.
     Reflect: Object.defineProperties({}, Object.getOwnPropertyDescriptors(Reflect)),
     WeakRef: StrongRef,
     WebAssembly: assemblyOf(incarnation),
@@ -47,7 +46,7 @@ export function globalsOf(incarnation: Incarnation, parts: Parts): Record<string
 
 const REFUSED_GLOBALS = ['EventSource', 'WebSocket'] as const
 
-/** Garbage collection comes at other times in each run, so services do not notice it. */
+/** Garbage collection is not deterministic, so finalizers never run and weak references are never cleared. */
 class SilentRegistry {
   register(): void {}
   unregister = () => false
@@ -65,7 +64,7 @@ class StrongRef<T> {
   }
 }
 
-/** A service has no other thread that could wake it, so it does not sleep. */
+/** `Atomics.wait` times out at once, because a service has no other thread that could wake it. */
 function atomicsOf(): Atomics {
   const own = Object.getOwnPropertyDescriptors(Atomics) as PropertyDescriptorMap
   return Object.create(Object.getPrototypeOf(Atomics) as object, {
@@ -79,7 +78,7 @@ interface Assembly {
   instantiate(...given: readonly unknown[]): Promise<unknown>
 }
 
-/** Node compiles in other threads; virtual time waits for it. */
+/** Node compiles WebAssembly in other threads, so virtual time is paused until it has finished. */
 function assemblyOf(incarnation: Incarnation): object {
   const real = Reflect.get(globalThis, 'WebAssembly') as Assembly
   const held = (name: keyof Assembly) => ({

@@ -1,4 +1,7 @@
-/** `JSON` of a service: Node 22 and later add the place to errors of `parse`, in words that Node 20 does not have. */
+/**
+ * Provides `JSON` to a simulated service. Node 22 and later append a line and column to the errors of `JSON.parse`.
+ * They are removed, so that a service's output is the same as on Node 20.
+ */
 
 const PLACE = / \(line \d+ column \d+\)$/
 

@@ -1,6 +1,6 @@
 /**
- * Keys that a service generates: drawn from the plan, so that what it signs or sends is the same in each run. OpenSSL
- * cannot be seeded, so private keys are made from drawn numbers and then imported.
+ * Generates a service's cryptographic keys from the trial's seed, so that what it signs or sends is the same in each
+ * replay. OpenSSL cannot be seeded, so private keys are built from seeded numbers and then imported.
  */
 import * as realCrypto from 'node:crypto'
 import type { Incarnation } from '../incarnation.ts'
@@ -19,7 +19,7 @@ interface KeyPairOptions {
   readonly privateKeyEncoding?: realCrypto.KeyExportOptions<'pem'>
 }
 
-/** PKCS #8 before the 32 (57) bytes of the private key, RFC 8410. */
+/** For each key type, the PKCS #8 bytes that precede the private key (RFC 8410), and the size of the key. */
 const PREFIXES: Readonly<Record<string, readonly [prefix: string, size: number]>> = {
   ed25519: ['302e020100300506032b657004220420', 32],
   x25519: ['302e020100300506032b656e04220420', 32],
@@ -113,7 +113,7 @@ function curveKey(
   return realCrypto.createPrivateKey({ key, format: 'jwk' })
 }
 
-/** Below the order of all curves that have keys of this size. */
+/** Draws a number that is below the order of every supported curve with keys of this size. */
 export function scalarOf({ bytes }: RandomSource, size: number): Buffer {
   const drawn = bytes(size)
   drawn[0] = size === 66 ? 0 : drawn[0]! & 0x7f
@@ -133,7 +133,7 @@ function rsaKey(randomSource: RandomSource, size: number, e: bigint): realCrypto
   }
 }
 
-/** The next prime after a drawn number with both highest bits set. */
+/** Draws a number with its two highest bits set, and returns the next prime. */
 function primeOf({ bytes }: RandomSource, size: number): bigint {
   const drawn = BigInt(`0x${bytes(Math.ceil(size / 8)).toString('hex')}`) >> BigInt((8 - (size % 8)) % 8)
   let candidate = drawn | (3n << BigInt(size - 2)) | 1n

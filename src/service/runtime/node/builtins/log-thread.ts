@@ -1,6 +1,6 @@
 /**
- * Stands for the package `thread-stream`, with which pino runs its transports in a worker thread. The lines go to the
- * output of the process instead, and so into the report; no transport runs.
+ * Replaces the package `thread-stream`, with which pino runs its transports in a worker thread. In the simulation no
+ * transport runs. The log lines go to the service's standard output instead, and so into the report.
  */
 import { EventEmitter } from 'node:events'
 import type { Output } from './output.ts'

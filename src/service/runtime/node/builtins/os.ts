@@ -1,4 +1,4 @@
-/** `node:os` for a service: a small machine of its own. */
+/** Replaces `node:os` for a simulated service. It describes the same small Linux machine wherever the trial runs. */
 import * as realOs from 'node:os'
 import type { Incarnation } from '../incarnation.ts'
 import { addressOf } from './net/addresses.ts'

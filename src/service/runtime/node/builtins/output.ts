@@ -1,4 +1,4 @@
-/** What a service writes to its standard output and error: whole lines become log lines of the trial. */
+/** Provides `console` and the standard streams to a simulated service. Each output line goes to the trial's log. */
 import * as realConsole from 'node:console'
 import { Readable, Writable } from 'node:stream'
 import { format, inspect, stripVTControlCharacters } from 'node:util'
@@ -22,7 +22,7 @@ export class OutputStream extends Writable {
     this.fd = fd
   }
 
-  /** Without the queue of a stream: each line is kept at once, because the process may end at any moment. */
+  /** Bypasses the stream's buffer and logs each line at once, because the process may be killed at any moment. */
   override write(text: unknown, ...given: readonly unknown[]): boolean {
     this.take(typeof text === 'string' ? text : Buffer.from(text as Uint8Array).toString())
     const done = given.find(one => typeof one === 'function') as Done | undefined
@@ -35,7 +35,7 @@ export class OutputStream extends Writable {
     done()
   }
 
-  /** Writes the last line if it has no end. */
+  /** Logs the last line if it lacks a newline. */
   flush(): void {
     if (this.rest !== '') this.take('\n')
   }
@@ -47,7 +47,7 @@ export class OutputStream extends Writable {
     this.rest = lines.pop()!
     const { env, surroundings } = incarnation
     for (const line of lines) {
-      // NestJS and others colour their lines also where there is no terminal.
+      // NestJS and others colour their output even without a terminal.
       const plain = line.includes('\u001B') ? stripVTControlCharacters(line) : line
       surroundings.wrote(plain)
       // A replay prints its lines after the run, which is too late for someone at a breakpoint.
@@ -62,7 +62,7 @@ export type Output = ReturnType<typeof outputOf>
 export function outputOf(incarnation: Incarnation, clocks: ReturnType<typeof clocksOf>) {
   const stdout = new OutputStream(incarnation, 1)
   const stderr = new OutputStream(incarnation, 2)
-  // A service without a terminal or a pipe has no input.
+  // Standard input is empty.
   const stdin = Object.assign(Readable.from([]), { fd: 0 })
   const flush = (): void => {
     stdout.flush()

@@ -1,5 +1,6 @@
 /**
- * The replaced parts of Node for one incarnation of a service. What few services use is made when it is first needed.
+ * Creates the replacements for Node's timers, clocks, network, files and so on for one process of a simulated service.
+ * Its globals and built-in modules share these parts. The less common parts are created on first use.
  */
 import type { Incarnation } from '../incarnation.ts'
 import type { ModuleLoader } from '../modules/module-loader.ts'
@@ -32,13 +33,13 @@ export interface Parts {
   readonly loader: () => ModuleLoader
   readonly process: NodeJS.Process
   readonly webcrypto: Made<typeof webcryptoOf>
-  /** What a service finds as globals only. */
+  /** Replacements that are installed as globals under these names. */
   readonly globals: Readonly<Record<string, unknown>>
 }
 
 export interface PartsOptions extends ProcessOptions {
   readonly loader: () => ModuleLoader
-  /** A module of Node by its name. */
+  /** Returns the service's version of a built-in module. */
   readonly builtin: (name: string) => unknown
 }
 

@@ -1,4 +1,7 @@
-/** `process` for a service. Each property is decided here: nothing falls through to the process of the harness. */
+/**
+ * Builds the `process` object of a simulated service. Every property is defined here, so that nothing falls through to
+ * the real process, which belongs to the harness.
+ */
 import { constants } from 'node:os'
 import util, { format } from 'node:util'
 import { resolve } from 'node:path'
@@ -17,9 +20,9 @@ const LIMIT = 2 ** 30
 const NO_TIME = { user: 0, system: 0 }
 const USER = 1_000
 
-/** What the harness and the service have in common. */
+/** These properties are copied from the real process. */
 const SHARED = ['version', 'versions', 'release', 'features', 'config', 'allowedNodeEnvironmentFlags'] as const
-/** They would change or show the process of the harness. */
+/** These functions are refused, because they would change or expose the real process. */
 const REFUSED = [
   'binding',
   '_linkedBinding',
@@ -41,7 +44,7 @@ export interface ProcessOptions {
 export interface ProcessParts {
   readonly clocks: ReturnType<typeof clocksOf>
   readonly output: Output
-  /** A module of Node by its name. */
+  /** Returns the service's version of a built-in module. */
   readonly builtin: (name: string) => unknown
 }
 
@@ -50,7 +53,7 @@ export function processOf(incarnation: Incarnation, parts: ProcessParts, options
   const properties = {
     ...identityOf(incarnation, parts, options),
     ...controlsOf(incarnation, parts),
-    ...figuresOf(parts),
+    ...metricsOf(parts),
   }
   for (const name of SHARED) Object.assign(properties, { [name]: process[name] })
   for (const name of REFUSED) Object.assign(properties, { [name]: () => refuse(incarnation, `process.${name}`) })
@@ -68,7 +71,7 @@ export function processOf(incarnation: Incarnation, parts: ProcessParts, options
       },
     },
     _exiting: { get: () => incarnation.isExiting },
-    // Libraries recognize Node by it.
+    // Libraries detect Node by this tag.
     [Symbol.toStringTag]: { value: 'process' },
   })
   return signals as unknown as NodeJS.Process
@@ -122,7 +125,7 @@ function identityOf({ surroundings }: Incarnation, { output, builtin }: ProcessP
   }
 }
 
-/** As Node does, it turns all values into texts. */
+/** Builds `process.env`, which converts assigned values to strings as Node does, and reports reads to the trial. */
 function environmentOf(given: Record<string, string>, reads: Surroundings['readsVariable']): Record<string, string> {
   const noted = (name: string | symbol, value: unknown): string => {
     const text = String(value)
@@ -172,7 +175,7 @@ function signalOf(number: number): string {
   return found[0]
 }
 
-function figuresOf({ clocks: { hrtime, uptime } }: ProcessParts) {
+function metricsOf({ clocks: { hrtime, uptime } }: ProcessParts) {
   return {
     hrtime,
     uptime,
@@ -188,7 +191,7 @@ function figuresOf({ clocks: { hrtime, uptime } }: ProcessParts) {
   }
 }
 
-/** The function does nothing after the end of the process, and its errors end the process. */
+/** Wraps a callback so that it is skipped once the process has ended, and its errors are uncaught exceptions. */
 export const guarded =
   <T extends readonly unknown[]>(incarnation: Incarnation, code: (...given: T) => void) =>
   (...given: T): void => {

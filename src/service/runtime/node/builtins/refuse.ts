@@ -1,18 +1,18 @@
 /**
- * Refuses what the simulation cannot offer: with a sentence that names the package that needs it, and what to do
- * instead.
+ * Throws the error that a service gets when it uses a feature that the simulation does not offer. The message names the
+ * package or file that used the feature, and says what the user can do instead.
  */
 import type { Incarnation } from '../incarnation.ts'
 
 const PACKAGE = /node_modules\/((?:@[^/\\]+\/)?[^/\\]+)(?!.*node_modules\/)/
 
-/** The package, or else the file, of a line of a stack. Its name is all that a reader needs: a stub replaces it. */
+/** Returns the package of a stack frame, which is what the user would stub, or else the file. */
 function ownerOf(frame: string): string {
   const file = /\(?((?:file:\/\/)?\/[^()]*?|[A-Za-z]:[^()]*?):\d+:\d+\)?$/.exec(frame)?.[1] ?? 'The service'
   return PACKAGE.exec(file.replaceAll('\\', '/'))?.[1] ?? file.replace(/^file:\/\//, '')
 }
 
-/** Who runs now, or has called the package `except`. */
+/** Names the innermost package or file on the stack, skipping the package `except`. */
 function asker(except?: string): string {
   const frames = (new Error().stack ?? '').split('\n').slice(1)
   const owners = frames.filter(line => /[/\\]/.test(line) && !line.includes('node:')).map(ownerOf)
@@ -24,7 +24,7 @@ class RefusedError extends Error {
   readonly code = 'ERR_NOT_SIMULATED'
 }
 
-/** The service also logs the sentence, because libraries may catch the error. */
+/** Creates the error, and also logs its message, because a library may swallow the error. */
 function refusal(incarnation: Incarnation, who: string, what: string, instead: string): RefusedError {
   incarnation.requireAlive()
   const sentence = `${who} asked for ${what}, which the simulation does not offer: ${instead}`

@@ -1,13 +1,13 @@
 /**
- * Modules of Node that the simulation cannot offer. Libraries may load them, and read their constants and classes; only
- * their use is refused.
+ * Builds placeholders for the built-in modules and functions that the simulation cannot offer. Libraries can load them,
+ * read their constants and extend their classes. Only a call throws.
  */
 import type { Incarnation } from '../incarnation.ts'
 import { refuse } from './refuse.ts'
 
 type Exports = Readonly<Record<string, unknown>>
 
-/** `own`: what works. `instead`: what the user can do. */
+/** `own` holds the members that work, and `instead` tells the user what to do about the others. */
 export function refusedModule(
   incarnation: Incarnation,
   name: string,
@@ -18,7 +18,7 @@ export function refusedModule(
   return withRefusals(incarnation, name, real, { ...own }, instead)
 }
 
-/** Adds what a replaced module lacks: constants as they are, and functions that refuse. */
+/** Adds the exports that a replacement lacks: constants are copied, and functions throw when called. */
 export function withRefusals<T extends object>(
   incarnation: Incarnation,
   name: string,
@@ -29,7 +29,7 @@ export function withRefusals<T extends object>(
   for (const key of Object.keys(real)) {
     if (key in own || key === 'default') continue
     const value = real[key]
-    // A function and not an arrow, because libraries extend the classes.
+    // This cannot be an arrow function, because libraries extend the exported classes.
     const refusal = function () {
       refuse(incarnation, `node:${name} (${key})`, instead)
     }

@@ -1,4 +1,7 @@
-/** Modules of Node that reach time, randomness or the outside, made of the replaced parts. */
+/**
+ * Maps the names of built-in modules that use time, randomness, I/O or threads to factories for their simulated
+ * versions. builtins.ts calls a factory when a service first loads the module.
+ */
 import * as realAsyncHooks from 'node:async_hooks'
 import * as realChannels from 'node:diagnostics_channel'
 import { builtinModules, createRequire, isBuiltin } from 'node:module'
@@ -59,7 +62,7 @@ function timeModules(
   const { performance } = clocks
   const util = () => ({
     ...realUtil,
-    // Node would warn on the output of the harness.
+    // Node's version would print its warning on the harness's output.
     deprecate: (code: object, text: string) => {
       let hasWarned = false
       const warn = (): void => {
@@ -108,7 +111,7 @@ function threadModules(incarnation: Incarnation, { loader, globals, process }: P
   }
 }
 
-/** Libraries that observe others replace methods here. Only a new `_resolveFilename` has an effect. */
+/** Builds `node:module`. Instrumentation libraries patch its methods, but only `_resolveFilename` takes effect. */
 function moduleOf(loader: ModuleLoader): object {
   const createRequire = (from: string | URL) => loader.createRequire(from)
   const near = (parent?: { readonly filename?: string }) => createRequire(parent?.filename ?? process.cwd() + sep)
@@ -153,7 +156,7 @@ function moduleOf(loader: ModuleLoader): object {
   })
 }
 
-/** Hooks of a process that has ended would go on for the whole thread, and slow it down. */
+/** Builds `node:async_hooks`. Hooks are disabled on cleanup, or they would keep slowing down the whole thread. */
 function hooksOf(incarnation: Incarnation) {
   incarnation.keepsContext = true
   class AsyncLocalStorage<T> extends realAsyncHooks.AsyncLocalStorage<T> {
@@ -172,13 +175,13 @@ function hooksOf(incarnation: Incarnation) {
 
 let processes = 0
 
-/** Node has one set of channels for the thread; each process gets names of its own. */
+/** Builds `node:diagnostics_channel`. Channels are global to the thread, so each process gets a name prefix. */
 function channelsOf(incarnation: Incarnation) {
   const prefix = `${incarnation.env.node}/${++processes}/`
   const own = (name: string | symbol) => (typeof name === 'string' ? prefix + name : name)
   const { channel, hasSubscribers, unsubscribe } = realChannels
   const tracing = Reflect.get(realChannels, 'tracingChannel') as (name: unknown) => object
-  // Node keeps a channel with subscribers, and through them all modules of the process.
+  // Node retains a channel that has subscribers, which would keep all modules of the process in memory.
   const used = new Set<unknown>()
   incarnation.cleanups.push(() => used.forEach(silence))
   const named = (name: string | symbol): realChannels.Channel => {
@@ -200,7 +203,7 @@ function channelsOf(incarnation: Incarnation) {
   }
 }
 
-/** Node has no public way to list what is subscribed. */
+/** Private fields are needed, because Node has no public way to list the subscribers of a channel. */
 interface UsedChannel {
   readonly _subscribers?: readonly unknown[]
   readonly _stores?: ReadonlyMap<unknown, unknown>

@@ -1,6 +1,6 @@
 /**
- * The global object of a service: its own, so that it sees neither what other services assign there nor what the
- * harness and Node keep there, such as the real client behind `fetch`.
+ * Creates a separate global object for each process of a simulated service. The process sees neither the globals that
+ * other services assign, nor those that the harness and Node keep, such as the real client behind `fetch`.
  */
 import type { Incarnation } from '../incarnation.ts'
 import { GlobalBindings, GlobalNames, type Scope } from '../modules/global-bindings.ts'
@@ -38,7 +38,7 @@ function pureDescriptors(): PropertyDescriptorMap {
   return Object.fromEntries(present.map(name => [name, pureDescriptor(name)]))
 }
 
-/** Node makes many globals when they are first read. Its setters would replace them for the harness, too. */
+/** Node defines many globals as lazy accessors. Their setters would replace the harness's global too. */
 function pureDescriptor(name: string): PropertyDescriptor {
   const descriptor = Object.getOwnPropertyDescriptor(globalThis, name)!
   if (descriptor.get === undefined) return descriptor
@@ -51,7 +51,7 @@ function pureDescriptor(name: string): PropertyDescriptor {
   }
 }
 
-/** `globals`: what the service gets in place of the globals of Node. They get `Function` and `eval`, too. */
+/** Creates the global object. `globals` holds the replacements, to which `Function` and `eval` are added. */
 export function scopeOf(
   incarnation: Incarnation,
   globals: Record<string, unknown>,
@@ -72,7 +72,7 @@ export function scopeOf(
   for (const [name, value] of Object.entries(globals))
     Object.defineProperty(object, name, { value, writable: true, enumerable: false, configurable: true })
   Object.defineProperty(object, Symbol.toStringTag, { value: 'global' })
-  // Their values need the bindings, which need all names.
+  // The values come later, because they need the bindings, which in turn need all the names.
   Object.assign(object, { Function: undefined, globalThis: undefined, global: undefined })
   names ??= new GlobalNames(Object.getOwnPropertyNames(object).filter(name => !COSTLY_GLOBALS.has(name)))
   const bindings = new GlobalBindings(object)
@@ -85,7 +85,7 @@ export function scopeOf(
   return { bindings, names }
 }
 
-/** In code that is not strict, `this` may be the global object of the harness. It shows what the service has added. */
+/** Mirrors a global of the service on the real global object, which non-strict code may reach through `this`. */
 function showGlobally(name: string): void {
   if (name in globalThis) return
   Object.defineProperty(globalThis, name, {
@@ -100,8 +100,8 @@ function showGlobally(name: string): void {
 }
 
 /**
- * Code that is not strict makes a global when it assigns to a name that is not declared. Each service gets its own, and
- * the harness none.
+ * Non-strict code creates a global when it assigns to an undeclared name. This function redirects such assignments from
+ * the harness's global object to that of the running service.
  */
 function keepUndeclared(): void {
   const above = new Proxy(Object.prototype, {

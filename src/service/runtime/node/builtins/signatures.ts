@@ -1,6 +1,6 @@
 /**
- * Signatures with elliptic curves (ECDSA). Each needs a secret number, which OpenSSL draws from real randomness; here
- * it comes from the plan, so that a signed record is the same in each run.
+ * Makes a service's ECDSA signatures repeatable. Each signature needs a secret nonce, which OpenSSL draws from real
+ * randomness. Here it comes from the trial's seed, so that a signed record is the same in each replay.
  */
 import * as realCrypto from 'node:crypto'
 import { types } from 'node:util'
@@ -20,7 +20,7 @@ const ORDERS: Readonly<Record<string, bigint>> = {
 type Encoding = 'der' | 'ieee-p1363'
 type Key = Parameters<typeof realCrypto.createPrivateKey>[0] | realCrypto.KeyObject | realCrypto.webcrypto.CryptoKey
 
-/** The key, if it belongs to a curve; undefined: Node signs without randomness, or reports what is wrong. */
+/** Returns the key if it is a private key on a supported curve. Other keys, and invalid ones, are left to Node. */
 function curveKeyOf(given: Key): realCrypto.KeyObject | undefined {
   try {
     const isWrapped = typeof given === 'object' && 'key' in given
@@ -40,7 +40,7 @@ function curveKeyOf(given: Key): realCrypto.KeyObject | undefined {
 
 const numberOf = (bytes: Uint8Array): bigint => BigInt(`0x${Buffer.from(bytes).toString('hex')}`)
 
-/** FIPS 186-5, 6.4.1 */
+/** Signs a digest as described in FIPS 186-5, section 6.4.1. */
 function signed(randomSource: RandomSource, key: realCrypto.KeyObject, digest: Buffer, encoding: Encoding): Buffer {
   const curve = key.asymmetricKeyDetails!.namedCurve!
   const order = ORDERS[curve]!
@@ -56,7 +56,7 @@ function signed(randomSource: RandomSource, key: realCrypto.KeyObject, digest: B
   return encoding === 'der' ? derOf([r, s]) : Buffer.concat([bytesOf(r, size), bytesOf(s, size)])
 }
 
-/** A sequence of integers. Their first bit is the sign. */
+/** Encodes a DER sequence of integers. A leading zero byte keeps the highest bit from being read as a sign. */
 function derOf(numbers: readonly bigint[]): Buffer {
   const parts = numbers.map(number => {
     const bytes = bytesOf(number)
@@ -70,7 +70,7 @@ function derOf(numbers: readonly bigint[]): Buffer {
 const encodingOf = (key: Key): Encoding =>
   (typeof key === 'object' && (Reflect.get(key, 'dsaEncoding') as Encoding | undefined)) || 'der'
 
-/** `sign`, `createSign` and `Sign` of `node:crypto`. */
+/** Returns the replacements for `sign`, `createSign` and `Sign` of `node:crypto`. */
 export function signaturesOf(randomSource: RandomSource) {
   const sign = (algorithm: string | null | undefined, data: Uint8Array, given: Key): Buffer => {
     const key = curveKeyOf(given)
@@ -110,7 +110,7 @@ export function signaturesOf(randomSource: RandomSource) {
   return { sign, createSign, Sign }
 }
 
-/** `subtle.sign`; undefined: Node does it without randomness, or reports what is wrong. */
+/** Implements `subtle.sign` for ECDSA. Returns undefined to leave other algorithms and invalid input to Node. */
 export function webSignature(
   randomSource: RandomSource,
   [algorithm, key, data]: readonly unknown[],

@@ -1,4 +1,7 @@
-/** Timers of a service, in virtual time: `setTimeout`, `setInterval`, `setImmediate`, and `node:timers/promises`. */
+/**
+ * Implements `setTimeout`, `setInterval`, `setImmediate` and `node:timers/promises` in virtual time for a simulated
+ * service. pace.ts slows down loops of very short timers.
+ */
 import { inspect, promisify } from 'node:util'
 import { msToUs, US_PER_MS } from '../../../../base/time.ts'
 import type { Timer } from '../../../../sim-api/env.ts'
@@ -6,7 +9,7 @@ import type { Incarnation } from '../incarnation.ts'
 import { type Chain, immediateDelay, isIdle, NO_CHAIN, shortDelay, TimerOrder } from '../pace.ts'
 import { lineOfTimer } from '../user-lines.ts'
 
-/** Node takes longer delays, and those below 1, as 1. */
+/** Node treats a longer delay, or a delay below 1 ms, as 1 ms. */
 const LONGEST_MS = 2 ** 31 - 1
 
 type Callback = (this: unknown, ...args: readonly unknown[]) => void
@@ -17,7 +20,7 @@ interface Signalled {
 }
 
 /** What the timers of one process share. */
-interface Clockwork {
+interface TimerContext {
   readonly incarnation: Incarnation
   readonly order: TimerOrder
 }
@@ -25,7 +28,7 @@ interface Clockwork {
 export class Timeout {
   private readonly incarnation: Incarnation
   private readonly order: TimerOrder
-  /** As the program gave it. */
+  /** The delay that the program asked for, before it is limited to the valid range. */
   private readonly ms: number
   private readonly callback: () => void
   private readonly repeats: boolean
@@ -35,7 +38,7 @@ export class Timeout {
   private isReferenced = true
   private isCleared = false
 
-  constructor({ incarnation, order }: Clockwork, callback: (self: unknown) => void, ms: unknown, repeats: boolean) {
+  constructor({ incarnation, order }: TimerContext, callback: (self: unknown) => void, ms: unknown, repeats: boolean) {
     this.incarnation = incarnation
     this.order = order
     this.callback = incarnation.inContext(() => callback(this))
@@ -96,7 +99,7 @@ export class Timeout {
     return this.isReferenced
   }
 
-  /** Starts a timer again that has fired, but not one that was cleared. */
+  /** Restarts the timer, even if it has already fired, unless it was cleared. */
   refresh(): this {
     if (!this.isCleared) this.start()
     return this
@@ -120,7 +123,7 @@ export class Timeout {
   }
 }
 
-/** Some libraries keep timers as numbers. */
+/** Lets a timer be converted to a number and cleared by that number, as some libraries do. */
 class TimerNumbers {
   private readonly used = new Map<number, Timeout>()
   private last = 0
@@ -139,12 +142,12 @@ class TimerNumbers {
   }
 }
 
-/** The functions that a service finds as globals, in `node:timers` and in `node:timers/promises`. */
+/** Creates the timer functions of one process, for its globals, `node:timers` and `node:timers/promises`. */
 export function timersOf(incarnation: Incarnation) {
   const numbers = new TimerNumbers()
-  const clockwork = { incarnation, order: new TimerOrder(incarnation.env) }
+  const context = { incarnation, order: new TimerOrder(incarnation.env) }
   const start = (callback: (self: unknown) => void, ms: unknown, repeats: boolean): Timeout => {
-    const timeout = new Timeout(clockwork, callback, ms, repeats)
+    const timeout = new Timeout(context, callback, ms, repeats)
     numbers.give(timeout)
     return timeout
   }
@@ -203,7 +206,7 @@ export function timersOf(incarnation: Incarnation) {
   }
 }
 
-/** Callbacks get their timer as `this`. */
+/** Validates a callback as Node does, and wraps it so that it gets its timer as `this`. */
 function called(callback: Callback, args: readonly unknown[]): (self: unknown) => void {
   if (typeof callback === 'function') return self => callback.call(self, ...args)
   const received = callback == null ? String(callback) : `type ${typeof callback} (${inspect(callback)})`
@@ -214,7 +217,7 @@ function called(callback: Callback, args: readonly unknown[]): (self: unknown) =
 const abortError = ({ reason }: AbortSignal): Error =>
   Object.assign(new Error('The operation was aborted', { cause: reason }), { name: 'AbortError', code: 'ABORT_ERR' })
 
-/** At a fixed rate: ticks that come while the loop works are kept for it. */
+/** Implements the promise form of `setInterval`. Ticks that occur while the consumer is busy are queued. */
 async function* ticks<T>(begin: (tick: () => void) => Timeout, value: T, { signal, ref = true }: Signalled = {}) {
   let [missed, wake] = [0, (): void => {}]
   const timer = begin(() => (missed++, wake()))
@@ -271,5 +274,4 @@ class Immediate {
   }
 }
 
-/** `setTimeout` and its kin, in virtual time. */
 export type Timers = ReturnType<typeof timersOf>['globals']

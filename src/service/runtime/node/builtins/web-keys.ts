@@ -1,4 +1,4 @@
-/** `subtle.generateKey` of a service: keys drawn from the plan, and then imported. */
+/** Implements `subtle.generateKey` for a simulated service, by importing keys built from the trial's seed. */
 import { createPublicKey, type KeyObject, webcrypto } from 'node:crypto'
 import type { Incarnation } from '../incarnation.ts'
 import type { RandomSource } from './crypto.ts'
@@ -16,10 +16,10 @@ interface Algorithm {
 }
 
 const BLOCK_BITS: Readonly<Record<string, number>> = { 'SHA-1': 512, 'SHA-256': 512, 'SHA-384': 1024, 'SHA-512': 1024 }
-/** What public keys are for. All else is for private keys. */
+/** These usages belong to the public key of a pair, and all others to the private key. */
 const PUBLIC: ReadonlySet<Usage> = new Set<Usage>(['verify', 'encrypt', 'wrapKey'])
 
-/** undefined: Node reports what is wrong with the algorithm. */
+/** Returns undefined for an unknown algorithm, so that the call goes to Node. */
 export function webKeyOf(
   incarnation: Incarnation,
   randomSource: RandomSource,

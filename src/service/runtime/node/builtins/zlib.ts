@@ -1,5 +1,6 @@
 /**
- * `node:zlib` for a service: Node would compress in another thread; here the result comes after a short virtual time.
+ * Replaces `node:zlib` for a simulated service. Node would compress in its thread pool, whose timing varies. Here the
+ * work is done synchronously, and the result is delivered after a short virtual delay.
  */
 import { Duplex, type Transform } from 'node:stream'
 import * as realZlib from 'node:zlib'
@@ -13,7 +14,7 @@ const OTHER_KINDS = ['BrotliCompress', 'BrotliDecompress', 'ZstdCompress', 'Zstd
 type Done = (error?: Error | null, result?: unknown) => void
 type StreamClass = new (options?: object) => Transform
 
-/** The parts of Node's streams that compress in this thread. */
+/** These private members of Node's zlib streams allow synchronous compression. */
 interface Internals extends Transform {
   bytesWritten: number
   readonly _handle: { writeSync(flush: number, ...given: readonly (Uint8Array | number)[]): void } | null
@@ -23,7 +24,7 @@ interface Internals extends Transform {
   readonly _finishFlushFlag: number
 }
 
-/** `flush` writes an empty piece with the way to flush, under a symbol. */
+/** Returns the flush mode for a chunk. Node's `flush` writes an empty chunk that carries the mode under a symbol. */
 function flushOf(stream: Internals, piece: Uint8Array): number {
   const [symbol] = Object.getOwnPropertySymbols(piece)
   const asked: unknown = symbol === undefined ? undefined : Reflect.get(piece, symbol)
@@ -31,7 +32,7 @@ function flushOf(stream: Internals, piece: Uint8Array): number {
   return isLast ? stream._finishFlushFlag : typeof asked === 'number' ? asked : stream._defaultFlushFlag
 }
 
-/** As Node's `processChunkSync` and `processCallback` do. @returns false after an error */
+/** Processes a chunk as Node's `processChunkSync` and `processCallback` do. Returns false after an error. */
 function compress(stream: Internals, piece: Uint8Array): boolean {
   const { _chunkSize: size, _writeState: state } = stream
   const flush = flushOf(stream, piece)
@@ -87,7 +88,7 @@ function withCallback(incarnation: Incarnation, sync: Function) {
   }
 }
 
-/** The globals `CompressionStream` and `DecompressionStream`. */
+/** Builds the globals `CompressionStream` and `DecompressionStream`. */
 export function compressionStreamsOf(zlib: () => Readonly<Record<string, unknown>>) {
   const streams = (names: Readonly<Record<string, string>>) =>
     class {

@@ -1,4 +1,4 @@
-/** What `open` of `node:fs/promises` gives: an open file with methods, and folders to go through. */
+/** Implements `FileHandle` and `Dir`, which `open` and `opendir` of `node:fs/promises` return to a service. */
 import { EventEmitter } from 'node:events'
 import { createInterface } from 'node:readline'
 import { Readable, Writable } from 'node:stream'
@@ -15,7 +15,7 @@ interface Place {
   readonly highWaterMark?: number
 }
 
-/** `open` and `opendir`, in place of those that return numbers and lists. */
+/** Builds `open` and `opendir` on top of `calls`, which work with file descriptors and lists of entries. */
 export function fileHandlesOf(calls: Promised) {
   class FileHandle extends EventEmitter {
     fd: number
@@ -118,7 +118,7 @@ function writeStreamOf(handle: Open, calls: Promised, { start }: Place = {}): Wr
   })
 }
 
-/** What `opendir` gives, of the entries of the folder. */
+/** Returns a `Dir` object that iterates over the given entries. */
 export function openFolder(path: string, entries: unknown[]) {
   const either = (value: unknown, done?: (error: null, value: unknown) => void): unknown =>
     done === undefined ? Promise.resolve(value) : process.nextTick(done, null, value)

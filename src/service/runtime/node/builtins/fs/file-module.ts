@@ -1,4 +1,7 @@
-/** `node:fs` and `node:fs/promises` for a service: each call in its three forms, and streams of Node over them. */
+/**
+ * Builds `node:fs` and `node:fs/promises` for a simulated service. Each operation of operations.ts gets a synchronous,
+ * a callback and a promise form, and Node's file streams run on top of them.
+ */
 import * as realFs from 'node:fs'
 import { EventEmitter } from 'node:events'
 import { promisify } from 'node:util'
@@ -12,14 +15,14 @@ import { OpenFiles, withDiskErrors } from './open-files.ts'
 import { type Operations, operationsOf } from './operations.ts'
 import { Overlay, type PathLike } from './overlay.ts'
 
-/** Time that a call in another thread takes; syncs take that of the disk. */
+/** An asynchronous call takes this much virtual time, except for `fsync` and `fdatasync`. */
 const TAKES_US = 50
 
 type Given = readonly unknown[]
 type Done = (error: unknown, ...values: Given) => void
 type Call = (...given: Given) => unknown
 
-/** What a callback gets besides the number of bytes. */
+/** The callbacks of these calls receive the buffer after the number of bytes. */
 const WITH_BUFFER: ReadonlySet<string> = new Set(['read', 'readv', 'write', 'writev'])
 
 export interface FileModules {
@@ -76,7 +79,7 @@ export function filesOf(
   }
 }
 
-/** Syncs take the time of the disk. */
+/** Makes the asynchronous `fsync` and `fdatasync` wait for the simulated disk. */
 function waitForDisk(incarnation: Incarnation, { later, promised }: Forms, files: OpenFiles, overlay: Overlay): void {
   for (const name of ['fsync', 'fdatasync'] as const) {
     const wait = (number: number): Promise<void> =>
@@ -128,7 +131,7 @@ interface Forms {
   readonly promised: Record<string, (...given: Given) => Promise<unknown>>
 }
 
-/** `statSync`, `stat` with a callback, and `stat` of `fs.promises`. */
+/** Derives the three forms of each operation, such as `statSync`, `stat` and `promises.stat`. */
 function formsOf(incarnation: Incarnation, operations: Operations): Forms {
   const forms: Forms = { sync: {}, later: {}, promised: {} }
   for (const [name, operation] of Object.entries(operations) as [string, Call][]) {
@@ -175,7 +178,7 @@ const missingCallback = (): Error =>
     code: 'ERR_INVALID_ARG_TYPE',
   })
 
-/** The streams of Node take functions in place of those of its own `fs`. */
+/** Points Node's file streams at the simulated calls through their `fs` option. */
 function streamsOf({ open, close, read, write, writev, fsync }: Forms['later']) {
   const withOwn = (given: unknown): object => ({
     ...(typeof given === 'string' ? { encoding: given } : (given as object | undefined)),
@@ -191,7 +194,7 @@ function streamsOf({ open, close, read, write, writev, fsync }: Forms['later']) 
       super(...([path, withOwn(options)] as unknown as []))
     }
   }
-  // graceful-fs inherits from them in the old style.
+  // graceful-fs inherits from these classes by calling them without `new`.
   const classes = { ReadStream: callable(ReadStream), WriteStream: callable(WriteStream) }
   return {
     ...classes,
@@ -202,7 +205,7 @@ function streamsOf({ open, close, read, write, writev, fsync }: Forms['later']) 
   }
 }
 
-/** Files do not change while a trial runs, but by the service itself. */
+/** Returns a watcher that never fires. During a trial, only the service itself changes its files. */
 function watcher(): EventEmitter {
   const silent = new EventEmitter()
   return Object.assign(silent, { close() {}, ref: () => silent, unref: () => silent })

@@ -1,4 +1,4 @@
-/** Open files of a service, by their numbers. 0, 1 and 2 are its input and outputs. */
+/** Keeps the file descriptor table of a simulated service. Descriptors 0, 1 and 2 are stdin, stdout and stderr. */
 import { constants } from 'node:fs'
 import { DiskError, type File } from '../../../../../sim-api/disk.ts'
 import type { Output } from '../output.ts'
@@ -23,7 +23,7 @@ const FLAGS: Readonly<Record<string, number>> = {
 
 function flagsOf(given: string | number | null | undefined): number {
   if (typeof given === 'number') return given
-  // `s` asks for writes that are synced; the order of letters does not matter.
+  // The flag `s` (synchronous I/O) is ignored, and `x` may come first.
   const name = (given ?? 'r').replace('s', '').replace('xa', 'ax').replace('xw', 'wx')
   const flags = FLAGS[name]
   if (flags === undefined)
@@ -34,15 +34,15 @@ function flagsOf(given: string | number | null | undefined): number {
 }
 
 const OUTPUTS: Readonly<Record<string, number>> = { '/dev/stdin': 0, '/dev/stdout': 1, '/dev/stderr': 2 }
-/** The first numbers belong to Node itself. */
+/** Descriptors start here, because a real Node process uses the lower ones itself. */
 const FIRST = 20
 
 interface OpenFile {
   readonly path: string
   readonly flags: number
-  /** On the simulated disk. */
+  /** The file on the simulated disk, if it is there. */
   readonly file: File | undefined
-  /** Of a file that is only on the real disk. */
+  /** The content of a file that exists only on the real disk. */
   readonly content: Uint8Array | undefined
   position: number
 }
@@ -99,7 +99,7 @@ export class OpenFiles {
     this.open_.delete(number)
   }
 
-  /** `position`: null for where the last read ended. Returns the number of bytes. */
+  /** Reads at `position`, or at the current file position if that is null. Returns the number of bytes read. */
   read(number: number, target: Uint8Array, position: number | null): number {
     if (number === 0) return 0
     const open = this.get(number, 'read')

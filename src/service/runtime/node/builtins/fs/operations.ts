@@ -1,6 +1,6 @@
 /**
- * The calls of `node:fs` on the files that a service sees. Each returns at once; see file-module.ts for the other
- * forms.
+ * Implements the operations of `node:fs` on the files that a simulated service sees. All of them are synchronous;
+ * file-module.ts derives the callback and promise forms.
  */
 import { constants } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -60,7 +60,7 @@ export function operationsOf(overlay: Overlay, files: OpenFiles, randomSource: R
     ...ofOpenFiles(overlay, files),
     ...ofNames(overlay, randomSource),
     ...ofFolders(overlay),
-    ...ofFigures(overlay, files),
+    ...ofMetadata(overlay, files),
   }
 }
 
@@ -115,7 +115,7 @@ function ofOpenFiles(overlay: Overlay, files: OpenFiles) {
     return files.read(number, target.subarray(from, from + (length ?? target.length - from)), place(position))
   }
   const write = (number: number, data: Data, ...rest: readonly unknown[]): number => {
-    // write(fd, text, position, encoding)
+    // With a string, the signature is write(fd, text, position, encoding).
     if (typeof data === 'string') return files.write(number, bytesOf(data, rest[1] as Encoding), place(rest[0]))
     const second = typeof rest[0] === 'object' ? rest[0] : { offset: rest[0], length: rest[1], position: rest[2] }
     const { offset, length, position } = (second ?? {}) as ReadPlace
@@ -123,7 +123,7 @@ function ofOpenFiles(overlay: Overlay, files: OpenFiles) {
     const from = offset ?? 0
     return files.write(number, bytes.subarray(from, from + (length ?? bytes.length - from)), place(position))
   }
-  /** One after the other, the first at `position`. */
+  /** Turns a call on one buffer into `readv` or `writev`, which handle several buffers in order. */
   const each =
     (call: (number: number, buffer: NodeJS.ArrayBufferView, position: number | null) => number) =>
     (number: number, buffers: readonly NodeJS.ArrayBufferView[], position?: number | null): number => {
@@ -212,7 +212,7 @@ function ofFolders(overlay: Overlay) {
     const above = overlay.kindOf(dirname(path)) === undefined && isRecursive ? mkdir(dirname(path), options) : undefined
     overlay.needFolder(path, 'mkdir')
     overlay.makeDirectory(path)
-    // The first folder that was made.
+    // Like Node, a recursive call returns the first folder that it created.
     return isRecursive ? (above ?? path) : undefined
   }
   const readdir = (
@@ -248,7 +248,7 @@ function ofFolders(overlay: Overlay) {
   return { mkdir, readdir, cp }
 }
 
-function ofFigures(overlay: Overlay, files: OpenFiles) {
+function ofMetadata(overlay: Overlay, files: OpenFiles) {
   const { times, modes } = overlay.notes
   const statsAt = (path: string, kind: 'file' | 'directory', options?: StatOptions) => {
     const size = kind === 'directory' ? 4_096 : (overlay.find(path)?.size ?? overlay.read(path).length)

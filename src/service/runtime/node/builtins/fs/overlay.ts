@@ -1,6 +1,6 @@
 /**
- * The files that a service sees: those of its project as they are on the real disk, and above them what it wrote
- * itself, which is on the simulated disk of its machine. Nothing is ever written to the real disk.
+ * Implements the overlay file system of a simulated service. The lower layer is the real disk, which is only read. The
+ * upper layer is the simulated disk of the service's machine, which receives all writes.
  */
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
@@ -15,11 +15,11 @@ import { fileError } from '../system-error.ts'
 export type Kind = 'file' | 'directory'
 export type PathLike = string | Uint8Array | URL
 
-/** The content of these real folders changes, or belongs to other programs. A service sees its own instead. */
+/** These real folders are hidden from the service, because their content changes or belongs to other programs. */
 const HIDDEN = ['/proc', '/sys', '/dev', '/run', '/tmp', '/var', tmpdir(), ...homeFolders()].map(
   folder => `${withSlashes(folder)}/`,
 )
-/** None in a container whose user is not in the system's list. */
+/** Returns no folder in a container whose user has no entry in the password database. */
 function homeFolders(): string[] {
   try {
     return [homedir()]
@@ -44,7 +44,7 @@ const USUAL = [
 ]
 const DIRECTORIES: ReadonlySet<string> = new Set(USUAL)
 
-/** What the simulated disk does not keep: changes of real files' names, and the figures of `stat`. */
+/** Holds what the simulated disk does not store: deletions of real files, timestamps and permissions. */
 interface Notes {
   /** Real files that the service has removed. */
   readonly removed: Set<string>
@@ -54,7 +54,7 @@ interface Notes {
 
 const notesOf = new WeakMap<Disk, Notes>()
 
-/** The topmost folder with a package.json or a repository: a service may read files of its whole workspace. */
+/** Finds the topmost folder with a package.json or .git, because a service may read its whole workspace. */
 function projectOf(folder: string): string {
   let found = folder
   for (let at = folder; dirname(at) !== at; at = dirname(at))
@@ -71,11 +71,11 @@ export class Overlay {
   private readonly folder: () => string
   private readonly project: string
 
-  /** `folder`: the working directory. */
+  /** @param folder returns the working directory */
   constructor(incarnation: Incarnation, folder: () => string) {
     this.incarnation = incarnation
     this.folder = folder
-    // Machines have disks with all that programs of users need.
+    // The disk of a machine that runs a service is always a full `FileSystem`.
     this.disk = incarnation.env.disk as FileSystem
     let project = projects.get(folder())
     if (project === undefined) projects.set(folder(), (project = projectOf(folder())))
@@ -90,7 +90,7 @@ export class Overlay {
     return this.incarnation.env.wallClock()
   }
 
-  /** The whole path, without links to the folder above. */
+  /** Returns the absolute, normalized path. */
   pathOf(given: PathLike): string {
     this.incarnation.requireAlive()
     if (typeof given === 'string') return resolve(this.folder(), given)
@@ -109,37 +109,36 @@ export class Overlay {
     return real === undefined ? undefined : real.isDirectory() ? 'directory' : 'file'
   }
 
-  /** @throws Error with the code ENOENT */
+  /** Returns the kind of an existing path, and throws ENOENT for a missing path. */
   need(path: string, call: string): Kind {
     const kind = this.kindOf(path)
     if (kind === undefined) throw fileError('ENOENT', call, path)
     return kind
   }
 
-  /** @throws Error when the folder of the path does not exist */
+  /** Throws unless the parent of the path is an existing folder. */
   needFolder(path: string, call: string): void {
     if (this.need(dirname(path), call) !== 'directory') throw fileError('ENOTDIR', call, path)
   }
 
-  /** The file on the simulated disk; undefined: it is only on the real disk. */
+  /** Returns the file on the simulated disk, or undefined if it is not there. */
   find(path: string): File | undefined {
     return this.disk.kindOf(onDisk(path)) === 'file' ? this.disk.open(onDisk(path)) : undefined
   }
 
-  /** The file on the simulated disk, with the content of the real file if there was none yet. */
+  /** Returns the file on the simulated disk for writing. The first call copies the real file, if there is one. */
   own(path: string): File {
     const known = this.find(path)
     if (known !== undefined) return known
     const content = this.kindOf(path) === 'file' ? readForService(path) : undefined
     const file = this.disk.open(onDisk(path))
     if (content !== undefined && content.length > 0) file.append(content)
-    // The file was there before, so a power failure must not take it away.
+    // The real file existed before the trial, so its copy must survive a power failure.
     if (content !== undefined) this.syncNow(path)
     this.touch(path)
     return file
   }
 
-  /** The whole content. */
   read(path: string): Uint8Array {
     const file = this.find(path)
     return file === undefined ? readForService(path) : file.read(0, file.size)
@@ -173,7 +172,7 @@ export class Overlay {
     if (this.isVisible(from) && existsSync(from)) this.notes.removed.add(from)
   }
 
-  /** Brings a real file, or a folder with all that is in it, to the simulated disk. */
+  /** Copies a real file, or a folder with all its content, to the simulated disk. */
   private bring(path: string): void {
     if (this.kindOf(path) === 'file') return void this.own(path)
     this.disk.makeDirectory(onDisk(path))
@@ -189,13 +188,13 @@ export class Overlay {
     return this.isVisible(path) && existsSync(path) ? realpathSync(path) : path
   }
 
-  /** A sync that takes virtual time: of the file, and of the names in its folder. */
+  /** Syncs the file and its directory entry, which takes virtual time. */
   *sync(path: string, file: File | undefined) {
     if (file !== undefined) yield* file.fsync()
     yield* this.disk.syncDirectory(onDisk(file === undefined ? path : dirname(path)))
   }
 
-  /** For calls that return when the disk has written. */
+  /** Syncs without taking virtual time, for synchronous calls such as `fsyncSync`. */
   syncNow(path: string): void {
     this.disk.syncNow(onDisk(path))
     this.disk.syncNow(onDisk(dirname(path)))
@@ -209,5 +208,5 @@ export class Overlay {
   }
 }
 
-/** Paths on simulated disks have no slash in front. */
+/** Paths on a simulated disk have no leading slash. */
 const onDisk = (path: string): string => path.replace(/^\/+/, '')

@@ -1,13 +1,13 @@
 /**
- * What `stat` and `readdir` return for a file. Real files have no times of their own: they differ from machine to
- * machine.
+ * Builds the `Stats` and `Dirent` objects that `stat` and `readdir` return to a simulated service. Real files get a
+ * fixed timestamp, because their true timestamps differ between machines.
  */
 import * as fs from 'node:fs'
 import { dirname } from 'node:path'
 import { mixString } from '../../../../../base/random.ts'
 import type { Kind } from './overlay.ts'
 
-/** Times of files that the service has not written. */
+/** Files that the service has not written get this timestamp. */
 const UNKNOWN = Date.UTC(2020, 0, 1)
 const OWNER = 1_000
 const BLOCK = 4_096

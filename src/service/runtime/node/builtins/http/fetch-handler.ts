@@ -1,6 +1,6 @@
 /**
- * The handler that `fetch` gives its dispatcher. undici, the client behind `fetch`, has two interfaces for it:
- * callbacks up to Node 24, and a controller in Node 26.
+ * Adapts the response handler that `fetch` passes to the simulation's dispatcher (see fetch.ts). undici, the client
+ * behind `fetch`, has two handler interfaces: callbacks up to Node 24, and a controller in Node 26.
  */
 
 export interface Handler {
@@ -34,7 +34,7 @@ export interface ControlledHandler {
   onResponseError(controller: Controller, error: Error): void
 }
 
-/** Either interface as that with callbacks. */
+/** Converts a handler of either interface to the callback interface. */
 export function withCallbacks(handler: Handler | ControlledHandler): Handler {
   if ('onConnect' in handler) return handler
   let abortRequest: ((reason?: Error) => void) | undefined
@@ -76,7 +76,7 @@ export function withCallbacks(handler: Handler | ControlledHandler): Handler {
   }
 }
 
-/** @param raw names and values in turn. A name that occurs several times gets a list. */
+/** Parses alternating header names and values. A repeated name gets a list of values. */
 function fieldsOf(raw: readonly string[]): Fields {
   const fields = new Map<string, string | string[]>()
   for (let i = 0; i < raw.length; i += 2) {

@@ -1,6 +1,6 @@
 /**
- * `fetch` for a service: the function of Node, with its Request, Response and Headers. A dispatcher sends its requests
- * through the simulated `node:http`.
+ * Provides `fetch` to a simulated service. It is Node's real `fetch`, with a dispatcher that sends the requests through
+ * the simulated `node:http`.
  */
 import type { Agent as ClientAgent, ClientRequest, IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
@@ -46,12 +46,12 @@ export function fetchOf(
   return ((input: never, options?: RequestInit) => {
     incarnation.requireAlive()
     const given = options as { readonly dispatcher?: unknown } | undefined
-    // Some libraries set it to undefined.
+    // Some libraries pass `dispatcher: undefined`, which must not select the real network.
     return fetch(input, { ...given, dispatcher: given?.dispatcher ?? dispatcher } as unknown as RequestInit)
   }) as typeof fetch
 }
 
-/** Without compression, because Node would decompress in real time. */
+/** Copies the request headers and turns compression off, because Node would decompress in real time. */
 function headersOf(given: Dispatch['headers']): Record<string, string> {
   const pairs: Record<string, string> = {}
   if (Array.isArray(given)) for (let i = 0; i < given.length; i += 2) pairs[given[i]!] = given[i + 1]!
@@ -60,7 +60,7 @@ function headersOf(given: Dispatch['headers']): Record<string, string> {
   return pairs
 }
 
-/** Between the parts of a form. Node draws its last digits at random. */
+/** Matches the boundary of a multipart form. Node picks its digits at random, so seeded digits replace them. */
 const BOUNDARY = /(boundary=----formdata-undici-0)(\d+)/
 
 function withOwnBoundary(incarnation: Incarnation, headers: Record<string, string>, body: Dispatch['body']) {
@@ -85,7 +85,10 @@ function send(request: ClientRequest, body: Dispatch['body']): void {
       .pipe(request)
 }
 
-/** `node:http` calls it ECONNRESET when the peer closes too early. A real reset names a system call. */
+/**
+ * Converts an early close by the peer to undici's error. `node:http` reports it as ECONNRESET without a system call,
+ * whereas a real reset names one.
+ */
 const asOfUndici = (error: NodeJS.ErrnoException): Error =>
   error.code === 'ECONNRESET' && error.syscall === undefined
     ? Object.assign(new Error('other side closed'), { name: 'SocketError', code: 'UND_ERR_SOCKET' })

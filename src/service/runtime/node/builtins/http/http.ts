@@ -1,6 +1,6 @@
 /**
- * `node:http` and `node:https` for a service: the client and server of Node over sockets of the simulation. Their real
- * clocks are replaced: the Date header, and the interval that looks for slow requests.
+ * Provides `node:http` and `node:https` to a service by running Node's real client and server over simulated sockets.
+ * Their two uses of the real clock are replaced: the Date header, and the periodic check for slow requests.
  */
 import * as realHttp from 'node:http'
 import * as realHttps from 'node:https'
@@ -18,7 +18,7 @@ export interface Connectors {
   readonly secure: Connect
 }
 
-/** `http` or `https`. */
+/** Holds what differs between `http` and `https`. */
 interface Scheme {
   readonly protocol: 'http:' | 'https:'
   readonly defaultPort: number
@@ -30,7 +30,7 @@ type Given = readonly unknown[]
 
 const KEPT_ALIVE = { keepAlive: true, scheduling: 'lifo', timeout: 5_000 } as const
 
-/** `node:http` or `node:https`, with what other parts need of it. */
+/** The exports of `node:http` or `node:https`. Only the members that the harness uses are typed. */
 export interface HttpModule {
   readonly Agent: new (options: realHttp.AgentOptions) => realHttp.Agent
   request(url: URL, options: realHttp.RequestOptions): realHttp.ClientRequest
@@ -50,7 +50,7 @@ export function httpOf(
   const { validateHeaderName, validateHeaderValue } = realHttp
   const createServer = (...given: Given): realHttp.Server => new Server(...(given as []))
   return {
-    // The same objects, because programs assign `globalAgent`.
+    // The client objects are extended rather than copied, so that `request` sees a reassigned `globalAgent`.
     http: Object.assign(clientOf(http), {
       IncomingMessage,
       METHODS,
@@ -68,7 +68,7 @@ export function httpOf(
   }
 }
 
-/** `Agent`, `globalAgent`, `request` and `get`. */
+/** Builds the client half of the module. */
 function clientOf({ protocol, defaultPort, connect, RealAgent }: Scheme) {
   class Agent extends oldStyle(RealAgent) {
     constructor(options?: realHttp.AgentOptions) {
@@ -100,7 +100,7 @@ function clientOf({ protocol, defaultPort, connect, RealAgent }: Scheme) {
   return client
 }
 
-/** Node takes this agent for requests without one. */
+/** Adds the default agent to the arguments of a request. Node uses it if the caller names no agent. */
 function withAgent([input, ...rest]: Given, agent: realHttp.Agent): Given {
   const defaults = { _defaultAgent: agent }
   if (typeof input !== 'string' && !(input instanceof URL)) return [{ ...defaults, ...(input as object) }, ...rest]
@@ -139,7 +139,7 @@ function responseOf(incarnation: Incarnation) {
 const CHECKING = 'http.server.connectionsCheckingInterval'
 const CONNECTIONS = 'http.server.connections'
 
-/** The value that Node keeps under a symbol of its own. */
+/** Reads a property that Node keeps under a private symbol. */
 function internal(server: object, name: string): unknown {
   const key = Object.getOwnPropertySymbols(server).find(({ description }) => description === name)
   return key === undefined ? undefined : Reflect.get(server, key)
@@ -147,7 +147,7 @@ function internal(server: object, name: string): unknown {
 
 type List = () => { readonly socket: object }[]
 
-/** Node closes connections in the order of their addresses in memory. */
+/** Lists connections in the order of acceptance. Node would close them in the order of their memory addresses. */
 function sortConnections(connections: object): void {
   for (const name of ['all', 'idle']) {
     const list = Reflect.get(Object.getPrototypeOf(connections) as object, name) as List
@@ -166,7 +166,7 @@ function serverOf(
       const options = typeof first === 'object' && first !== null ? first : {}
       super({ ServerResponse, ...options }, (typeof first === 'function' ? first : second) as realHttp.RequestListener)
       this.on('listening', () => {
-        // It would run in real time, and keep the server of a dead process.
+        // Node's interval would run in real time, and keep the server of a dead process in memory.
         clearInterval(internal(this, CHECKING) as NodeJS.Timeout | undefined)
         sortConnections(internal(this, CONNECTIONS) as object)
       })

@@ -1,4 +1,7 @@
-/** `headersTimeout` and `requestTimeout` of an HTTP server in virtual time. Node's own check reads the real clock. */
+/**
+ * Enforces `headersTimeout` and `requestTimeout` of a service's HTTP server in virtual time, because Node's check reads
+ * the real clock.
+ */
 import type { IncomingMessage, Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { type Micros, msToUs } from '../../../../../base/time.ts'
@@ -6,7 +9,7 @@ import type { Env } from '../../../../../sim-api/env.ts'
 import type { Timeout, Timers } from '../timers.ts'
 
 interface ParsedSocket extends Socket {
-  /** Null after an upgrade. */
+  /** The parser is null after a protocol upgrade. */
   readonly parser: { readonly incoming: IncomingMessage | null } | null
 }
 

@@ -1,11 +1,11 @@
-/** IP addresses of the simulated network, which knows hosts by their names: each name has an address of its own. */
+/** Maps host names to IP addresses and back. The simulated network uses names, but Node's sockets need addresses. */
 import { isIP } from 'node:net'
 import { mixString } from '../../../../../base/random.ts'
 
 const LOCAL = '127.0.0.1'
 const names = new Map<string, string>()
 
-/** The same in all processes, because clients may keep or send it. */
+/** Derives the address from the name. It is the same in all processes, because clients may store or send it. */
 export function addressOf(name: string): string {
   if (name === 'localhost') return LOCAL
   if (isIP(name) !== 0) return name
@@ -15,5 +15,5 @@ export function addressOf(name: string): string {
   return address
 }
 
-/** The name that has this address; other addresses stand for themselves. */
+/** Returns the host name for an address, or the address itself if no name is known. */
 export const nameOf = (address: string): string => names.get(address) ?? address

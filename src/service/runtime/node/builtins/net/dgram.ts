@@ -1,6 +1,6 @@
 /**
- * `node:dgram` for clients of metrics and logs, such as StatsD and syslog: what they send is lost, as when nobody
- * listens. Nothing ever arrives, so a socket that is meant to receive is refused.
+ * Replaces `node:dgram` for a simulated service, so that clients such as StatsD and syslog work. Datagrams are
+ * discarded, as if nobody listened. None ever arrives, so binding to a fixed port is refused.
  */
 import { EventEmitter } from 'node:events'
 import type { Incarnation } from '../../incarnation.ts'

@@ -1,4 +1,4 @@
-/** `node:dns` for a service: each name has an address. */
+/** Replaces `node:dns` for a simulated service. Every name resolves to an address, without any real query. */
 import * as realDns from 'node:dns'
 import { isIP } from 'node:net'
 import type { Incarnation } from '../../incarnation.ts'
@@ -6,7 +6,7 @@ import { withNamedValues } from '../callable.ts'
 import { systemError } from '../system-error.ts'
 import { addressOf, nameOf } from './addresses.ts'
 
-/** Time that a look-up of a name takes. */
+/** A look-up takes this much virtual time. */
 const LOOKUP_US = 100
 
 type Found = (error: Error | null, address?: unknown, family?: number | string) => void
@@ -20,7 +20,7 @@ const found = (name: string) => ({ address: addressOf(name), family: isIP(name) 
 
 const lookups = new WeakMap<Incarnation, ReturnType<typeof lookupOf>>()
 
-/** `dns.lookup` */
+/** Returns the `dns.lookup` of a process, which its sockets also use. */
 export function lookupFor(incarnation: Incarnation): ReturnType<typeof lookupOf> {
   let lookup = lookups.get(incarnation)
   if (lookup === undefined) lookups.set(incarnation, (lookup = lookupOf(incarnation)))
@@ -39,7 +39,7 @@ function lookupOf(incarnation: Incarnation) {
   })
 }
 
-/** `dns.lookupService` */
+/** Implements `dns.lookupService`. */
 function serviceOf(incarnation: Incarnation) {
   return withNamedValues(realDns.lookupService, (address: string, port: number, done: Found): void =>
     incarnation.later(() => done(null, nameOf(address), `${port}`), LOOKUP_US),
@@ -48,7 +48,7 @@ function serviceOf(incarnation: Incarnation) {
 
 export function dnsOf(incarnation: Incarnation) {
   const lookup = lookupFor(incarnation)
-  /** Records of each kind for a name. Only addresses exist. */
+  /** Answers a DNS query. Only A records exist. */
   const answers = (name: string, kind: string): unknown => {
     if (kind === 'A') return [addressOf(name)]
     throw Object.assign(systemError('ENODATA', `query${kind[0]}${kind.slice(1).toLowerCase()}`, name), {

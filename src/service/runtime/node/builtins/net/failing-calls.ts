@@ -1,7 +1,7 @@
 /**
- * Stands between a socket and its pipe like a proxy, and makes the HTTP calls fail that a fault hits. It works on
- * bytes, so it is the same for all HTTP clients, and for hosts outside and programs of the trial. A call without an
- * effect never arrives whole.
+ * Injects faults into a service's outgoing HTTP calls, as a proxy between the socket and its pipe. It works on bytes,
+ * so it covers every HTTP client, and both external hosts and other programs of the trial. If a call must fail without
+ * an effect, its last bytes never reach the server.
  */
 import { STATUS_CODES } from 'node:http'
 import type { CloseReason } from '../../../../../sim-api/network.ts'
@@ -20,15 +20,15 @@ export class FailingCalls implements Pipe, PipeEnd {
   private readonly end: OwnedEnd
   private readonly inner: Pipe
   private readonly reader = new RequestReader()
-  /** Of the call that waits for its response. */
+  /** The fault of the call that is waiting for its response. */
   private fate: CallFate | undefined = undefined
-  /** What has come for a call whose response is late. */
+  /** The events that are held back while a response is delayed. */
   private held: (() => void)[] | undefined = undefined
-  /** The connection to the server is closed, and the client does not know it. */
+  /** The connection to the server is closed, but the client has not been told. */
   private isCut = false
   private isClosed = false
 
-  /** @param address as the service gave it */
+  /** @param address the host and port that the service asked for, before routing */
   constructor(incarnation: Incarnation, address: Address, end: OwnedEnd, open: (end: OwnedEnd) => Pipe) {
     this.incarnation = incarnation
     this.address = address

@@ -1,13 +1,14 @@
 /**
- * A connection to a broker or database whose messages a fault may delay or drop. It lies behind the taps, so a report
- * shows a held request with the line that has sent it. What a process holds is lost when the process ends.
+ * Wraps a service's connection to a broker or database, so that a fault can delay or drop single messages. Observers
+ * (taps) see a request before it gets here, so a report shows a delayed request with the line that sent it. Delayed
+ * messages are lost when the process ends.
  */
 import type { Micros } from '../../../../../base/time.ts'
 import type { Env } from '../../../../../sim-api/env.ts'
 import type { CloseReason, Connection, Frame } from '../../../../../sim-api/network.ts'
 import type { MessageGate } from '../../../runtime.ts'
 
-/** One direction. While it holds a message, the later ones wait behind it. */
+/** While one message is delayed, later messages in the same direction queue up behind it. */
 interface Direction {
   held: (() => void)[] | undefined
 }
@@ -21,7 +22,7 @@ export class FailingConnection implements Connection {
   private readonly gate: Partial<MessageGate>
   private readonly requests: Direction = { held: undefined }
   private readonly responses: Direction = { held: undefined }
-  /** The owner has closed it, or has learned that it is closed. */
+  /** The service has closed the connection, or has been told that it is closed. */
   private isClosed = false
   private isReset = false
 

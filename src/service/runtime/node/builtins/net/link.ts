@@ -1,10 +1,10 @@
 /**
- * What TCP tells the two ends of a connection between services beside its bytes: how much room the receiver has, and
- * that the connection was reset. Brokers and databases read all that arrives.
+ * Simulates TCP flow control and resets on a connection between two services, by linking its two ends. Connections to
+ * brokers and databases need no link, because those servers read everything that arrives.
  */
 import type { Incarnation } from '../../incarnation.ts'
 
-/** What the buffers of both machines hold together on Linux. */
+/** The send and receive buffers together hold about this much on Linux. */
 const MAX_UNREAD_BYTES = 2 ** 22
 
 export class LinkEnd {
@@ -14,7 +14,7 @@ export class LinkEnd {
   private unread = 0
   private onRoom: (() => void) | undefined = undefined
 
-  /** @returns false if the bytes do not fit. Then `onRoom` is called when they do. */
+  /** Returns false if the buffers are full, and then calls `onRoom` once the peer has read enough. */
   sends(bytes: number, onRoom: () => void): boolean {
     this.unread += bytes
     if (this.peer === undefined || this.unread <= MAX_UNREAD_BYTES) return true
@@ -35,7 +35,7 @@ export class LinkEnd {
   }
 }
 
-/** The first ends of a trial's connections, by their ids, until the second end comes. */
+/** For each trial, this keeps the first end of each connection, by its id, until the second end is linked. */
 const waiting = new WeakMap<object, Map<number, LinkEnd>>()
 
 export function link({ surroundings: { trial } }: Incarnation, connection: number, end: LinkEnd): void {

@@ -1,4 +1,4 @@
-/** `node:net` for a service. */
+/** Assembles `node:net` for a simulated service, from the sockets of socket.ts and the servers of server.ts. */
 import * as realNet from 'node:net'
 import type { Incarnation } from '../../incarnation.ts'
 import type { Timers } from '../timers.ts'
@@ -6,7 +6,7 @@ import { callable, instancesOf, oldStyle } from '../callable.ts'
 import { simulated } from './server.ts'
 import { ServiceSocket } from './socket.ts'
 
-/** A module of Node, with what other parts need of it. */
+/** The exports of `node:net` or `node:tls`. Only the member that the harness uses is typed. */
 export interface NetModule {
   connect(...given: readonly unknown[]): ServiceSocket
   readonly [name: string]: unknown
@@ -19,7 +19,7 @@ export function netOf(incarnation: Incarnation, timers: Timers): NetModule {
     }
   }
   const VisibleSocket = callable(Socket)
-  // Sockets that a server accepts, and those of TLS, are sockets, too.
+  // Accepted sockets and TLS sockets must also pass `instanceof net.Socket`.
   Object.defineProperty(Socket, Symbol.hasInstance, instancesOf(ServiceSocket))
   const Server = simulated(incarnation, timers, oldStyle(realNet.Server))
   Object.defineProperty(Server, Symbol.hasInstance, instancesOf(realNet.Server))

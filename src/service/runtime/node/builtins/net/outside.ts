@@ -1,6 +1,6 @@
 /**
- * The world outside of the trial: every host for which no program stands. It speaks HTTP only, keeps each call for the
- * check of the workload, and answers it.
+ * Simulates all external hosts, which are those that no program of the trial serves. They speak only HTTP. Each request
+ * is reported to the trial, which records it for the checkers and chooses the response.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { Duplex } from 'node:stream'
@@ -10,11 +10,11 @@ import { OTHER_PROTOCOLS } from '../../../routes.ts'
 import type { Address } from '../../../runtime.ts'
 import { storeAt } from '../../../../definition/stores.ts'
 
-/** From the last byte of a request to the first of its response. */
+/** The virtual time between the last byte of a request and the first byte of its response. */
 const ANSWERS_AFTER_US = 5_000
 const CONNECTS_AFTER_US = 1_000
 
-/** `owner`: the socket. */
+/** The service's end of a pipe, with the socket that owns it. */
 export type OwnedEnd = PipeEnd & { readonly owner?: object | undefined }
 
 export function originOf({ host, port }: Address, { owner }: OwnedEnd): string {
@@ -23,7 +23,7 @@ export function originOf({ host, port }: Address, { owner }: OwnedEnd): string {
   return `${scheme}://${host}${port === usual ? '' : `:${port}`}`
 }
 
-/** The end of a connection that the world outside holds. */
+/** The external host's end of a connection. */
 class OutsideEnd extends Duplex {
   readonly incarnation: Incarnation
   readonly address: Address
@@ -56,7 +56,7 @@ class OutsideEnd extends Duplex {
   }
 }
 
-/** Made when a service first calls the outside. It never listens. */
+/** This HTTP server is created on the first external call. It never listens, but is handed its connections. */
 let server: ReturnType<typeof createServer> | undefined
 
 function outsideServer(): ReturnType<typeof createServer> {
@@ -113,7 +113,7 @@ export function connectOutside(incarnation: Incarnation, address: Address, clien
     get isOpen() {
       return !end.destroyed
     },
-    // The outside has what a service wrote, even if its process ends now.
+    // The bytes arrive at once, so the external host has them even if the process ends now.
     write: bytes => void end.push(Buffer.from(bytes)),
     finish: () => void end.push(null),
     close: () => void end.destroy(),

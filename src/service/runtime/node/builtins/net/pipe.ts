@@ -1,6 +1,6 @@
 /**
- * Carries the bytes of a service's socket through the simulation: to a broker as Kafka's requests, to all others as
- * they are.
+ * Carries the bytes of a service's socket through the simulated network. Bytes for a broker are decoded into Kafka
+ * requests, and all other hosts receive them unchanged.
  */
 import type { Micros } from '../../../../../base/time.ts'
 import { type Chunk, chunkFrame, type CloseReason, type Connection } from '../../../../../sim-api/network.ts'
@@ -12,21 +12,21 @@ import { FailingConnection } from './failing-connection.ts'
 
 export interface Pipe {
   readonly isOpen: boolean
-  /** Of the connection, if its other end may be a socket of a service. */
+  /** The id of the connection, if its other end may be a socket of a service. */
   readonly id?: number | undefined
   write(bytes: Uint8Array): void
-  /** Ends this direction. The peer may still send. */
+  /** Half-closes the connection. The peer may still send. */
   finish(): void
   close(): void
-  /** See `Connection`. */
+  /** Turns on TCP keep-alive; see `Connection`. */
   keepAlive?(idleUs: Micros): void
 }
 
-/** The socket's side. */
+/** The socket receives the events of its pipe through this interface. */
 export interface PipeEnd {
   opened(): void
   received(bytes: Uint8Array): void
-  /** The peer has ended its direction. */
+  /** The peer has half-closed the connection. */
   finished(): void
   /** The connection is gone. */
   ended(reason: CloseReason): void
@@ -37,7 +37,7 @@ export function openPipe(incarnation: Incarnation, { host, port }: Address, end:
   const tap = surroundings.followBroker(host, port)
   const gate = surroundings.gate?.({ host, port })
   const direct = env.network.connect(host, port)
-  // The tap of a broker injects its errors, so the gate must see a request before the tap does.
+  // The tap (observer) of a broker connection injects errors, so the gate must see a request before the tap does.
   const behindTap = tap === undefined ? gate : gate && { response: gate.response }
   const connection = behindTap === undefined ? direct : new FailingConnection(env, direct, behindTap)
   if (tap === undefined) return new ChunkPipe(connection, end, surroundings.followBytes?.({ host, port }))
@@ -50,7 +50,7 @@ export function openPipe(incarnation: Incarnation, { host, port }: Address, end:
     socket: {
       opened: () => end.opened(),
       write: bytes => end.received(bytes),
-      // Without a reason of the network, the broker's end refused a request that it could not read.
+      // Any reason that is not the network's means that the broker could not read a request.
       end: reason => end.ended(isCloseReason(reason) ? reason : 'closed-by-peer'),
     },
   })
@@ -79,7 +79,7 @@ export function openPipe(incarnation: Incarnation, { host, port }: Address, end:
   }
 }
 
-/** Lets a service log in to a broker under any name. */
+/** Accepts a SASL login to a broker under any user name. */
 const authenticationOf = ({ env, surroundings }: Incarnation, end: PipeEnd, hangUp: () => void): Authentication =>
   new Authentication({
     users: undefined,
@@ -92,7 +92,7 @@ const authenticationOf = ({ env, surroundings }: Incarnation, end: PipeEnd, hang
     },
   })
 
-/** Bytes as they are. A piece without bytes ends its direction; the side that gets the second end closes. */
+/** Carries raw bytes. An empty chunk acts as TCP's FIN, and the connection closes when both sides have finished. */
 export class ChunkPipe implements Pipe {
   private readonly connection: Connection
   private readonly tap: ByteTap | undefined

@@ -1,4 +1,4 @@
-/** `net.Server` for a service: the class of Node, listening on a port of its simulated machine. */
+/** Makes Node's real `net.Server` and its subclasses listen on a port of the service's simulated machine. */
 import { Server as HttpServer } from 'node:http'
 import * as net from 'node:net'
 import type { Connection } from '../../../../../sim-api/network.ts'
@@ -11,20 +11,20 @@ import { ServiceSocket } from './socket.ts'
 import { TcpHandle } from './tcp-handle.ts'
 
 const FIRST_FREE_PORT = 49_152
-/** Ports in use, and the next free one. */
+/** For each process, the ports in use and the next port to assign. */
 const ports = new WeakMap<Incarnation, { readonly used: Set<number>; next: number }>()
 
-/** In which order servers accepted their sockets. */
+/** Numbers the sockets in the order in which servers accepted them. */
 const places = new WeakMap<object, number>()
 let accepted = 0
 
 export const inOrderOfAccept = (one: object, other: object): number => (places.get(one) ?? 0) - (places.get(other) ?? 0)
 
-/** What a server of Node has in place of a listening socket. */
+/** Replaces the libuv handle through which a server of Node listens. */
 class ListenHandle {
   private readonly incarnation: Incarnation
   private port: number
-  /** What the program gave. Every server listens on all addresses of its machine. */
+  /** The address is only reported back to the program. Every server listens on all addresses of its machine. */
   private readonly address: string
   private readonly accept: (connection: Connection, port: number) => void
   private readonly isHttp: boolean
@@ -113,12 +113,12 @@ export function simulated<T extends AnyServer>(incarnation: Incarnation, timers:
         net as unknown as { _normalizeArgs(given: readonly unknown[]): [net.ListenOptions, unknown] }
       )._normalizeArgs(given)
       if (options.path !== undefined) refuse(incarnation, `the Unix socket ${options.path}`, 'listen on a port')
-      // Node would look the name of the host up.
+      // The host is left out, because Node would resolve it with real DNS.
       const { host, ...rest } = options
       if (host !== undefined) hosts.set(this, host === 'localhost' ? '127.0.0.1' : host)
       return prototype.listen.call(this, { ...rest, port: options.port ?? 0, exclusive: true }, done as () => void)
     },
-    /** Node calls it to get a socket that listens, and then to use it. */
+    /** Node calls this method to create the listening handle, unless the server already has one. */
     _listen2(this: ServerInternals, address: string | null, port: number, ...rest: readonly unknown[]): void {
       this._handle = new ListenHandle(
         incarnation,

@@ -1,4 +1,4 @@
-/** Adds latency to a connection with a database or a host outside. The bytes of each direction keep their order. */
+/** Adds latency to a service's connection to a database or external host. Bytes keep their order. */
 import type { Micros } from '../../../../../base/time.ts'
 import type { Env } from '../../../../../sim-api/env.ts'
 import type { Delays } from '../../../runtime.ts'
@@ -14,7 +14,7 @@ class Direction {
     this.env = env
   }
 
-  /** Undefined: nothing is on its way. */
+  /** The time at which the oldest undelivered data was sent, or undefined if there is none. */
   get heldSince(): Micros | undefined {
     return this.held[0]?.since
   }
@@ -33,7 +33,10 @@ class Direction {
   }
 }
 
-/** @param isOutside false: the network delays the requests, and a trace must see each at the line that sends it */
+/**
+ * Wraps the pipe that `open` creates. Requests are delayed here only for an external host. Otherwise the network delays
+ * them, because a trace must see each request at the line that sends it.
+ */
 export function slowPipe(
   incarnation: Incarnation,
   { delays, isOutside }: { readonly delays: Delays; readonly isOutside: boolean },
@@ -69,7 +72,7 @@ export function slowPipe(
     },
     write(bytes) {
       hasResponse = false
-      // The service may use its buffer again.
+      // The bytes are copied, because the service may reuse its buffer during the delay.
       const copy = isOutside ? new Uint8Array(bytes) : bytes
       send(() => void (inner.isOpen && inner.write(copy)))
     },

@@ -1,4 +1,4 @@
-/** `net.Socket` for a service: the class of Node, over a connection of the simulation. */
+/** Provides `net.Socket` to a service: a subclass of Node's real socket that uses a simulated connection. */
 import * as net from 'node:net'
 import type { Incarnation } from '../../incarnation.ts'
 import { SimulatedSocket } from '../../thread.ts'
@@ -7,7 +7,7 @@ import type { Timeout, Timers } from '../timers.ts'
 import { lookupFor } from './dns.ts'
 import { TcpHandle } from './tcp-handle.ts'
 
-/** Node 22 has other defaults than Node 20, and its services would write in other pieces. */
+/** The value is fixed, because the defaults of Node 20 and 22 differ, which would change how writes are split. */
 const HIGH_WATER_MARK = 2 ** 16
 
 type Done = (error?: Error | null) => void
@@ -17,7 +17,7 @@ interface Piece {
   readonly encoding: BufferEncoding
 }
 
-/** Parts of `net.Socket` that its type does not show. */
+/** These members of `net.Socket` are missing from its public type. */
 interface Internals {
   new (options: object): net.Socket
   readonly prototype: {
@@ -72,7 +72,7 @@ export class ServiceSocket extends SimulatedSocket {
     return handle
   }
 
-  /** The handle gives what arrives to this socket. */
+  /** Makes the handle deliver incoming data to this socket. */
   own(handle: TcpHandle): void {
     Reflect.set(handle, ownerSymbol(), this)
     handle.owner = this
@@ -83,7 +83,7 @@ export class ServiceSocket extends SimulatedSocket {
     const normalized = (
       net as unknown as { _normalizeArgs(given: readonly unknown[]): [object, unknown] }
     )._normalizeArgs(Array.isArray(given[0]) ? (given[0] as unknown[]) : given)
-    // Without one, Node would ask the real network. Some clients set it to undefined.
+    // Without a `lookup` function Node would use real DNS. Some clients set the option to undefined.
     normalized[0] = { ...normalized[0], lookup: Reflect.get(normalized[0], 'lookup') ?? lookupFor(this.incarnation) }
     this.isConnecting = true
     try {
@@ -94,7 +94,7 @@ export class ServiceSocket extends SimulatedSocket {
     }
   }
 
-  /** Node calls it for `_write` and `_writev`. */
+  /** Node calls this method for both `_write` and `_writev`. */
   _writeGeneric(isMany: boolean, data: unknown, encoding: BufferEncoding, done: Done): void {
     const handle = this._handle
     if (this.connecting || handle === null)
@@ -111,7 +111,7 @@ export class ServiceSocket extends SimulatedSocket {
     super._destroy(error, done)
   }
 
-  /** Emits `timeout` when nothing has passed for so long; 0: never. */
+  /** Emits `timeout` after `ms` of virtual time without traffic. Zero turns the timeout off. */
   override setTimeout(ms: number, listener?: () => void): this {
     if (this.destroyed) return this
     Object.assign(this, { timeout: ms })

@@ -1,6 +1,6 @@
 /**
- * What Node's own `net.Socket` has in place of a socket of the operating system: an object with the methods of libuv's
- * TCP handles. Its bytes travel through the simulation. So the order of a socket's events is that of Node itself.
+ * Replaces the libuv TCP handle underneath a service's `net.Socket`, and sends its bytes through the simulated network.
+ * The socket above it is Node's real code, so its events come in the same order as in production.
  */
 import { executionAsyncId } from 'node:async_hooks'
 import type { Socket } from 'node:net'
@@ -21,14 +21,14 @@ interface Request {
   oncomplete(status: number, handle?: TcpHandle, request?: Request, readable?: boolean, writable?: boolean): void
 }
 
-/** `net.Socket`, with the method by which it learns that bytes have passed. */
+/** A `net.Socket` with the private method that restarts its idle timeout. */
 interface ActiveSocket extends Socket {
   _unrefTimer(): void
 }
 
 type Done = (error?: Error | null) => void
 
-/** As Node reports a connect that failed, and a connection that broke. */
+/** For each reason, Node's error code while connecting, and its error code on an established connection. */
 const CODES = {
   refused: ['ECONNREFUSED', 'ECONNRESET'],
   reset: ['ECONNREFUSED', 'ECONNRESET'],
@@ -36,10 +36,10 @@ const CODES = {
   'closed-by-peer': ['ECONNRESET', ''],
 } as const satisfies Record<CloseReason, readonly [string, string]>
 
-/** What one read of libuv returns at most. */
+/** One read of libuv returns at most this many bytes. */
 const MAX_READ_BYTES = 2 ** 16
 
-/** Follows from what the peer did, in order. undefined: the peer has ended its direction. */
+/** A piece of incoming data, or undefined when the peer has half-closed the connection. */
 type Arrived = Uint8Array | undefined
 
 export class TcpHandle implements PipeEnd {
@@ -47,13 +47,13 @@ export class TcpHandle implements PipeEnd {
   bytesRead = 0
   bytesWritten = 0
   onread: unknown = undefined
-  /** The socket that gets what arrives; see `TLSSocket` for how it changes. */
+  /** The socket that receives incoming data. A `TLSSocket` takes over when the connection is upgraded. */
   owner: ActiveSocket | undefined = undefined
   local: Address
   peer: Address | undefined = undefined
   readonly link = new LinkEnd()
   private readonly incarnation: Incarnation
-  /** Of the write that waits for room at the peer. */
+  /** The callback of a write that waits for the peer to read. */
   private blocked: Done | undefined = undefined
   private pipe: Pipe | undefined = undefined
   private connecting: Request | undefined = undefined
@@ -61,7 +61,7 @@ export class TcpHandle implements PipeEnd {
   private greets: ((greeting: Uint8Array) => void) | undefined = undefined
   private isClosed = false
   private hasEnded = false
-  /** The peer is gone: the next write is lost, and all later writes fail. */
+  /** Counts writes after the peer has gone. As with real TCP, the first is lost silently and later ones fail. */
   private writesAfterEnd = 0
   private readonly arrived: Arrived[] = []
   private readonly run: (code: () => void) => void
@@ -72,7 +72,7 @@ export class TcpHandle implements PipeEnd {
     this.run = incarnation.inContext((code: () => void) => code())
   }
 
-  /** The end of a connection that a server has accepted. */
+  /** Makes this handle the server's end of an accepted connection. */
   accept(connection: Connection, port: number): void {
     this.local = { host: this.incarnation.env.node, port }
     this.peer = { host: connection.peer, port: ephemeralPort(connection.id) }
@@ -82,7 +82,7 @@ export class TcpHandle implements PipeEnd {
   }
 
   connect(request: Request, address: string, port?: number): number {
-    // Sockets of Unix have a path, and no port.
+    // A Unix socket has a path and no port. None exists in the simulation.
     if (port === undefined) return errnoOf('ENOENT')
     const { incarnation } = this
     this.connecting = request
@@ -154,7 +154,7 @@ export class TcpHandle implements PipeEnd {
     return 0
   }
 
-  /** Ends this direction. Node's `end` and `finish` follow from the response. */
+  /** Half-closes the connection. Node emits `finish` when the request completes. */
   shutdown(request: Request): number {
     this.pipe?.finish()
     this.incarnation.later(() => request.oncomplete(0))
@@ -178,7 +178,7 @@ export class TcpHandle implements PipeEnd {
   }
 
   close(done?: () => void): void {
-    // After STARTTLS two sockets have this handle, and each waits for its end.
+    // After STARTTLS two sockets share this handle, and each waits for its callback.
     if (this.isClosed) return done && this.incarnation.later(done)
     this.isClosed = true
     this.connecting = undefined
@@ -218,7 +218,7 @@ export class TcpHandle implements PipeEnd {
     return 0
   }
 
-  /** For hooks of Node, which then see the code that runs. */
+  /** Node's async hooks need an id, and get that of the running code. */
   getAsyncId(): number {
     return executionAsyncId()
   }
@@ -243,7 +243,7 @@ export class TcpHandle implements PipeEnd {
     this.deliver()
   }
 
-  /** One piece in each event: code that awaits it goes on before the next piece comes. */
+  /** Delivers one piece per event, so that code that awaits a piece continues before the next arrives. */
   private deliver(): void {
     if (!this.reading || this.isClosed || this.arrived.length === 0) return
     const next = this.arrived.shift()
@@ -251,7 +251,7 @@ export class TcpHandle implements PipeEnd {
     if (this.arrived.length > 0) this.incarnation.env.timer(0, () => this.deliver())
   }
 
-  /** As `onStreamRead` of Node does. */
+  /** Pushes data into the socket, as Node's `onStreamRead` does. */
   private pass(bytes: Arrived): void {
     const { owner } = this
     if (owner === undefined || owner.destroyed) return
@@ -274,5 +274,5 @@ export class TcpHandle implements PipeEnd {
 const FIRST_EPHEMERAL_PORT = 32_768
 const EPHEMERAL_PORTS = 28_000
 
-/** Clients have a port of their own for each connection. */
+/** Gives each connection a client port that is derived from its id. */
 const ephemeralPort = (id: number): number => FIRST_EPHEMERAL_PORT + (id % EPHEMERAL_PORTS)

@@ -1,6 +1,6 @@
 /**
- * `node:tls` for a service. No stranger can listen inside the simulation, so connections carry plain bytes; their
- * sockets look encrypted and authorized.
+ * Replaces `node:tls` for a simulated service. Nothing is encrypted, because the bytes never leave the simulation, but
+ * the sockets report that they are encrypted and authorized.
  */
 import * as net from 'node:net'
 import * as realTls from 'node:tls'
@@ -19,7 +19,7 @@ interface ConnectOptions extends net.TcpSocketConnectOpts {
   readonly timeout?: number
 }
 
-/** What a client sees of the certificate of its server. */
+/** Makes up the server certificate that a client sees. */
 const certificateOf = (name: string) => ({
   subject: { CN: name },
   issuer: { CN: 'simulated' },
@@ -46,7 +46,7 @@ function socketClassOf(incarnation: Incarnation, timers: Timers): TLSSocketClass
       this.servername = servername ?? false
       const handle = inner?._handle
       if (handle === undefined || handle === null) return
-      // From now on this socket gets what arrives, as after STARTTLS.
+      // This socket takes over the connection of the inner socket, as after STARTTLS.
       this.own(handle)
       this._handle = handle
       Object.assign(this, { connecting: inner!.connecting })
