@@ -1,4 +1,7 @@
-/** Leads from a position in the code that runs for a module back to its source. */
+/**
+ * Maps a position in the code that runs for a service's module back to its source, for stack traces and coverage. It
+ * undoes three changes: added coverage counters, module conversion, and TypeScript compilation.
+ */
 import { readFileSync } from 'node:fs'
 import { SourceMap } from 'node:module'
 import { decodeLeniently } from '../../../../base/file-text.ts'
@@ -6,7 +9,7 @@ import { eachChild, isFunction, type Node, offsetBeforeEdits, parseLeniently, ty
 import type { Transformed } from './typescript/transform.ts'
 import { lineStarts } from './source-lines.ts'
 
-/** Both count from 1. */
+/** Lines and columns count from 1. */
 export interface SourcePlace {
   readonly line: number
   readonly column: number
@@ -31,7 +34,7 @@ export class CodeMap {
     this.transformed = transformed
   }
 
-  /** Lets `count` add counters to the script. All later positions are positions in its result. */
+  /** Calls `count` to add coverage counters to the script. Later look-ups take positions in the resulting text. */
   counting<T extends { readonly shifts: Shifts } | undefined>(
     script: string,
     count: (lineAt: (position: number) => number) => T,
@@ -43,7 +46,7 @@ export class CodeMap {
     return counted
   }
 
-  /** Undefined: the code has the lines of the source. */
+  /** Returns the place in the source, or undefined if the running code needs no mapping. */
   placeOf(position: number): SourcePlace | undefined {
     if (this.transformed === undefined)
       return this.counters && placeIn(this.counters.starts, this.withoutCounters(position))
@@ -61,7 +64,7 @@ export class CodeMap {
     return this.places.get(position)
   }
 
-  /** Whether the function that runs there catches what is thrown: by `try`, or by `catch` of a promise. */
+  /** Tells whether the enclosing function catches an error thrown at this position, with `try` or `.catch`. */
   catchesAt(position: number): boolean {
     this.guarded ??= new Map()
     if (!this.guarded.has(position)) {

@@ -1,10 +1,10 @@
 /**
- * Spares an incarnation the work that some packages do when they load, where the service cannot tell the difference.
- * For MongoDB's driver that is much of its start.
+ * Speeds up the start of a simulated service by skipping work that some packages do on loading, where the service
+ * cannot tell the difference. This work is much of the start-up time of MongoDB's driver.
  */
 import { withSlashes } from '../../../../base/native-path.ts'
 
-/** Pure functions that unpack tables of Unicode and are seldom called, with the packages that only call them. */
+/** These packages unpack Unicode tables on loading but are seldom used. Each may load lazily for the given file. */
 const TABLES: ReadonlyMap<string, RegExp> = new Map([
   ['tr46', /\/node_modules\/whatwg-url\/lib\/url-state-machine\.js$/],
   ['@mongodb-js/saslprep', /\/node_modules\/mongodb\/lib\/cmap\/auth\/scram\.js$/],
@@ -12,21 +12,21 @@ const TABLES: ReadonlyMap<string, RegExp> = new Map([
 
 export const loadsLazily = (id: string, from: string): boolean => TABLES.get(id)?.test(withSlashes(from)) === true
 
-/** Exports that load when the first of them is read. */
+/** Returns exports that load their module on the first property read. */
 export function lazyExports(load: () => unknown): object {
   let loaded: unknown
   return new Proxy({}, { get: (_, name): unknown => Reflect.get((loaded ??= load()) as object, name) })
 }
 
 const BSON = /\/node_modules\/bson\/lib\/bson\.cjs$/
-/** The module that exports `scratchBuffer`. */
+/** The name of the virtual module that exports `scratchBuffer`. */
 export const SCRATCH_MODULE = 'kafka-trial:scratch'
 let scratch = Buffer.alloc(0)
 
 export const scratchBuffer = (size: number): Buffer =>
   scratch.length === size ? scratch : (scratch = Buffer.alloc(size))
 
-/** `bson` serializes into 17 MiB and copies the result out in the same call, so all incarnations can share them. */
+/** Makes all processes share the 17 MiB buffer of `bson`, which copies each result out within the same call. */
 export function withSharedScratch(file: string, source: string): string {
   if (!BSON.test(withSlashes(file))) return source
   return source.replace(/(?<=^let buffer = )ByteUtils\.allocate(?=\(MAXSIZE\);)/m, `require('${SCRATCH_MODULE}')`)

@@ -1,17 +1,17 @@
 /**
- * Makes a bare name such as `fetch` refer to the global object of its service. The code runs inside a `with`
- * statement for that object. V8 cannot optimize such lookups, so the globals that the code only reads are also
- * variables around it, which are updated whenever the service changes one of them.
+ * Makes a bare name such as `fetch` refer to the global object of the simulated service, not that of the harness. The
+ * service's code runs inside a `with` statement for that object. V8 cannot optimize such lookups, so globals that the
+ * code only reads are also copied into local variables, which are updated when a global changes.
  */
 export type Scope = Record<PropertyKey, unknown>
 
 /** The name of the `GlobalBindings` in compiled code. */
 export const BINDINGS = '$trialGlobals'
 
-/** Follows a name that may be assigned, alone or in a pattern. A wrong match costs only speed. */
+/** Matches the text after a name that is assigned, directly or by destructuring. A false match costs only speed. */
 const ASSIGNMENT = /(?:\s*(?:\|\||&&|\?\?)?|[\w\s,:]{0,200}[}\]]\s*)=(?![=>])/y
 
-/** The globals that may be kept in variables. They are the same for all processes, which share compiled code. */
+/** Lists the globals that may be copied into variables. All processes share the list, as they share compiled code. */
 export class GlobalNames {
   private readonly pattern: RegExp
 
@@ -20,7 +20,7 @@ export class GlobalNames {
   }
 
   /**
-   * The text around an expression, without a line break. The whole is the body of a `CodeWithGlobals`.
+   * Returns the single-line text before and after an expression that makes it the body of a `CodeWithGlobals`.
    * @param code is searched and not parsed, because parsing all packages of a service would take seconds
    * @param parameters further names that the expression sees
    */
@@ -45,12 +45,12 @@ export type CodeWithGlobals = (bindings: GlobalBindings) => (...given: readonly 
 
 /** The globals of one process. */
 export class GlobalBindings {
-  /** What the service knows as `globalThis`. */
+  /** The service sees this object as `globalThis`. */
   readonly scope: Scope
   /** The object of the `with` statement. */
   readonly lookup: object
   private readonly initialNames: ReadonlySet<PropertyKey>
-  /** What variables get. It holds the result of a service's getter, which must not run again for each module. */
+  /** The values for the local variables. It caches the result of a getter, which must not run for each module. */
   private readonly values: Scope
   private readonly followers: ((values: Scope) => void)[] = []
 

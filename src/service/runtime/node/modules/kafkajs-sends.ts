@@ -1,14 +1,14 @@
 /**
- * Observes a `send()` of kafkajs that resolves without some of its records. On the wire this looks like an error that
- * the service has swallowed, so only the library can show it. Calls are added to its source, because a wrapper around
- * its promise would change the stacks of errors and the order of promise jobs.
+ * Detects when a `send()` of kafkajs resolves although some of its records were never acknowledged. On the wire this
+ * looks like an error that the service swallowed, so only the library can show the difference. Hooks are patched into
+ * its source, because wrapping its promise would change stack traces and the order of promise jobs.
  */
 import { withSlashes } from '../../../../base/native-path.ts'
 import type { Env } from '../../../../sim-api/env.ts'
 import { possibleIdsOf } from '../../../traces.ts'
 import type { Packages } from './module-packages.ts'
 
-/** The module that exports the `KafkajsSends` of a process. */
+/** The name of the virtual module that exports the `KafkajsSends` of a process. */
 export const SENDS_MODULE = 'kafka-trial:sends'
 
 const FILE = /\/node_modules\/kafkajs\/src\/producer\/sendMessages\.js$/
@@ -17,7 +17,7 @@ const ACKNOWLEDGED = 'responsePerBroker.set(broker, formattedResponse)'
 const RESOLVES = 'await Promise.all(requests)'
 const PARAMETER = 'topicMessages }) =>'
 
-/** A version with other code stays as it is. */
+/** Patches kafkajs's sendMessages.js. A version that lacks the expected lines is left unchanged. */
 export function withObservedSends(file: string, source: string, packages: Packages): string {
   if (
     !FILE.test(withSlashes(file)) ||
@@ -42,7 +42,7 @@ interface Messages {
   readonly messages: readonly Message[]
 }
 
-/** kafkajs makes this array anew for each call, and keeps it for the retries. */
+/** kafkajs creates this array once per call and keeps it across retries, so it identifies the call. */
 type Send = readonly (Messages & { readonly topic: string })[]
 type Request = readonly { readonly topic: string; readonly partitions: readonly Messages[] }[]
 

@@ -1,14 +1,14 @@
 /**
- * Converts an ES module into the body of a function, since Node can load each ES module only once: into a generator
- * that `module-graph.ts` links, or into CommonJS as `tsc` does. The text keeps its lines. Imported names become
- * properties of the modules that they come from, so they stay live in cycles, too. (The module runner transform of oxc
- * awaits each import, so `require` could not load its result.)
+ * Converts an ES module of a service into a function body, because Node evaluates an ES module only once, and each
+ * restart of the service must run it again. The result is either a generator that module-graph.ts links, or CommonJS
+ * like that of `tsc`. Line numbers are kept. Imported names become property reads, so they stay live in cycles. (The
+ * module runner transform of oxc does not fit: it awaits each import, so `require` could not load its result.)
  */
 import { declaredNames, hoistedNames, walkScopes } from './module-scopes.ts'
 import { Edits, isFunction, nameOf, type Node, type NodeOf, parse, type Shifts } from './module-syntax.ts'
 
 export interface Edited {
-  /** Comes before the text, on its first line. */
+  /** This code goes before the text, on its first line. */
   readonly prologue: string
   readonly text: string
   readonly shifts: Shifts
@@ -17,21 +17,21 @@ export interface Edited {
 export interface Converted extends Edited {
   /** The text is CommonJS, which finds `CompiledModule` under the name `COMPILED`. */
   readonly isCompiled: boolean
-  /** Modules that the module imports, in order. */
+  /** The specifiers of the imported modules, in order. */
   readonly requests: readonly string[]
-  /** Names that it imports from each of them. */
+  /** The names imported from each module in `requests`. */
   readonly names: readonly (readonly string[])[]
   /** Exported names whose values may change after the module has run. */
   readonly changing: readonly string[]
-  /** Exported names that come from other modules: the index of the module, and the name there. */
+  /** For each re-exported name, the index of its module in `requests` and its name in that module. */
   readonly passed: Readonly<Record<string, readonly [number, string]>>
-  /** Indexes of modules whose names it exports, too: `export * from`. */
+  /** The indexes in `requests` of the modules named by `export * from`. */
   readonly stars: readonly number[]
-  /** It has `for await` outside of functions. A simple `await` there is a `yield` of the generator. */
+  /** The module has a top-level `for await`. Otherwise each top-level `await` becomes a `yield`. */
   readonly isAsync: boolean
 }
 
-/** Names in converted text. */
+/** Converted code uses these identifiers. */
 export const IMPORT = '$trialImport'
 export const META = '$trialMeta'
 export const EXPORT = '$trialExport'
@@ -42,20 +42,20 @@ const DEFAULT = '$trialDefault'
 const MAY_IMPORT = /\bimport\s*(?:\(|\/[*/])/
 const MAY_EVAL = /(?<![.$'"`-])\beval\s*(?:[(),;?}\]]|$)/m
 
-/** Whether a script may contain `import()`, or `eval`, whose code may. */
+/** Tells whether a script may contain `import()`, or an `eval` whose code may contain it. */
 export const needsConversion = (source: string): boolean => MAY_IMPORT.test(source) || MAY_EVAL.test(source)
 
 export function convertScript(file: string, source: string): Edited {
   const edits = new Edits(source)
   const parsed = parse(file, source, { lang: 'js', sourceType: 'commonjs' })
   for (const { start } of parsed.module.dynamicImports) edits.replace(start, start + 'import'.length, IMPORT)
-  // Only this needs the tree, which takes most of the time.
+  // Only `eval` needs the syntax tree, which is the slow part of parsing.
   if (MAY_EVAL.test(source))
     walkScopes(parsed.program, new Set(['eval']), { reference: (node, above) => convertEval(edits, node, above) })
   return { prologue: '', ...edits.applied() }
 }
 
-/** What a script adds to the global object. */
+/** Returns the names that a script would add to the global object. */
 export function globalsDeclaredIn(file: string, source: string): string[] {
   const { program } = parse(file, source, { lang: 'js', sourceType: 'commonjs' })
   const functions = program.body.filter(isFunction).flatMap(declaredNames)
@@ -68,12 +68,12 @@ function convertEval(edits: Edits, node: Node, above: readonly Node[]): void {
   const [code] = parent.type === 'CallExpression' && parent.callee === node ? parent.arguments : []
   if (code === undefined || code.type === 'SpreadElement')
     return edits.replace(node.start, node.end, `${isShorthand(parent) ? 'eval:' : ''}${IMPORT}.eval`)
-  // A direct call must stay one, because its code sees the variables around it.
+  // A direct `eval` must stay direct, because its code sees the variables around it.
   edits.insert(code.start, `${IMPORT}.code((`)
   edits.insert(code.end, '))')
 }
 
-/** @param compiles into CommonJS, unless the module has `import.meta`, or `await` outside of functions */
+/** With `compiles`, the result is CommonJS unless the module uses `import.meta` or top-level `await`. */
 export const convertModule = (file: string, source: string, compiles = false): Converted =>
   new Conversion(file, source, compiles).converted()
 
@@ -93,11 +93,11 @@ class Conversion {
   private readonly requests: string[] = []
   private readonly names: Set<string>[] = []
   private readonly stars: number[] = []
-  /** Exported name -> expression. */
+  /** Maps each exported name to the expression that gives its value. */
   private readonly exported = new Map<string, string>()
-  /** By their local names. */
+  /** Maps the local name of each import to its origin. */
   private readonly imported = new Map<string, Imported>()
-  /** Names that functions assign. The module itself assigns before others see the value. */
+  /** Names assigned inside functions. Top-level assignments are over before importers see the value. */
   private readonly assigned = new Set<string>()
   private readonly passed: Record<string, readonly [number, string]> = {}
   private readonly isCompiled: boolean
@@ -129,7 +129,7 @@ class Conversion {
   converted(): Converted {
     const { exported, isCompiled, requests, passed, stars, isAsync } = this
     const getters = [...exported].map(([name, expression]) => `${JSON.stringify(name)}:()=>${expression}`).join(',')
-    // Modules in CommonJS give their exports when they have run.
+    // The imports arrive through `yield`, because a CommonJS module has exports only after it has run.
     const modules = requests.map((_, index) => moduleName(index))
     const begin = isCompiled ? '' : modules.length === 0 ? 'yield;' : `[${modules.join(',')}]=yield;`
     return {
@@ -159,7 +159,7 @@ class Conversion {
     this.imported.set(local.name, { index, name: type === 'ImportNamespaceSpecifier' ? undefined : name })
   }
 
-  /** The expression for a name of another module. */
+  /** Returns the expression that reads an imported name. */
   private of({ index, name }: Imported): string {
     const module = moduleName(index)
     if (name === undefined) return this.isCompiled ? `${module}Whole` : module
@@ -179,7 +179,7 @@ class Conversion {
     }
   }
 
-  /** CommonJS loads a module where its name stands, so that code before it runs first. */
+  /** Replaces the declaration. CommonJS requires the module at that very place, so earlier code runs first. */
   private load(node: NodeOf<'ImportDeclaration' | 'ExportNamedDeclaration' | 'ExportAllDeclaration'>): void {
     if (!this.isCompiled || node.source === null) return this.edits.replace(node.start, node.end, ';')
     const module = moduleName(this.request(node.source))
@@ -216,7 +216,7 @@ class Conversion {
     this.exported.set('default', id?.name ?? DEFAULT)
     if (id) return edits.replace(start, declaration.start, '')
     if (type === 'FunctionDeclaration') {
-      // It is hoisted, so it must stay a declaration.
+      // A function declaration is hoisted, so it must stay a declaration.
       edits.replace(start, declaration.start, '')
       const [head] = /^(?:async\s+)?function\s*\*?/.exec(source.slice(declaration.start))!
       edits.insert(declaration.start + head.length, ` ${DEFAULT}`)
@@ -228,7 +228,7 @@ class Conversion {
     edits.insert(source[end - 1] === ';' ? end - 1 : end, '}.default;')
   }
 
-  /** The expression depends on the kind of the module, which is known after the walk. */
+  /** Defers the rewriting of a reference, because the output format is known only after the whole walk. */
   private referring(node: NodeOf<'Identifier'>, above: readonly Node[]): () => void {
     const parent = above.at(-1)!
     const isCalled =
@@ -244,7 +244,7 @@ class Conversion {
   }
 }
 
-/** `import()`, `import.meta`, and `await` outside of functions. */
+/** Finds and rewrites `import()`, `import.meta` and top-level `await`. */
 class SpecialSyntax {
   hasForAwait = false
   private hasMeta = false

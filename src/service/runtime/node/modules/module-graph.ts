@@ -1,6 +1,7 @@
 /**
- * Links and runs the ES modules of one incarnation of a service, in the order that the language prescribes: all modules
- * that a module imports run before it, and it waits for those with `await` outside of functions.
+ * Links and evaluates the ES modules of one process of a simulated service, after module-convert.ts has turned them
+ * into generators. The order is that of the language: a module runs after all its imports, and waits for those with
+ * top-level `await`.
  */
 import { dirname } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -9,7 +10,7 @@ import type { Kind } from './module-packages.ts'
 import type { ModuleCode } from './module-source.ts'
 import { orUndefined } from './typescript/compiled-module.ts'
 
-/** A module of CommonJS, of Node, or JSON: has its exports only when it has run. */
+/** A CommonJS, built-in or JSON module, whose exports are known only after it has run. */
 export interface OtherModule {
   readonly exports: () => unknown
 }
@@ -20,24 +21,24 @@ export interface EsModule {
   readonly file: string
   readonly code: ModuleCode
   readonly namespace: Namespace
-  /** Own names, and those of `export * from`. */
+  /** The getters of all exported names, including those from `export * from`. */
   readonly exported: Map<string, () => unknown>
-  /** Where names come from that other modules own. */
+  /** For each re-exported name, the namespace that it comes from and its name there. */
   readonly sources: Map<string, readonly [Namespace, string]>
-  /** `module` of TypeScript that would be compiled to CommonJS. */
+  /** The `module` variable of a TypeScript file that is treated as CommonJS. */
   readonly common: { exports: unknown } | undefined
   links: readonly (EsModule | OtherModule)[]
   body: SyncBody | AsyncGenerator<unknown, unknown, unknown>
   isBegun: boolean
-  /** From now on its names have their values. */
+  /** The module has been evaluated, so its exports have their values. */
   hasRun: boolean
-  /** Until it has run, if it or a module that it imports waits for something. */
+  /** Is set while the module, or one that it imports, waits in a top-level `await`. */
   pending: Promise<void> | undefined
   failure: { readonly error: unknown } | undefined
 }
 
 export interface GraphOptions {
-  /** The module that `id` names: code of an ES module and its file, or another module. */
+  /** Finds the module that the file `from` imports as `id`. */
   readonly locate: (id: string, from: string, kind: Kind) => Located | OtherModule
   /** Makes the generator function of a module. */
   readonly begin: (module: Located, common: EsModule['common']) => (...given: readonly unknown[]) => EsModule['body']
@@ -48,7 +49,7 @@ export interface GraphOptions {
 
 export interface Located {
   readonly file: string
-  /** Query and fragment of its URL. Each makes an instance of its own. */
+  /** The query and fragment of the URL. As in Node, each distinct suffix creates a separate instance. */
   readonly suffix: string
   readonly code: ModuleCode
 }
@@ -70,7 +71,7 @@ export class ModuleGraph {
     this.options = options
   }
 
-  /** Links the module and all that it imports, and runs them. `pending` of the result tells when it has run. */
+  /** Links and evaluates a module and its imports. If the result has `pending`, evaluation is not finished yet. */
   load(located: Located): EsModule {
     const added: EsModule[] = []
     const module = this.link(located, added)
@@ -116,7 +117,7 @@ export class ModuleGraph {
     }
     const imported = module.links.map(link => ('namespace' in link ? link.namespace : undefined))
     module.body = begin(located, common)(exportNames, this.metaOf(located), ...imported)
-    // Runs until the names are exported. Functions can be called from then on, which modules in a cycle do.
+    // The first step only registers the exports, so that modules in a cycle can already call hoisted functions.
     void module.body.next()
     added.push(module)
     return module
@@ -128,7 +129,7 @@ export class ModuleGraph {
     return { __proto__: null, dirname: dirname(file), filename: file, main, resolve, url: addressOf(file) + suffix }
   }
 
-  /** Adds the names of `export * from`, where own names win. Modules in CommonJS have names when they have run. */
+  /** Adds the names of `export * from` that the module lacks. CommonJS names are added only with `haveRun`. */
   private addStars(module: EsModule, haveRun: boolean, visited = new Set<EsModule>()): void {
     if (visited.has(module)) return
     visited.add(module)
@@ -157,7 +158,7 @@ export class ModuleGraph {
         else {
           this.evaluate(link)
           if (link.pending !== undefined) waits.push(link.pending)
-          // It is in a cycle with this module.
+          // The imported module is in a cycle with this one.
           else if (!link.hasRun) exposeEarly(link)
         }
       }
@@ -194,17 +195,17 @@ export class ModuleGraph {
     module.hasRun = true
   }
 
-  /** What the importing module sees of another. */
+  /** Returns the object from which a module reads the names that it imports from `link`. */
   private importedBy({ code }: EsModule, link: EsModule | OtherModule): object {
     if ('namespace' in link) {
       const { common, namespace } = link
-      // `export =` of TypeScript.
+      // TypeScript's `export =` assigns `module.exports`.
       return common !== undefined && isAssigned(common) ? this.others.compatibleWith(common.exports) : namespace
     }
     return code.isCommon ? this.others.compatibleWith(link.exports()) : this.others.of(link.exports())
   }
 
-  /** What `import()` gives. */
+  /** Returns the result of `import()`. */
   async import(located: Located | OtherModule): Promise<object> {
     if (!('code' in located)) return this.others.of(located.exports())
     const module = this.load(located)
@@ -216,8 +217,8 @@ export class ModuleGraph {
 }
 
 /**
- * Modules in a cycle see each other's functions before they have run, and get an error for what is not there yet. In
- * CommonJS that is undefined.
+ * Exposes the exports of a module that has not run yet, for an import cycle. Hoisted functions work. Reading any other
+ * export throws, or gives undefined if the module is treated as CommonJS.
  */
 export function exposeEarly({ namespace, exported, code }: EsModule): void {
   const lenient = (get: () => unknown) => () => orUndefined(get)
@@ -228,7 +229,7 @@ export function exposeEarly({ namespace, exported, code }: EsModule): void {
 const hasGetter = (namespace: Namespace, name: string): boolean =>
   Object.getOwnPropertyDescriptor(namespace, name)?.get !== undefined
 
-/** Goes on with a module whenever what it waits for is there. */
+/** Drives the generator of a module, treating each `yield` as a top-level `await`. */
 async function awaitAll(body: SyncBody, first: unknown): Promise<void> {
   let awaited = first
   for (;;) {
@@ -245,14 +246,14 @@ async function awaitAll(body: SyncBody, first: unknown): Promise<void> {
 
 const EMPTY = Object.prototype
 
-/** Whether TypeScript has written to `module.exports` itself. */
+/** Tells whether a TypeScript module has written to `module.exports` directly. */
 export const isAssigned = ({ exports }: { readonly exports: unknown }): boolean =>
   typeof exports !== 'object' ||
   exports === null ||
   Object.getPrototypeOf(exports) !== EMPTY ||
   Object.keys(exports).length > 0
 
-/** Names that are missing are an error before anything runs. TypeScript may import types, which have no values. */
+/** Throws if an imported name is not exported. TypeScript files are exempt, because they may import types. */
 function checkNames({ file, code, links }: EsModule): void {
   if (code.isTyped) return
   code.names.forEach((names, index) => {
@@ -267,7 +268,7 @@ function checkNames({ file, code, links }: EsModule): void {
   })
 }
 
-/** Names of modules in CommonJS are only known when they have run. */
+/** Tells whether `export *` reaches a CommonJS module, whose names are unknown until it has run. */
 function hasOtherStars({ code, links }: EsModule, visited = new Set<EsModule>()): boolean {
   return code.stars.some(index => {
     const from = links[index]!

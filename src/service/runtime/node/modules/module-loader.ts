@@ -1,4 +1,7 @@
-/** Loads the modules of a service anew for one incarnation of its process, as `require` and `import` would. */
+/**
+ * Implements `require` and `import` for one process of a simulated service. Each process has its own loader, so a
+ * restart evaluates all modules again. The loader also substitutes stubs and simulated built-in modules.
+ */
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -25,7 +28,7 @@ export interface CommonModule {
   loaded: boolean
   readonly children: CommonModule[]
   readonly paths: readonly string[]
-  /** The module that loaded it first; null for the program itself. */
+  /** The module that first loaded this one, or null for the entry file. */
   readonly parent: CommonModule | null | undefined
   require: Require
 }
@@ -42,40 +45,40 @@ export interface LoaderOptions {
   readonly sources: ModuleSources
   readonly resolver: ModuleResolver
   readonly globals: GlobalBindings
-  /** What stands for `import()` in the converted code of a file. */
+  /** Returns the replacement for `import()` in the converted code of a file. */
   readonly importerAt: (file: string) => unknown
-  /** Module of Node by its name without `node:`. @throws Error for one that the simulation refuses */
+  /** Returns the service's version of a built-in module. The name has no `node:` prefix. */
   readonly builtin: (name: string) => unknown
-  /** Files of modules that replace others, by the names of these. */
+  /** Maps module names to the files of the user's stubs for them. */
   readonly standIns: ReadonlyMap<string, string>
   /** Exports of packages that the simulation replaces itself, by their names. */
   readonly replaced?: ReadonlyMap<string, () => unknown>
-  /** What replaces a native add-on that the file `from` asks for; undefined: `id` names none that is replaced. */
+  /** Returns the replacement for a native add-on that the file `from` loads, if the simulation has one. */
   readonly addOn?: (id: string, from: string) => (() => unknown) | undefined
-  /** A native add-on is used. @throws Error */
+  /** Throws because the service has used a native add-on. */
   readonly refuse: (name: string, member: string) => never
-  /** `process.cwd` */
+  /** Returns the service's working directory. */
   readonly cwd: () => string
 }
 
-/** Hooks that compile TypeScript when it is required. The loader does that itself. */
+/** These hooks compile TypeScript on loading. They are disabled, because the loader does that itself. */
 const COMPILERS =
   /^(?:ts-node\/(?:register|esm)(?:\/.*)?|tsx(?:\/cjs|\/esm)?|@swc(?:-node)?\/register(?:\/.*)?|esbuild-register)$/
-/** It would show the lines of transformed code, since it finds no source map. */
+/** This package is disabled for TypeScript programs. It would find no source map, and show wrong lines. */
 const STACK_MAPPER = /^source-map-support(?:\/register(?:\.js)?)?$/
 const METADATA_HELPER = `${HELPERS}decorateMetadata`
 const IDLE_HOOK: OtherModule = { exports: () => ({ install() {} }) }
 
 export class ModuleLoader {
-  /** `require.cache`. Modules that are removed from it load anew. */
+  /** Backs `require.cache`. A module that is removed from it is loaded again. */
   readonly cache: Require['cache'] = Object.create(null) as Require['cache']
   readonly extensions: Require['extensions'] = { '.js': undefined, '.json': undefined, '.node': undefined }
-  /** What the service has put in the place of `Module._resolveFilename`, as module-alias does. */
+  /** The service's replacement for `Module._resolveFilename`, such as that of module-alias. */
   resolveFilename: ((id: string, parent: object) => string) | undefined = undefined
   private readonly options: LoaderOptions
   private readonly graph: ModuleGraph
   private readonly natives: NativeAddOns
-  /** The file of the program. */
+  /** The path of the entry file. */
   private program = ''
   private main: CommonModule | undefined = undefined
 
@@ -98,7 +101,7 @@ export class ModuleLoader {
 
   /**
    * Runs the program. The promise settles when all its modules have run.
-   * @param preload modules that run before it, named as from `folder`
+   * @param preload modules to run first, which are resolved relative to `folder`
    */
   async run(program: string, preload: readonly string[] = [], folder = dirname(program)): Promise<void> {
     this.program = this.options.resolver.resolve(program, program, 'require')
@@ -108,7 +111,7 @@ export class ModuleLoader {
     else located.exports()
   }
 
-  /** `--require` may leave out the ending of a file, and `--import` may name a package that is only for `import`. */
+  /** Runs a preloaded module, which may be named by the rules of either `--require` or `--import`. */
   private async runFirst(id: string, from: string): Promise<void> {
     let located: Located | OtherModule
     try {
@@ -120,13 +123,13 @@ export class ModuleLoader {
     else located.exports()
   }
 
-  /** `createRequire` of `node:module`. */
+  /** Implements `createRequire` of `node:module`. */
   readonly createRequire = (from: string | URL): Require => {
     const text = String(from)
     return this.requireOf(text.startsWith('file:') ? fileURLToPath(text) : text, undefined)
   }
 
-  /** @param canCatch false for an `import` declaration */
+  /** Finds a module or its replacement. `canCatch` is false for a static `import`, whose errors nobody can catch. */
   private locate(id: string, from: string, kind: Kind, parent?: CommonModule, canCatch = true): Located | OtherModule {
     const { builtin, resolver, standIns } = this.options
     const standIn = standIns.get(id) ?? standIns.get(id.replace(/^node:/, ''))
@@ -155,7 +158,7 @@ export class ModuleLoader {
     return { exports: () => this.natives.load(file, from, canCatch, () => this.exportsOf(located)) }
   }
 
-  /** An ES module of a package with an add-on runs at once, since it cannot be replaced after it is linked. */
+  /** Runs an ES module of a package with a native add-on at once, because a stub cannot replace it after linking. */
   private withAddOn(located: Located, from: string, canCatch: boolean): Located | OtherModule {
     const loaded = this.natives.load(located.file, from, canCatch, () => this.graph.load(located))
     return isStub(loaded) ? { exports: () => loaded } : located
@@ -238,7 +241,7 @@ export class ModuleLoader {
         try {
           return resolver.resolve(id, from, 'require')
         } catch {
-          // The module may be at one of the other places.
+          // The module may be under one of the other paths.
         }
       }
       return resolver.resolve(id, others.at(-1) ?? first!, 'require')
@@ -280,21 +283,21 @@ export class ModuleLoader {
     }
   }
 
-  /** `import()` */
+  /** Implements `import()`. */
   async import(name: unknown, from = this.program): Promise<unknown> {
     return this.graph.import(this.locate(String(name), from, 'import'))
   }
 
-  /** `import.meta.resolve` */
+  /** Implements `import.meta.resolve`. */
   private resolveAddress(id: string, from: string): string {
     if (isBuiltin(id)) return id.startsWith('node:') ? id : `node:${id}`
-    // These need not be there.
+    // Paths and URLs resolve even if the file does not exist.
     if (/^(?:\.|\/|[a-z]+:)/.test(id)) return new URL(id, pathToFileURL(from)).href
     return pathToFileURL(this.options.resolver.resolve(id, from, 'import')).href
   }
 }
 
-/** Node also names the modules through which the one came that asks for a missing module. */
+/** Adds the chain of requiring modules to a MODULE_NOT_FOUND error, as Node does. */
 function withStack(error: NodeJS.ErrnoException & { readonly requireStack?: string[] }, asking?: CommonModule): Error {
   const { code, requireStack, message } = error
   if (code !== 'MODULE_NOT_FOUND' || requireStack?.length !== 1) return error

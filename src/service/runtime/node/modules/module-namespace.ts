@@ -1,18 +1,21 @@
-/** What `import * as` gives: objects with the exported names of a module, which stay live. */
+/**
+ * Builds module namespace objects (the value of `import * as`) for the loader of a simulated service, including the
+ * views through which ES modules and CommonJS see each other.
+ */
 import { isStub } from './native-add-ons.ts'
 
 export type Namespace = Record<string, unknown>
 export type Getters = ReadonlyMap<string, () => unknown>
 
 export function emptyNamespace(): Namespace {
-  // Made this way, its properties are found as quickly as those of other objects.
+  // Unlike `Object.create(null)`, this keeps V8's fast property access.
   const namespace = Object.setPrototypeOf({}, null) as Namespace
   return Object.defineProperty(namespace, Symbol.toStringTag, { value: 'Module' })
 }
 
 /**
- * Adds names in the order of their characters, as in Node. Those that are there already stay as they are. Values that
- * do not change are plain properties, so that the code that reads them is as quick in each incarnation as in the first.
+ * Adds the missing names in sorted order, as in Node. Exports that never change become plain values instead of getters,
+ * which keeps the code that reads them fast after the service restarts.
  */
 export function addNames(namespace: Namespace, getters: Getters, isChanging: (name: string) => boolean): void {
   for (const name of [...getters.keys()].sort()) {
@@ -25,9 +28,9 @@ export function addNames(namespace: Namespace, getters: Getters, isChanging: (na
 export const hasNames = (value: unknown): value is Record<string, unknown> =>
   (typeof value === 'object' && value !== null) || typeof value === 'function'
 
-/** Of modules in CommonJS: all that they export is the default, too. */
+/** Builds namespaces for CommonJS modules. The whole `module.exports` is also the default export. */
 export class ExportsAsNames {
-  /** Exports of TypeScript that is compiled to CommonJS. They keep their own default, as with its runners. */
+  /** The exports of TypeScript compiled to CommonJS. They keep their `default`, as under TypeScript runners. */
   readonly compiled = new WeakSet<object>()
   private readonly strict = new WeakMap<object, Namespace>()
   private readonly compatible = new WeakMap<object, object>()
@@ -38,8 +41,8 @@ export class ExportsAsNames {
   }
 
   /**
-   * The same for TypeScript that is compiled to CommonJS. There, `import * as name` may be called when the module is a
-   * function, and compiled modules have a default of their own.
+   * Returns the namespace as TypeScript compiled to CommonJS sees it. There, `import * as name` is callable if the
+   * module is a function, and a module marked `__esModule` keeps its own default export.
    */
   compatibleWith(exported: unknown): object {
     return kept(this.compatible, exported, compatibleNames)
@@ -76,7 +79,7 @@ function compatibleNames(exported: unknown): object {
   })
 }
 
-/** What `require` gives for an ES module. */
+/** Returns the result of `require` for an ES module. */
 export function requiredNamespace(namespace: Namespace, isCompiled: boolean): unknown {
   if ('module.exports' in namespace) return namespace['module.exports']
   if (!isCompiled && (!('default' in namespace) || '__esModule' in namespace)) return namespace

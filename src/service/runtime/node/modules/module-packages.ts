@@ -1,4 +1,4 @@
-/** What the loader needs of `package.json` beside the resolution of names. */
+/** Reads and caches `package.json` files for the module loader, and finds the package that a file belongs to. */
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { decodeLeniently } from '../../../../base/file-text.ts'
@@ -10,19 +10,19 @@ export interface Package {
   readonly [field: string]: unknown
 }
 
-/** Which of the targets of a package are for `import` and for `require`. The same for all versions of Node. */
+/** Selects between the `import` and `require` conditions in the `exports` of a package. */
 export type Kind = 'import' | 'require'
 
 export class Packages {
   private readonly read = new Map<string, Package | undefined>()
 
-  /** The package.json in this folder. */
+  /** Returns the package.json in exactly this folder. */
   at(folder: string): Package | undefined {
     if (!this.read.has(folder)) this.read.set(folder, readPackage(folder))
     return this.read.get(folder)
   }
 
-  /** The nearest package.json. */
+  /** Returns the nearest package.json above the file. */
   of(file: string): Package | undefined {
     for (let folder = dirname(file); ; folder = dirname(folder)) {
       if (folder.endsWith('node_modules')) return undefined
@@ -32,7 +32,7 @@ export class Packages {
   }
 }
 
-/** The installed package that a file belongs to; undefined for the user's own files. */
+/** Returns the installed package that a file belongs to, or undefined for the user's own files. */
 export function installedAt(file: string): { readonly name: string; readonly folder: string } | undefined {
   const [folder, name] = /^.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/s.exec(withSlashes(file)) ?? []
   return folder === undefined ? undefined : { name: name!, folder }

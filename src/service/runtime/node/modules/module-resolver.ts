@@ -1,6 +1,6 @@
 /**
- * Finds the file of a module by its name with oxc-resolver: as Node does for `import` and `require`, and as runners of
- * TypeScript do for its files. The result is the same on all versions of Node.
+ * Resolves the module specifiers of a simulated service to files, with oxc-resolver. It follows Node's rules for
+ * JavaScript, and those of runners such as tsx for TypeScript. The result is the same on all versions of Node.
  */
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { builtinModules, createRequire } from 'node:module'
@@ -30,18 +30,21 @@ const require = createRequire(import.meta.url)
 const builtins: ReadonlySet<string> = new Set(builtinModules)
 export const isBuiltin = (id: string): boolean => builtins.has(id) || id.startsWith('node:')
 
-/** `loose`: endings may be missing, and a folder stands for its main file. `typed`: and sources stand for scripts. */
-type Manner = 'exact' | 'loose' | 'typed'
+/**
+ * `exact` needs the full file name. `loose` also tries extensions and a folder's main file, as `require` does. `typed`
+ * also tries TypeScript sources, such as `a.ts` for `a.js`.
+ */
+type Mode = 'exact' | 'loose' | 'typed'
 
 export class ModuleResolver {
   readonly packages = new Packages()
-  /** By the importing file, then by kind and name. */
+  /** Caches paths by importing file, kind and specifier. */
   private readonly resolved = new Map<string, { readonly [kind in Kind]: Map<string, string> }>()
   private readonly factories = new Map<string, Oxc.ResolverFactory>()
-  /** The others share what it has read. */
+  /** All other resolvers are cloned from this one, so that they share its cache. */
   private first: Oxc.ResolverFactory | undefined = undefined
 
-  /** @returns the path, without links. @throws Error as Node does */
+  /** Returns the real path of the module, or throws the error that Node would throw. */
   resolve(id: string, from: string, kind: Kind): string {
     let known = this.resolved.get(from)
     if (known === undefined) this.resolved.set(from, (known = { import: new Map(), require: new Map() }))
@@ -50,7 +53,7 @@ export class ModuleResolver {
     return path
   }
 
-  /** The source of a module in TypeScript, or its declarations. */
+  /** Returns the TypeScript source or the declaration file of a module. */
   readonly typesOf = (id: string, from: string): string | undefined => {
     if (isBuiltin(id)) return undefined
     const source = isInPackages(from) ? undefined : this.find(id, from, 'import')
@@ -65,51 +68,50 @@ export class ModuleResolver {
 
   private resolveAnew(id: string, from: string, kind: Kind): string {
     if (id.startsWith(HELPERS)) return require.resolve(id)
-    // Names in `import` are URLs, so they can have escapes and a query.
+    // Specifiers of `import` are URLs, so they can have escapes and a query.
     const isUrl = id.startsWith('file:') || (kind === 'import' && /^(?:\.\.?(?:\/|$)|\/)/.test(id))
     const name = isUrl ? fileURLToPath(new URL(id, pathToFileURL(from))) : id
-    // What TypeScript imports from a package without code has no value.
+    // TypeScript may import from a package that has only types.
     const found = this.find(name, from, kind) ?? (TYPED.test(from) ? this.typesOf(name, from) : undefined)
     if (found !== undefined) return found
-    // Node's own search has the words for a failure, and finds a file that was made after its folder was read.
+    // Node's resolver throws the authentic error, and also finds a file created after its folder was cached.
     if (kind === 'require') return createRequire(from).resolve(name)
     if (isUrl && statSync(name, { throwIfNoEntry: false })?.isFile() === true) return realpathSync(name)
     throw this.importError(name, id, from)
   }
 
   private find(id: string, from: string, kind: Kind): string | undefined {
-    const inManner = (manner: Manner, name = id): string | undefined =>
-      this.factory(kind, manner).sync(dirname(from), name).path
+    const inMode = (mode: Mode, name = id): string | undefined =>
+      this.factory(kind, mode).sync(dirname(from), name).path
     const isPath = RELATIVE.test(id) || isAbsolute(id)
     if (SEARCHED_FOLDERS.hasSubscribers && !isInPackages(from))
       for (const path of isPath ? [resolve(dirname(from), id)] : TYPED.test(from) ? this.mapped(id, from) : [])
         for (const folder of [dirname(path), path]) SEARCHED_FOLDERS.publish(folder)
     if (!TYPED.test(from)) {
-      const found = inManner(kind === 'import' ? 'exact' : 'loose')
+      const found = inMode(kind === 'import' ? 'exact' : 'loose')
       if (found !== undefined || (kind === 'import' && isPath)) return found
-      // After a hook such as that of ts-node, scripts can require sources.
-      const source = kind === 'require' ? inManner('typed') : undefined
+      // With a hook such as ts-node's, JavaScript files can require TypeScript sources.
+      const source = kind === 'require' ? inMode('typed') : undefined
       if (source !== undefined && TYPED.test(source)) return source
       return isPath ? undefined : this.unbuilt(id, from, kind)
     }
-    // module-alias may lead from a source into the folder of built files.
-    if (isPath)
-      return inManner('typed') ?? inManner('loose') ?? (isAbsolute(id) ? this.unbuilt(id, from, kind) : undefined)
+    // module-alias may point from a source file into the build output folder.
+    if (isPath) return inMode('typed') ?? inMode('loose') ?? (isAbsolute(id) ? this.unbuilt(id, from, kind) : undefined)
     for (const path of this.mapped(id, from)) {
-      const found = inManner('typed', path)
+      const found = inMode('typed', path)
       if (found !== undefined) return found
     }
-    return inManner('loose') ?? inManner('typed') ?? this.unbuilt(id, from, kind)
+    return inMode('loose') ?? inMode('typed') ?? this.unbuilt(id, from, kind)
   }
 
   private mapped(id: string, from: string): readonly string[] {
     return RELATIVE.test(id) || isAbsolute(id) ? [] : settingsOf(from).pathsOf(id)
   }
 
-  private factory(kind: Kind, manner: Manner): Oxc.ResolverFactory {
-    const key = `${kind} ${manner}`
+  private factory(kind: Kind, mode: Mode): Oxc.ResolverFactory {
+    const key = `${kind} ${mode}`
     let factory = this.factories.get(key)
-    if (factory === undefined) this.factories.set(key, (factory = this.factoryWith(optionsOf(kind, manner))))
+    if (factory === undefined) this.factories.set(key, (factory = this.factoryWith(optionsOf(kind, mode))))
     return factory
   }
 
@@ -118,7 +120,7 @@ export class ModuleResolver {
     return this.first.cloneWithOptions(options)
   }
 
-  /** A package of a workspace that is not built yet: the source of one of its files, `src/a.ts` for `dist/a.js`. */
+  /** Resolves into a workspace package that is not built yet, by using `src/a.ts` in place of `dist/a.js`. */
   private unbuilt(id: string, from: string, kind: Kind): string | undefined {
     const link = id.startsWith('#') || isAbsolute(id) ? this.packages.of(from)?.folder : packageFolder(id, from)
     if (link === undefined) return undefined
@@ -131,7 +133,7 @@ export class ModuleResolver {
     return path ?? (id === packageName(id) ? factory.sync(folder, join(built, 'index')).path : undefined)
   }
 
-  /** In the words of Node. @param name the path, if `id` is a URL */
+  /** Creates Node's error for a failed `import`. `name` is `id`, converted to a path if it is a URL. */
   private importError(name: string, id: string, from: string): Error {
     const imported = `imported from ${from}`
     if (id.startsWith('#')) {
@@ -162,18 +164,18 @@ export class ModuleResolver {
   }
 }
 
-/** Without the condition `node-addons`, as with `node --no-addons`. */
-const optionsOf = (kind: Kind, manner: Manner): Oxc.NapiResolveOptions => ({
+/** The condition `node-addons` is left out, as with `node --no-addons`. */
+const optionsOf = (kind: Kind, mode: Mode): Oxc.NapiResolveOptions => ({
   conditionNames: ['node', 'module-sync', kind],
   extensions: SCRIPTS,
-  fullySpecified: manner === 'exact',
+  fullySpecified: mode === 'exact',
   nodePath: false,
-  ...(manner === 'typed' && FOR_TYPESCRIPT),
+  ...(mode === 'typed' && FOR_TYPESCRIPT),
 })
 
 const searched = new Map<string, readonly string[]>()
 
-/** `module.paths` */
+/** Returns `module.paths`: the node_modules folders that are searched from this folder. */
 export function modulePaths(folder: string): string[] {
   let paths = searched.get(folder)
   if (paths === undefined) {
@@ -184,7 +186,7 @@ export function modulePaths(folder: string): string[] {
   return [...paths]
 }
 
-/** `@scope/name/rest` -> `@scope/name` */
+/** Returns `@scope/name` for `@scope/name/rest`. */
 const packageName = (id: string): string => /^(?:@[^/]+\/)?[^/]*/.exec(id)![0]
 
 const packageFolder = (id: string, from: string): string | undefined =>
@@ -192,7 +194,7 @@ const packageFolder = (id: string, from: string): string | undefined =>
     .map(modules => join(modules, packageName(id)))
     .find(folder => existsSync(folder))
 
-/** As the file could be named in `import`. */
+/** Returns a specifier by which the file could be imported. */
 function shortName(file: string, id: string, from: string): string {
   if (!id.startsWith('.')) return file.slice(Math.max(0, file.indexOf(id.split('/')[0]!)))
   const path = relative(dirname(from), file)

@@ -1,7 +1,7 @@
 /**
- * Services compile JSON schemas when they start: @platformatic/kafka spends most of its start on it, with the package
- * `ajv`, and fastify does the same. Each incarnation compiles the schemas of the last one, and calls few of them. So a
- * schema that was compiled before is known to be right, and is only compiled when it is called.
+ * Speeds up restarts of a simulated service by making `ajv` compile JSON schemas lazily. Packages such as fastify and
+ * `@platformatic/kafka` compile many schemas at start-up, and use few of them. A schema that an earlier process has
+ * compiled is known to be valid, so its compilation can wait until its validator is used.
  */
 import { withSlashes } from '../../../../base/native-path.ts'
 
@@ -11,7 +11,7 @@ interface SchemaEnv {
   readonly validate?: Validate
 }
 
-/** What is used of the class in `ajv/dist/core.js`, version 8. */
+/** The members of the class in `ajv/dist/core.js` (version 8) that this file uses. */
 interface Ajv {
   readonly opts: object
   logger: object
@@ -25,7 +25,7 @@ const FILE = /\/node_modules\/ajv\/dist\/core\.js$/
 export class KnownSchemas {
   private readonly known = new Set<string>()
 
-  /** Changes the class of this incarnation, if the file is that of `ajv`. */
+  /** Patches the class that this process has just loaded, if the file is ajv's core.js. */
   speedUp(file: string, exported: unknown): void {
     if (!FILE.test(withSlashes(file))) return
     const { prototype } = (exported as { readonly default?: { readonly prototype?: Ajv } }).default ?? {}
@@ -49,7 +49,7 @@ export class KnownSchemas {
         })
         try {
           const validate = compile.call(this, schema, isMeta)
-          // Each incarnation must log the same.
+          // A schema that logs a warning is never deferred, because every process must log the same lines.
           if (text !== undefined && !hasLogged) known.add(text)
           return validate
         } finally {
@@ -62,11 +62,11 @@ export class KnownSchemas {
   }
 }
 
-/** Those that decide what schemas may contain. */
+/** Picks the primitive options, which decide what a schema may contain. */
 const simpleOptions = (options: object): readonly unknown[] =>
   Object.entries(options).filter(([, value]) => typeof value !== 'object')
 
-/** Undefined: the schema contains itself. */
+/** Returns a cache key, or undefined for a circular schema. */
 function textOf(value: unknown): string | undefined {
   try {
     return JSON.stringify(value, (_, one: unknown) =>
@@ -77,7 +77,7 @@ function textOf(value: unknown): string | undefined {
   }
 }
 
-/** A function that is made when it is called, or when one of its properties is read, such as `errors`. */
+/** Returns a validator that is compiled on its first call or property access, such as a read of `errors`. */
 function whenCalled(make: () => Validate): Validate {
   let made: Validate | undefined
   const real = (): Validate => (made ??= make())

@@ -1,8 +1,11 @@
-/** Walks a module with its scopes, to find where names of its top level are used. */
+/**
+ * Walks the syntax tree of a module and finds the references to given top-level names, skipping scopes that shadow
+ * them. The loader uses it to rewrite references to imports.
+ */
 import { eachChild, isFunction, type Node, type NodeOf } from './module-syntax.ts'
 
 export interface ScopeVisitor {
-  /** A use of one of the names. `above`: its ancestors, the nearest last. */
+  /** Is called for each reference. `above` holds the ancestors of the node, with the nearest last. */
   readonly reference: (node: NodeOf<'Identifier'>, above: readonly Node[]) => void
   readonly enter?: (node: Node, above: readonly Node[]) => void
 }
@@ -23,7 +26,7 @@ export function walkScopes(program: Node, names: ReadonlySet<string>, { referenc
   visit(program, names)
 }
 
-/** Identifiers there name no variable. */
+/** Tells whether the child under `key` is a name that refers to no variable, such as a property or label. */
 function isOnlyName(node: Node, key: string): boolean {
   if (key === 'key' || key === 'property') return Reflect.get(node, 'computed') !== true
   return key === 'label' || key === 'meta' || key === 'specifiers' || key === 'exported'
@@ -62,7 +65,7 @@ function declaredInScope(node: Node, parent: Node | undefined): readonly string[
 const declaredByStatements = (nodes: readonly (Node | null)[]): string[] =>
   nodes.flatMap(node => (node?.type.endsWith('Declaration') === true ? declaredNames(node) : NONE))
 
-/** Names of `var` at any depth, but not in functions. */
+/** Returns the names declared with `var` at any depth, except inside nested functions. */
 export function hoistedNames(node: Node, found: string[] = []): string[] {
   eachChild(node, child => {
     if (child.type === 'VariableDeclaration' && child.kind === 'var') found.push(...declaredNames(child))
@@ -71,7 +74,7 @@ export function hoistedNames(node: Node, found: string[] = []): string[] {
   return found
 }
 
-/** Names that a declaration makes or a pattern assigns. */
+/** Returns the names that a declaration introduces or a pattern assigns. */
 export function declaredNames(node: Node | null | undefined): string[] {
   switch (node?.type) {
     case undefined:

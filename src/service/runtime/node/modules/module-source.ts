@@ -1,6 +1,6 @@
 /**
- * Compiles modules of a service once for each process of the harness. Their code becomes a function that takes the
- * service's globals as a parameter, so that each incarnation of the service can run it anew with globals of its own.
+ * Compiles and caches the modules of a simulated service. Each module becomes a function that takes the service's
+ * globals, so it is compiled once, but every restart of the service can run it again with fresh globals.
  */
 import { readFileSync } from 'node:fs'
 import { Script } from 'node:vm'
@@ -35,10 +35,10 @@ import type { FileCoverage, RunCoverage } from '../../../coverage/run-coverage.t
 import { addCounters } from './counters/add-counters.ts'
 import { isUserPath } from '../../../../../workloads/user/scripts/user-place.ts'
 
-/** Variables of CommonJS. */
+/** The variables that CommonJS gives a module. */
 const COMMON = 'exports,require,module,__filename,__dirname'
 
-/** Takes the globals of a service and `import()`; returns the function of the module. */
+/** Takes the globals of a service and its `import()`, and returns the function of the module. */
 type Outer = CodeWithGlobals
 
 export interface CommonCode {
@@ -61,27 +61,27 @@ export interface ModuleCode extends Omit<Converted, keyof Edited> {
   readonly kind: 'module'
   readonly isTyped: boolean
   /**
-   * Other TypeScript outside of packages with `"type": "module"`. As with runners and bundlers it sees the variables
-   * of CommonJS, which follow the other arguments of `code`.
+   * The file is TypeScript outside a package with `"type": "module"`. As under runners and bundlers, it also sees the
+   * variables of CommonJS, which follow the other arguments of `code`.
    */
   readonly isCommon: boolean
-  /** Returns a generator function. It first exports names, and runs the module when it goes on. */
+  /** Returns a generator function, whose first step registers the exports and whose later steps run the module. */
   readonly code: Outer
 }
 
 type Code = CommonCode | CompiledCode | ModuleCode
 
-/** In the words of V8, and of the parser that reads scripts with `import()` before it. */
+/** Matches the errors of V8 and oxc for ES module syntax in a script. */
 const LOOKS_LIKE_MODULE = /(?:import|export) statement|import\.meta|Unexpected token 'export'|await\W? is only/
 
-/** A longer module is a bundle or generated code, and parsing it would take seconds. */
+/** A longer module gets no coverage counters. It is a bundle or generated code, and would take seconds to parse. */
 const MAX_COUNTED_LENGTH = 250_000
 
 export class ModuleSources {
   readonly schemas = new KnownSchemas()
-  /** Of the present run. Rewritten modules are kept apart, so that no other run gets them. */
+  /** The source rewriter of the current run. Rewritten modules are cached separately, so other runs never get them. */
   rewriterOf: RewriterOf | undefined = undefined
-  /** Of the present run; undefined: the file gets no counters. */
+  /** Returns the coverage collector of the current run, or undefined if the file gets no counters. */
   coverageOf: (file: string) => RunCoverage | undefined = () => undefined
   private readonly globals: GlobalNames
   private resolver: ModuleResolver
@@ -94,7 +94,7 @@ export class ModuleSources {
     this.declarations = new Declarations(resolver.typesOf)
   }
 
-  /** Keeps only installed packages: the code of a TypeScript file also depends on the files that it imports. */
+  /** Drops all compiled files except installed packages, because compiled TypeScript also depends on its imports. */
   reload(resolver: ModuleResolver): void {
     this.resolver = resolver
     this.declarations = new Declarations(resolver.typesOf)
@@ -156,10 +156,10 @@ export class ModuleSources {
     return { kind: 'module', ...facts, isTyped: TYPED.test(file), isCommon, code }
   }
 
-  /** @param heads more parameters of the outer function, and the head of the module's function */
+  /** Wraps and compiles the text. `heads` holds extra outer parameters, and the header of the module's function. */
   private evaluate(file: string, heads: readonly [string, string], edited: Edited, transformed?: Aligned): Outer {
     const [opening, closing] = this.globals.around(edited.text, `${IMPORT},${heads[0]}`)
-    // A function of its own for the module, because it may declare names of globals. All on the first line.
+    // The module gets an inner function, as it may redeclare globals. The wrapper stays on line 1 to keep line numbers.
     const outside = `(function(${BINDINGS}){${opening}`
     const before = `${outside}(${heads[1]}{${edited.prologue}`
     const comment = transformed === undefined ? '' : sourceMapComment(transformed, edited, before.length)
@@ -175,14 +175,14 @@ export class ModuleSources {
     }
     if (!isUserPath(file) || text.length > MAX_COUNTED_LENGTH) return build(undefined).outer
 
-    // Baselines, trials and runs without counters each have their own code.
+    // Each level of instrumentation needs a separate build: none, counters only, and counters with recorded values.
     const builds = new Map<boolean | undefined, ReturnType<typeof build>>()
     const current = () => {
       const coverage = this.coverageOf(file)
       if (!builds.has(coverage?.isSurveyed)) builds.set(coverage?.isSurveyed, build(coverage))
       return { ...builds.get(coverage?.isSurveyed)!, coverage }
     }
-    // The caller expects errors of syntax now.
+    // Build once now, because the caller expects syntax errors at this point.
     current()
     return bindings =>
       (...given) => {

@@ -1,10 +1,10 @@
-/** Parses modules with oxc, walks their trees, and edits their text in place. */
+/** Gives the module loader its syntax tools: parsing with oxc, walking trees, and edits that keep line numbers. */
 import { createRequire } from 'node:module'
 import type * as Oxc from 'oxc-parser'
 
 const require = createRequire(import.meta.url)
 let loaded: typeof Oxc | undefined
-/** Loaded with the first service, so that other commands do not pay for it. */
+/** Loads the parser on first use, so that commands without a service start faster. */
 const oxc = (): typeof Oxc => (loaded ??= require('oxc-parser') as typeof Oxc)
 
 export type Node = Oxc.Node
@@ -16,7 +16,7 @@ export function parse(file: string, source: string, options: Oxc.ParserOptions =
   return result
 }
 
-/** Whatever can be read: for questions about files that may never run. */
+/** Parses despite syntax errors, for questions about files that may never run. */
 export const parseLeniently = (file: string, source: string, options?: Oxc.ParserOptions): Oxc.Program =>
   oxc().parseSync(file, source, options).program
 
@@ -46,21 +46,21 @@ export function eachChild(node: Node, visit: (child: Node, key: string) => void)
 export const isFunction = ({ type }: Node): boolean =>
   type === 'FunctionDeclaration' || type === 'FunctionExpression' || type === 'ArrowFunctionExpression'
 
-/** `name` of an identifier, `value` of a literal. */
+/** Returns the name of an identifier, or the value of a literal. */
 export const nameOf = (node: Node): string => String(Reflect.get(node, 'name') ?? Reflect.get(node, 'value'))
 
-/** Pairs of an offset in an edited text and the offset in the original, ascending. */
+/** A flat, ascending list of pairs: an offset in the edited text, then the same place in the original. */
 export type Shifts = readonly number[]
 
 export function offsetBeforeEdits(shifts: Shifts, offset: number): number {
   let index = 0
   while (index < shifts.length && shifts[index]! <= offset) index += 2
   const original = index === 0 ? offset : shifts[index - 1]! + offset - shifts[index - 2]!
-  // Inside of a text that is longer than what it replaces.
+  // An offset inside a longer replacement must not map past the text that was replaced.
   return Math.min(original, shifts[index + 1] ?? Infinity)
 }
 
-/** Replacements in a text. All lines keep their numbers. */
+/** Collects replacements in a text. All lines keep their numbers. */
 export class Edits {
   private readonly source: string
   private readonly edits: { readonly start: number; readonly end: number; readonly text: string }[] = []
@@ -69,7 +69,7 @@ export class Edits {
     this.source = source
   }
 
-  /** A shorter text is padded, so that the columns of what follows stay, too. */
+  /** Pads a shorter replacement with spaces, so that the following columns are kept too. */
   replace(start: number, end: number, text: string): void {
     const blank = this.source.slice(start, end).replace(/[^\n]/g, ' ')
     const covered = Math.min(text.length, blank.includes('\n') ? blank.indexOf('\n') : blank.length)

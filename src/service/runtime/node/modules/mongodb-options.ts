@@ -1,6 +1,6 @@
 /**
- * Lets any connection string reach the MongoDB of a trial. Its server cannot do that alone: the driver demands that it
- * proves to know the password, and that it names the replica set, and tells it neither.
+ * Patches MongoDB's driver so that any connection string works with the simulated MongoDB. The server cannot arrange
+ * that alone: the driver expects it to know the password and the name of the replica set, and sends it neither.
  */
 import { withSlashes } from '../../../../base/native-path.ts'
 
@@ -8,7 +8,7 @@ type Parse = (url: string, ...rest: readonly unknown[]) => Record<string, unknow
 
 const FILE = /\/node_modules\/mongodb[^/]*\/lib\/connection_string\.js$/
 
-/** Changes the exports of this incarnation, if the file is that of the driver. */
+/** Patches the exports that this process has just loaded, if the file is the driver's connection_string.js. */
 export function acceptAnyMongodbUrl(file: string, exported: unknown): void {
   if (!file.endsWith('connection_string.js') || !FILE.test(withSlashes(file))) return
   const module = exported as { parseOptions?: Parse }

@@ -1,6 +1,7 @@
 /**
- * Native add-ons cannot run in the simulation, but services import many that a trial never calls. Code that expects
- * one to be missing gets the error, and takes its fallback. All other code gets a stub whose use is refused.
+ * Decides what a service gets when it loads a native add-on. Add-ons cannot run in the simulation, but services import
+ * many that a trial never calls. Code that catches a load error gets one, and takes its fallback. All other code gets a
+ * stub that throws when it is called.
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,18 +11,18 @@ import { codedError, installedAt, type Packages } from './module-packages.ts'
 
 const stubs = new WeakSet<object>()
 
-/** It has every name, so it is its own namespace. */
+/** A stub has every property, so it can serve as its own module namespace. */
 export const isStub = (value: unknown): boolean => typeof value === 'function' && stubs.has(value)
 
-/** How add-ons are named, also when they are not compiled. */
+/** Matches the specifiers of add-ons, which may be missing because they were never compiled. */
 const ADD_ON = /\.node$|\bbuild[/\\](?:Release|Debug)[/\\]/
 
 export class NativeAddOns {
   private readonly packages: Packages
   private readonly refuse: (name: string, member: string) => never
-  /** By the file that could not be loaded. */
+  /** Maps each file that failed to load to its error and its stub. */
   private readonly failures = new Map<string, { readonly error: unknown; readonly stub: unknown }>()
-  /** Attempts to load an add-on, but for those of packages that have loaded since. */
+  /** Counts failed attempts to load an add-on. `load` restores the count, so it sees only those of its package. */
   private attempts = 0
   /** An installed package is being loaded. */
   private isLoading = false
@@ -31,19 +32,19 @@ export class NativeAddOns {
     this.refuse = refuse
   }
 
-  /** A name was not found. */
+  /** Records that `require` did not find a module. */
   missed(id: string): void {
     if (ADD_ON.test(id)) this.attempts++
   }
 
-  /** What a `.node` file exports. Packages leave the search to other packages, so any of them may catch the error. */
+  /** Loads a `.node` file. Packages delegate this to helper packages, so any calling package may catch the error. */
   addOn(file: string): unknown {
     return isExpected(name => name !== undefined) ? this.fail(file) : this.stub(installedAt(file)?.name ?? file)
   }
 
   private fail(name: string): never {
     this.attempts++
-    // Packages take this code for an optional add-on that is not installed.
+    // Packages read this error code as an optional add-on that is not installed.
     throw codedError('MODULE_NOT_FOUND', `${name} is a native add-on, which the simulation cannot run`)
   }
 
@@ -73,7 +74,7 @@ export class NativeAddOns {
     return failure.stub
   }
 
-  /** Whether the package of the file says that it has an add-on. */
+  /** Tells whether the file's package declares an add-on, in its package.json or with a binding.gyp. */
   isDeclared(file: string): boolean {
     const folder = installedAt(file)?.folder
     const manifest = folder === undefined ? undefined : this.packages.at(folder)
@@ -88,7 +89,7 @@ export class NativeAddOns {
   }
 
   private stub(name: string, path: readonly string[] = []): unknown {
-    // A package that sets its add-on up when it loads becomes a stub itself.
+    // A package that calls its add-on while it loads fails to load, and is then replaced by a stub as a whole.
     const use = (): never => (this.isLoading ? this.fail(name) : this.refuse(name, path.join('.')))
     const members = new Map<PropertyKey, unknown>([
       ['__esModule', true],
@@ -117,7 +118,10 @@ export class NativeAddOns {
 
 const declared = new WeakMap<object, boolean>()
 
-/** Whether the nearest call of the service catches errors, or one of those before it in packages that `counts`. */
+/**
+ * Tells whether a load error would be caught: by the nearest caller, or by outer callers as long as `counts` accepts
+ * their packages.
+ */
 function isExpected(counts: (name: string | undefined) => boolean): boolean {
   for (const [index, { file, catches }] of serviceCalls().entries()) {
     if (index > 0 && !counts(installedAt(file)?.name)) return false

@@ -1,6 +1,7 @@
 /**
- * Makes compiled code debuggable. Editors follow a source map, but `node inspect` and other clients of the inspector
- * set breakpoints by the line in the script. So the code gets both the lines of its source and a map.
+ * Makes the compiled code of a service debuggable. Editors follow a source map, but `node inspect` and other inspector
+ * clients set breakpoints by the line in the script. So each statement is moved to the line that it has in the source,
+ * and the code also gets a source map.
  */
 import { pathToFileURL } from 'node:url'
 import { decode, encode, type SourceMapSegment } from '@jridgewell/sourcemap-codec'
@@ -22,12 +23,12 @@ const atColumn = (segment: SourceMapSegment, column: number) => segment.with(0, 
 interface Fragment {
   readonly start: number
   readonly text: string
-  /** Their columns count from the start of the fragment. */
+  /** The columns of these source map segments count from the start of the fragment. */
   readonly segments: readonly SourceMapSegment[]
 }
 
 /**
- * Adds line breaks before statements, and repeats or removes existing ones. That is safe because compilers end every
+ * Moves statements to their source lines by adding and removing line breaks. That is safe because compilers end every
  * statement with a semicolon.
  */
 export function withSourceLines(
@@ -41,7 +42,7 @@ export function withSourceLines(
   const sourceLineOf = ({ start, text: part, segments }: Fragment): number | undefined => {
     const line = segments[0]?.[2]
     if (line === undefined || part.trim() === '') return undefined
-    // Compilers move field initializers into the constructor and decorators after the class. Methods matter more.
+    // Compilers move field initializers and decorators. They are not aligned, so that they cannot displace methods.
     const isField = /^\s*this\b/.test(part) && sourceLines[line]?.includes('this') !== true
     const isDecorator = decorations.some(call => call.start < start + part.length && start < call.end)
     return isField || isDecorator ? undefined : line
@@ -57,7 +58,7 @@ export function withSourceLines(
     }
     const column = lines.at(-1)!.length
     for (const segment of fragment.segments) mappings.at(-1)!.push(atColumn(segment, column + segment[0]))
-    // A template has `\n` for `\r\n` in any case.
+    // Dropping `\r` is safe even in a template literal, which reads `\r\n` as `\n`.
     lines[lines.length - 1] += fragment.text.replace(/\r$/, '')
   }
   return { file, source, code: lines.join('\n'), map: { ...map, mappings: encode(mappings) } }
@@ -81,7 +82,7 @@ function fragmentsOf(
   })
 }
 
-/** Blanks comments, which would swallow a line that is joined to them, and finds the places that decide the layout. */
+/** Blanks comments, which would swallow a joined line, and finds statements, decorators and multi-line literals. */
 function analyse(file: string, code: string, sourceType: 'module' | 'commonjs') {
   const { program, comments } = parse(file, code, { lang: 'js', sourceType })
   let text = ''
@@ -101,7 +102,7 @@ function analyse(file: string, code: string, sourceType: 'module' | 'commonjs') 
   return { text: text + code.slice(text.length), literalBreaks, statements, decorations }
 }
 
-/** The longest strictly increasing subsequence, by index: code that was moved up must not displace all later lines. */
+/** Picks the longest strictly increasing subsequence, so that moved code does not displace all later lines. */
 function longestAscending(values: readonly (number | undefined)[]): Map<number, number> {
   interface Link {
     readonly index: number
@@ -119,7 +120,7 @@ function longestAscending(values: readonly (number | undefined)[]): Map<number, 
   return chosen
 }
 
-/** The inline source map of a script that has `prefix` characters before the edited code. */
+/** Returns the inline source map of a script that has `prefix` characters before the edited code. */
 export function sourceMapComment(
   { file, source, code, map }: Aligned,
   { text, shifts }: Edited,
@@ -141,7 +142,7 @@ export function sourceMapComment(
     names: map.names,
     mappings: encode(mappings),
   })
-  // In two parts, or tools would take this line for the source map of this file.
+  // The string is split, or tools would take this line for the source map of this file.
   return ['\n//#', `sourceMappingURL=data:application/json;base64,${Buffer.from(json).toString('base64')}`].join(' ')
 }
 

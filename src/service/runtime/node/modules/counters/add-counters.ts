@@ -1,6 +1,7 @@
 /**
- * Adds a counter to each statement and branch of a compiled module. It is the last step before V8, so it sees only
- * JavaScript, and removing its insertions gives exactly the code without counters. All lines keep their numbers.
+ * Instruments a compiled module of the user's code for coverage, by adding a counter to each statement and branch. With
+ * `isSurveyed`, it also records call results and compared values. This is the last step before V8, so it sees only
+ * JavaScript. It only inserts text, and all lines keep their numbers.
  */
 import { Insertions, isInSpan, type Span } from '../../../../../base/insertions.ts'
 import type { CallInCode, CodeOutline, GuardInCode } from '../../../../coverage/code-outline.ts'
@@ -11,20 +12,20 @@ import { isCall, readCall } from './read-call.ts'
 import { guardsOf, operandName } from './read-guards.ts'
 
 const [COVERAGE, COUNTS] = ['$trialCoverage', '$trialCounts']
-/** For its message, `assert` reads the source at the column of its call, so that line must stay as it is. */
+/** `assert` builds its message from the source at the column of its call, so those lines must stay unchanged. */
 const ASSERTS = /^.*(?:\bassert|\.ok|\$trialModule\w+\.default(?=\)))\)?\(.*$/gm
 
 export interface CompiledScript {
   readonly file: string
   readonly text: string
-  /** Where the expression with the module's function begins, and where the module's own code does. */
+  /** `functionAt` is the offset of the module's wrapper function, and `codeAt` that of the module's code. */
   readonly functionAt: number
   readonly codeAt: number
   readonly lineAt: (position: number) => number
 }
 
 export interface CountedScript {
-  /** In place of the module's function it has a function that takes a `FileCoverage` and returns it. */
+  /** In this text, the module's function is wrapped in another that takes a `FileCoverage`. */
   readonly text: string
   readonly shifts: Shifts
   readonly outline: CodeOutline
@@ -42,7 +43,7 @@ export function addCounters(script: CompiledScript, isSurveyed: boolean): Counte
 }
 
 interface Context {
-  /** The latest counter before the node. */
+  /** The index of the counter of the nearest enclosing statement or branch. */
   readonly counter: number
   readonly isInCatch: boolean
 }
@@ -100,7 +101,7 @@ class Counting {
     })
   }
 
-  /** @returns whether the node has got a counter */
+  /** Adds a counter for the node if it can have one, and returns whether it did. */
   private count(node: Node, parent: Node, key: string, previous: Node | undefined): boolean {
     const counter = `${COUNTS}[${this.counters.length}]++`
     if (/^(?:BlockStatement|EmptyStatement|FunctionDeclaration)$/.test(node.type)) return false
@@ -108,7 +109,7 @@ class Counting {
       if (Reflect.get(node, 'directive') || parent.type === 'LabeledStatement' || /^(?:init|left)$/.test(key))
         return false
       if (!Array.isArray(Reflect.get(parent, key))) return this.surround(node, `{${counter};`, '}')
-      // At the end of the previous line it moves no column, which code that reads call sites itself would see.
+      // The counter goes after the previous statement, to keep the columns for code that reads its own call sites.
       const at = previous?.end ?? (parent.type === 'BlockStatement' ? parent.start + 1 : node.start)
       return this.surround({ start: at, end: at }, `;${counter};`, '')
     }
@@ -124,7 +125,7 @@ class Counting {
   private callOf(node: Node, context: Context, index: number): CallInCode {
     const { type } = this.userOf(node)
     const isDiscarded = type === 'ExpressionStatement' || type === 'UnaryExpression'
-    // An `await` outside of functions has become a `yield`.
+    // Module conversion has turned a top-level `await` into a `yield`.
     const result =
       type === 'AwaitExpression' || type === 'YieldExpression' ? 'awaited' : isDiscarded ? 'discarded' : 'used'
     if (this.isSurveyed && !this.isQuoted(node))
@@ -149,7 +150,7 @@ class Counting {
     }))
   }
 
-  /** A `switch` evaluates no further `case` once one has matched, so a constant is also noted before it. */
+  /** A `switch` evaluates no `case` after the first match, so a constant `case` is also recorded up front. */
   private caseOf(test: Node, decision: Node): GuardInCode['right'] {
     const [id, value] = [this.watch(test), this.constants.resolve(test)]
     if (value.type === 'Literal' && decision.type === 'SwitchStatement' && !/[\n*]/.test(value.raw!))
@@ -157,7 +158,7 @@ class Counting {
     return { id, name: operandName(test) }
   }
 
-  /** @returns the id of the expression's values */
+  /** Makes the code record the values of an expression. Returns the id under which they are recorded. */
   private watch(node: Node): number {
     if (!this.watched.has(node)) {
       if (!this.isQuoted(node)) this.surround(node, `${COVERAGE}.saw(${this.watched.size},(`, '))')
@@ -177,14 +178,14 @@ class Counting {
     return parent.type === 'ParenthesizedExpression' || parent.type === 'ChainExpression' ? this.userOf(parent) : parent
   }
 
-  /** A method of its result is called. */
+  /** Tells whether a method is called on the result of this call, as in `a().b()`. */
   private isInChain(node: Node): boolean {
     const parent = this.parents.get(node)!
     if (parent.type === 'MemberExpression') return parent.object === node && this.isInChain(parent)
     return parent.type === 'CallExpression' && parent.callee === node
   }
 
-  /** Whether V8 may quote the expression in an error, as in "(a || b) is not iterable". */
+  /** Tells whether V8 may quote the expression in an error ("(a || b) is not iterable"), so it must not change. */
   private isQuoted(node: Node): boolean {
     const parent = this.parents.get(node)!
     switch (parent.type) {

@@ -1,17 +1,17 @@
-/** Reads expressions without running them: their names, and the values of the constants in them. */
+/** Reads the names and constant values of expressions without running them, for the coverage instrumentation. */
 import { declaredNames } from '../module-scopes.ts'
 import { isFunction, nameOf, type Node } from '../module-syntax.ts'
 
-/** Constants may refer to each other in a circle. */
+/** Limits recursion, because constants may refer to each other in a cycle. */
 export const MAX_DEPTH = 8
 
-/** Without parentheses, and without the `0,` that compilers put before an imported function. */
+/** Strips parentheses, and the `0,` that compilers put before an imported function. */
 export function bare(node: Node): Node {
   if (node.type === 'ParenthesizedExpression' || node.type === 'ChainExpression') return bare(node.expression)
   return node.type === 'SequenceExpression' ? bare(node.expressions.at(-1)!) : node
 }
 
-/** The name of a variable or a field, unless a compiler has made it. */
+/** Returns the name of a variable or property (`c` for `a.b.c`), unless a compiler generated it. */
 export function lastName(given: Node): string | undefined {
   const node = bare(given)
   if (node.type === 'MemberExpression') return node.computed ? undefined : lastName(node.property)
@@ -33,7 +33,7 @@ export class Constants {
     this.parents = parents
   }
 
-  /** The expression that a constant of the same file, or a field of one, stands for. Otherwise the node itself. */
+  /** Follows a constant of the same file, or a property of one, to its value. Other nodes are returned as is. */
   resolve(given: Node, depth = 0): Node {
     const node = bare(given)
     if (depth > MAX_DEPTH) return node
@@ -44,7 +44,7 @@ export class Constants {
     return value ? this.resolve(value, depth + 1) : node
   }
 
-  /** The text of a string, with `_` for each part that is computed. */
+  /** Returns the text of a string expression, with `_` for each part that is computed at run time. */
   textOf(given: Node, depth = 0): string | undefined {
     const node = this.resolve(given)
     if (node.type === 'Literal') return typeof node.value === 'string' ? node.value : undefined

@@ -1,9 +1,12 @@
-/** Keeps counters out of the text of functions, which a service may send to a database, hash or evaluate. */
+/**
+ * Hides coverage counters from `Function.prototype.toString`, because a service may hash or evaluate the text of a
+ * function, or send it to a database.
+ */
 
-/** Without the space, the division in `a/b()` and this comment would together begin a line comment. */
+/** Marks inserted code with comments. Without the space, a preceding `/` would turn them into a line comment. */
 export const marked = (inserted: string): string => ` /*$trial{*/${inserted}/*}$trial*/`
 
-/** The text of an arrow function ends before the comment that follows its last token. */
+/** The closing mark may be missing, because the text of an arrow function ends at its last token. */
 const MARKED = / \/\*\$trial\{\*\/.*?(?:\/\*\}\$trial\*\/|$)/gs
 
 const original = Function.prototype.toString
@@ -13,7 +16,7 @@ const { toString } = {
   },
 }
 
-/** Call it before code of a service runs, which may wrap the method itself. `Pristine` restores it. */
+/** Must be called before the service runs, since it may wrap `toString` too. `Pristine` restores the original. */
 export function hideCountersInFunctions(): void {
   // oxlint-disable-next-line no-extend-native
   if (Function.prototype.toString === original) Function.prototype.toString = toString

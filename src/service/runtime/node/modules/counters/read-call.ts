@@ -1,4 +1,7 @@
-/** Reads what a call is named, and whether its arguments show a write. A chain of methods counts as one call. */
+/**
+ * Analyses a call in the user's code for coverage: what it is named, and whether its arguments show that it writes (by
+ * SQL, HTTP or Kafka). A chain of method calls counts as one call.
+ */
 import { writeInText } from '../../../../../base/sql/sql-in-text.ts'
 import type { CallInCode } from '../../../../coverage/code-outline.ts'
 import { isFunction, type Node } from '../module-syntax.ts'
@@ -10,7 +13,7 @@ interface Chain {
   readonly names: readonly string[]
   readonly called: readonly string[]
   readonly given: readonly Node[]
-  /** What its first method is called on. */
+  /** The object on which the first method of the chain is called. */
   readonly receiver?: Node | undefined
 }
 
@@ -40,7 +43,10 @@ export function readCall(
   return { names: chain.names, method: chain.called.join('.'), writes, takesSql: sql !== undefined }
 }
 
-/** Drivers take SQL as their first argument, or as a field of it. */
+/**
+ * Looks for SQL in the first argument or its properties. Returns a description of the write, null for SQL that does not
+ * write, or undefined if there is no SQL.
+ */
 function sqlOf({ given: [first] }: Chain, constants: Constants): string | null | undefined {
   if (first === undefined) return undefined
   const node = constants.resolve(first)
@@ -53,12 +59,12 @@ function otherWrite({ names, called, given, receiver }: Chain, constants: Consta
   const values = given.map(one => constants.resolve(one))
   const field = (name: string): Node | undefined => values.map(one => fieldOf(one, name)).find(Boolean)
   const [name, method] = [called.at(-1), field('method')]
-  // What `Promise.all` does, or a function that takes another, depends on the calls within its arguments.
+  // `Promise.all` and functions that take a callback do not count as writes. The calls inside them do.
   if (!name || names[0] === 'Promise' || values.some(isFunction)) return null
   const verb = (method && constants.textOf(method)) ?? ''
   if (name === 'fetch') return WRITING_METHODS.test(verb) ? `fetch(${verb.toUpperCase()})` : null
   if (/^(?:GET|HEAD|OPTIONS)$/i.test(verb)) return null
-  // The API of kafkajs. A service that only sends dead letters never shows it in the baseline.
+  // These are sends of kafkajs. A service that sends only dead letters never runs them in a run without faults.
   if ((name === 'send' && field('topic') && field('messages')) || (name === 'sendBatch' && field('topicMessages')))
     return `${names.join('.')}()`
   const prepared = receiver && constants.resolve(receiver)

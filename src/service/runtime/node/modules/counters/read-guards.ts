@@ -1,11 +1,14 @@
-/** Finds the comparisons that decide whether a part of the code runs. */
+/**
+ * Finds the guards in the user's code: the comparisons that decide whether a branch runs. Coverage uses them to explain
+ * why a branch was never reached.
+ */
 import type { Span } from '../../../../../base/insertions.ts'
 import type { GuardInCode } from '../../../../coverage/code-outline.ts'
 import { isFunction, type Node } from '../module-syntax.ts'
 import { bare, type Constants, lastName, MAX_DEPTH } from './expressions.ts'
 
 interface Comparison {
-  /** Undefined for a `case`. */
+  /** The comparison, or undefined for a `case` of a `switch`. */
   readonly node: Node | undefined
   readonly operator: GuardInCode['operator']
   readonly left: Node
@@ -19,7 +22,7 @@ export function guardsOf(node: Node, parent: Node, constants: Constants): readon
   if (node.type === 'LogicalExpression') return leadingTo(node.right, node.left, node.operator === '&&')
   if (node.type === 'WhileStatement') return leadingTo(node.body, node.test, true)
   if (node.type === 'IfStatement' || node.type === 'ConditionalExpression') {
-    // The rest of the block has no count if the first branch has always left it.
+    // Without an `else`, the rest of the block is the other branch, since the first branch may always exit early.
     const otherwise = node.alternate ?? { start: node.end, end: parent.end }
     return [...leadingTo(node.consequent, node.test, true), ...leadingTo(otherwise, node.test, false)]
   }
@@ -32,7 +35,7 @@ export function guardsOf(node: Node, parent: Node, constants: Constants): readon
   })
 }
 
-/** Follows constants, and functions of the same file that only return an expression. */
+/** Collects the comparisons of a condition, following constants and the results of functions in the same file. */
 function comparisonsIn(test: Node, wanted: boolean, constants: Constants, depth: number): readonly Comparison[] {
   const node = constants.resolve(test)
   const within = (part: Node | null | undefined, outcome = wanted): readonly Comparison[] =>
@@ -59,7 +62,7 @@ const isAboutType = (node: Node): boolean =>
   (node.type === 'Literal' && node.value === null) ||
   lastName(node) === 'undefined'
 
-/** `amount` for `Number(event.amount)` and for `event.amount ?? 0`, and `type` for `event.type.trim()`. */
+/** Names an operand: `amount` for `Number(event.amount)` or `event.amount ?? 0`, `type` for `event.type.trim()`. */
 export function operandName(given: Node): string | undefined {
   const node = bare(given)
   if (node.type === 'UnaryExpression') return operandName(node.argument)

@@ -1,4 +1,7 @@
-/** What `tsc` adds to a module when it compiles it to CommonJS: its exports, and its view of other modules. */
+/**
+ * Provides the run-time helpers for a service's TypeScript module that was converted to CommonJS. They define its
+ * exports and adapt its imports, as the code that `tsc` emits would.
+ */
 import { type ExportsAsNames, hasNames } from '../module-namespace.ts'
 import type { Settings } from './settings.ts'
 
@@ -23,7 +26,7 @@ export class CompiledModule {
     this.require = around.require
   }
 
-  /** While the module runs, others in a cycle see undefined for what is not there yet. */
+  /** Defines the exports as getters. Modules in a cycle see undefined for an export that is not initialized yet. */
   export(getters: CompiledModule['getters']): void {
     this.getters = getters
     if (Object.keys(getters).length > 0) this.mark()
@@ -36,18 +39,18 @@ export class CompiledModule {
       if (name !== 'default' && !Object.hasOwn(this.exports, name)) this.define(name, () => from[name])
   }
 
-  /** When the module has run, all other names become plain properties, which are quicker. */
+  /** After the module has run, turns the exports that never change into plain properties, which are faster. */
   settle(isChanging: (name: string) => boolean): void {
     for (const name of Object.keys(this.getters)) if (!isChanging(name)) this.assign(name, this.exports[name])
   }
 
-  /** An object whose `default` is what `import name from` gives. */
+  /** Returns an object whose `default` is the value of `import name from`. */
   withDefault(module: unknown): unknown {
     const hasDefault = hasNames(module) && (module['__esModule'] || (!this.interop && 'default' in module))
     return hasDefault ? module : { default: module }
   }
 
-  /** `import * as` */
+  /** Returns the value of `import * as`. */
   whole(module: unknown): unknown {
     return this.interop ? this.around.namespaces.compatibleWith(module) : module
   }

@@ -1,16 +1,19 @@
-/** Follows a name of TypeScript through imports and exports to its declarations, also into packages. */
+/**
+ * Follows a TypeScript name through imports and exports to its declarations, also into packages. The single-file
+ * compiler needs this to tell classes, enums and types apart.
+ */
 import { readFileSync } from 'node:fs'
 import { decodeLeniently } from '../../../../../base/file-text.ts'
 import { declaredNames } from '../module-scopes.ts'
 import { nameOf, type Node, type NodeOf, parseLeniently } from '../module-syntax.ts'
 
-/** One name can have several, such as a constant and a type. */
+/** A name can have several declarations, such as a constant and a type. */
 export interface Declared {
   readonly file: string
   readonly nodes: readonly Node[]
 }
 
-/** A name in another module; without `name` that module itself. */
+/** Refers to an export of another module, or to the whole module if `name` is missing. */
 interface Foreign {
   readonly id: string
   readonly name?: string
@@ -19,31 +22,31 @@ interface Foreign {
 interface Names {
   readonly declared: Map<string, Node[]>
   readonly imported: Map<string, Foreign>
-  /** A string is a local name. */
+  /** Maps an exported name to a re-export, or to a local name. */
   readonly exported: Map<string, Foreign | string>
   readonly stars: string[]
 }
 
-/** What the first name of a path means is looked up among these. */
+/** Selects the names among which the first part of a dotted name is looked up. */
 type Table = 'local' | 'exported'
 
 export class Declarations {
   private readonly files = new Map<string, Names>()
   private readonly typesOf: (id: string, from: string) => string | undefined
 
-  /** @param typesOf the source or the declarations of a module */
+  /** @param typesOf returns the source file or declaration file of an imported module */
   constructor(typesOf: Declarations['typesOf']) {
     this.typesOf = typesOf
   }
 
-  /** Saves parsing the file again. */
+  /** Registers a file that is already parsed, to avoid parsing it again. */
   note(file: string, program: NodeOf<'Program'>): void {
     if (!this.files.has(file)) this.files.set(file, namesOf(program))
   }
 
   /**
-   * @param path `a.b.C`, as written in the file. For a member of an enum the result is the enum.
-   * @returns undefined for globals, and for what is declared in other ways than by a module
+   * Finds the declarations of a name, or undefined for globals and other names that no module declares.
+   * @param path the parts of a name such as `a.b.C`. For a member of an enum, the result is the enum.
    */
   find(file: string, path: readonly string[]): Declared | undefined {
     return this.lookUp(file, 'local', path, new Set())
@@ -122,13 +125,13 @@ function namesOf(program: NodeOf<'Program'>): Names {
 const summaryOf = (node: Node): Node =>
   /^(?:TSEnum|TSTypeAlias|Variable)/.test(node.type) ? node : ({ type: node.type } as Node)
 
-/** `a.b.C` as a list; empty for other expressions. */
+/** Splits `a.b.C` into its parts. Other expressions give an empty list. */
 export function pathOf(node: Node): string[] {
   if (node.type === 'Identifier') return [node.name]
   return node.type === 'TSQualifiedName' ? [...pathOf(node.left), node.right.name] : []
 }
 
-/** The values of the members; undefined for one that has to be computed. */
+/** Returns the values of an enum's members, with undefined for a computed member. */
 export function enumValues(node: NodeOf<'TSEnumDeclaration'>): Map<string, string | number | undefined> {
   const values = new Map<string, string | number | undefined>()
   let last: string | number | undefined = -1

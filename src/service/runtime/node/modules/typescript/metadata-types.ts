@@ -1,6 +1,7 @@
 /**
- * Reduces a type to what `emitDecoratorMetadata` makes of it. `tsc` knows the whole program, and oxc only one file: it
- * cannot tell an imported enum, alias or interface from a class. TypeORM chooses the types of columns by the result.
+ * Simplifies type annotations so that oxc emits the same decorator metadata (`emitDecoratorMetadata`) as `tsc`. oxc
+ * sees only one file, so it cannot tell an imported enum, alias or interface from a class. The difference matters:
+ * TypeORM, for example, chooses column types from the metadata.
  */
 import type { Node, NodeOf } from '../module-syntax.ts'
 import { constantOf, type Declarations, type Declared, enumValues, pathOf } from './declarations.ts'
@@ -8,7 +9,7 @@ import { constantOf, type Declarations, type Declared, enumValues, pathOf } from
 /** Types whose metadata is `Object`, `Array`, `Function` and `undefined`. */
 const [OBJECT, ARRAY, FUNCTION, NOTHING] = ['any', '[]', '()=>0', 'void']
 const PRIMITIVES = ['string', 'number', 'boolean', 'bigint', 'symbol']
-/** Aliases may be recursive. */
+/** Limits how many aliases are followed, because they may be recursive. */
 const MAX_ALIASES = 16
 
 const SIMPLE: Readonly<Record<string, string>> = {
@@ -29,7 +30,10 @@ const SIMPLE: Readonly<Record<string, string>> = {
   TSConstructorType: FUNCTION,
 }
 
-/** Where a type is written. `tsc` goes by the syntax of an annotation, and by the meaning of what an alias names. */
+/**
+ * The file of a type, and the number of aliases that led to it. `tsc` treats a direct annotation by its syntax, but
+ * resolves the target of an alias fully.
+ */
 interface Place {
   readonly file: string
   readonly aliases: number
@@ -46,7 +50,7 @@ export class MetadataTypes {
     this.strictNullChecks = strictNullChecks
   }
 
-  /** The text of a type with the same metadata, which names nothing but classes and globals. */
+  /** Returns the text of a type that has the same metadata, but names only classes and globals. */
   reduce(type: Node, place: Place): string {
     switch (type.type) {
       case 'TSTypeReference':
@@ -90,7 +94,7 @@ export class MetadataTypes {
     return mayBeClass(found) ? asValue : OBJECT
   }
 
-  /** `(typeof STATES)[number]` and `(typeof State)[keyof typeof State]`, which stand for enums. */
+  /** Reduces the enum idioms `(typeof STATES)[number]` and `(typeof State)[keyof typeof State]`. */
   private elementOf({ objectType }: NodeOf<'TSIndexedAccessType'>, place: Place): string {
     const query = objectType.type === 'TSParenthesizedType' ? objectType.typeAnnotation : objectType
     const found = query.type === 'TSTypeQuery' ? this.declarations.find(place.file, pathOf(query.exprName)) : undefined
@@ -122,11 +126,11 @@ function typeOfLiteral(node: Node | null | undefined): string {
   return PRIMITIVES.includes(type) ? type : OBJECT
 }
 
-/** A class can also be a type and a variable of one name, as `PrismaClient` is. Only its value tells. */
+/** A class may also be declared as a type plus a variable, like `PrismaClient`. Only its run-time value tells. */
 const mayBeClass = ({ nodes }: Declared): boolean =>
   nodes.some(({ type }) => type === 'ClassDeclaration' || type === 'VariableDeclarator')
 
-/** oxc passes on whatever value has the name of a type. `tsc` only passes classes. */
+/** Wraps oxc's metadata helper. oxc passes any value that has the name of the type, but `tsc` only classes. */
 export function withClassesOnly(helper: unknown): unknown {
   const checked = (type: unknown): unknown => (type === undefined || typeof type === 'function' ? type : Object)
   return (key: string, value: unknown): unknown =>

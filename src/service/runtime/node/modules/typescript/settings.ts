@@ -1,4 +1,4 @@
-/** The settings of `tsconfig.json` that change which modules TypeScript loads, and what its code does. */
+/** Reads the `tsconfig.json` settings that affect how a service's TypeScript files are resolved and compiled. */
 import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
@@ -8,13 +8,13 @@ import { isInPackages } from '../../../../../base/native-path.ts'
 import { onReload } from '../../../../../base/reload.ts'
 
 export interface Settings {
-  /** Of `tsconfig.json`; undefined without one. */
+  /** The folder of `tsconfig.json`, or undefined if there is none. */
   readonly folder: string | undefined
-  /** Paths that a name may stand for, by `paths` and `baseUrl`. */
+  /** Returns the candidate paths for a specifier, according to `paths` and `baseUrl`. */
   readonly pathsOf: (id: string) => readonly string[]
-  /** `tsc` makes CommonJS of it, outside of packages with `"type": "module"`. */
+  /** `tsc` would emit CommonJS, unless the package has `"type": "module"`. */
   readonly compilesToCommonJs: boolean
-  /** `import()` becomes `require`, too. */
+  /** `tsc` would also turn `import()` into `require`. */
   readonly requiresDynamically: boolean
   readonly esModuleInterop: boolean
   readonly definesFields: boolean
@@ -28,7 +28,7 @@ export interface Settings {
 const require = createRequire(import.meta.url)
 const library = (): typeof Tsconfig => require('get-tsconfig') as typeof Tsconfig
 
-/** As runners of TypeScript do it. */
+/** Without a `tsconfig.json`, the defaults of TypeScript runners apply. */
 const WITHOUT_FILE: Settings = {
   ...settingsFrom({ module: 'esnext', target: 'esnext', esModuleInterop: true }, false),
   folder: undefined,
@@ -46,7 +46,7 @@ const projects = new Map<string, Project>()
 const ofFiles = new Map<string, Settings>()
 onReload(() => [nearest, projects, ofFiles].forEach(cache => cache.clear()))
 
-/** Those of the nearest `tsconfig.json`, or of the project among its references that includes the file. */
+/** Returns the settings of the nearest `tsconfig.json`, or of the referenced project that includes the file. */
 export function settingsOf(file: string): Settings {
   let settings = ofFiles.get(file)
   if (settings === undefined) {
@@ -77,7 +77,7 @@ function including(file: string, path: string, visited = new Set<string>()): Pro
   return undefined
 }
 
-/** get-tsconfig looks here before it reads a file as UTF-8, and `tsc` also reads UTF-16. */
+/** get-tsconfig reads files as UTF-8, but `tsc` also accepts UTF-16. This fake cache supplies the decoded text. */
 class DecodedFiles extends Map<string, string> {
   override get(key: string): string | undefined {
     const [, path] = /^readFileSync:(.*):utf8$/s.exec(key) ?? []
@@ -122,7 +122,7 @@ function compilerVersion(from: string): number {
   }
 }
 
-/** @param hasNewDefaults those of TypeScript 6 */
+/** @param hasNewDefaults whether the defaults of TypeScript 6 apply */
 function settingsFrom(options: Settings['options'], hasNewDefaults: boolean): Omit<Settings, 'folder' | 'pathsOf'> {
   const isForNode = /^node/i.test(options.module ?? '')
   const target = options.target ?? (isForNode || hasNewDefaults ? 'esnext' : 'es5')
@@ -140,7 +140,7 @@ function settingsFrom(options: Settings['options'], hasNewDefaults: boolean): Om
   }
 }
 
-/** Where `tsc` writes the files of the project in this folder, and where their sources may be. */
+/** Returns the output folder of the project that contains the file, and the folders where its sources may be. */
 export function buildFoldersOf(file: string): { readonly built: string; readonly sources: readonly string[] } {
   const { folder = dirname(file), options } = settingsOf(file)
   const { outDir = 'dist', rootDir = 'src' } = options

@@ -1,6 +1,7 @@
 /**
- * ORMs find entities and migrations by patterns that name built files. A service that runs from its sources has none,
- * or has old ones with classes of their own, so the packages for patterns get those of the sources instead.
+ * Redirects glob patterns from built files to TypeScript sources. ORMs find entities and migrations with patterns such
+ * as `dist/*.entity.js`. A service that runs from its sources has no built files, or stale ones that define separate
+ * classes, so the glob packages are given patterns for the sources instead.
  */
 import { existsSync } from 'node:fs'
 import { isAbsolute, join, relative, resolve } from 'node:path'
@@ -10,10 +11,10 @@ import { buildFoldersOf } from './settings.ts'
 
 export const GLOB_PACKAGES: ReadonlySet<string> = new Set(['glob', 'fast-glob', 'tinyglobby'])
 const SEARCHES = /^(?:default|glob|globSync|sync|async|stream|globStream|iterate|globIterate)$/
-/** `.js`, `.{js,ts}` and `{.ts,.js}` */
+/** Matches endings such as `.js`, `.{js,ts}` and `{.ts,.js}`. */
 const SCRIPT_ENDING = /(?:\.js|\.?\{(?:\.?\w+,)*\.?js(?:,\.?\w+)*\})$/
 
-/** @param folder relative patterns begin here */
+/** @param folder the base of a relative pattern */
 function sourcePattern(pattern: string, program: string, folder: string): string {
   if (!SCRIPT_ENDING.test(pattern) || pattern.startsWith('!')) return pattern
   const { built, sources } = buildFoldersOf(program)
@@ -23,19 +24,19 @@ function sourcePattern(pattern: string, program: string, folder: string): string
   const source = candidates.find(one => existsSync(one.replace(/[/\\][^/\\]*(?:[*?{[(].*)?$/, '')))
   if (source !== undefined)
     return withSlashes(isAbsolute(pattern) ? source : relative(folder, source)).replace(SCRIPT_ENDING, '.{js,ts}')
-  // `__dirname` is that of the sources.
+  // A pattern built from `__dirname` already points into the sources, and needs only the other extension.
   const isBesideSources = isAbsolute(pattern) && !relative(sources.at(-1)!, path).startsWith('..')
   return isBesideSources && !pattern.includes('node_modules') ? pattern.replace(/\.js$/, '.{js,ts}') : pattern
 }
 
-/** A view of the package's exports whose searches get the patterns of the sources. */
+/** Wraps the exports of a glob package, so that its search functions get the patterns for the sources. */
 export function searchingSources(exported: unknown, program: string, cwd: () => string): unknown {
   if (!hasNames(exported)) return exported
   const get = (name: string | symbol): unknown => {
     const value: unknown = Reflect.get(exported, name)
     return SEARCHES.test(String(name)) ? searchingSources(value, program, cwd) : value
   }
-  // Not the exports themselves, whose properties may be fixed.
+  // The target is a dummy, because a proxy cannot replace frozen properties of the real exports.
   return new Proxy(typeof exported === 'function' ? () => {} : {}, {
     get: (_, name) => get(name),
     has: (_, name) => name in exported,

@@ -1,4 +1,7 @@
-/** Makes JavaScript of TypeScript, and of syntax that Node 20 lacks: with oxc, or else with the project's compiler. */
+/**
+ * Compiles a service's TypeScript, and syntax that Node 20 lacks, to plain JavaScript. It uses oxc, and falls back to
+ * the project's TypeScript compiler for what oxc does not support.
+ */
 import { createRequire, type SourceMapPayload } from 'node:module'
 import type * as Oxc from 'oxc-transform'
 import { META } from '../module-convert.ts'
@@ -12,7 +15,7 @@ export interface Transformed {
   readonly map: SourceMapPayload
 }
 
-/** Transformed code imports these, which come with this package. */
+/** Compiled code imports its helpers from here. They are installed with Kafka Trial, not with the service. */
 export const HELPERS = '@oxc-project/runtime/helpers/'
 
 const require = createRequire(import.meta.url)
@@ -24,17 +27,17 @@ function byOxc(file: string, source: string, options: Oxc.TransformOptions): Tra
   return result as Transformed & Oxc.TransformResult
 }
 
-/** At the start of a statement, so that comments seldom match. */
+/** Matches `using` only at the start of a statement, so that comments seldom match. */
 const MAY_DISPOSE = /(?:^|[;{(])\s*(?:await\s+)?using\s+[\w$]+\s*(?:=|of\s)/m
 
-/** Lowers `using`. Undefined: the source can run as it is. */
+/** Compiles `using` declarations away. Returns undefined if the source can run as it is. */
 export function lowered(file: string, source: string, sourceType: 'module' | 'commonjs'): Transformed | undefined {
   if (!source.includes('using ') || !MAY_DISPOSE.test(source)) return undefined
   const { code, map, helpersUsed } = byOxc(file, source, { lang: 'js', sourceType })
   return Object.keys(helpersUsed).length === 0 ? undefined : { code, map }
 }
 
-/** What `tsc` adds for `import x = require()` in an ES module. At the end, so that the source map stays right. */
+/** Supports `import x = require()` in an ES module. It is appended, so that the source map stays correct. */
 const OWN_REQUIRE = `
 import { createRequire as $trialRequire } from 'node:module';
 function require(id) { return $trialRequire(${META}.url)(id) }`
@@ -43,11 +46,11 @@ export interface TypedFile {
   readonly file: string
   readonly source: string
   readonly settings: Settings
-  /** It sees the variables of CommonJS. */
+  /** The module sees the variables of CommonJS. */
   readonly isCommon: boolean
 }
 
-/** The result is an ES module. */
+/** Compiles a TypeScript file to an ES module. */
 export function withoutTypes(typed: TypedFile, declarations: Declarations): Transformed {
   const { file, source, settings, isCommon } = typed
   const { text, decorator, decoratesParameters, importsByRequire } = prepare(file, source, settings, declarations)
@@ -79,7 +82,7 @@ export function withoutTypes(typed: TypedFile, declarations: Declarations): Tran
   return { code: needsRequire ? code + OWN_REQUIRE : code, map }
 }
 
-/** What is used of the package `typescript`, versions 5 and 6. */
+/** The members of the package `typescript` (versions 5 and 6) that this file uses. */
 interface Compiler {
   readonly ModuleKind: Readonly<Record<string, number>>
   transpileModule?(source: string, options: object): { readonly outputText: string; readonly sourceMapText: string }
@@ -91,13 +94,13 @@ function compilerOf(file: string): Compiler | undefined {
       const compiler = createRequire(file)(name) as Compiler & { readonly version: string }
       if (compiler.transpileModule !== undefined && Number.parseInt(compiler.version) >= 5) return compiler
     } catch {
-      // It is not installed.
+      // This package is not installed.
     }
   }
   return undefined
 }
 
-/** For what oxc cannot compile. */
+/** Compiles with the project's TypeScript. `what` names the syntax that oxc cannot compile. */
 function byCompiler({ file, settings }: TypedFile, text: string, what: string, offset: number): Transformed {
   const compiler = compilerOf(file)
   if (compiler === undefined)

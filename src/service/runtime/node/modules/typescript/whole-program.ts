@@ -1,7 +1,7 @@
 /**
- * Writes into a file of TypeScript what `tsc` knows from other files, so that a compiler of single files gets the same
- * result: the types for decorators, the values of `const enum`, and which exported names are only types. Imports that
- * become unused vanish as with `tsc`, which matters in cycles.
+ * Edits a TypeScript file so that oxc, which compiles single files, gets the same result as `tsc`, which sees the whole
+ * program. The edits add what other files determine: the types for decorator metadata, the values of `const enum`, and
+ * which exports are only types. Imports that become unused vanish as with `tsc`, which matters in cycles.
  */
 import { walkScopes } from '../module-scopes.ts'
 import { Edits, nameOf, type Node, type NodeOf, parse } from '../module-syntax.ts'
@@ -10,13 +10,13 @@ import { MetadataTypes } from './metadata-types.ts'
 import type { Settings } from './settings.ts'
 
 export interface Prepared {
-  /** Has the lines of the source. */
+  /** The edited source, with unchanged line numbers. */
   readonly text: string
   /** The first decorator or `accessor`. */
   readonly decorator: Node | undefined
-  /** Only legacy decorators can be there. */
+  /** A parameter has a decorator, which only legacy decorators allow. */
   readonly decoratesParameters: boolean
-  /** It has `import x = require()`. */
+  /** The file contains `import x = require()`. */
   readonly importsByRequire: boolean
 }
 
@@ -74,7 +74,7 @@ function annotationOf(node: Node): Node | undefined {
   return (Reflect.get(node, 'typeAnnotation') as NodeOf<'TSTypeAnnotation'> | null | undefined)?.typeAnnotation
 }
 
-/** A `const enum` in a file of declarations has no object at run time. */
+/** Inlines a member of a `const enum`, which has no object at run time if it comes from a declaration file. */
 function inlineEnum(
   edits: Edits,
   declared: () => readonly Node[] | undefined,
@@ -84,7 +84,7 @@ function inlineEnum(
   const [outer, member] = above.slice(-2)
   if (member?.type !== 'MemberExpression' || member.object !== node) return
   if (member.computed && member.property.type !== 'Literal') return
-  // Most members are none of enums, and reading the declarations of packages takes time.
+  // A called member is no enum value. Skipping it saves reading the declarations of packages, which is slow.
   if (outer?.type === 'CallExpression' && outer.callee === member) return
   const found = declared()?.find(one => one.type === 'TSEnumDeclaration')
   const value = found?.const === true ? enumValues(found).get(nameOf(member.property)) : undefined
