@@ -1,11 +1,14 @@
-/** The statements of `better-sqlite3`, with its rules for parameters and for what may run at the same time. */
+/**
+ * Implements the native `Statement` class of `better-sqlite3` on the simulation's SQLite, with the package's rules for
+ * binding parameters and for using a busy connection.
+ */
 import type { Connection } from '../../../databases/sqlite/connection.ts'
 import { type SqliteFailure, translating } from '../../../databases/sqlite/result-codes.ts'
 import type { Column, Statement } from '../../../databases/sqlite/statement.ts'
 import { asValue, isTooBig, literalOf, plainValue, rowOf, type Value } from '../../../databases/sqlite/values.ts'
 
 const BUSY = 'This database connection is busy executing a query'
-/** Bytes of a value that the option `verbose` shows. */
+/** The option `verbose` logs at most this much of a value. */
 const LONGEST_LOGGED = 32
 
 /** What a database and its statements share. */
@@ -38,7 +41,7 @@ export class DatabaseState {
     if (!this.isUnsafe) this.requireNoIterators()
   }
 
-  /** Meanwhile, functions of the user cannot use the connection. */
+  /** Marks the connection as busy while `code` runs, so that user-defined SQL functions cannot use it. */
   use<T>(code: () => T): T {
     this.requireFree()
     this.isBusy = true
@@ -63,7 +66,7 @@ function loggedValue(value: Value): string {
 export const shownValue = (value: Value, isSafe: boolean): unknown =>
   isSafe && typeof value === 'bigint' ? value : plainValue(value)
 
-/** The argument of a method such as `pluck`. */
+/** Reads the optional boolean argument of a method such as `pluck`. The default is true. */
 export function flagOf(given: readonly unknown[]): boolean {
   if (given.length > 0 && typeof given[0] !== 'boolean') throw new TypeError('Expected first argument to be a boolean')
   return given[0] !== false
@@ -73,7 +76,7 @@ type Shape = 'flat' | 'pluck' | 'expand' | 'raw'
 
 interface Origin {
   readonly source: string
-  /** As the user knows it. */
+  /** The package's JavaScript `Database` object, which the user sees. */
   readonly database: object
   readonly isPragma: boolean
 }
@@ -218,7 +221,7 @@ export class BetterStatement {
     })
   }
 
-  /** After the first step: a change of the schema may have changed the columns. */
+  /** Returns a row converter. Call it after the first step, because a schema change may have changed the columns. */
   #shaper(): (row: Value[]) => unknown {
     const shown = (row: Value[]): unknown[] => row.map(value => shownValue(value, this.#hasSafeIntegers))
     if (this.#shape === 'raw') return shown

@@ -1,4 +1,7 @@
-/** The native add-on of `better-sqlite3`: its class `Database`, which the package's JavaScript wraps. */
+/**
+ * Replaces the native add-on of `better-sqlite3` with a `Database` class on the simulation's SQLite. The package's
+ * JavaScript runs unchanged, and wraps this class.
+ */
 import { refuse } from '../builtins/refuse.ts'
 import { BetterStatement, DatabaseState, flagOf, shownValue } from './better-sqlite3-statement.ts'
 import { OPEN_CREATE, OPEN_READONLY, OPEN_READWRITE } from '../../../databases/sqlite/engine.ts'
@@ -20,7 +23,7 @@ type Opening = [
   log: ((sql: string) => void) | null,
   content: Buffer | null,
 ]
-/** `safeIntegers`: 0, 1, or 2 for that of the database. */
+/** `safeIntegers` is 0 for off, 1 for on, or 2 for the database's setting. */
 type Declaration = [name: string, count: number, safeIntegers: number, isDeterministic: boolean, isDirectOnly: boolean]
 
 export function betterSqlite3AddOn(host: SqliteHost): object {
@@ -29,7 +32,7 @@ export function betterSqlite3AddOn(host: SqliteHost): object {
   const setErrorConstructor = (given: ErrorClass): void => void (SqliteError = given)
   return {
     setErrorConstructor,
-    // Its name since version 13.
+    // Version 13 renamed `setErrorConstructor` to `initialize`.
     initialize: setErrorConstructor,
     Database: BetterDatabase.bind(undefined, host, errorOf),
   }
@@ -105,7 +108,7 @@ class BetterDatabase {
     return Buffer.from(this.#state.use(() => this.#state.connection.serialize(attached)))
   }
 
-  /** Copies all pages in its first step that may copy any. */
+  /** Returns a backup that copies all pages at once, in the first `transfer` that asks for any. */
   backup(_database: object, attached: string, file: string) {
     const state = this.#state
     state.requireFree()

@@ -1,4 +1,7 @@
-/** What the modules for SQLite need of the process in which they run, and what a trial learns from them. */
+/**
+ * Connects the SQLite engine to one process of a simulated service. The engine gets the process's disk, clock and
+ * random numbers, and the trial can observe each connection. All three SQLite drivers open their databases here.
+ */
 import type { Incarnation } from '../incarnation.ts'
 import { Overlay } from '../builtins/fs/overlay.ts'
 import { Connection, type ConnectionObserver, type ConnectionOptions } from '../../../databases/sqlite/connection.ts'
@@ -8,7 +11,7 @@ import type { Storage } from '../../../databases/sqlite/storage.ts'
 export class SqliteHost {
   readonly incarnation: Incarnation
   private readonly folder: () => string
-  /** Each incarnation has its own, and its memory is freed with the incarnation. */
+  /** Each process has a separate engine, whose memory is freed with the process. */
   private engine: Engine | undefined = undefined
 
   /** @param folder the working directory */
@@ -23,7 +26,7 @@ export class SqliteHost {
     const engine = (this.engine ??= new Engine({
       storage: machineStorage(new Overlay(incarnation, this.folder)),
       now: () => incarnation.env.wallClock(),
-      // The thread has the time zone of the process that runs.
+      // The thread's time zone is set to that of the service.
       zoneOffsetMs: timeMs => -60_000 * new Date(timeMs).getTimezoneOffset(),
       draw: () => incarnation.draw(),
       requireAlive: () => incarnation.requireAlive(),
@@ -34,7 +37,7 @@ export class SqliteHost {
   }
 }
 
-/** The files that a service also sees with `node:fs`. Opening a file of the project copies it to the machine. */
+/** Gives SQLite the files that `node:fs` shows. Opening a project file copies it to the simulated disk. */
 export function machineStorage(overlay: Overlay): Storage {
   return {
     pathOf: name => overlay.pathOf(name),
@@ -46,8 +49,8 @@ export function machineStorage(overlay: Overlay): Storage {
     },
     remove(path) {
       overlay.remove(path)
-      // Removing a journal commits. A real system writes that within seconds, the simulated disk only when it is told
-      // to.
+      // Removing a journal commits a transaction. A real system persists the removal within seconds, but the simulated
+      // disk does so only on a sync.
       overlay.syncNow(path)
     },
     sync: path => overlay.syncNow(path),

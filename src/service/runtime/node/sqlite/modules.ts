@@ -1,6 +1,6 @@
 /**
- * SQLite for services. The JavaScript of `better-sqlite3` and `sqlite3` runs as the project has installed it; only
- * their native add-ons are replaced. `node:sqlite` is replaced whole.
+ * Gives the module loader the SQLite drivers for a simulated service. The JavaScript of `better-sqlite3` and `sqlite3`
+ * runs as installed, and only their native add-ons are replaced. `node:sqlite` is replaced entirely.
  */
 import type { Incarnation } from '../incarnation.ts'
 import { lazy } from '../builtins/parts.ts'
@@ -14,7 +14,7 @@ const IN_SQLITE3 = /[/\\]sqlite3[/\\]lib[/\\]/
 
 export interface SqliteModules {
   readonly builtin: () => unknown
-  /** What a file gets in the place of the module that it asks for; undefined: that module. */
+  /** Returns the replacement if the file `from` is loading a driver's native add-on, and otherwise undefined. */
   readonly addOn: (id: string, from: string) => (() => unknown) | undefined
 }
 

@@ -1,4 +1,4 @@
-/** The statements of `node:sqlite`, and its errors. */
+/** Implements `StatementSync` of `node:sqlite` on the simulation's SQLite, with the errors that Node would throw. */
 import { sentenceOf, type SqliteFailure, translating } from '../../../databases/sqlite/result-codes.ts'
 import type { Column, Statement } from '../../../databases/sqlite/statement.ts'
 import { asValue, isTooBig, rowOf, type Value } from '../../../databases/sqlite/values.ts'
@@ -28,7 +28,7 @@ export function shownValue(value: Value, isBig: boolean): unknown {
 }
 
 export class StatementSync {
-  /** Undefined: the text had none. */
+  /** This is undefined if the SQL text contained no statement. */
   readonly #prepared: Statement | undefined
   readonly #reading: Reading
 

@@ -1,4 +1,4 @@
-/** `node:sqlite`, as in Node 24, for every version of Node. */
+/** Implements `node:sqlite` for a simulated service. It has the API of Node 24 on every version of Node. */
 import { fileURLToPath } from 'node:url'
 import { refuse } from '../builtins/refuse.ts'
 import type { Connection } from '../../../databases/sqlite/connection.ts'
@@ -145,7 +145,7 @@ class Database {
     )
   }
 
-  /** Tags for template strings, whose values become parameters. */
+  /** Returns template tags that turn interpolated values into parameters, and cache the prepared statements. */
   createTagStore(capacity = 1_000): object {
     const statements = new Map<string, StatementSync>()
     const tag =

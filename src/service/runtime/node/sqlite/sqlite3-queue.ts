@@ -1,6 +1,6 @@
 /**
- * The order in which a database of the package `sqlite3` works. Calls run side by side, as in the threads of Node,
- * unless they are serialized or need the database for themselves.
+ * Schedules the calls on a database of the package `sqlite3` in virtual time, as its native add-on would. Calls
+ * overlap, as in Node's thread pool, unless they are serialized or need exclusive access.
  */
 import type { EventEmitter } from 'node:events'
 import type { Incarnation } from '../incarnation.ts'
@@ -9,9 +9,9 @@ import { BUSY, MISUSE, nameOf, primaryOf, SqliteFailure } from '../../../databas
 
 export type Callback = (this: unknown, ...given: unknown[]) => void
 
-/** The time of the way to another thread, and of the way back. Faults can hit both. */
+/** The virtual time for handing a call to the thread pool, and again for its result. A fault can strike in either. */
 const WAY_US = 50
-/** A call that waits for a lock tries again after this time, and then after ever longer ones. */
+/** A call that waits for a lock retries after `first`, and then backs off up to `longest`. */
 const RETRY_US = { first: 1_000, longest: 50_000 }
 
 interface Call {
@@ -27,7 +27,7 @@ export function errorOf({ code, message }: SqliteFailure): Error {
   return Object.assign(new Error(`${nameOf(errno)}: ${message}`), { errno, code: nameOf(errno) })
 }
 
-/** An error goes to the callback, or else to the listeners. */
+/** Passes an error to the callback, or emits it as an `error` event if there is no callback. */
 export function report(target: object, callback: Callback | undefined, error: Error): void {
   if (callback === undefined) (target as EventEmitter).emit('error', error)
   else callback.call(target, error)
@@ -39,11 +39,11 @@ export const takeCallback = (given: unknown[]): Callback | undefined =>
 
 export class DatabaseQueue {
   readonly incarnation: Incarnation
-  /** Undefined before it is open, and after it is closed. */
+  /** This is undefined before the database is open, and after it is closed. */
   connection: Connection | undefined = undefined
   isClosed = false
   isSerialized = false
-  /** Calls that have begun and not ended. */
+  /** Counts the calls in progress. */
   pending = 0
   private readonly database: object
   private readonly waiting: Call[] = []
@@ -66,7 +66,7 @@ export class DatabaseQueue {
     }
   }
 
-  /** Begins the calls whose turn it is. */
+  /** Starts the waiting calls that may run now. */
   proceed(): void {
     const { waiting } = this
     if (this.isClosed && waiting.length > 0) {
@@ -82,7 +82,7 @@ export class DatabaseQueue {
     }
   }
 
-  /** Runs `work` as another thread would: again while it finds the database locked, until the busy timeout. */
+  /** Runs `work` as the thread pool would, and retries while the database is locked, until the busy timeout. */
   work<T>(work: () => T, done: (outcome: Outcome<T>) => void): void {
     const { incarnation } = this
     const finish = (outcome: Outcome<T>): void =>
@@ -101,7 +101,7 @@ export class DatabaseQueue {
         finish({ value: work() })
       } catch (error) {
         if (!(error instanceof SqliteFailure)) throw error
-        // SQLite asks for no time at all if waiting would be a deadlock.
+        // `sleptUs` grows by the time that SQLite wanted to wait, which is zero if waiting would deadlock.
         const leftUs = primaryOf(error.code) === BUSY ? (engine?.sleptUs ?? 0) - before - waitedUs : 0
         const pauseUs = Math.min(leftUs, RETRY_US.first + waitedUs, RETRY_US.longest)
         if (pauseUs > 0) incarnation.later(() => attempt(waitedUs + pauseUs), pauseUs)

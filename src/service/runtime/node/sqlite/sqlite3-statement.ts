@@ -1,4 +1,4 @@
-/** The statements of the package `sqlite3`. Each runs its calls one after the other. */
+/** Implements the native `Statement` class of the package `sqlite3`. Each statement runs its calls in order. */
 import { types } from 'node:util'
 import { MISUSE, SqliteFailure } from '../../../databases/sqlite/result-codes.ts'
 import { type Callback, type DatabaseQueue, errorOf, report, takeCallback } from './sqlite3-queue.ts'
@@ -7,11 +7,11 @@ import { asValue, plainValue, rowOf, type Value } from '../../../databases/sqlit
 
 interface DatabaseParts {
   readonly queue: DatabaseQueue
-  /** A statement begins. */
+  /** Is called when a statement starts to execute. */
   readonly trace: (statement: Statement) => void
 }
 
-/** By name, or by position from 0 on. */
+/** Each parameter is identified by its name or its zero-based position. */
 type Parameters = readonly (readonly [string | number, Value | undefined])[]
 
 export class Sqlite3Statement {
@@ -20,7 +20,7 @@ export class Sqlite3Statement {
   declare changes: number
   readonly #database: DatabaseParts
   readonly #waiting: { readonly begin: () => void; readonly callback: Callback | undefined }[] = []
-  /** Undefined also when the text holds no statement. */
+  /** This is undefined until the statement is prepared, and if the SQL text contains no statement. */
   #statement: Statement | undefined = undefined
   #isPrepared = false
   #isWorking = false
@@ -70,7 +70,7 @@ export class Sqlite3Statement {
     })
   }
 
-  /** Without parameters it goes on with the next row; until the last one, the statement keeps its lock. */
+  /** Without parameters, `get` returns the next row. The statement keeps its lock until the rows are exhausted. */
   get(...given: unknown[]): this {
     return this.#call(given, statement => {
       if (this.#isDone) return [null]
@@ -173,7 +173,7 @@ function parametersOf(given: readonly unknown[]): Parameters {
   return (Array.isArray(first) ? (first as unknown[]) : given).map((value, position) => [position, valueOf(value)])
 }
 
-/** Undefined: the package leaves the parameter out. */
+/** Converts a parameter as the package does. Returns undefined for a value that it leaves unbound. */
 function valueOf(given: unknown): Value | undefined {
   if (typeof given === 'boolean' || (typeof given === 'number' && (given | 0) === given)) return BigInt(given)
   if (typeof given === 'bigint') return undefined

@@ -1,4 +1,7 @@
-/** The native add-on of the package `sqlite3`. The package's JavaScript adds events and short cuts to its classes. */
+/**
+ * Replaces the native add-on of the package `sqlite3` with classes on the simulation's SQLite. The package's JavaScript
+ * runs unchanged, and adds events and convenience methods to these classes.
+ */
 import type { EventEmitter } from 'node:events'
 import { refuse } from '../builtins/refuse.ts'
 import { OPEN_CREATE, OPEN_READONLY, OPEN_READWRITE, OPEN_URI } from '../../../databases/sqlite/engine.ts'
@@ -10,11 +13,11 @@ import type { Statement } from '../../../databases/sqlite/statement.ts'
 
 const OPEN_FULLMUTEX = 0x1_0000
 const TIMEOUT_MS = 1_000
-/** That of the engine. */
+/** The version of the SQLite engine that the simulation uses. */
 const VERSION = [3, 53, 4] as const
 
 export function sqlite3AddOn(host: SqliteHost): object {
-  // The package changes the prototypes, so each process has classes of its own.
+  // The package modifies the prototypes, so each process gets separate classes.
   class Database extends Sqlite3Database {
     constructor(file: string, ...rest: unknown[]) {
       super(host, file, rest)
@@ -98,7 +101,7 @@ class Sqlite3Database {
 
   exec(sql: string, callback?: Callback): this {
     if (typeof sql !== 'string') throw new TypeError('Argument 0 must be a string')
-    // After a wait for a lock it goes on with the statement that found it.
+    // After waiting for a lock, the retry resumes at the statement that was blocked.
     let rest = sql
     const exec = (): void => {
       while (rest !== '') rest = this.#queue.connection!.execFirst(rest, statement => this.#trace(statement))
@@ -131,7 +134,7 @@ class Sqlite3Database {
     return this
   }
 
-  /** A statement takes no time, so none is ever running. */
+  /** Has nothing to interrupt, because statements take no virtual time. */
   interrupt(): this {
     if (!this.open) throw new Error('Database is not open')
     return this
@@ -155,7 +158,7 @@ class Sqlite3Database {
     return this
   }
 
-  /** Without a callback the mode stays. */
+  /** Sets the serialization mode for the duration of the callback, or permanently if there is no callback. */
   #within(isSerialized: boolean, callback: Callback | undefined): this {
     const queue = this.#queue
     const before = queue.isSerialized
