@@ -1,4 +1,4 @@
-/** Where a connection of a service leads. */
+/** Decides which simulated host answers when the service under test connects to a host name and port. */
 import { BROKER_PORT } from '../../config/cluster.ts'
 import type { HostNames } from '../definition/programs.ts'
 import type { Address } from './runtime.ts'
@@ -6,13 +6,13 @@ import { storeAt, type StoreName, STORES } from '../definition/stores.ts'
 
 const LOCAL: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1', '0.0.0.0'])
 const HOSTS = /^(?:broker|controller|client)-\d+$|^postgres$/
-/** On which developers have Kafka, by its own documentation and the images of containers. */
+/** Matches the ports that Kafka's documentation and common container images use, such as 9092 and 29092. */
 export const isKafkaPort = (port: number): boolean => /^[1-4]?909[2-4]$/.test(String(port))
-/** Also those of a second server on one machine, of PgBouncer, and of Supabase. */
+/** Matches 5432, and the usual ports of a second server on one machine, of PgBouncer and of Supabase. */
 export const isPostgresPort = (port: number): boolean => /^(?:[12]?543[2-9]|5432\d|6432|6543)$/.test(String(port))
 export const POSTGRES: Address = { host: 'postgres', port: 5432 }
 
-/** Ports on which services expect another protocol. */
+/** These well-known ports do not speak HTTP, so the simulation refuses a connection to an external host on them. */
 export const OTHER_PROTOCOLS = new Map([
   [22, 'SSH'],
   [25, 'SMTP'],
@@ -40,8 +40,8 @@ interface Places {
 }
 
 /**
- * Where a connection to this host name and port leads; undefined: to the world outside. An address in the code of a
- * service, such as `kafka:9092` or `localhost:5432`, stands for the cluster and the database of the trial.
+ * Returns the simulated address for a host name and port, or undefined for an external host. An address in the
+ * service's code, such as `kafka:9092` or `localhost:5432`, leads to the trial's cluster or database.
  */
 export function routeOf(
   name: string,
@@ -53,7 +53,7 @@ export function routeOf(
   if (protocol === 'postgres') return POSTGRES
   if (protocol === 'kafka' && broker !== undefined) return { host: broker, port: BROKER_PORT }
   if (protocol === 'http' && LOCAL.has(name)) return undefined
-  // Compose files often give their containers these names, too, but other ports.
+  // Compose files often give their containers the same names as the simulated hosts, but other ports.
   if (name === POSTGRES.host && isPostgresPort(port)) return POSTGRES
   if (brokers.includes(name) && isKafkaPort(port)) return { host: name, port: BROKER_PORT }
   const store = stores.find(one => one === (protocol ?? storeAt(port)))

@@ -1,4 +1,7 @@
-/** What hosts the programs of a service. Definition and verdict do not depend on it. */
+/**
+ * Defines the interface between a trial and the runtime that runs the service under test inside the simulation. The
+ * runtime implements `ServiceRuntime`, and the trial gives each process its `Surroundings`.
+ */
 import type { Micros } from '../../base/time.ts'
 import type { Env } from '../../sim-api/env.ts'
 import type { HTTP_ERRORS } from '../../sim-api/injected-errors.ts'
@@ -12,28 +15,28 @@ import type { UnsupportedVersion } from '../../kafka/wire/unsupported-version.ts
 import type { RunCoverage } from '../coverage/run-coverage.ts'
 
 export interface ServiceRuntime {
-  /** The process ends with that of `surroundings.env`, and reports its output and its connections there. */
+  /** Starts a process that lives no longer than `surroundings.env`, and reports its output and connections. */
   start(surroundings: Surroundings, options: StartOptions): ServiceProcess
   /**
-   * The line of the user's code that led to what a traced process does now.
-   * @param call where the line is only inferred, it must match this
+   * Returns the line of the user's code that caused the current operation. Only traced runs know it.
+   * @param call a pattern that the source must match if the line is inferred rather than found on the stack
    */
   currentLine(call?: RegExp): CodeLine | undefined
-  /** The line of the user's code that has run last in a traced process, if that was at this very moment. */
+  /** Returns the line of the user's code that ran last in a traced run, if it ran at the current instant. */
   recentLine(): CodeLine | undefined
-  /** Called after each trial. */
+  /** Cleans up after a trial. */
   ended(): void
 }
 
 export interface ServiceProcess {
-  /** Sends the signal as an orchestrator does: an end that follows is in order. */
+  /** Sends the signal as an orchestrator would, so the exit that follows counts as a shutdown, not a crash. */
   stop(signal: string): void
   listensTo(signal: string): boolean
-  /** Only of a traced process: for each timer that its user's code has set and that still runs, that line. */
+  /** Returns the line of the user's code that set each pending timer. Only traced runs record these lines. */
   pendingTimers(): readonly CodeLine[]
   /** Runs code of the service, as a callback of its event loop. */
   enter(code: () => void): void
-  /** The files of its machine. Creates the folder of the database `file`, as a volume would be there. */
+  /** Returns the files of the process's machine, after creating the folder of `file` like a mounted volume. */
   volume(project: string, file: string): Storage
 }
 
@@ -43,48 +46,48 @@ export interface CodeLine {
 }
 
 interface OpenedDatabase {
-  /** Undefined: it is in memory. */
+  /** The path is undefined for an in-memory database. */
   readonly path: string | undefined
-  /** Of the machine. It can be read after the end of the process. */
+  /** The files of the machine stay readable after the process has ended. */
   readonly storage: Storage
 }
 
-/** Where a connection leads: a host of the simulation and one of its ports. */
+/** An address names a simulated host and one of its ports. */
 export interface Address {
   readonly host: string
   readonly port: number
 }
 
 export interface HttpRequest {
-  /** Whole, with the host: `https://api.example.com/v1/charges?id=3`. */
+  /** The URL is absolute, such as `https://api.example.com/v1/charges?id=3`. */
   readonly url: string
   readonly method: string
-  /** Names in lower case. */
+  /** Header names are in lower case. */
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>
   readonly body: string
   /** The body as it was sent. */
   readonly bytes?: Uint8Array
-  /** Only if secrets are masked in this request: the request with them, which must reach no output. */
+  /** If secrets are masked in this request, this is the unmasked request. It must reach no output. */
   readonly original?: HttpRequest
 }
 
-/** An HTTP request to a host for which no program of the trial stands. */
+/** An HTTP request to an external host, which is a host that no program of the trial serves. */
 export interface OutsideCall extends HttpRequest {
-  /** The status of its response, if a recording has it. */
+  /** The status of the response, if it was recorded. */
   readonly status?: number | undefined
-  /** When the request had arrived whole, on the monotonic clock of the calling machine. */
+  /** The time at which the last byte of the request arrived, on the monotonic clock of the calling machine. */
   readonly time: Micros
-  /** The process that called: its host, and how often it had been started before. */
+  /** `host` and `incarnation` identify the calling process: its machine, and the number of earlier starts. */
   readonly host: string
   readonly incarnation: number
 }
 
-/** What a fault does to a call. */
+/** Describes how an injected fault makes an HTTP call fail. */
 export interface CallFate {
   readonly error: keyof typeof HTTP_ERRORS
-  /** Only for `late`. */
+  /** The delay of the response, if the error is `late`. */
   readonly delayUs?: Micros
-  /** The service has its late response, or has given up. */
+  /** Is called when the service has received the late response, or has closed the connection. */
   ended(): void
 }
 
@@ -98,7 +101,7 @@ export interface OutsideAnswer {
 
 /** Sees the bytes of one connection of the service. */
 export interface ByteTap {
-  /** Called before the bytes are on their way; calls `send` to send them. */
+  /** Is called before the bytes leave the service. The tap must call `send` to pass them on. */
   sends(bytes: Uint8Array, send: () => void): void
   received(bytes: Uint8Array): void
 }
@@ -113,61 +116,62 @@ export interface MessageGate {
 export interface Delays {
   readonly requestUs: () => Micros
   readonly responseUs: () => Micros
-  /** The service has closed the connection after it had waited so long for a delayed response. */
+  /** Is called when the service closes the connection after waiting `waitedUs` for a delayed response. */
   gaveUp(waitedUs: Micros): void
 }
 
-/** What a service needs of its surroundings. */
+/** The trial gives each process these hooks, through which it reaches the simulation and reports what it does. */
 export interface Surroundings {
   readonly env: Env
-  /** The same object for all processes of a trial. A thread runs one trial after the other. */
+  /** Identifies the trial, because a thread runs many in turn. All processes of a trial get the same object. */
   readonly trial: object
   /**
-   * Code of the service has run: its promise jobs must run before virtual time goes on. Then it calls `drained`.
+   * Reports that code of the service has run, so its promise jobs must run before virtual time advances. The simulator
+   * calls `drained` when they have run.
    */
   touched(drained: () => void): void
-  /** Virtual time is paused until this work of Node is done. */
+  /** Pauses virtual time until Node has finished real asynchronous work, such as compiling WebAssembly. */
   hold<T>(work: Promise<T>): Promise<T>
-  /** Where a connection to this host name (or IP address) leads; undefined: to the world outside, which speaks HTTP. */
+  /** Returns the simulated address for a host name or IP address, or undefined for an external HTTP host. */
   route(name: string, port: number): Address | undefined
-  /** The service is about to complete a request to another machine. @returns undefined: no fault hits it */
+  /** Is called just before an HTTP request to another machine is complete. Returns the fault to inject, if any. */
   calls?(request: HttpRequest): CallFate | undefined
-  /** The world outside got a call. Without a response it responds with status 200 and the body `{}`. */
+  /** Is called when an external host receives a request. The default response has status 200 and the body `{}`. */
   called?(call: OutsideCall): OutsideAnswer | undefined
   /** The brokers are in ZooKeeper mode, and serve versions that Kafka 4.0 removed. */
   readonly hasOldVersions?: boolean
-  /** Follows a connection to a broker; undefined: another protocol is spoken there. */
+  /** Returns an observer for a connection to a broker, or undefined if the address is not a broker's. */
   followBroker(host: string, port: number): ConnectionTap | undefined
-  /** Undefined: no fault aims at single messages of a connection to this broker or database. */
+  /** Returns a gate if a fault targets single messages on connections to this broker or database. */
   gate?(address: Address): MessageGate | undefined
-  /** @param target what `route` has returned for this host name */
+  /** Returns the latency to add to a connection. `target` is the result of `route` for the host name. */
   delaysOf?(name: string, target: Address | undefined): Delays | undefined
   /** Follows the bytes of a connection to any other host of the simulation, for traces. */
   followBytes?(address: Address): ByteTap | undefined
   /** Follows the bytes of a connection that a server of the service has accepted. */
   followAccepted?(connection: Connection): ByteTap | undefined
-  /** A server of the service listens for HTTP. @returns what is called when it is closed */
+  /** Is called when the service starts an HTTP server. Returns a function to call when the server closes. */
   listens?(port: number): () => void
   /** Follows a connection to SQLite. */
   followSqlite?(database: OpenedDatabase): ConnectionObserver | undefined
-  /** The service opens a connection. @returns what takes the first bytes that it sends */
+  /** Is called when the service opens a connection. Returns a function that receives the first bytes sent. */
   connects?(name: string, port: number): (greeting: Uint8Array) => void
-  /** The service asks for an environment variable. */
+  /** Is called when the service reads an environment variable. */
   readsVariable?(name: string, isSet: boolean): void
-  /** Counts what the service's own code does. */
+  /** Collects the code coverage of the user's code. */
   readonly coverage?: RunCoverage | undefined
-  /** Only with a probe. */
+  /** Rewrites the source of modules as they load. Only `trial init` sets it, to learn the shape of records. */
   readonly rewriterOf?: RewriterOf | undefined
-  /** A line that the service has written. */
+  /** Receives each line of the service's output. */
   wrote(line: string): void
-  /** It reads the stack of an error that has passed through this line of the user's code. */
+  /** Is called when the service reads the stack of an error that has passed through this line of the user's code. */
   threw?(error: string, line: CodeLine): void
-  /** The service has called a native add-on, so it does not do what it really would. */
+  /** Is called when a call to a native add-on is refused, after which the service differs from production. */
   refused?(sentence: string): void
-  /** A broker has closed a connection because of the version of a request. */
+  /** Is called when a broker closes a connection because it does not support the version of a request. */
   readonly sentUnsupported?: (request: UnsupportedVersion) => void
-  /** The process has ended by itself, for this reason. */
+  /** Is called when the process ends without having been asked to stop. */
   ended?(reason: string): void
-  /** The process ends after `ServiceProcess#stop`. */
+  /** Is called when the process ends after `ServiceProcess#stop`. */
   stopped?(reason: string): void
 }

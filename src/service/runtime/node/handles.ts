@@ -1,6 +1,6 @@
 /**
- * Counts what keeps a process of Node alive: timers, connections and listening servers. When nothing is left, and no
- * promise can add anything, the process ends by itself.
+ * Counts the handles that keep a simulated Node process alive: timers, connections and listening servers. As in Node,
+ * the process exits when no handle is left and no promise job adds another.
  */
 import type { Env } from '../../../sim-api/env.ts'
 
@@ -19,7 +19,7 @@ export class Handles {
     return this.count === 0
   }
 
-  /** @returns a function that gives the handle back; further calls do nothing */
+  /** Adds a handle. Returns a function that releases it, and does nothing if called again. */
   hold(): () => void {
     this.count++
     let isHeld = true
@@ -31,7 +31,7 @@ export class Handles {
     }
   }
 
-  /** Promise jobs run before the timer, so code that continues in them can still add a handle. */
+  /** Checks for idleness from a timer, so that pending promise jobs can still add a handle first. */
   check(): void {
     if (this.count > 0 || this.isChecking) return
     this.isChecking = true

@@ -1,4 +1,4 @@
-/** The runtime that hosts programs for Node in the thread of the simulation. */
+/** Implements `ServiceRuntime` for Node programs, which run in the same thread as the simulator. */
 import { dirname } from 'node:path'
 import type { ServiceRuntime } from '../runtime.ts'
 import { Overlay } from './builtins/fs/overlay.ts'

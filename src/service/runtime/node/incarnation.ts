@@ -1,6 +1,7 @@
 /**
- * One incarnation of a service: from the start of its process until it exits or is killed. All parts of Node that the
- * service uses reach the simulation through it.
+ * Models one incarnation of a simulated service: a process from its start until it exits or is killed. It runs the
+ * service's callbacks, and handles exit, signals and uncaught errors as Node does. All replaced parts of Node reach the
+ * simulation through it.
  */
 import { AsyncResource } from 'node:async_hooks'
 import { EventEmitter } from 'node:events'
@@ -15,13 +16,13 @@ import type { CodeLine, Surroundings } from '../runtime.ts'
 /** Signals that do nothing in a process without a listener. */
 const IGNORED: ReadonlySet<string> = new Set(['SIGCHLD', 'SIGCONT', 'SIGURG', 'SIGWINCH'])
 
-/** Exit code of Node when nothing can end an `await` outside of functions. */
+/** Node exits with this code when a top-level `await` can never settle. */
 const UNSETTLED_AWAIT = 13
 
-/** Such a resource needs no hook of the garbage collector. */
+/** With this option, an `AsyncResource` needs no garbage collection hook. */
 const MANUAL = { requireManualDestroy: true }
 
-/** Ends the code that called `process.exit`, which never returns. */
+/** Unwinds the stack of code whose process has ended, because `process.exit` must not return. */
 class ExitSignal extends Error {
   override readonly name = 'ExitSignal'
 }
@@ -32,28 +33,28 @@ export class Incarnation implements Runner {
   readonly handles: Handles
   /** The `process` of the service, with its listeners. */
   readonly signals = new EventEmitter({ captureRejections: false }).setMaxListeners(0)
-  /** Callbacks keep the context of `AsyncLocalStorage`. This takes time, so only programs that load it get it. */
+  /** Whether callbacks keep their `AsyncLocalStorage` context. It is slow, so loading `async_hooks` turns it on. */
   keepsContext = false
   private hasEnded = false
   private isFailing = false
-  /** An orchestrator has asked the service to stop, so its end is in order. */
+  /** The trial has asked the service to stop, so its exit counts as a shutdown, not a crash. */
   isStopping = false
   scope: Record<PropertyKey, unknown> | undefined = undefined
-  /** Undo what the process has changed in the thread of the harness. */
+  /** These functions undo what the process has changed in the harness's thread. */
   readonly cleanups: (() => void)[] = []
-  /** Only with a trace: the running timers that the user's code has set, with their lines. */
+  /** In a traced run, this maps each pending timer to the line of the user's code that set it. */
   readonly userTimers = new Map<object, CodeLine>()
-  /** Its modules have not run to their ends: they may wait in an `await` outside of functions. */
+  /** The program's modules are still being evaluated, and may be waiting in a top-level `await`. */
   isStarting = false
   /** The listeners of `exit` have been called. */
   isExiting = false
   /** See `process.setUncaughtExceptionCaptureCallback`. */
   capture: ((error: unknown) => void) | null = null
-  /** Writes what the service has written without the end of a line. */
+  /** Logs output that does not yet end in a newline. */
   flush: () => void = () => {}
-  /** `process.exitCode` */
+  /** Backs `process.exitCode`. */
   exitCode: number | undefined = undefined
-  /** Of the code that runs now, see `enter`. */
+  /** Counts the short timers that led to the running code; see pace.ts. */
   chain = NO_CHAIN
   private draws = 0
 
@@ -78,17 +79,17 @@ export class Incarnation implements Runner {
     })
   }
 
-  /** The function runs in the asynchronous context of now. */
+  /** Binds a function to the current asynchronous context. */
   inContext<T extends (...args: never[]) => unknown>(code: T): T {
     if (!this.keepsContext) return code
-    // `AsyncResource.bind` also defines properties of its function, which takes several times as long.
+    // `AsyncResource.bind` would be several times slower, because it also defines properties on the function.
     const resource = new AsyncResource('bound-anonymous-fn', MANUAL)
     return function (this: unknown, ...given: never[]) {
       return resource.runInAsyncScope(code as () => unknown, this, ...given)
     } as T
   }
 
-  /** Ends code that still runs after the end of its process, and that wants to do something. */
+  /** Throws if the process has ended, so that leftover promise jobs cannot cause side effects. */
   requireAlive(): void {
     if (this.isOver) throw new ExitSignal()
   }
@@ -123,12 +124,12 @@ export class Incarnation implements Runner {
     )
   }
 
-  /** A number of 32 bits that depends on the plan only. */
+  /** Returns a 32-bit pseudo-random number that depends only on the trial's plan. */
   draw(): number {
     return this.env.draw('service', this.env.incarnation, ++this.draws)
   }
 
-  /** `process.exit` */
+  /** Implements `process.exit`. */
   exit(code?: number | string | null): never {
     if (code !== undefined && code !== null) this.exitCode = Number(code)
     if (!this.isOver && !this.isExiting) {
@@ -139,23 +140,23 @@ export class Incarnation implements Runner {
     throw new ExitSignal()
   }
 
-  /** Ends the process without a word to its listeners. */
+  /** Ends the process without calling its `exit` listeners. */
   die(reason: string): never {
     this.end(reason)
     throw new ExitSignal()
   }
 
-  /** A rejection that the service did not handle. */
+  /** Handles a promise rejection that the service did not handle. */
   failRejected(reason: unknown, promise: Promise<unknown>): void {
     if (this.signals.listenerCount('unhandledRejection') === 0) this.fail(asError(reason), 'unhandledRejection')
     else this.enter(() => void this.signals.emit('unhandledRejection', reason, promise))
   }
 
-  /** An error that the service did not catch. */
+  /** Handles an error that the service did not catch. */
   fail(error: unknown, origin = 'uncaughtException'): void {
     if (this.isOver || error instanceof ExitSignal) return
     const { signals } = this
-    // An error of the handler itself ends the process.
+    // An error thrown by the `uncaughtException` handler itself ends the process.
     if (!this.isFailing && !this.isExiting) {
       signals.emit('uncaughtExceptionMonitor', error, origin)
       const { capture } = this
@@ -188,7 +189,7 @@ export class Incarnation implements Runner {
     else this.enter(() => void this.signals.emit(signal, signal))
   }
 
-  /** Nothing keeps the process alive any more. */
+  /** Emits `beforeExit` when no handle is left, and exits unless a listener adds one. */
   private endIdle(): void {
     if (this.isOver) return
     this.enter(() => void this.signals.emit('beforeExit', this.exitCode ?? 0))
@@ -212,7 +213,7 @@ export class Incarnation implements Runner {
   }
 }
 
-/** As Node reports a rejection with something else than an error. */
+/** Wraps a rejection reason that is not an error, as Node does. */
 function asError(reason: unknown): unknown {
   if (typeof reason === 'object' && reason !== null && Object.hasOwn(reason, 'stack')) return reason
   const message =

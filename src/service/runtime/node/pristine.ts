@@ -1,12 +1,12 @@
 /**
- * Prototypes and constructors of the language and of Node, as they were before the first service ran. Services add
- * methods to them, such as `BigInt.prototype.toJSON`. All services of a trial see these; later trials must not.
+ * Takes a snapshot of the built-in constructors and prototypes before the first service runs, and restores it after
+ * each trial. Services add methods such as `BigInt.prototype.toJSON`, which later trials must not see.
  */
 import { EventEmitter } from 'node:events'
 import * as http from 'node:http'
 import * as stream from 'node:stream'
 
-/** The constructors of functions, by the keywords that begin their text. */
+/** Maps the keywords of each kind of function to its constructor. */
 export const FUNCTION_KINDS: Readonly<Record<string, Function>> = {
   function: Function,
   'async function': async function () {}.constructor,
@@ -35,7 +35,7 @@ const propertiesOf = (target: object): Properties =>
 export class Pristine {
   private readonly known: readonly (readonly [object, Properties])[] = OBJECTS.map(one => [one, propertiesOf(one)])
 
-  /** Takes a tenth of a millisecond when nothing has changed. */
+  /** Undoes all changes. This takes about a tenth of a millisecond when there are none. */
   restore(): void {
     for (const [target, properties] of this.known) {
       for (const key of Reflect.ownKeys(target)) if (!properties.has(key)) Reflect.deleteProperty(target, key)

@@ -1,7 +1,7 @@
 /**
- * Runs a program for Node as it is, as one process of the simulation: its modules, in CommonJS, ES modules or
- * TypeScript, are loaded anew for every incarnation of the process, and see virtual time, timers, randomness, network
- * and disk.
+ * Starts an unmodified Node program as one process of the simulation. It connects the module loader to the replaced
+ * globals and built-in modules, so the program sees simulated time, randomness, network and disk. Its modules
+ * (CommonJS, ES modules or TypeScript) are evaluated again on every restart.
  */
 import { publishRuntimeEvent } from '../../../base/debugging.ts'
 import { onReload } from '../../../base/reload.ts'
@@ -30,11 +30,11 @@ onReload(() => {
   sources?.reload(resolver)
 })
 
-/** Starts the service. It ends with the process of `surroundings.env`. */
+/** Starts the service, which lives no longer than the simulated process `surroundings.env`. */
 export function startService(surroundings: Surroundings, options: StartOptions): Incarnation {
   publishRuntimeEvent({ kind: 'process-starts', isTraced: surroundings.env.isTraced })
   const incarnation = new Incarnation(surroundings)
-  // Traces name the lines that began what runs.
+  // A trace needs the asynchronous context to name the line that began each operation.
   incarnation.keepsContext = surroundings.env.isTraced
   enlist(incarnation, options.environment['TZ'] ?? 'UTC')
   const builtin = (name: string): unknown => builtins(name)
@@ -63,7 +63,8 @@ export function startService(surroundings: Surroundings, options: StartOptions):
       ['thread-stream', lazy(() => threadStreamOf(parts.output))],
     ]),
   })
-  // In an event of its own: promise jobs of services that start together would all run as those of the last one.
+  // Start in a separate event. Otherwise the promise jobs of services that start together would all be attributed to
+  // the last of them.
   incarnation.later(() => {
     incarnation.isStarting = true
     const started = (): void => void (incarnation.isStarting = false)

@@ -1,23 +1,24 @@
 /**
- * Stacks of errors as a service sees them. They get into its log and its records, so they must be the same in any
- * process and on all versions of Node: without the code of the harness, and without lines of Node itself.
+ * Formats and inspects the stack traces of a simulated service. Stacks end up in its logs and records, so they must be
+ * the same in every replay and on every version of Node. They therefore omit the harness's frames and Node's line
+ * numbers.
  */
 import { fileURLToPath } from 'node:url'
 import type { CodeMap } from './modules/code-map.ts'
 
 const MAX_CALLS = 12
-/** Deep enough for modules that load one another. */
+/** This depth is enough for a chain of modules that load one another. */
 const MAX_LOADING_CALLS = 100
 
-/** Files of services. */
+/** The files that services have loaded, with their source mappings. */
 const files = new Map<string, CodeMap | undefined>()
 
-/** Code in this file stands in stacks. */
+/** Registers a file of a service, so that its frames appear in stacks. */
 export const showInStacks = (file: string, map?: CodeMap): void => void files.set(file, map)
 
 export const loadedFileCount = (): number => files.size
 
-/** The calls that lead to `to`, the nearest first. */
+/** Returns the frames of the callers of `to`, innermost first. */
 function callsOf(to: Function, limit = MAX_CALLS): readonly NodeJS.CallSite[] {
   const { prepareStackTrace, stackTraceLimit } = Error
   const holder: { stack?: readonly NodeJS.CallSite[] } = {}
@@ -30,13 +31,13 @@ function callsOf(to: Function, limit = MAX_CALLS): readonly NodeJS.CallSite[] {
   }
 }
 
-/** The nearest file of a service on the stack. */
+/** Returns the innermost file of a service on the stack. */
 export const callingFile = (): string | undefined =>
   callsOf(callingFile)
     .map(call => call.getFileName() ?? '')
     .find(file => files.has(file))
 
-/** The calls in files of services, the nearest first. */
+/** Returns the stack frames in files of services, innermost first. */
 export const serviceCalls = (): readonly { readonly file: string; readonly catches: () => boolean }[] =>
   callsOf(serviceCalls, MAX_LOADING_CALLS).flatMap(call => {
     const file = call.getFileName() ?? ''
@@ -44,7 +45,7 @@ export const serviceCalls = (): readonly { readonly file: string; readonly catch
     return map === undefined || call.isAsync() ? [] : [{ file, catches: () => map.catchesAt(call.getPosition()) }]
   })
 
-/** The call with its place in the source, if the code that runs was made from it. */
+/** Maps a frame of compiled code to its line and column in the source. */
 export function inSource(call: NodeJS.CallSite): NodeJS.CallSite {
   const place = files.get(call.getFileName() ?? '')?.placeOf(call.getPosition())
   if (place === undefined) return call
@@ -61,7 +62,7 @@ export function inSource(call: NodeJS.CallSite): NodeJS.CallSite {
   })
 }
 
-/** Whether code of a service has called this function itself, and not the harness on its behalf. */
+/** Tells whether the service called this function directly, rather than the harness on its behalf. */
 export function isCalledByService(called: Function): boolean {
   const call = callsOf(called).find(one => one.isEval() || Boolean(one.getFileName()))
   return call !== undefined && (call.isEval() || files.has(call.getFileName()!))
@@ -69,10 +70,10 @@ export function isCalledByService(called: Function): boolean {
 
 type Prepare = (error: Error, frames: readonly NodeJS.CallSite[]) => unknown
 
-/** Learns of an error whose stack is read. */
+/** Is called when the `stack` of an error is read. */
 export type StackReader = (title: string, frames: readonly NodeJS.CallSite[]) => void
 
-/** @param serviceReader undefined unless code of a service reads the stack */
+/** Installs the stack formatter. `serviceReader` returns undefined unless a service is running. */
 export function prepareStacks(serviceReader: () => StackReader | undefined): void {
   const before = Error.prepareStackTrace as Prepare | undefined
   const prepare: Prepare = (error, calls) => {
@@ -85,7 +86,7 @@ export function prepareStacks(serviceReader: () => StackReader | undefined): voi
   Error.prepareStackTrace = prepare as typeof Error.prepareStackTrace
 }
 
-/** Errors of Node show their code there, as in their text. */
+/** Returns the first line of a stack. Node's errors include their code in it. */
 function titleOf(error: Error): string {
   const { name, message, code } = error as NodeJS.ErrnoException
   const title = `${name} [${code}]: ${message}`
@@ -95,7 +96,7 @@ function titleOf(error: Error): string {
 
 function shownFrame(frame: NodeJS.CallSite): readonly string[] {
   const file = frame.getFileName() ?? ''
-  // Runs with a trace keep the asynchronous context, which adds frames of this module.
+  // Traced runs keep the asynchronous context, which adds `async_hooks` frames that other runs lack.
   if (file.startsWith('node:internal/') || file === 'node:async_hooks') return []
   if (file.startsWith('node:')) return [String(frame).replace(/:\d+:\d+(?=\)?$)/, '')]
   const isPath = file.startsWith('/') || file.startsWith('file:') || /^[A-Za-z]:\\/.test(file)

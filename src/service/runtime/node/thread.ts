@@ -1,6 +1,7 @@
 /**
- * What Node has once for a whole thread, and services share with the harness: unhandled rejections, warnings, the time
- * zone, and the prototypes of the language.
+ * Separates simulated services from the harness, which runs in the same thread. It tracks which simulated process is
+ * running, and routes thread-wide things to that process: unhandled rejections, `nextTick` errors and warnings. It also
+ * sets the time zone, blocks real sockets, and restores built-in prototypes between trials.
  */
 import { Socket } from 'node:net'
 import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
@@ -13,7 +14,7 @@ export interface Runner {
   readonly isOver: boolean
   readonly env: { now(): number }
   readonly surroundings: Pick<Surroundings, 'trial' | 'threw'>
-  /** Its global object. */
+  /** The global object of the process. */
   readonly scope: Record<PropertyKey, unknown> | undefined
   readonly signals: { emit(event: string, ...given: readonly unknown[]): boolean }
   enter(code: () => void): void
@@ -21,14 +22,14 @@ export interface Runner {
   failRejected(reason: unknown, promise: Promise<unknown>): void
 }
 
-/** Code or promise jobs of this process run now. The jobs run directly after the code that caused them. */
+/** The process whose code or promise jobs are running. Promise jobs run directly after the code that queued them. */
 let running: Runner | undefined
 
 export const runningProcess = (): Runner | undefined => running
 export const noteRunning = (runner: Runner): void => void (running = runner)
 export const noteDrained = (): void => void (running = undefined)
 
-/** Errors of libraries that never passed through the user's code are theirs to handle. */
+/** Reports an error whose stack includes the user's code. Other errors are internal to libraries. */
 const noteThrown: StackReader = (title, frames) => {
   const threw = running?.surroundings.threw
   const frame = threw && frames.find(one => isUserPath(one.getFileName() ?? ''))
@@ -43,7 +44,7 @@ interface Process extends Runner {
 const processes = new Set<Process>()
 let pristine: Pristine | undefined
 
-/** Before a process starts: removes what those that have ended left behind in the thread. */
+/** Registers a process that is about to start, and cleans up after the processes that have ended. */
 export function enlist(process: Process, timeZone: string): void {
   if (pristine === undefined) {
     prepareStacks(() => running && noteThrown)
@@ -61,13 +62,13 @@ export function enlist(process: Process, timeZone: string): void {
     for (const cleanup of known.cleanups) cleanup()
     processes.delete(known)
   }
-  // Processes that run may rely on their changes.
+  // Prototypes are restored only when no process is alive, because a live process may rely on its changes.
   if (processes.size === 0) pristine.restore()
   processes.add(process)
   setTimeZone(timeZone)
 }
 
-/** After a trial: neither the harness nor later trials see what its processes have changed in the thread. */
+/** Undoes the changes that a trial's processes made in the thread, so the harness and later trials do not see them. */
 export function forgetProcesses(): void {
   running = undefined
   for (const { cleanups } of processes) for (const cleanup of cleanups) cleanup()
@@ -77,7 +78,7 @@ export function forgetProcesses(): void {
 
 /** The process in which each unhandled rejection occurred. */
 const owners = new WeakMap<object, Runner>()
-let ownEmit: unknown
+let patchedEmit: unknown
 
 /**
  * Node reports rejections for the whole thread. A service's rejection ends that service only. A listener would not do:
@@ -85,9 +86,9 @@ let ownEmit: unknown
  */
 function catchRejections(): void {
   // Libraries such as signal-exit, which Jest uses, put back the function that they found when they were loaded.
-  if (process.emit === ownEmit) return
+  if (process.emit === patchedEmit) return
   const emit = process.emit.bind(process) as (...given: readonly unknown[]) => boolean
-  ownEmit = (event: string, ...given: readonly unknown[]): boolean => {
+  patchedEmit = (event: string, ...given: readonly unknown[]): boolean => {
     const promise = given.at(-1) as Promise<unknown>
     if (event === 'unhandledRejection' && running !== undefined) {
       owners.set(promise, running)
@@ -99,12 +100,12 @@ function catchRejections(): void {
     owner.enter(() => void owner.signals.emit('rejectionHandled', promise))
     return true
   }
-  Reflect.set(process, 'emit', ownEmit)
+  Reflect.set(process, 'emit', patchedEmit)
 }
 
 /**
- * Streams of Node emit their events in callbacks of `process.nextTick`. An error in one ends the service and not the
- * harness, and a process that has ended gets no more of them.
+ * Guards the real `process.nextTick`, in which Node's streams emit their events. An error in such a callback ends the
+ * service instead of the harness, and the callbacks of a process that has ended are dropped.
  */
 function catchErrors(): void {
   let nextTick = process.nextTick.bind(process) as (...given: readonly unknown[]) => void
@@ -132,8 +133,8 @@ function catchErrors(): void {
 }
 
 /**
- * Whatever way a program finds to the real sockets of Node, it must not get out: a trial would depend on the network,
- * and do real things there.
+ * Blocks real connections while a service runs, however it got hold of Node's real sockets. Otherwise a trial would
+ * depend on the network, and have real side effects there.
  */
 function catchConnections(): void {
   const prototype = Socket.prototype as { connect: (this: Socket, ...given: readonly unknown[]) => Socket }
@@ -146,8 +147,8 @@ function catchConnections(): void {
 }
 
 /**
- * In code that is not strict, `this` of a plain call is the global object of the harness, with the real `process`.
- * A service that asks it for modules or native code gets the answer of its own.
+ * In non-strict code, `this` in a plain call is the harness's global object, which has the real `process`. If a service
+ * asks that object for modules or native code, the call is redirected to its simulated `process`.
  */
 function catchLoaders(): void {
   for (const name of ['getBuiltinModule', 'binding', '_linkedBinding', 'dlopen']) {
@@ -174,10 +175,10 @@ function catchBlobs(): void {
   }
 }
 
-/** Sockets over connections of the simulation. */
+/** The base class of simulated sockets, which `catchConnections` lets through. */
 export class SimulatedSocket extends oldStyle(Socket) {}
 
-/** Node itself warns of what a service does, such as too many listeners. */
+/** Routes the warnings that Node raises about a service, such as too many listeners, to that service. */
 function catchWarnings(): void {
   const emitWarning = process.emitWarning.bind(process) as (...given: readonly unknown[]) => void
   process.emitWarning = (...given: readonly unknown[]) => {
@@ -190,8 +191,8 @@ function catchWarnings(): void {
 let zone: string | undefined
 
 /**
- * Services run in the time zone of containers, unless they name one, and not in that of this machine. Threads of a
- * campaign share the variable, but each must set it: only then does its `Date` follow.
+ * Sets the service's time zone, which defaults to UTC as in a container. The threads of a campaign share the `TZ`
+ * variable, but a thread's `Date` follows it only after that thread has assigned it.
  */
 function setTimeZone(timeZone: string): void {
   if (zone === timeZone && process.env['TZ'] === timeZone) return

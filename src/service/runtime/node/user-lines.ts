@@ -1,7 +1,7 @@
 /**
- * Names the line of a service's code that led to what it does now, for traces. Most libraries return promises, and the
- * stack then has the functions that wait for them. Others use callbacks and queues: for these, each asynchronous
- * operation remembers the line that began it.
+ * Finds the line of the user's code that caused a service's current action, so that a trace can show it. Most libraries
+ * return promises, and the async stack then includes the awaiting functions. For libraries that use callbacks and
+ * queues, an async hook records the line that began each operation.
  */
 import { type AsyncHook, createHook, executionAsyncId, executionAsyncResource } from 'node:async_hooks'
 import { readFileSync } from 'node:fs'
@@ -14,13 +14,13 @@ import type { CodeLine } from '../runtime.ts'
 import { inSource, loadedFileCount } from './stacks.ts'
 import { type Runner, runningProcess } from './thread.ts'
 
-/** Deep enough for a call through libraries. */
+/** This stack depth is enough to get past the frames of libraries. */
 const DEEPEST = 100
 const IDLE_US = US_PER_SECOND
 const SETS_TIMER = /\b(?:setTimeout|setInterval|sleep|delay|wait|debounce\w*)\(/
 
 const begun = new WeakMap<object, CodeLine>()
-/** When a line of the service was last on the stack of each process. */
+/** For each process, the last time at which a line of the user's code was on the stack. */
 const activeAt = new WeakMap<Runner, Micros>()
 let hook: AsyncHook | undefined
 let latest: { readonly line: CodeLine; readonly process: Runner; readonly time: number } | undefined
@@ -28,13 +28,13 @@ let latest: { readonly line: CodeLine; readonly process: Runner; readonly time: 
 const isActive = (process: Runner | undefined): boolean =>
   process !== undefined && process.env.now() - (activeAt.get(process) ?? Infinity) <= IDLE_US
 
-/** Remembers lines until `unwatchLines` is called. */
+/** Records the line that begins each asynchronous operation, until `unwatchLines` is called. */
 export function watchLines(): void {
   hook ??= createHook({
     init(_id, type, trigger, operation) {
       const process = runningProcess()
-      // An idle client makes thousands of promises a second, and their stacks would take half of a replay's time.
-      // When it calls the service again, the first promise that follows no other one shows that.
+      // An idle client creates thousands of promises a second, and their stacks would take half of a replay's time. So
+      // chained promises are skipped until an unchained one shows that the user's code runs again.
       const needsStack = type !== 'PROMISE' || trigger === executionAsyncId() || isActive(process)
       const own = needsStack ? lineOnStack() : undefined
       if (own !== undefined && process !== undefined) {
@@ -54,7 +54,10 @@ export function unwatchLines(): void {
   latest = undefined
 }
 
-/** A framework may act after the user's function has returned, so that no line of it is on the stack. */
+/**
+ * Returns the user's line on the stack, or else the last one seen at this instant. A framework may act after the user's
+ * function has returned.
+ */
 export function recentLine(): CodeLine | undefined {
   const process = runningProcess()
   return (
@@ -62,7 +65,7 @@ export function recentLine(): CodeLine | undefined {
   )
 }
 
-/** The innermost line on the stack, or of a function that waits for what runs now. */
+/** Returns the innermost line of the user's code on the stack, which includes awaiting async functions. */
 export function lineOnStack(): CodeLine | undefined {
   const { prepareStackTrace, stackTraceLimit } = Error
   Error.stackTraceLimit = DEEPEST
@@ -83,15 +86,15 @@ RUNNING_CODE.subscribe(message => {
 })
 
 /**
- * The line that began the operation in which the current code runs. `call`: undefined unless the line matches this, for
- * what libraries also do by themselves.
+ * Returns the line that began the current asynchronous operation. If `call` is given, the line must match it, which
+ * rules out actions that a library took on its own.
  */
 export function lineOfOperation(call?: RegExp): CodeLine | undefined {
   const line = begun.get(executionAsyncResource())
   return line === undefined || call === undefined || call.test(textOf(line)) ? line : undefined
 }
 
-/** The line on the stack, if it sets a timer. Libraries set timers of their own under any line that calls them. */
+/** Returns the user's line if it sets a timer itself. Libraries may set timers beneath any line that calls them. */
 export function lineOfTimer(): CodeLine | undefined {
   const line = lineOnStack()
   return line !== undefined && SETS_TIMER.test(textOf(line)) ? line : undefined
@@ -106,7 +109,7 @@ function textOf({ path, line }: CodeLine): string {
   return lines[line - 1] ?? ''
 }
 
-/** Empty without such a file: stacks may name code that a program has generated, or a source that was not published. */
+/** Returns no lines for a missing file, because stacks may name generated code or an unpublished source. */
 function linesOf(path: string): readonly string[] {
   try {
     return decodeLeniently(readFileSync(path)).split('\n')
