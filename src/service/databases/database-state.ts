@@ -1,4 +1,7 @@
-/** The state of all databases of a run, for the state comparison. Nothing here waits for a lock. */
+/**
+ * Reads the rows of all databases of a run, so that the state comparison can match them with those of a run without
+ * faults. Nothing here waits for a lock.
+ */
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { Trace } from '../traces.ts'
 import { POSTGRES_DATABASE } from './postgres-host.ts'
@@ -7,7 +10,7 @@ import { SQLITE_DATABASES } from './sqlite-databases.ts'
 import { STORE_TRIALS } from './store-host.ts'
 import type { StoreServer } from './stores/engine.ts'
 
-/** A prime, so that a value such as `id % 10` changes too. */
+/** How far sequences are advanced. It is a prime, so that a derived value such as `id % 10` changes too. */
 const SKIPPED_KEYS = 1_009
 
 function fromStores<T>(outside: ReadonlyOutside, read: (server: StoreServer) => readonly T[] | undefined): T[] {
@@ -19,7 +22,7 @@ function fromStores<T>(outside: ReadonlyOutside, read: (server: StoreServer) => 
 }
 
 /**
- * All committed rows, with the seeded ones. Keys and documents that have expired keep their last value, because runs
+ * Returns all committed rows, including seeded rows. Expired keys and documents keep their last value, because runs
  * differ in length. A table that a client has locked against readers, as ALTER TABLE does, is left out.
  */
 export function databaseRows(outside: ReadonlyOutside): readonly Trace[] {
@@ -31,7 +34,7 @@ export function databaseRows(outside: ReadonlyOutside): readonly Trace[] {
   ]
 }
 
-/** The sinks, such as `key lock:*`, of the keys in Redis that are not among its `results`. */
+/** Returns the patterns, such as `key lock:*`, of the Redis keys that the definition does not list in `results`. */
 export const undeclaredKeys = (outside: ReadonlyOutside): readonly string[] =>
   fromStores(outside, server => server.undeclaredKeys?.())
 

@@ -1,10 +1,10 @@
 /** Puts the files of a folder of migrations into the order in which their tools run them. */
 import { basename } from 'node:path'
 
-/** Flyway: `V1.2__name.sql` or `V1_2__name.sql`. */
+/** Matches Flyway's versioned migrations, such as `V1.2__name.sql` or `V1_2__name.sql`. */
 const VERSIONED = /^V(\d+(?:[._]\d+)*)(?:__|\.sql$)/
 const REPEATABLE = /^R__/
-/** Undo migrations, and baselines that replace the versions up to theirs. */
+/** These match Flyway's undo migrations, and its baselines, which replace all versions up to their own. */
 const UNDO = /^U\d+(?:[._]\d+)*__/
 const BASELINE = /^B(\d+(?:[._]\d+)*)__/
 const BEFORE = /^before[A-Z]/
@@ -22,7 +22,7 @@ function compareVersions(a: readonly bigint[], b: readonly bigint[]): number {
 
 const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
-/** Names that begin with numbers are compared by these, as golang-migrate and goose do: `2_a` before `10_b`. */
+/** Compares names by their leading numbers, as golang-migrate and goose do, so `2_a` comes before `10_b`. */
 export function compareNames(a: string, b: string): number {
   const [first, second] = [a, b].map(name => /^\d+/.exec(name)?.[0])
   const byNumber = first === undefined || second === undefined ? 0 : compareVersions([BigInt(first)], [BigInt(second)])
@@ -47,7 +47,7 @@ export function inFlywayOrder(paths: readonly string[]): readonly string[] {
   const later = versioned.filter(({ version }) => baseline.every(base => compareVersions(version, base.version) > 0))
   const named = (pattern: RegExp): string[] => paths.filter(path => pattern.test(basename(path)))
   const others = paths.filter(path => ![VERSIONED, REPEATABLE, UNDO, BASELINE].some(one => one.test(basename(path))))
-  // Callbacks, and files such as `00_roles.sql` that prepare the database.
+  // Flyway's `before` callbacks run first, and so do files such as `00_roles.sql` that prepare the database.
   const isEarly = (path: string): boolean => BEFORE.test(basename(path)) || compareText(basename(path), 'V') < 0
   return [
     ...others.filter(isEarly),

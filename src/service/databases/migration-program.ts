@@ -1,4 +1,7 @@
-/** Runs a program that migrates the database, in a small simulation with the two machines that it needs. */
+/**
+ * Runs a service's migration program before the trials, in a small simulation with one machine for the program and one
+ * for the database.
+ */
 import { EPOCH_MS, type Millis } from '../../base/time.ts'
 import { databaseFailure } from '../../base/database-failure.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
@@ -17,28 +20,28 @@ const PROGRAM = 'migrations'
 const LONGEST_US = 600_000_000
 const SHOWN_LINES = 8
 
-/** The calls of a stack would push out the line that says what happened. */
+/** Filters out stack frames, which would push the error message out of the lines that are shown. */
 const isNoCall = (line: string): boolean => !/^\s+at /.test(line)
 
-/** A store that is migrated. */
+/** The database server that a migration program or setup command connects to. */
 export interface MigratedStore {
   readonly host: string
   serve(env: Env): void
   route(port: number): Address | undefined
-  /** Its server runs by the real clock, so equal requests may get other responses. */
+  /** Whether the server runs by the real clock, so that equal requests may get different responses. */
   readonly isReal?: boolean
-  /** The error after which it no longer responds. */
+  /** Returns the error that has stopped the server, if any. */
   failure?(): unknown
 }
 
-/** What follows the migrations of a database, before its content is kept for all trials. */
+/** Work that follows the migrations, such as setup commands, before the snapshot for all trials is taken. */
 export interface AfterMigrations {
   /** A database that was prepared with the same key is kept. */
   readonly key: string
   run(store: MigratedStore): Promise<void>
 }
 
-/** Without faults and with constant latencies. */
+/** Creates a simulation without faults and with constant latencies. */
 export const smallSimulation = (nowMs: Millis): Simulation =>
   new Simulation({
     rootKey: 1,
@@ -64,8 +67,8 @@ export const asStore = (database: PostgresDatabase | undefined, onExhausted: () 
 })
 
 /**
- * @param database undefined: the program migrates a file, which `starts` puts on its machine
- * @throws TrialError('config') when the program fails
+ * Runs the program to its end. For SQLite, `database` is undefined, and `starts` puts the database file on the
+ * program's machine. @throws TrialError('config') when the program fails
  */
 export async function runMigrationProgram(
   runtime: ServiceRuntime,

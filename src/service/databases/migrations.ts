@@ -1,4 +1,7 @@
-/** Finds the migrations of a service: SQL as text, in files, or in folders of files; and programs for Node. */
+/**
+ * Resolves the `migrations` of a service definition to an ordered list of SQL texts and Node programs. The definition
+ * may give SQL, files, folders, Prisma schemas or commands.
+ */
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, relative, resolve } from 'node:path'
@@ -10,30 +13,28 @@ import type { MigrationCommand, PostgresDefinition } from '../definition/definit
 import { compareNames, inFlywayOrder } from './migration-order.ts'
 import { sqlOfPrisma } from './prisma-schema.ts'
 
-/** `name`: for error messages. */
+/** One migration. Its `name` appears in error messages. */
 export type Migration =
   | { readonly name: string; readonly sql: string }
   /** A file that Node runs. */
   | { readonly name: string; readonly program: string; readonly args?: readonly string[] }
 
-/** The extensions that SQL creates, also within the text of a program; with those that a trial does not have. */
+/** Lists the extensions named by CREATE EXTENSION in SQL or in a program's source, even unavailable ones. */
 export const extensionsIn = (text: string): readonly string[] =>
   [...text.matchAll(/create\s+extension\s+(?:if\s+not\s+exists\s+)?\\?"?(\w[\w-]*)/gi)].map(([, name]) =>
     name!.toLowerCase(),
   )
 
 const PROGRAM = /\.[cm]?[jt]s$/
-/** Runs a folder of modules. */
+/** The program that runs a folder of JavaScript or TypeScript migrations. */
 export const RUNNER = join(PACKAGE, 'dist/src/service/databases/run-migrations.js')
 /** The command that creates tables from the entities of a service. */
 export const SYNCHRONIZE = 'kafka-trial/synchronize'
 const SYNCHRONIZER = join(PACKAGE, 'dist/src/service/databases/synchronize.js')
 
 /**
- * @param folder paths are relative to it
- * @param cwd from where packages are looked for
- * @param adapt changes the SQL of each file
- * @throws TrialError('config') for a file that is not there
+ * Reads the given migrations, whose paths are relative to `folder`. Packages are looked up from `cwd`, and `adapt`
+ * transforms the SQL of each file. @throws TrialError('config') for a missing file
  */
 export function readMigrations(
   folder: string,
@@ -56,7 +57,7 @@ export function readMigrations(
 }
 
 function commandOf({ entry, args = [] }: MigrationCommand, folder: string, cwd: string): Migration {
-  // Not by `require.resolve`: `exports` of a package often hide its command.
+  // `require.resolve` would not do, because a package's `exports` often hide its command-line program.
   const packages = createRequire(join(cwd, 'package.json')).resolve.paths('package') ?? []
   const program =
     entry === SYNCHRONIZE
@@ -92,8 +93,8 @@ function migrationsAt(folder: string, path: string): Migration[] {
 const UNDOES = /^--\s*(?:migrate:down|down migration|\+goose down|\+migrate down)\b[\s\S]*/im
 
 /**
- * Commands of psql, and statements on whole databases, as in the first script of a container. A trial has one database
- * under every name.
+ * Matches psql commands and statements on whole databases, as in a container's init script. They are dropped, because a
+ * trial serves one database under every name.
  */
 const FOR_SERVER =
   /^[ \t]*(?:\\(?:c|connect|set|echo|restrict|unrestrict)\b.*|(?:(?:create|drop) database|grant [^;]* on database)\s[^;]*;|select\s+'create database[^;\\]*\\gexec;?)/gim
@@ -102,7 +103,7 @@ export const withoutServerStatements = (sql: string): string => sql.replace(FOR_
 
 const upwards = (file: string): string => decodeLeniently(readWithin('data-size', file)).replace(UNDOES, '')
 
-/** A schema in several files. Where there are migrations, too, those count. */
+/** Lists the files that may form a Prisma schema. SQL migrations in the folder take precedence over a schema. */
 const prismaFilesIn = (folder: string): readonly string[] =>
   sqlFilesIn(folder).length > 0
     ? []
@@ -110,7 +111,7 @@ const prismaFilesIn = (folder: string): readonly string[] =>
         .sort()
         .map(file => join(folder, file))
 
-/** Without those that undo a migration. */
+/** Lists the SQL files of a folder and its subfolders in order, without the down migrations. */
 function sqlFilesIn(folder: string): string[] {
   return readdirSync(folder, { withFileTypes: true })
     .sort((a, b) => compareNames(a.name, b.name))

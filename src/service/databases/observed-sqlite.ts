@@ -1,4 +1,4 @@
-/** Observes the statements of one connection of a service to SQLite, and their results. */
+/** Records the statements and results of a service's SQLite connection as events, for the report of a failure. */
 import { accessOf } from '../../base/sql/classify.ts'
 import { isUtf8 } from 'node:buffer'
 import type { Env } from '../../sim-api/env.ts'
@@ -11,7 +11,7 @@ import { shortened } from '../../base/shortened.ts'
 
 const LONGEST = 400
 
-/** @param number numbers the connections and statements of the process */
+/** `line` returns the service's current source line. `number` returns a new id for a connection or statement. */
 export function observeSqlite(env: Env, line: () => string | null, number: () => number) {
   const connection = number()
   return (statement: Statement): ((end: StatementEnd) => void) => {
@@ -28,7 +28,7 @@ export function observeSqlite(env: Env, line: () => string | null, number: () =>
   }
 }
 
-/** Stories look for the id of a record in the statement, so a blob with text shows this text. */
+/** Shows a blob that holds text as text, because reports search statements for the id of a record. */
 function parameterText(value: Value): string {
   if (value instanceof Uint8Array && isUtf8(value) && value.every(byte => byte >= 9))
     return `CAST(${literalOf(Buffer.from(value).toString())} AS BLOB)`

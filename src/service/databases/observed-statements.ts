@@ -1,4 +1,7 @@
-/** Observes the statements that a service sends over one connection to PostgreSQL, and their results. */
+/**
+ * Decodes the bytes of a service's connection to PostgreSQL, and records each statement and its result as events, for
+ * the report of a failure.
+ */
 import { accessOf } from '../../base/sql/classify.ts'
 import type { Env } from '../../sim-api/env.ts'
 import { boundValues, guessedText, sizedValues, textOfValue } from './postgres/binary-values.ts'
@@ -8,7 +11,7 @@ import type { EndedStatement } from '../probe.ts'
 import type { ByteTap } from '../runtime/runtime.ts'
 import { shortened } from '../../base/shortened.ts'
 
-/** Codes in the place of a protocol version: the client asks whether it may encrypt, and gets one byte. */
+/** The codes of SSLRequest and GSSENCRequest, each of which the server answers with a single byte. */
 const ASKS: ReadonlySet<number> = new Set([80_877_103, 80_877_104])
 const MAX_ROWS = 3
 const LONGEST = 400
@@ -19,7 +22,7 @@ interface Statement {
   readonly source: string | null
   /** A query of the simple protocol may hold several statements. */
   readonly isSimple: boolean
-  /** Which ReadyForQuery ends it: a client may send more before that has come. */
+  /** The number of the ReadyForQuery that ends the statement. A client may pipeline several batches. */
   readonly batch: number
   result: string
   error: string | null
@@ -37,17 +40,17 @@ export class ObservedStatements implements ByteTap {
   /** The login is the first batch. */
   private sentBatches = 1
   private endedBatches = 0
-  /** Answers of one byte that are still to come. */
+  /** How many single-byte answers to encryption requests are still to come. */
   private asked = 0
-  /** SQL by the names of prepared statements, and of portals with the values. */
+  /** These map prepared statements to their SQL, and portals to their SQL with the bound values. */
   private readonly prepared = new Map<string, string>()
   private readonly portals = new Map<string, string>()
   private readonly running: Statement[] = []
   private readonly ended: Statement[] = []
-  /** What has come of the current result. */
+  /** The messages of the current result that have arrived so far. */
   private result: Message[] = []
 
-  /** @param number numbers the statements of the process */
+  /** `line` returns the service's current source line. `number` returns a new id for a connection or statement. */
   constructor(env: Env, line: () => string | null, number: () => number, onEnd?: (statement: EndedStatement) => void) {
     this.onEnd = onEnd
     this.env = env
@@ -78,7 +81,7 @@ export class ObservedStatements implements ByteTap {
     for (const one of messages) this.takeAnswer(one)
   }
 
-  /** Reads one of the first messages, which have no letter. @returns false when there is no further one */
+  /** Reads one startup message, which has no type letter. @returns whether another startup message may follow */
   private start(): boolean {
     const view = Buffer.from(this.sent)
     if (view.length < 8 || view.length < view.readInt32BE(0)) return false
@@ -147,7 +150,9 @@ function errorText(bytes: Uint8Array): string {
   return `${fields.get('C') ?? ''} ${fields.get('M') ?? ''}`.trim()
 }
 
-/** The first rows as JSON. Empty if the columns are not known, since a client asks for their names only once. */
+/**
+ * Returns the first rows as JSON, or none if the result lacks a RowDescription, which a client may ask for only once.
+ */
 function rowTexts(result: readonly Message[]): string[] {
   const described = result.findIndex(({ type }) => type === 'T')
   if (described < 0) return []
@@ -155,7 +160,7 @@ function rowTexts(result: readonly Message[]): string[] {
   return rowsOf(Buffer.concat(rows.slice(0, MAX_ROWS + 1).map(inText))).map(row => JSON.stringify(row))
 }
 
-/** A driver may have asked for its rows in the binary format. */
+/** Converts a DataRow to the text format, since a driver may have asked for the binary format. */
 function inText({ type, bytes }: Message): Uint8Array {
   if (type !== 'D') return bytes
   const view = Buffer.from(bytes)

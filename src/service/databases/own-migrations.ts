@@ -1,14 +1,14 @@
-/** The migrations of the databases that programs have for themselves. */
+/** Collects the migrations of those programs of a service that have a separate database instead of the shared one. */
 import { TrialError } from '../../base/trial-error.ts'
 import type { ProgramDefinition, ServiceDefinition } from '../definition/definition.ts'
 import { withOwnDatabase } from '../definition/own-databases.ts'
 import { type StartOptions, startOptions } from '../definition/programs.ts'
 import { type Migration, readMigrations, RUNNER } from './migrations.ts'
 
-/** A program starts with the folder and the variables of the program that owns the database. */
+/** A migration program runs with the folder and environment variables of the program that owns the database. */
 export type OwnMigration = Migration & { readonly options?: StartOptions }
 
-/** They belong to MySQL only in a definition without PostgreSQL. @throws TrialError('config') */
+/** Separate databases are in MySQL only if the definition has no PostgreSQL. @throws TrialError('config') */
 export function ownMigrationsOfMysql(definition: ServiceDefinition, folder: string): readonly Migration[] {
   return (definition.postgres === undefined ? withOwnDatabase(definition) : []).flatMap(({ name, migrations }) =>
     readMigrations(folder, migrations).map(one => {

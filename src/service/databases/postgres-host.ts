@@ -1,4 +1,8 @@
-/** The PostgreSQL database of a service: a machine of the plan, which faults can hit like any client. */
+/**
+ * Manages a service's PostgreSQL across trials: it runs the migrations, adds the database to the plan as a machine that
+ * faults can hit, starts and seeds it, and collects its rows for the checks. The server is PGlite, unless the
+ * definition names a real `server`.
+ */
 import { EPOCH_MS } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ClientSpec, OperationDraft, WorkloadShape } from '../../config/workload.ts'
@@ -37,14 +41,14 @@ export const POSTGRES_DATABASE = optionalKey<PostgresContent>('postgres')
 
 export const POSTGRES_SEEDS = optionalKey<PostgresSeeds>('postgres-seeds')
 
-/** Present in a run with a real server. */
+/** This key is set only in a run with a real server. */
 const REAL_POSTGRES = optionalKey<RealPostgres>('postgres-real')
 
 /** Applies what the real server has sent, in a live run and in its replay. */
 export const receiveFromPostgres = (outside: Outside, event: unknown): void =>
   REAL_POSTGRES.in(outside)?.receive(event as PostgresEvent)
 
-/** An edit of a service cannot change what SQL migrations create, so `--watch` keeps their database. */
+/** Caches migrated databases for `--watch`, since editing a service's code cannot change what SQL migrations create. */
 const migrated = new WeakMap<PostgresDefinition, { key: string; reloads: number; database: PostgresDatabase }>()
 let reloads = 0
 onReload(() => reloads++)
@@ -60,10 +64,10 @@ export class PostgresHost {
   private loaded: PostgresDatabase | undefined = undefined
   private installation: Installation | undefined = undefined
   private readonly known = new KnownDatabases()
-  /** Of the present run. */
+  /** The real server of the current run, if it has one. */
   private real: RealPostgres | undefined = undefined
 
-  /** `folder`: that of the file with the definition. */
+  /** `folder` contains the file with the service definition. */
   constructor(definition: PostgresDefinition | true, service: ProgramDefinition, folder: string) {
     this.service = service
     this.definition = definition === true ? {} : definition
@@ -71,8 +75,8 @@ export class PostgresHost {
   }
 
   /**
-   * Starts the database and creates its tables, once for all trials whose migrations see the same time.
-   * @param recorded in a replay, which has the kind of database that its run had
+   * Starts the database and creates its tables, once for all trials whose migrations see the same time. A replay passes
+   * `recorded`, and uses the same kind of server as the recorded run.
    */
   async prepare(
     runtime: ServiceRuntime,
@@ -93,7 +97,7 @@ export class PostgresHost {
     await this.loaded.addEngines()
   }
 
-  /** The database's part of a plan. */
+  /** Returns the client and the start operation that represent the database in a plan. */
   draft(shape: WorkloadShape): { readonly client: ClientSpec; readonly start: OperationDraft } {
     return {
       client: consumerSpec(shape, POSTGRES_HOST),
@@ -101,7 +105,7 @@ export class PostgresHost {
     }
   }
 
-  /** Starts the server process. It has no end of its own. */
+  /** Starts the simulated server process, which runs until a fault or the end of the trial stops it. */
   run({ env, outside }: Pick<ClientContext, 'env' | 'outside'>, seeds?: Seeds): void {
     const real = REAL_POSTGRES.set(outside, this.real)
     const isFirst = POSTGRES_DATABASE.in(outside) === undefined
@@ -117,7 +121,9 @@ export class PostgresHost {
     server.onExhausted = () => void EXCEEDED_LIMIT.set(outside, TOO_MANY_SESSIONS)
   }
 
-  /** Called after each run, so that none gets a verdict whose database has failed, for example in a check. */
+  /**
+   * Throws after a run in which the database itself has failed, even during a check, so that the run gets no verdict.
+   */
   throwFailure(): void {
     this.real?.end()
     const failure = this.loaded?.processes.health.failure
@@ -126,7 +132,9 @@ export class PostgresHost {
     throw failure
   }
 
-  /** Leaves each row as a trace for the default check. @throws TrialError('config') if seeds never had their tables */
+  /**
+   * Reports rows as side effects to the default check. @throws TrialError('config') if the seeds' tables never appeared
+   */
   leaveTraces(outside: Outside): void {
     const [database, seeding] = [POSTGRES_DATABASE.in(outside), POSTGRES_SEEDS.in(outside)]
     if (seeding?.wasLate === true) seeding.insert(false)
@@ -137,12 +145,12 @@ export class PostgresHost {
   }
 
   private findMigrations() {
-    // Programs may check all variables of the service, also those that name brokers.
+    // A migration program may validate all the service's environment variables, so it gets a broker address too.
     const options = startOptions(this.service, this.folder, ['broker-1'], true)
     return { options, migrations: readMigrations(this.folder, this.definition.migrations, options.folder, sql => sql) }
   }
 
-  /** @returns undefined: the definition has no `server` */
+  /** Starts the real server. @returns undefined if the definition has no `server` */
   private async startServer(runtime: ServiceRuntime, nowMs: number): Promise<RealPostgres | undefined> {
     const { server, extensions = [] } = this.definition
     if (server === undefined) return undefined

@@ -1,6 +1,7 @@
 /**
- * Runs migrations in SQL, also those that were written for psql and a whole server: the output of pg_dump, or the first
- * script of a container. A trial has one database under every name, and at first only the role `postgres`.
+ * Runs SQL migrations in PGlite, including scripts written for psql and a whole server, such as the output of pg_dump
+ * or a container's init script. These are adapted, because PGlite serves one database under every name, and at first
+ * has only the role `postgres`.
  */
 import { TrialError } from '../../base/trial-error.ts'
 import { EXTENSIONS } from '../definition/definition.ts'
@@ -10,7 +11,7 @@ import { isBlank, type MetaCommand, outlineOf, splitScript, type Statement } fro
 import { PostgresError } from './postgres/rows.ts'
 import { quotedName } from './sqlite/connection.ts'
 
-/** Meta-commands that change nothing in the one database. */
+/** These psql meta-commands have no effect on the single database. */
 export const IGNORED_COMMANDS: ReadonlySet<string> = new Set(
   'c connect restrict unrestrict encoding set unset echo qecho warn pset timing'.split(' '),
 )
@@ -18,7 +19,7 @@ const NAME = String.raw`(?:(?:"[^"]*")+|\S+)`
 const SETS_FOR_DATABASE = new RegExp(`^alter (?:(?:role|user) ${NAME} in )?database ${NAME} (?:re)?set `)
 const ON_DATABASE = /^(?:create|drop|alter|comment on|(?:grant|revoke) [a-z, ]* on) database (?!to |from |[.,])/
 export const ON_SUPERUSER = /^(?:create|drop) role (?:if exists )?"?postgres"? ;/
-/** The text is sent as UTF-8, whatever its file had. */
+/** Such statements are dropped, because the script is always sent as UTF-8. */
 export const SETS_ENCODING = /^set client_encoding /
 
 class MissingRole extends TrialError {
@@ -26,8 +27,8 @@ class MissingRole extends TrialError {
 }
 
 /**
- * A dump names owners and grantees, but does not create them. When PostgreSQL misses one, the migrations begin again
- * with that role. It cannot log in, so a service that connects under its name is still the superuser.
+ * Runs the migrations, and starts them over with each role that PostgreSQL reports as missing: a dump names owners and
+ * grantees without creating them. Such a role cannot log in, so a service that uses its name is still the superuser.
  */
 export async function withMissingRoles(
   database: PostgresDatabase,
@@ -62,7 +63,7 @@ export function applyScript(database: PostgresDatabase, name: string, text: stri
     const hint = /^extension .* is not available/.test(error.message)
       ? `a trial has these extensions: ${EXTENSIONS.join(', ')}`
       : 'see `migrations` of `postgres`'
-    // The error has no field for the name.
+    // PostgreSQL's error has no field for the role, so the name is parsed from the message.
     const role = /^role "(.*)" does not exist$/s.exec(error.message)?.[1]
     if (role === undefined) throw new TrialError('config', sentence, hint)
     throw Object.assign(new MissingRole('config', sentence, hint), { role })

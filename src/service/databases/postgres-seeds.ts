@@ -1,4 +1,7 @@
-/** Puts the seeded rows of one trial into PostgreSQL, outside of virtual time. */
+/**
+ * Inserts a trial's seeds, the rows that the service expects to exist, into PostgreSQL. This takes no virtual time. The
+ * file also converts tables to the rows that the checks compare.
+ */
 import { draw32 } from '../../base/random.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { columnsOf, quotedTable, refusedSeed, type Seeds, type SeedStep } from '../feeds/seeds.ts'
@@ -10,15 +13,15 @@ import type { PostgresDatabase } from './postgres/database.ts'
 import { PostgresError } from './postgres/rows.ts'
 import { quotedName } from './sqlite/connection.ts'
 
-/** No such table, schema, column, type or function; or a lock is held. The service may be migrating at its start. */
+/** The SQLSTATEs for a missing object or a held lock. Seeding is retried, as the service may still be migrating. */
 const MAY_PASS: ReadonlySet<string> = new Set(['42P01', '3F000', '42703', '42704', '42883', '57014', '55P03'])
 const BYTEA = /^\\x(?:[\da-f]{2})*$/
 
 export class PostgresSeeds {
   readonly seeds: Seeds
-  /** All rows of PGlite after the seeding; undefined: it is still to come. */
+  /** All rows of PGlite right after seeding (none for a real server), or undefined before seeding. */
   private rows: readonly Trace[] | undefined = undefined
-  /** A service got a record before the rows were there. */
+  /** Whether a service got a record before the seeds were inserted. */
   wasLate = false
   private readonly database: PostgresDatabase | RecordedDatabase
 
@@ -31,11 +34,7 @@ export class PostgresSeeds {
     return this.rows !== undefined
   }
 
-  /**
-   * Inserts all rows or none.
-   * @param mayWait a missing table is no error yet
-   * @throws TrialError('config')
-   */
+  /** Inserts all seeds or none. With `mayWait`, a missing table is not yet an error. @throws TrialError('config') */
   insert(mayWait: boolean): void {
     if (this.rows !== undefined) return
     const { database } = this
@@ -46,7 +45,7 @@ export class PostgresSeeds {
       throw refusedSeed('PostgreSQL', this.seeds.steps[refused.index]!, refused.message)
   }
 
-  /** For the end of a run, when a real server may have further databases with seeded rows. */
+  /** Returns the rows as they were after seeding. Call it after the run, as a real server may gain seeded databases. */
   allRows(): readonly Trace[] | undefined {
     const { database, rows } = this
     return rows !== undefined && 'seed' in database ? tracesOf(database.ask('seededTables')) : rows
@@ -55,7 +54,7 @@ export class PostgresSeeds {
 
 function seedPglite(database: PostgresDatabase, statements: readonly string[]): RefusedSeed | undefined {
   let draws = 0
-  // Each trial gets the same random keys, and others than the migrations got.
+  // Seeds get the same random bytes in each trial, but not those of the migrations, or random keys would collide.
   const outside = {
     clock: () => database.nowMs,
     byte: () => draw32(1, 'seed', ++draws) & 255,
@@ -78,7 +77,7 @@ function seedPglite(database: PostgresDatabase, statements: readonly string[]): 
   }
 }
 
-/** PostgreSQL converts JSON to the types of the columns. */
+/** Builds the SQL of a seed. A row is passed as JSON, so that PostgreSQL converts it to the column types. */
 function sqlOf(step: SeedStep): string {
   if ('sql' in step) return step.sql
   const [table, columns] = [quotedTable(step.table), columnsOf(step.row).map(quotedName).join(', ')]

@@ -34,7 +34,7 @@ const TYPES: Readonly<Record<string, string>> = {
   Bytes: 'bytea',
 }
 
-/** What stands in the parentheses of an attribute; undefined: it is not there. */
+/** Returns the text in the parentheses of an attribute, or undefined if the attribute is absent. */
 function argumentsOf(text: string, attribute: string): string | undefined {
   const inner = String.raw`(?:${STRING}|[^"()]|\((?:${STRING}|[^"()])*\))*`
   const found = new RegExp(String.raw`(?<![@\w"])${attribute}\b(?:\((${inner})\))?`).exec(text)
@@ -49,7 +49,7 @@ const schemaOf = ({ body }: Block): string => quotedName(stringIn(argumentsOf(bo
 const ownName = ({ name, body }: Block): string => stringIn(argumentsOf(body, '@@map')) ?? name
 const fullName = (block: Block): string => `${schemaOf(block)}.${quotedName(ownName(block))}`
 
-/** @param list such as `[a, b(sort: Desc)], name: "c"` */
+/** Returns the column names for a list of fields such as `[a, b(sort: Desc)], name: "c"`. */
 const columnsIn = ({ fields }: Block, list: string): readonly string[] =>
   (/\[([^\]]*)/.exec(list.replace(/\([^)]*\)/g, ''))?.[1]?.match(/\w+/g) ?? []).map(name =>
     mapped(fields.find(field => field.name === name) ?? { name, type: '', arity: '', attributes: '' }),
@@ -82,7 +82,7 @@ function typeOf({ type, attributes }: Field, blocks: readonly Block[]): string {
   return native?.toLowerCase() ?? TYPES[type] ?? stringIn(type) ?? (named === undefined ? type : fullName(named))
 }
 
-/** Undefined also for those that the client fills in, such as `uuid()`. */
+/** Returns a column's SQL default. Defaults that Prisma's client fills in, such as `uuid()`, give undefined. */
 function defaultOf({ type, arity, attributes }: Field, blocks: readonly Block[]): string | undefined {
   const given = argumentsOf(attributes, '@default')?.replace(/,\s*map:.*/, '')
   if (given === undefined || given.startsWith('dbgenerated(')) return stringIn(given)
@@ -120,7 +120,7 @@ function tableOf(model: Block, blocks: readonly Block[]): readonly string[] {
   return [`create table ${fullName(model)} (${[...columns, ...keys].join(', ')})`]
 }
 
-/** The foreign key of a field, or the table of a relation with lists on both sides. */
+/** Returns the SQL for a field's foreign key, or for the join table of an implicit many-to-many relation. */
 function relationOf(model: Block, field: Field, models: readonly Block[]): readonly string[] {
   const other = models.find(({ name }) => name === field.type)
   if (other === undefined) return []

@@ -1,14 +1,14 @@
 /**
- * Runs a folder of migrations that are modules, with the project's own TypeORM, Sequelize, MikroORM, Kysely or knex,
- * or those of migrate-mongo. It is a program of its own, which runs in the simulation as a service does: its arguments
- * are the folder, and the URL of a store unless it is for PostgreSQL.
+ * This program runs a folder of migration modules with the project's TypeORM, Sequelize, MikroORM, Kysely or knex, or
+ * in the style of migrate-mongo. It runs in the simulation, as a service does. Its arguments are the folder and the
+ * database URL, which defaults to the trial's PostgreSQL.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-/** Of packages whose types are not installed here. */
+/** A value from one of the user's packages, whose types are not installed here. */
 // oxlint-disable-next-line typescript/no-explicit-any
 type Foreign = any
 
@@ -46,7 +46,7 @@ async function upInMongodb(modules: readonly Foreign[]): Promise<void> {
   await upWith(modules, client.db(), client)
 }
 
-/** By what the text of their migrations has. */
+/** Each entry has a pattern that detects a migration tool from the source text, and a function that runs the tool. */
 const TOOLS: readonly (readonly [RegExp, (modules: readonly Foreign[]) => Promise<unknown>])[] = [
   [
     /queryRunner|MigrationInterface/,

@@ -1,6 +1,7 @@
 /**
- * The connections of setup commands to one database, in a small simulation. Its time depends on the requests and not
- * on the real clock, so the same inputs leave the same content in every thread.
+ * Connects a service's setup commands, which are real processes, to a database in a small simulation, and records their
+ * requests. Virtual time advances with the requests and not with the real clock, so replaying the recording gives every
+ * worker thread the same database content.
  */
 import { databaseFailure } from '../../base/database-failure.ts'
 import type { Micros, Millis } from '../../base/time.ts'
@@ -12,21 +13,21 @@ import { isStoreName, STORES } from '../definition/stores.ts'
 import { POSTGRES } from '../runtime/routes.ts'
 import { type MigratedStore, smallSimulation } from './migration-program.ts'
 
-/** Bytes are in base64. */
+/** A command opens or closes a connection, or sends data, which are stored in base64. */
 export type SetupInput =
   | { readonly kind: 'open' | 'close'; readonly id: number }
   | { readonly kind: 'data'; readonly id: number; readonly bytes: string }
 
 export type TimedInput = SetupInput & { readonly at: Micros }
 
-/** The real end of a connection. */
+/** The real socket of a setup command. */
 export interface SetupClient {
   write(bytes: Uint8Array): void
   end(): void
 }
 
 const CLIENT = 'setup'
-/** Longer than a database takes for a request that waits for nothing. */
+/** Virtual time advances in steps of this size, which is enough for any request that does not wait. */
 const STEP_US = 2_000
 
 export class SetupSession {
@@ -56,7 +57,7 @@ export class SetupSession {
     this.advance()
   }
 
-  /** @param client gets the responses of a connection that is opened */
+  /** Records and applies an input. For `open`, `client` receives the responses of the new connection. */
   enter(input: SetupInput, client?: SetupClient): void {
     const { id } = input
     this.inputs.push({ ...input, at: this.simulation.now })
@@ -68,7 +69,10 @@ export class SetupSession {
     this.advance()
   }
 
-  /** Lets time pass for a request that sleeps or waits for a lock. @param isIdle the commands have long been silent */
+  /**
+   * Lets time pass for a request that sleeps or waits for a lock. `isIdle` says that the commands have long been
+   * silent.
+   */
   tick(isIdle: boolean): void {
     const mayWait = this.waiting.size > 0 || isIdle || this.store.isReal === true
     if (this.connections.size > 0 && mayWait) this.advance()

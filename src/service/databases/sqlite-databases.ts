@@ -1,4 +1,7 @@
-/** The SQLite files that the services of a trial have opened: their rows are traces, and checks can query them. */
+/**
+ * Tracks the SQLite files that services open during a trial. It reports their rows as side effects, and lets checks
+ * query them. Reading works on copies, so it takes no locks from the service.
+ */
 import { TrialError } from '../../base/trial-error.ts'
 import { type Connection, quotedName } from './sqlite/connection.ts'
 import { DatabaseCopy, type DatabaseFiles, filesIn } from './sqlite/database-copy.ts'
@@ -19,7 +22,7 @@ interface OpenedFile extends Omit<SqliteDatabase, 'sql'> {
 export const SQLITE_DATABASES = new OutsideKey('sqlite-databases', () => new SqliteDatabases())
 const TABLES = `SELECT name FROM pragma_table_list
   WHERE schema = 'main' AND type IN ('table', 'virtual') AND name NOT GLOB 'sqlite_*' ORDER BY name`
-/** Without those that are computed when they are read: they may need functions of the service. */
+/** Leaves out virtual generated columns, since computing them may need functions that the service has registered. */
 const STORED_COLUMNS = 'SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden IN (0, 3)'
 /** A primary key without an index is an alias of the rowid. */
 const rowidOf = (table: string): string => `SELECT name FROM pragma_table_info(${table})
@@ -29,7 +32,7 @@ const GENERATED_COLUMNS = `SELECT name, ?1 AS parent FROM (${rowidOf('?1')})
   WHERE EXISTS (${rowidOf('f."table"')} AND name = coalesce(f."to", name) COLLATE NOCASE)`
 
 interface Copy {
-  /** What it was made from. */
+  /** The files from which the copy was made, to notice when it is out of date. */
   readonly files: DatabaseFiles
   readonly connection: Connection
 }
@@ -38,7 +41,7 @@ const areEqual = (a: DatabaseFiles, b: DatabaseFiles): boolean =>
   a.size === b.size && [...a].every(([ending, bytes]) => b.has(ending) && Buffer.compare(bytes, b.get(ending)!) === 0)
 
 class SqliteDatabases {
-  /** The file with the seeded rows, as every machine has got it. */
+  /** The seeded database file, of which every machine has got a copy. */
   seeded: { readonly path: string; readonly files: DatabaseFiles; readonly ids: ReadonlySet<number> } | undefined
   private readonly opened = new Map<string, OpenedFile>()
   private readonly copies = new Map<OpenedFile, Copy>()
@@ -47,7 +50,7 @@ class SqliteDatabases {
     this.opened.set(`${file.host} ${file.path}`, file)
   }
 
-  /** By machine and file. */
+  /** The opened databases, sorted by machine and path. */
   get all(): readonly SqliteDatabase[] {
     return this.files.map(opened => {
       const { program, host, file } = opened
@@ -55,7 +58,7 @@ class SqliteDatabases {
     })
   }
 
-  /** Undefined: there is none. @throws TrialError('config') when there are several */
+  /** The only opened database, if any. @throws TrialError('config') when there are several */
   get only(): SqliteDatabase | undefined {
     const { all } = this
     if (all.length < 2) return all[0]
@@ -66,12 +69,12 @@ class SqliteDatabases {
     )
   }
 
-  /** What is committed now. */
+  /** Returns the committed rows of all files. */
   rows(): readonly Trace[] {
     return this.files.flatMap(opened => this.rowsOf(opened))
   }
 
-  /** Leaves each row as a trace. The same table on all machines of a program is one place. */
+  /** Reports rows as side effects. A table counts as one sink across all machines that run the same program. */
   leaveTraces(outside: Outside): void {
     const { files, seeded } = this
     const start = seeded && new DatabaseCopy(seeded.files).connection
@@ -122,7 +125,7 @@ class SqliteDatabases {
 }
 
 function rowsIn(copy: () => Connection, host: string, database: string): readonly Trace[] {
-  // What cannot be read is lost: without syncs (`synchronous = OFF`), a power failure may corrupt a file.
+  // Unreadable rows count as lost. With `synchronous = OFF`, a power failure may corrupt the file.
   const readable = (sql: string, values: readonly Value[] = []): readonly Readonly<Record<string, Value>>[] => {
     try {
       return copy().all(sql, values)

@@ -1,4 +1,4 @@
-/** Injects errors into the statements of SQLite, and leaves the transaction as SQLite does. */
+/** Injects errors into a service's SQLite statements, and leaves the transaction as the real error would. */
 import type { Env } from '../../sim-api/env.ts'
 import type { DependencyOperation } from '../../sim-api/injected-errors.ts'
 import type { Dependencies } from '../dependencies/dependencies.ts'
@@ -10,13 +10,13 @@ import { shortened } from '../../base/shortened.ts'
 const IOERR_WRITE = IOERR | (3 << 8)
 const MAX_SUBJECT = 400
 
-/** For one connection to a file. @returns what is called before a statement runs, and gives the error that it gets */
+/** Returns a hook for one connection. It is called before each statement, and returns the error to inject, if any. */
 export function sqliteErrors(
   env: Env,
   dependencies: Dependencies,
   onWrite: (name: string, ids: readonly number[]) => void,
 ) {
-  /** Of the open transaction. */
+  /** These describe the open transaction. */
   let [hasLock, hasWritten, ids] = [false, false, [] as readonly number[]]
   return (statement: Statement): SqliteFailure | undefined => {
     const { connection, verb, classified } = statement
@@ -30,12 +30,12 @@ export function sqliteErrors(
     const subject = shortened(text.replace(/\s+/g, ' ').trim(), MAX_SUBJECT)
     if (isWrite) onWrite([verb, ...classified.writes].join(' '), ids)
     const injected = dependencies.use(env, { client: env.node, operations, subject, ids })
-    // Another process, such as a backup, has the lock. An open transaction stays open.
+    // SQLITE_BUSY acts as if another process, such as a backup, held the lock. An open transaction stays open.
     if (injected?.error === 'SQLITE_BUSY') return new SqliteFailure(BUSY)
     hasLock = true
     hasWritten ||= isWrite
     if (injected === undefined) return undefined
-    // sqlite3VdbeHalt rolls the whole transaction back.
+    // After a full disk or an I/O error, SQLite rolls back the whole transaction (see sqlite3VdbeHalt).
     if (connection.isInTransaction) connection.unobserved(() => connection.exec('ROLLBACK'))
     return new SqliteFailure(injected.error === 'SQLITE_FULL' ? FULL : IOERR_WRITE)
   }

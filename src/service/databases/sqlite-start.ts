@@ -1,4 +1,7 @@
-/** The SQLite file with which each machine of a service begins: migrated once, and copied for every trial. */
+/**
+ * Provides the SQLite file with which each machine of a service begins. The migrations run once, and each trial gets a
+ * seeded copy of the result.
+ */
 import { resolve } from 'node:path'
 import { TrialError } from '../../base/trial-error.ts'
 import { DatabaseCopy, type DatabaseFiles, filesIn, putFiles } from './sqlite/database-copy.ts'
@@ -25,13 +28,13 @@ export class SqliteStart {
   private readonly path: string
   private migrating: Promise<DatabaseFiles> | undefined = undefined
   private files: DatabaseFiles | undefined = undefined
-  /** Disks that have got their copy. */
+  /** The disks that already have their copy, which a restart must not overwrite. */
   private readonly disks = new WeakSet<object>()
 
-  /** Undefined: the service begins with the files of its project. */
+  /** Returns undefined if the definition names no SQLite file, so the service begins with its project's files. */
   static of(service: ServiceDefinition, folder: string): SqliteStart | undefined {
     if (typeof service.sqlite !== 'object') return undefined
-    // Programs may check all variables of the service, also those that name brokers.
+    // A migration program may validate all the service's environment variables, so it gets a broker address too.
     return new SqliteStart(service.sqlite, startOptions(service, folder, ['broker-1'], false), folder)
   }
 
@@ -59,7 +62,7 @@ export class SqliteStart {
     putFiles(storage, path, databases.seeded.files)
   }
 
-  /** @param files undefined: the file of the project stays, if any */
+  /** Writes the database to the process's disk. Without `files`, the project's file stays, if there is one. */
   private put(process: ServiceProcess, files: DatabaseFiles | undefined): Storage {
     const storage = process.volume(this.folder, this.path)
     if (files !== undefined) putFiles(storage, this.path, files)
@@ -116,7 +119,7 @@ function applied(files: DatabaseFiles, { name, sql }: { readonly name: string; r
   const copy = new DatabaseCopy(files)
   translating(
     ({ message }) => new TrialError('config', `SQLite refused ${name}: ${message}`, 'see `migrations` of `sqlite`'),
-    // As in SQLite's shell: migrations that rebuild a table rely on it.
+    // Foreign keys are off, as in SQLite's shell, because migrations that rebuild a table rely on that.
     () => copy.connection.exec(`PRAGMA foreign_keys = OFF; ${sql}`),
   )
   return copy.close()

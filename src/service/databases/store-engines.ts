@@ -1,4 +1,4 @@
-/** The protocols of the stores. */
+/** Maps each store (MongoDB, MySQL and Redis) to the engine that runs its server and speaks its protocol. */
 import type { StoreName } from '../definition/stores.ts'
 import { MONGODB } from './mongodb/engine.ts'
 import { MYSQL } from './mysql/engine.ts'

@@ -1,4 +1,7 @@
-/** A store of a service: a machine of the plan, which faults can hit like any client, with a real server behind it. */
+/**
+ * Manages a store (MongoDB, MySQL or Redis) across trials: it starts the real server, runs the migrations, adds the
+ * store to the plan as a machine that faults can hit, seeds it, and collects its data for the checks.
+ */
 import { EPOCH_MS } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '../../config/workload.ts'
@@ -30,13 +33,13 @@ import { isError } from '../../base/kinds.ts'
 /** The stores of the trial that have started, by their hosts. */
 export const STORE_TRIALS = new OutsideKey('service-stores', () => new Map<string, StoreTrial>())
 
-/** Those of this thread, by the paths of their programs. */
+/** The running servers of this thread, keyed by the path of their program. */
 const servers = new Map<string, StoreServer>()
 
 export class StoreHost {
   readonly name: StoreName
   readonly engine: StoreEngine
-  /** The first error of server or engine in this trial. Code of a service must not catch it. */
+  /** The first error of the server or its engine in this trial. It is kept here so that the service cannot catch it. */
   failure: TrialError | undefined = undefined
   private readonly definition: StoreDefinition
   private readonly service: ServiceDefinition
@@ -46,7 +49,7 @@ export class StoreHost {
   private afterwards: AfterMigrations | undefined = undefined
   private migrated: { readonly snapshot: unknown } | undefined = undefined
 
-  /** @param folder that of the file with the definition */
+  /** `folder` contains the file with the service definition. */
   static allOf(service: ServiceDefinition, folder: string): readonly StoreHost[] {
     return storesOf(service).map(name => new StoreHost(name, service, folder))
   }
@@ -61,7 +64,7 @@ export class StoreHost {
     this.folder = folder
   }
 
-  /** Looked for late: a config with this store also serves workloads that run without it. */
+  /** The server program is looked up on first use, because other workloads of the same config may not need it. */
   get program(): FoundProgram {
     return (this.found ??= findProgram(this.name, this.engine.program, this.definition.server, this.folder))
   }
@@ -76,14 +79,14 @@ export class StoreHost {
     return servers.get(program.path)!
   }
 
-  /** The store's part of a plan. */
+  /** Returns the client and the start operation that represent the store in a plan. */
   draft(shape: WorkloadShape): { readonly client: ClientSpec; readonly start: OperationDraft } {
     const { name } = this
     const start = { at: 0, client: name, f: 'run', script: name, version: this.program.version } as const
     return { client: consumerSpec(shape, name), start }
   }
 
-  /** For a replay: says so if the plan was made with another version of the server. */
+  /** Returns a warning for a replay if the plan was made with another version of the server. */
   differences(operations: readonly PlanOperation[]): readonly string[] {
     const made = operations.flatMap(one => (one.f === 'run' && one.client === this.name ? (one.version ?? []) : []))[0]
     const { version } = this.program
@@ -92,7 +95,7 @@ export class StoreHost {
       : [`other server: this was recorded with ${made} and runs with ${version}, so the run may differ`]
   }
 
-  /** Before each trial. The migrations run again only if they are to see another time. */
+  /** Resets the server before a trial. The migrations run again only if their time or `afterwards` has changed. */
   async prepare(
     runtime: ServiceRuntime,
     migratedAtMs = EPOCH_MS,
@@ -111,7 +114,7 @@ export class StoreHost {
     StoreHost.throwFailures([this])
   }
 
-  /** Starts the store's process. It has no end of its own. */
+  /** Starts the store's simulated process, which runs until a fault or the end of the trial stops it. */
   run({ env, outside }: Pick<ClientContext, 'env' | 'outside'>, seeds: Seeds | undefined): void {
     const trials = STORE_TRIALS.of(outside)
     const isFirst = !trials.has(this.name)
@@ -120,7 +123,9 @@ export class StoreHost {
     if (isFirst) trials.get(this.name)!.insertSeeds(true)
   }
 
-  /** After each run, so that none whose store has failed gets a verdict. The next one gets a new server. */
+  /**
+   * Throws after a run in which a store has failed, so that the run gets no verdict. The next run gets a new server.
+   */
   static throwFailures(hosts: readonly StoreHost[]): void {
     for (const host of hosts)
       host.failure = fullFolderError(serversFolder(), host.failure?.code === 'internal') ?? host.failure
@@ -163,7 +168,7 @@ export class StoreHost {
     this.server.reset(definition, undefined, nowMs)
     let runs = 0
     const database = {
-      // Other stores would answer in another protocol.
+      // Refuse the ports of other stores, whose clients would get responses in the wrong protocol.
       route: (port: number) => ((storeAt(port) ?? host) === host ? { host, port: STORES[host].port } : undefined),
       host,
       serve: (env: Env) => this.serve(env, new Map(), runs++ === 0),
@@ -193,13 +198,13 @@ export class StoreHost {
   }
 }
 
-/** A store in one trial. */
+/** Holds the state of one store during one trial, and gives the checks access to its data. */
 export class StoreTrial {
   readonly host: StoreHost
-  /** A service got a record before the seeded rows were there. */
+  /** Whether a service got a record before the seeds were inserted. */
   wasLate = false
   private readonly seeds: Seeds | undefined
-  /** All rows after the seeding; undefined: it is still to come. */
+  /** All rows right after seeding, or undefined before seeding. */
   private seeded: readonly Trace[] | undefined = undefined
 
   constructor(host: StoreHost, seeds: Seeds | undefined) {
@@ -211,7 +216,7 @@ export class StoreTrial {
     return this.seeds !== undefined && this.seeded === undefined
   }
 
-  /** @param mayWait a missing table is no error yet */
+  /** With `mayWait`, a missing table is not yet an error, since the service may still create it. */
   insertSeeds(mayWait: boolean): void {
     const { host } = this
     if (!this.awaitsSeeds) return
@@ -239,7 +244,7 @@ export class StoreTrial {
     return observeStore(begin => engine.follow(begin), observer, guarded)
   }
 
-  /** Leaves the side effects for the default check. */
+  /** Reports the store's rows as side effects to the default check. */
   leaveEffects(outside: Outside): void {
     const { host } = this
     if (this.wasLate) this.insertSeeds(false)
@@ -253,7 +258,7 @@ export class StoreTrial {
     })
   }
 
-  /** For a user's check, which may catch what the store refuses, but not the failure of its server. */
+  /** Runs a query of the user's check. The check may catch a refused query, but cannot hide a failure of the server. */
   query(args: readonly unknown[]): unknown {
     try {
       return this.host.server.query(...args)

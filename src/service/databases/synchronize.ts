@@ -1,23 +1,23 @@
 /**
- * Creates the tables of a service from its entities or models: starts the service, lets its TypeORM, MikroORM or
- * Sequelize synchronize the schema once it is set up, and ends. It is a program of its own, which runs in the
- * simulation as a service does. Its arguments are the main file of the service, and those of that.
+ * This program creates a service's tables from its entities or models. It starts the service, makes its TypeORM,
+ * MikroORM or Sequelize synchronize the schema once initialized, and exits. It runs in the simulation, as a service
+ * does. Its arguments are the service's main file and the arguments for that file.
  */
 import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-/** Of packages whose types are not installed here. */
+/** A value from one of the user's packages, whose types are not installed here. */
 // oxlint-disable-next-line typescript/no-explicit-any
 type Foreign = any
 
-/** A service defines its models after it has made its Sequelize. */
+/** How long to wait for the models, which a service defines only after it has created its Sequelize instance. */
 const MODELS_DEFINED_MS = 1_000
 
 const main = resolve(process.argv[2]!)
 process.argv.splice(1, 2, main)
 const { exit } = process
-// Nothing but the database is there, so the service may well fail.
+// Only the database is running, so the service may well fail. That must not end the process.
 for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, error => console.error(error))
 process.exitCode = 1
 process.exit = (() => {}) as typeof exit

@@ -1,4 +1,7 @@
-/** Tells `RowWrites` what PostgreSQL and SQLite have run. */
+/**
+ * Reports the statements that PostgreSQL and SQLite have run to `RowWrites`, which tracks for the checks which records
+ * were written to which tables, in which order, and which writes failed.
+ */
 import { classifySql, classifyStatement, type SqlStatement } from '../../base/sql/classify.ts'
 import type { Env } from '../../sim-api/env.ts'
 import type { Outside } from '../../../workloads/outside.ts'
@@ -18,7 +21,7 @@ const SQLITE_CONFLICT = /^SQLITE_CONSTRAINT_(?:UNIQUE|PRIMARYKEY|ROWID)$/
 const UNKNOWN_TABLE = [{ name: '', text: '', operation: 'unknown' }] as const
 const COMMIT = classifyStatement('commit', 'postgres')
 
-/** For each text of the unit, the ids in it and in its values, which the text may show cut off or in binary. */
+/** Finds the record ids of each query in a request. It reads the raw values too, as the text may shorten them. */
 function idsOfUnit({ statements, bytes }: Unit): readonly ReadonlySet<number>[] {
   const texts: string[] = []
   for (const one of splitMessages(bytes).messages) {
@@ -39,7 +42,7 @@ function postgresError(response: Message): DatabaseError {
   return { code, message: fields.get('M') ?? '', isConflict: code === UNIQUE_VIOLATION }
 }
 
-/** What has failed if no bound statement has: one that was only prepared, or else the implicit commit. */
+/** Finds the cause of an error that belongs to no executed statement: a Parse, or else the implicit commit. */
 function failedWithoutRunning({ unit, response }: SettledUnit): SqlStatement {
   const parses = unit.prepares.flatMap(({ parse }) => parse ?? [])
   const refused = parses[response.filter(({ type }) => type === '1').length]
@@ -47,7 +50,7 @@ function failedWithoutRunning({ unit, response }: SettledUnit): SqlStatement {
 }
 
 export function notePostgresWrites(env: Env, outside: Outside): (session: SessionState, settled: SettledUnit) => void {
-  /** Their transaction has an id, which PostgreSQL assigns at the first write. */
+  /** The sessions whose open transaction has written. */
   const writers = new WeakSet<SessionState>()
   return (session, settled) => {
     const { unit, response, volatileRoutines } = settled
@@ -94,7 +97,7 @@ function sqliteError(thrown: unknown): DatabaseError {
   return { code, message: thrown.message, isConflict: SQLITE_CONFLICT.test(code) }
 }
 
-/** @param inner another observer of the connection */
+/** `inner` is another observer of the connection, which is called as well. */
 export const noteSqliteWrites =
   (env: Env, outside: Outside, inner: Runs | undefined): Runs =>
   running => {

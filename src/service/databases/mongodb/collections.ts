@@ -1,4 +1,7 @@
-/** The data of one trial, as the harness reads and writes it: snapshots, seeds, expiry and side effects. */
+/**
+ * Manages the MongoDB collections of one trial for the harness: it takes and restores snapshots, runs migrations and
+ * seeds, expires documents in virtual time, and reads documents for the checks.
+ */
 import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import { textOfBytes } from '../../feeds/encoded-ids.ts'
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
@@ -12,9 +15,9 @@ import { ALL, AT_ONCE, isSystemDatabase, type Mongod } from './mongod.ts'
 import { makeRepeatable } from './repeatable-commands.ts'
 import { askWithUpsertIds } from './replacing-upserts.ts'
 
-/** Takes what names no database. The first database that a service uses is this one, if it has anything. */
+/** The database for migrations and seeds that name none. If they fill it, it serves as the service's first database. */
 const DEFAULT_DATABASE = 'app'
-/** Generated ids begin with their second, and no clock of a trial is further from the start. */
+/** An ObjectId counts as generated during the trial if its timestamp is this close to the trial's start. */
 const CLOCK_RANGE_MS = 5 * 365 * 86_400_000
 const MAX_BATCH = 1_000
 
@@ -27,7 +30,7 @@ interface Collection {
 
 export interface Snapshot {
   readonly collections: readonly (Collection & { readonly indexes: Document[]; readonly documents: Document[] })[]
-  /** How many the migrations were given. */
+  /** How many ObjectIds were generated for the migrations. */
   readonly ids: number
 }
 
@@ -35,11 +38,11 @@ export class Collections {
   private readonly mongod: Mongod
   /** The time that migrations and seeds see. */
   private readonly startMs: Millis
-  /** The databases that may exist, by the names that clients have for them. */
+  /** Maps the database names that clients use to the names in the server. */
   private readonly databases = new Map<string, string>()
-  /** Undefined: the schema has changed. */
+  /** Caches the TTL indexes. It is undefined after a change of the schema. */
   private expiring: readonly (Collection & { readonly index: Document })[] | undefined = []
-  /** A result that has expired was still made. By `identityOf`, so that a renewed one counts once. */
+  /** Expired documents still count as side effects. They are keyed by `identityOf`, so a renewed one counts once. */
   private readonly expired = new Map<string, readonly [Collection, Document]>()
   private isDefaultFree = false
   private ids = 0
@@ -73,7 +76,7 @@ export class Collections {
 
   dropAll(): void {
     const { databases } = this.mongod.call('admin', { listDatabases: 1, nameOnly: true })
-    // `dropDatabase` waits for a majority.
+    // Drop the collections one by one, because `dropDatabase` waits for a majority commit.
     for (const { database, name } of this.list(databases.map((one: Document) => one['name'])))
       this.mongod.call(database, { drop: name, writeConcern: AT_ONCE })
   }
@@ -100,7 +103,7 @@ export class Collections {
     this.schemaChanged()
   }
 
-  /** A command in Extended JSON, or a list of them. */
+  /** Runs a command in Extended JSON, or a list of commands. */
   execute(text: string, step?: SeedStep): void {
     let commands: unknown[]
     try {
@@ -197,7 +200,7 @@ export class Collections {
     this.schemaChanged()
   }
 
-  /** `orders` or `shop.orders` */
+  /** Resolves a collection name such as `orders` or `shop.orders`. */
   private locate(text: string): readonly [database: string, name: string] {
     const dot = text.indexOf('.')
     if (dot < 0 || this.list().some(({ name }) => name === text)) return [this.homeOf(text), text]
@@ -230,10 +233,10 @@ export class Collections {
   }
 }
 
-/** The ids of its records, or else its `_id`. */
+/** Identifies a document by the record ids that it contains, or else by its `_id`. */
 const identityOf = ({ place, text, name }: Trace): string => `${place} ${[...idsIn(text)].join() || name}`
 
-/** The random digits of a generated ObjectId could pass for the id of a record. */
+/** Masks generated ObjectIds, whose random digits could be mistaken for the id of a record. */
 function withoutGeneratedIds(value: unknown, startMs: Millis): unknown {
   const within = (inner: unknown): unknown => withoutGeneratedIds(inner, startMs)
   if (Array.isArray(value)) return value.map(within)

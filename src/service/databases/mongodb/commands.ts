@@ -1,4 +1,4 @@
-/** The commands that a trial runs, by kind, and their words for stories. */
+/** Classifies the MongoDB commands that a trial supports, and formats commands and results for reports. */
 import { type Document, shown } from './documents.ts'
 import { nameOf } from './messages.ts'
 
@@ -17,16 +17,16 @@ const BY_NAME = new Map(
   Object.entries(KINDS).flatMap(([kind, names]) => names.split(' ').map(name => [name, kind as CommandKind])),
 )
 
-/** Undefined: its response would differ from run to run, or it would change the server for later trials. */
+/** Returns undefined for unsupported commands, which are not deterministic or would affect later trials. */
 export const kindOf = (command: Document): CommandKind | undefined => BY_NAME.get(nameOf(command))
 
 export const isInTransaction = (command: Document): boolean => command['autocommit'] === false
 
-/** Its last stage writes to a collection. */
+/** Whether the last stage of the command's pipeline writes to a collection. */
 export const isWritingPipeline = ({ pipeline }: Document): boolean =>
   Array.isArray(pipeline) && /^\$(?:merge|out)$/.test(nameOf(pipeline.at(-1) ?? {}))
 
-/** Undefined for a command on a whole database. */
+/** Returns undefined for a command on a whole database. */
 export function collectionOf(command: Document): string | undefined {
   const value: unknown = command['getMore'] === undefined ? command[nameOf(command)] : command['collection']
   return typeof value === 'string' ? value : undefined
@@ -38,7 +38,7 @@ export const statementsField = (command: Document): string | undefined =>
 
 const SHOWN = ['documents', 'filter', 'query', 'key', 'update', 'upsert', 'remove', 'pipeline', 'indexes', 'to']
 
-/** `update orders {_id: 7} {$inc: {total: 2}} upsert` */
+/** Formats a command, for example as `update orders {_id: 7} {$inc: {total: 2}} upsert`. */
 export function textOf(command: Document): string {
   const statements = ((command['updates'] ?? command['deletes'] ?? []) as Document[]).map(({ q, u, upsert }) =>
     [shown(q), ...(u === undefined ? [] : [shown(u)]), ...(upsert === true ? ['upsert'] : [])].join(' '),
@@ -51,17 +51,17 @@ export function textOf(command: Document): string {
   return [nameOf(command), collectionOf(command), ...parts, statements.join('; ')].filter(Boolean).join(' ')
 }
 
-/** Stories cut long commands, and the generated id says least. */
+/** Moves `_id` to the end, because reports shorten long commands and a generated id says least. */
 const idLast = ({ _id, ...rest }: Document): Document => (_id === undefined ? rest : { ...rest, _id })
 
 export const batchOf = ({ cursor }: Document): Document[] | undefined => cursor?.firstBatch ?? cursor?.nextBatch
 
-/** How many documents it has returned or written. */
+/** Counts the documents that a command has returned or written. */
 export const countOf = (response: Document): number =>
   Number(batchOf(response)?.length ?? response['values']?.length ?? (response['lastErrorObject'] ?? response).n ?? 0)
 
 export function hasChanged(response: Document): boolean {
-  // The server has only repeated its response to a write that is tried again.
+  // For a retried write that had already run, the server only repeats its response.
   if (response['retriedStmtId'] !== undefined || response['retriedStmtIds']?.length >= countOf(response)) return false
   if (response['nModified'] === undefined) return countOf(response) > 0
   return Number(response['nModified']) > 0 || response['upserted'] !== undefined

@@ -1,4 +1,7 @@
-/** Gives cursors and the events of change streams numbers of the trial in the place of the server's. */
+/**
+ * Tracks MongoDB's cursors and change streams. It replaces the server's cursor ids, resume tokens and event times,
+ * which differ between runs, with deterministic values.
+ */
 import { batchOf } from './commands.ts'
 import { bson, type Document, hex } from './documents.ts'
 import { failure } from './messages.ts'
@@ -10,18 +13,18 @@ interface Cursor {
   readonly real: unknown
   readonly ns: string
   readonly isStream: boolean
-  /** Its `getMore` waits for data. */
+  /** Whether a `getMore` on this cursor waits for new data. */
   readonly awaits: boolean
-  /** The latest response if it was empty, and how many writes there had been by then. */
+  /** Caches an empty response, which stays valid as long as the count of writes is the same. */
   idle?: { readonly response: Document; readonly writes: number } | undefined
 }
 
 export class Cursors {
   private readonly mongod: Mongod
   private readonly open = new Map<number, Cursor>()
-  /** The server's resume tokens, by our texts. */
+  /** Maps the resume tokens that clients get to those of the server. */
   private readonly tokens = new Map<string, Document>()
-  /** An event is the same when it is read again. */
+  /** Remembers the token and times of each event, so that they are the same when the event is read again. */
   private readonly events = new Map<string, Document>()
   private count = 0
 
@@ -54,7 +57,7 @@ export class Cursors {
     return this.numbered(response, cursor.id.isZero() ? 0 : ++this.count, own, pins)
   }
 
-  /** Never waits for data. @param writes how many there have been */
+  /** Runs a `getMore` without waiting for data. `writes` is the number of writes so far. */
   more(command: Document, writes: number, pins: Pins): Document {
     const id = Number(command['getMore'])
     const own = this.open.get(id)
@@ -68,7 +71,7 @@ export class Cursors {
     return this.numbered(response, response['cursor'].id.isZero() ? 0 : id, own, pins)
   }
 
-  /** @param ids default: all, as at a crash */
+  /** Kills the given cursors, or by default all of them, as a crash does. */
   kill(ids: readonly unknown[] = [...this.open.keys()]): Document {
     for (const id of ids.map(Number)) {
       const own = this.open.get(id)

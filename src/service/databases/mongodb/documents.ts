@@ -1,13 +1,13 @@
-/** MongoDB's documents: as the wire has them, as users write them, and as text. */
+/** Converts MongoDB documents between BSON, the values that users write in seeds and checks, and text for reports. */
 import { createRequire } from 'node:module'
 import { isDate, isPlainObject } from '../../../base/kinds.ts'
 import type * as Bson from 'bson'
 
-/** Numbers keep their types of BSON, so read them with `Number`. */
+/** Numbers keep their BSON wrapper types, so read them with `Number`. */
 export type Document = Bson.Document
 
 let loaded: typeof Bson | undefined
-/** Only trials with MongoDB pay for loading it. */
+/** Loads the package `bson` on first use, so that trials without MongoDB start faster. */
 export const bson = (): typeof Bson => (loaded ??= createRequire(import.meta.url)('bson') as typeof Bson)
 
 export const isDocument = (value: unknown): value is Document => isPlainObject(value)
@@ -15,7 +15,7 @@ export const isDocument = (value: unknown): value is Document => isPlainObject(v
 export const mapFields = (document: Document, map: (value: unknown, name: string) => unknown): Document =>
   Object.fromEntries(Object.entries(document).map(([name, value]) => [name, map(value, name)]))
 
-/** Its letters keep digits from looking like the id of a record. */
+/** Builds a deterministic ObjectId. The letters in the middle keep its digits from looking like a record's id. */
 export const objectIdOf = (ms: number, count: number): Bson.ObjectId =>
   new (bson().ObjectId)(`${hex(Math.floor(ms / 1_000), 8)}fefefefefe${hex(count, 6)}`)
 
@@ -23,7 +23,7 @@ export const hex = (value: number, digits: number): string => value.toString(16)
 
 const EXTENDED = /^\$(?:oid|date|uuid|binary|number(?:Int|Long|Double|Decimal)|regularExpression|timestamp)$/
 
-/** From a seed or a filter, which may have Extended JSON, or the classes of another version of `bson`. */
+/** Converts a user's seed or filter, which may hold Extended JSON, or the classes of another version of `bson`. */
 export function fromUser(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(fromUser)
   if (!isDocument(value)) {
@@ -34,7 +34,7 @@ export function fromUser(value: unknown): unknown {
   return mapFields(Object.fromEntries(Object.entries(value).filter(([, one]) => one !== undefined)), fromUser)
 }
 
-/** JSON, with bytes as `Uint8Array`. */
+/** Converts BSON values to JSON values, except that binary data become a `Uint8Array`. */
 export function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain)
   if (isDocument(value)) return mapFields(value, plain)
@@ -48,7 +48,7 @@ export function plain(value: unknown): unknown {
   return value instanceof Binary ? Uint8Array.from(value.value()) : EJSON.serialize(value)
 }
 
-/** As the shell shows it. */
+/** Formats a value as MongoDB's shell does. */
 export function shown(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(shown).join(', ')}]`
   if (value instanceof bson().ObjectId) return `ObjectId('${value.toHexString()}')`

@@ -1,4 +1,4 @@
-/** MongoDB as a store of a trial. */
+/** Implements the store engine for MongoDB, which lets simulated services use a real `mongod`. */
 import type { StoreDefinition } from '../../definition/definition.ts'
 import type { StoreEngine, StoreServer } from '../stores/engine.ts'
 import type { FoundProgram } from '../stores/find-program.ts'
@@ -27,7 +27,7 @@ function start(program: FoundProgram): StoreServer<StoreDefinition, Snapshot> {
       if (snapshot !== undefined) state.collections.restore(snapshot)
     },
     execute(text) {
-      // A program that migrated before may have left one open.
+      // An earlier migration program may have left a transaction open.
       state.transactions.abortAll()
       state.collections.execute(text)
     },

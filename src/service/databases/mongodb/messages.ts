@@ -1,4 +1,4 @@
-/** MongoDB's wire protocol: OP_MSG, and the OP_QUERY with which drivers greet. */
+/** Encodes and decodes MongoDB's wire protocol: OP_MSG, and the legacy OP_QUERY that drivers use for the handshake. */
 import { bson, type Document } from './documents.ts'
 
 const OP_REPLY = 1
@@ -7,7 +7,7 @@ const OP_MSG = 2013
 const HEADER = 16
 const HAS_CHECKSUM = 1
 const MORE_TO_COME = 2
-/** What is read can be written again without a change of type. */
+/** These options preserve BSON types, so that a decoded document can be encoded again unchanged. */
 const EXACT = { promoteValues: false, bsonRegExp: true, validation: { utf8: false } } as const
 
 export interface Message {
@@ -29,7 +29,7 @@ export function sizeOf(bytes: Buffer): number {
 const documentAt = (bytes: Buffer, at: number): Document =>
   bson().deserialize(bytes.subarray(at, at + bytes.readInt32LE(at)), EXACT)
 
-/** @returns undefined for what is no message of MongoDB */
+/** @returns undefined if the bytes are not a MongoDB message */
 export function decode(bytes: Buffer): Message | undefined {
   const [id, code] = [bytes.readInt32LE(4), bytes.readInt32LE(12)]
   try {
@@ -60,7 +60,7 @@ function sectionsOf(bytes: Buffer): Document {
   return Object.assign(body, sequences)
 }
 
-/** @param to the request, if it is a response */
+/** Encodes a request, or the response to the request `to`. */
 export function encode(body: Document, to?: Message): Buffer {
   const isLegacy = to?.isLegacy === true
   const bytes = Buffer.concat([Buffer.alloc(HEADER + (isLegacy ? 20 : 5)), bson().serialize(body)])
@@ -71,7 +71,7 @@ export function encode(body: Document, to?: Message): Buffer {
   return bytes
 }
 
-/** The same request with another command. */
+/** Returns a copy of the request with its command replaced by `body`. */
 export function withBody(request: Buffer, body: Document): Buffer {
   const bytes =
     request.readInt32LE(12) === OP_QUERY
@@ -84,7 +84,7 @@ export function withBody(request: Buffer, body: Document): Buffer {
 
 export const nameOf = (command: Document): string => Object.keys(command)[0] ?? ''
 
-/** That of the command, or of its first write. */
+/** Returns the error of the command, or else its first write error, if any. */
 export const errorOf = (response: Document): Document | undefined =>
   Number(response['ok']) === 1 ? response['writeErrors']?.[0] : response
 

@@ -1,4 +1,7 @@
-/** The real `mongod`: a replica set of one on a Unix socket. No command waits in it, so one connection serves all. */
+/**
+ * Starts a real `mongod` as a single-member replica set on a Unix socket. The harness never lets a command wait in the
+ * server, so one connection serves all clients.
+ */
 import { join } from 'node:path'
 import type { FoundProgram } from '../stores/find-program.ts'
 import { RealServer, type Wire } from '../stores/real-server.ts'
@@ -6,7 +9,7 @@ import { bson, type Document, hex } from './documents.ts'
 import { decode, encode, errorOf, nameOf, sizeOf } from './messages.ts'
 
 const SOCKET = 'mongod.sock'
-/** Nothing may happen by the real clock. */
+/** These parameters turn off or put off everything that the server would do by the real clock. */
 const PARAMETERS = [
   'ttlMonitorEnabled=false',
   'diagnosticDataCollectionEnabled=false',
@@ -15,13 +18,13 @@ const PARAMETERS = [
   'maxTransactionLockRequestTimeoutMillis=50000',
   'cursorTimeoutMillis=86400000',
   'localLogicalSessionTimeoutMinutes=1440',
-  // The files of dropped collections go with the next checkpoint.
+  // This lets the next checkpoint delete the files of dropped collections.
   'minSnapshotHistoryWindowInSeconds=0',
 ]
 const OPTIONS = '--nounixsocket --replSet trial --oplogSize 64 --wiredTigerCacheSizeGB 0.25 --syncdelay 10 --quiet'
 const SYSTEM_DATABASE = /^(?:admin|config|local)$/
 export const ALL = 2 ** 30
-/** The default, a majority, waits for threads in the background. */
+/** The write concern for all writes. The default, `majority`, would wait for background threads. */
 export const AT_ONCE = { w: 1, j: false } as const
 
 export const isSystemDatabase = (name: string): boolean => SYSTEM_DATABASE.test(name)
@@ -56,7 +59,7 @@ export class Mongod {
     return decode(this.wire.read())!.body
   }
 
-  /** For commands of the harness, which must succeed. */
+  /** Runs a command of the harness, which must succeed. */
   call($db: string, command: Document): Document {
     const response = this.ask({ ...command, $db })
     const error = errorOf(response)
@@ -76,12 +79,14 @@ export class Mongod {
     return batches.flat()
   }
 
-  /** A plan draws the same ids in each run, and the server would take the writes of the second for retries. */
+  /**
+   * Creates an unused session id. Clients repeat theirs in a replay, whose writes the server would take for retries.
+   */
   newSession(): Document {
     return { id: new (bson().UUID)(hex(++this.sessions, 32)) }
   }
 
-  /** Change streams read only what a majority has. */
+  /** Waits until all writes are majority-committed, because change streams see only such writes. */
   waitForMajority(): void {
     this.call('admin', { appendOplogNote: 1, data: { trial: 1 }, writeConcern: { w: 'majority' } })
   }

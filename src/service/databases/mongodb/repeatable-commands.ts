@@ -1,4 +1,7 @@
-/** Puts into a command what the server would take from its clock, from chance, or from the order of a hash table. */
+/**
+ * Rewrites MongoDB commands to be deterministic. It fills in the times and ids that the server would generate, sorts
+ * results whose order is undefined, and refuses operators that cannot be made repeatable.
+ */
 import { bson, type Document, isDocument, mapFields } from './documents.ts'
 import { nameOf } from './messages.ts'
 
@@ -18,11 +21,11 @@ const REFUSED = new Map([
 ])
 const SCRIPTS: ReadonlySet<string> = new Set(['$where', '$function', '$accumulator'])
 const UNREPEATABLE_SCRIPT = /Math\.random|Date\.now|\b(?:ISODate|Date|ObjectId|UUID)\(\)/
-/** Their results are in any order. */
+/** These operators return their elements in an undefined order. */
 const SETS: ReadonlySet<string> = new Set(['$setUnion', '$setIntersection', '$setDifference'])
 const DROPS_ID = /"_id":(?:0|false)\b|"\$(?:unset|replaceRoot|replaceWith|count|facet|documents)"/
 
-/** Changes the command. */
+/** Rewrites the command in place. */
 export function makeRepeatable(command: Document, pins: Pins): void {
   if (command['timeseries'] !== undefined)
     pins.refuse('a time series collection', 'use an ordinary collection when the service runs in a trial')
@@ -83,7 +86,7 @@ function ordered(stages: readonly Document[]): Document[] {
   })
 }
 
-/** An upsert takes its `_id` from such a filter. */
+/** Whether the filter determines the `_id` of the document that an upsert would insert. */
 export function fixesId(filter: Document): boolean {
   const { _id: id, $and: parts = [] } = filter
   const isOperator = isDocument(id) && nameOf(id).startsWith('$')

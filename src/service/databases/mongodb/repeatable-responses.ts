@@ -1,10 +1,10 @@
-/** Takes out of responses what differs from run to run: the server's times, ids, sizes and orders. */
+/** Removes from MongoDB's responses what differs between runs: the server's times, ids, sizes and orderings. */
 import { batchOf } from './commands.ts'
 import type { Document } from './documents.ts'
 import { nameOf } from './messages.ts'
 
 const OF_CLUSTER = ['$clusterTime', 'operationTime', 'electionId', 'opTime', 'topologyVersion', 'commitQuorum']
-/** Health checks ask for these. */
+/** Health checks run these commands, whose responses keep only the listed fields. */
 const KEPT: Readonly<Record<string, readonly string[]>> = {
   buildinfo: ['version', 'versionArray', 'bits', 'maxBsonObjectSize'],
   serverstatus: ['version', 'process'],
@@ -29,7 +29,7 @@ export function repeatableResponse(command: Document, response: Document): Docum
   return kept === undefined ? response : Object.fromEntries([...kept, 'ok'].map(field => [field, response[field]]))
 }
 
-/** Without `topologyVersion` drivers poll instead of waiting; without `compression` they send plain bytes. */
+/** Builds the response to `hello`. It omits `topologyVersion`, so that drivers poll, and offers no compression. */
 export function helloResponse(real: Document, command: Document, connectionId: number, now: Date): Document {
   const me = 'mongodb:27017'
   const limits = ['maxBsonObjectSize', 'maxMessageSizeBytes', 'maxWriteBatchSize', 'minWireVersion', 'maxWireVersion']

@@ -1,7 +1,7 @@
 /**
- * Runs upserts that replace a whole document. A new document needs an `_id` that repeats, but a replacement may not
- * name another `_id` than the matched document has. So the filter is tried first; no other command can run
- * in between.
+ * Runs MongoDB upserts that replace a whole document. An inserted document needs a deterministic `_id`, but a
+ * replacement must not change the `_id` of a matched document. So the filter is tried first, and an id is added only if
+ * nothing matches. No other command can run in between.
  */
 import { collectionOf, isInTransaction, kindOf } from './commands.ts'
 import { type Document, isDocument } from './documents.ts'
@@ -12,7 +12,7 @@ import { fixesId, type Pins } from './repeatable-commands.ts'
 const lacksId = ({ q, u, upsert }: Document): boolean =>
   upsert === true && isDocument(u) && !nameOf(u).startsWith('$') && !('_id' in u) && !fixesId(q)
 
-/** Runs any command. */
+/** Runs any command, and adds an `_id` to the replacing upserts that need one. */
 export function askWithUpsertIds(mongod: Mongod, command: Document, pins: Pins): Document {
   if (kindOf(command) !== 'write') return mongod.ask(command)
   const isUpdate = nameOf(command) === 'update'
@@ -36,7 +36,7 @@ export function askWithUpsertIds(mongod: Mongod, command: Document, pins: Pins):
     ...(isInOpenTransaction && { lsid, txnNumber, autocommit: false }),
     $db,
   })
-  // The error has ended the transaction, so the write would only be told that there is none.
+  // The error has aborted the transaction, so the write would only fail with NoSuchTransaction.
   if (isInOpenTransaction && errorOf(found) !== undefined) return found
   if (found['cursor']?.firstBatch.length > 0) return mongod.ask(command)
   return mongod.ask({ ...command, ...(isUpdate ? { updates: [{ ...statement, u }] } : { update: u }) })

@@ -1,4 +1,7 @@
-/** One incarnation of MongoDB in the simulation: it hands the commands of clients to the real server. */
+/**
+ * Serves MongoDB in the simulation, from its start until it crashes. It makes each client command deterministic,
+ * injects errors, lets commands wait in virtual time, runs them on the real server, and reports writes to the checks.
+ */
 import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../sim-api/env.ts'
 import type { DependencyOperation } from '../../../sim-api/injected-errors.ts'
@@ -39,7 +42,7 @@ const INJECTED = {
 
 const tableIn = (command: Document): string => tableOf(`collection ${collectionOf(command)}`) ?? ''
 
-/** A deletion leaves no id in the database. */
+/** Returns the record ids that the writes have stored. Deletions store none. */
 const storedIds = (writes: readonly PendingWrite[]): number[] =>
   writes.flatMap(({ ids, isDelete }) => (isDelete ? [] : [...ids]))
 
@@ -54,7 +57,7 @@ export interface MongodbState {
 interface Request {
   readonly client: StoreClient
   readonly message: Message
-  /** As the client has sent it. */
+  /** The command as text, from before it was rewritten. */
   readonly text: string
   readonly timeoutMs: number
   timer?: Timer
@@ -63,7 +66,7 @@ interface Request {
 export class MongodbProcess {
   private readonly machine: StoreMachine
   private readonly state: MongodbState
-  /** For the end of a transaction, or for data. A write goes on waiting when its client is gone. */
+  /** The requests that wait for a transaction to end, or for data. A write keeps waiting even if its client is gone. */
   private readonly waiting = new Set<Request>()
   private writes = 0
 
@@ -114,7 +117,7 @@ export class MongodbProcess {
     for (const field of ['$clusterTime', '$readPreference', 'maxTimeMS', 'writeConcern', 'commitQuorum'])
       delete command[field]
     if (kind === 'status') return
-    // With one member and no waits, each level reads what is committed, and a transaction its snapshot.
+    // With a single member, `local` reads committed data, or the transaction's snapshot, and never waits.
     if (command['readConcern'] !== undefined) command['readConcern'] = { level: 'local' }
     const changes = kind === 'write' || kind === 'schema'
     if (kind === 'end' || (changes && !isInTransaction(command))) command['writeConcern'] = AT_ONCE
@@ -219,7 +222,7 @@ export class MongodbProcess {
     if (changes || (before !== undefined && open === undefined)) this.wake()
   }
 
-  /** @param pending the writes of its transaction */
+  /** Reports errors, searches and pipeline writes. `pending` has the writes of the command's transaction. */
   private noteOutcome(
     command: Document,
     text: string,
@@ -240,7 +243,7 @@ export class MongodbProcess {
       rowWrites.search(tableIn(command), time)
   }
 
-  /** @param timeoutMs 0: none */
+  /** Holds a request until `wake` retries it. A `timeoutMs` of 0 means no timeout. */
   private wait(request: Request, timeoutMs: number, atTimeout: Document): void {
     request.client.hold()
     this.waiting.add(request)
@@ -263,7 +266,7 @@ export class MongodbProcess {
     if (!message.wantsResponse) return
     const send = (): void => client.send(encode(response, message))
     const delayMs = this.state.transactions.delayMsOf(message.body, response)
-    // Drivers send nothing on a connection before its response has come.
+    // A delay cannot reorder responses, because drivers have only one request in flight on a connection.
     if (delayMs > 0) this.machine.timer(msToUs(delayMs), send)
     else send()
   }

@@ -1,6 +1,6 @@
 /**
- * Follows sessions and their transactions, and tells beforehand whether a command would wait for one. Such a command
- * never reaches the server, where it would wait in real time, or stop half done.
+ * Tracks MongoDB's sessions and transactions, and predicts whether a command would wait for a transaction. Such a
+ * command is held back, because in the server it would wait in real time, or stop half done.
  */
 import { collectionOf, isInTransaction, isWritingPipeline, kindOf, statementsField } from './commands.ts'
 import { bson, type Document } from './documents.ts'
@@ -9,18 +9,18 @@ import { AT_ONCE, type Mongod } from './mongod.ts'
 import type { PendingWrite } from '../../row-writes.ts'
 
 const WRITE_CONFLICT = 112
-/** Fields that name further collections in a pipeline. */
+/** Matches the pipeline stages that read other collections. */
 const JOINS = /"\$(?:lookup|graphLookup|unionWith)"/
 /** Stands for all collections of a database. */
 const ANY = ''
-/** More than a service with a limit on its attempts makes. */
+/** This many retries get no delay. A service that limits its attempts makes fewer. */
 const PROMPT_RETRIES = 100
 const MAX_RETRY_DELAY_MS = 1_000
 
 export interface Transaction {
   readonly lsid: Document
   readonly txnNumber: unknown
-  /** `database.collection` */
+  /** These sets hold namespaces of the form `database.collection`. */
   readonly locked: Set<string>
   readonly written: Set<string>
   readonly writes: PendingWrite[]
@@ -31,7 +31,7 @@ const namespaceOf = (command: Document, collection = collectionOf(command) ?? AN
 
 export class Transactions {
   private readonly mongod: Mongod
-  /** The server's sessions by those of the trial. */
+  /** Maps the session ids of clients to those used with the server. */
   private readonly sessions = new Map<string, Document>()
   private readonly open = new Map<Document, Transaction>()
   /** By session, how many of its transactions in a row have failed with a transient error. */
@@ -48,7 +48,9 @@ export class Transactions {
     return this.open.size
   }
 
-  /** Puts the server's session into the command. A later number of it ends its transaction. */
+  /**
+   * Replaces the command's session id with the server's. A higher `txnNumber` aborts the session's open transaction.
+   */
   adopt(command: Document): void {
     if (command['lsid'] === undefined) return
     const key: string = command['lsid'].id.toString('hex')
@@ -57,7 +59,7 @@ export class Transactions {
     if (earlier !== undefined && Number(command['txnNumber']) > Number(earlier.txnNumber)) this.abort(earlier)
   }
 
-  /** The open one that the command belongs to. */
+  /** Returns the open transaction that the command belongs to. */
   of(command: Document): Transaction | undefined {
     const open = isInTransaction(command) ? this.open.get(command['lsid']) : undefined
     return Number(open?.txnNumber) === Number(command['txnNumber']) ? open : undefined
@@ -78,9 +80,9 @@ export class Transactions {
   }
 
   /**
-   * For how long the response is held back. `withTransaction` retries without a pause, and the transaction of a killed
-   * process is in its way for a minute: that would be tens of thousands of commands, and mongoose's work for each
-   * attempt grows with their number. A real server may be as slow.
+   * Returns how long to delay a response, to slow down endless retries. `withTransaction` retries without a pause, and
+   * the transaction of a killed process blocks it for a minute. That would be tens of thousands of commands, and
+   * mongoose's work for each attempt grows with their number. A real server may be as slow.
    */
   delayMsOf(command: Document, response: Document): number {
     const { lsid } = command
@@ -104,7 +106,7 @@ export class Transactions {
     for (const transaction of this.open.values()) this.abort(transaction)
   }
 
-  /** At the end of a trial. */
+  /** Aborts all transactions and ends all sessions, after a trial. */
   end(): void {
     this.abortAll()
     this.mongod.ask({ endSessions: [this.own, ...this.sessions.values()].slice(0, 10_000), $db: 'admin' })
@@ -127,7 +129,9 @@ export class Transactions {
     return isLocked && !this.existsAlready(command)
   }
 
-  /** As each instance of a service asks for at its start. The server then takes no exclusive lock. */
+  /**
+   * Whether the collection or indexes to be created exist already, in which case the server takes no exclusive lock.
+   */
   private existsAlready(command: Document): boolean {
     if (command['create'] === undefined && command['createIndexes'] === undefined) return false
     const { cursor } = this.mongod.ask({ listIndexes: collectionOf(command), $db: command['$db'] })
@@ -144,7 +148,7 @@ export class Transactions {
     this.abortInServer(this.own, txnNumber)
     if (error === undefined) return false
     if (Number(error['code']) === WRITE_CONFLICT) return true
-    // An error ends a transaction, but the real write goes on after it.
+    // An error aborts the test transaction, but an unordered write would go on, so test its remaining statements too.
     const field = command['ordered'] === false && error['index'] !== undefined ? statementsField(command) : undefined
     const rest = field === undefined ? [] : command[field].slice(Number(error['index']) + 1)
     return rest.length > 0 && this.conflicts({ ...command, [field!]: rest })

@@ -1,4 +1,7 @@
-/** The data of one trial, as the harness reads and writes it: migrations, snapshots, seeds and side effects. */
+/**
+ * Manages the MySQL databases of one trial for the harness: it runs migrations, takes and restores snapshots, inserts
+ * seeds, and reads rows for the checks.
+ */
 import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import { columnsOf, type SeedStep } from '../../feeds/seeds.ts'
 import { type Trace, traceOfRow } from '../../traces.ts'
@@ -10,7 +13,7 @@ import { literalOf, quoted, type Row } from './values.ts'
 
 const DEFAULT_DATABASE = 'app'
 const SYSTEM = "('mysql', 'information_schema', 'performance_schema', 'sys')"
-/** No such table, column or routine; or a lock is held. The service may be migrating at its start. */
+/** The error codes for a missing object or a held lock. Seeding is retried, as the service may still be migrating. */
 const MAY_PASS: ReadonlySet<number> = new Set([1049, 1146, 1054, 1305, 1205])
 const DEFINER = /\sDEFINER=\S*/
 
@@ -19,11 +22,11 @@ export interface Snapshot {
   readonly statements: readonly string[]
 }
 
-/** Makes the next statement of a session repeat. */
+/** Builds the SET that fixes the clock and the random seeds for a session's next statement. */
 export const pinning = (seconds: number, first: number, second: number): string =>
   `set timestamp = ${seconds.toFixed(3)}, rand_seed1 = ${first >>> 3}, rand_seed2 = ${second >>> 3}`
 
-/** Clients take what names it for any database that exists already. */
+/** Adds IF NOT EXISTS to CREATE DATABASE, because the harness creates every database as soon as it is named. */
 export const unlessExists = (sql: string): string =>
   sql.replace(/^(\s*create\s+(?:database|schema))\s+(?!if\s|\/\*!)/i, '$1 if not exists ')
 
@@ -31,12 +34,12 @@ export class Databases {
   private readonly mysqld: Mysqld
   /** The time that migrations and seeds see. */
   private readonly startMs: Millis
-  /** Has what names no database. It takes the name that the first client asks for. */
+  /** The database for migrations and seeds that name none. It is renamed to the first name that a client asks for. */
   private main = DEFAULT_DATABASE
   private isMainUsed = false
   private known: Set<string> | undefined = undefined
   private draws = 0
-  /** As `advanceCounters` returns them. */
+  /** The AUTO_INCREMENT column of each table whose counter `advanceCounters` could not advance. */
   private unskipped: ReadonlyMap<string, string> = new Map()
 
   /** Leaves only the data of the snapshot. */
@@ -54,13 +57,13 @@ export class Databases {
     this.draws = snapshot === undefined ? 0 : 1_000_000
   }
 
-  /** Call it before a client uses a database: any name is right. */
+  /** Creates a database if needed. Call it before a client uses the database, so that any name works. */
   provide(name: string): void {
     if (SYSTEM.includes(`'${name.toLowerCase()}'`)) return
     const known = (this.known ??= new Set(this.names()))
     if (!known.has(name)) {
       const takesOver = !this.isMainUsed && known.has(this.main) && (known.size === 1 || this.main === DEFAULT_DATABASE)
-      // The client gets the server's own error for a name that is none.
+      // If the name is invalid, the client will get the server's error when it uses the name.
       if (this.mysqld.control.run([`create database ${quoted(name)}`])[0]!.error !== undefined) return
       if (takesOver) this.moveMain(name)
       this.known = undefined
@@ -68,7 +71,7 @@ export class Databases {
     this.isMainUsed ||= name === this.main
   }
 
-  /** A client may have dropped one. */
+  /** Clears the cached database names, because a client may have dropped a database. */
   changed(): void {
     this.known = undefined
   }
@@ -174,7 +177,7 @@ export class Databases {
       .map(({ name }) => String(name))
   }
 
-  /** A database cannot be renamed, and neither can a table with triggers. */
+  /** Renames the main database by moving its objects. MySQL cannot rename a database, or move a table with triggers. */
   private moveMain(to: string): void {
     const [from, target] = [quoted(this.main), quoted(to)]
     const { tables, triggers, others } = this.objectsOf(this.main)
@@ -189,7 +192,7 @@ export class Databases {
     this.main = to
   }
 
-  /** `others`: the statements that create its routines, views and triggers. */
+  /** Lists a database's objects. `others` has the statements that create its routines, views and triggers. */
   private objectsOf(database: string) {
     const { control } = this.mysqld
     const own = literalOf(database)

@@ -1,4 +1,4 @@
-/** MySQL as a store of a trial, with MySQL or MariaDB as its server. */
+/** Implements the store engine for MySQL, which lets simulated services use a real MySQL or MariaDB server. */
 import type { StoreDefinition } from '../../definition/definition.ts'
 import type { StoreEngine, StoreServer } from '../stores/engine.ts'
 import type { FoundProgram } from '../stores/find-program.ts'

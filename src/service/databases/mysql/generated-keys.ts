@@ -1,4 +1,7 @@
-/** Advances the counters from which MySQL generates keys. */
+/**
+ * Advances MySQL's AUTO_INCREMENT counters and sequences, so that two runs with the same input generate different keys.
+ * The state comparison can then tell which values are generated.
+ */
 import type { Mysqld } from './mysqld.ts'
 import { quoted, type Row } from './values.ts'
 
@@ -8,12 +11,12 @@ const MAX_INT = 2 ** 31 - 1
 
 export const qualified = ({ home, name }: Row): string => `${quoted(String(home))}.${quoted(String(name))}`
 
-/** Most of the range stays for the service. */
+/** Limits a step to a sixteenth of the remaining range, so that the service does not run out of keys. */
 const stepWithin = (room: number, count: number): number => Math.max(0, Math.min(count, Math.floor(room / 16)))
 
 /**
- * @param schemas a condition on `table_schema`
- * @returns by qualified table, the AUTO_INCREMENT columns that an open transaction has kept from advancing
+ * Advances the counters in the schemas that the SQL condition `schemas` selects. @returns the AUTO_INCREMENT column of
+ * each table whose counter could not advance, as when an open transaction locks the table
  */
 export function advanceCounters(mysqld: Mysqld, schemas: string, count: number): ReadonlyMap<string, string> {
   const unchanged = new Map<string, string>()
@@ -22,7 +25,7 @@ export function advanceCounters(mysqld: Mysqld, schemas: string, count: number):
   for (const column of rowsOf(`select ${names}, column_name as field, data_type as type
     from information_schema.columns where ${schemas} and extra like '%auto_increment%'`)) {
     const [table, type] = [qualified(column), String(column['type'])]
-    // MySQL caches the counter in `information_schema`.
+    // Read the counter from SHOW CREATE TABLE, because `information_schema` has only a cached value.
     const definition = String(rowsOf(`show create table ${table}`)[0]?.['Create Table'])
     const next = BigInt(/^\).* AUTO_INCREMENT=(\d+)/m.exec(definition)?.[1] ?? 1)
     const step = type === 'bigint' ? count : stepWithin((MAXIMA[type] ?? MAX_INT) - Number(next), count)

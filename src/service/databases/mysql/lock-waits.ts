@@ -1,37 +1,37 @@
 /**
- * Runs the statements of all sessions, of which some wait for the locks of others. Statements that the server wakes
- * together would race, so only the first one stays in it. The others are interrupted, which undoes only the statement,
- * and are sent again one by one when locks may have become free, or when they may close a deadlock.
+ * Makes lock waits in a real MySQL deterministic. Statements that the server wakes together would race, so only the
+ * first waiting statement stays in the server. The others are interrupted, which undoes only the statement. They are
+ * sent again one by one when locks may have become free, or when they may complete a deadlock.
  */
 import type { Connection, Mysqld } from './mysqld.ts'
 import type { Response } from './response.ts'
 
-/** Most statements have their response by then, so the server need not be asked. */
+/** Most statements finish within this real time, which saves asking the server whether they wait. */
 const PATIENCE_MS = 2
 
 export interface Statement {
   readonly connection: Connection
-  /** Its transaction has locks from earlier statements. */
+  /** Whether the statement's transaction holds locks from earlier statements. */
   readonly holdsLocks: boolean
-  /** False: a part of it may have had its effect. */
+  /** This is false if an interrupted statement may have had partial effects, as with CALL. */
   readonly canRepeat: boolean
   send(): Response
-  /** The server has not waited, but the statement must: for a metadata lock or a named one. */
+  /** Whether the response only says that a metadata lock or named lock is taken, so the statement must be retried. */
   mustWait(response: Response): boolean
-  /** Must not start another statement. @returns whether it may have freed locks */
+  /** Handles the final response, and must not start another statement. @returns whether locks may have been freed */
   ended(response: Response): boolean
 }
 
 export class LockWaits {
   private readonly mysqld: Mysqld
-  /** In the order of their arrival, each with its response while it is in the server. */
+  /** The unfinished statements in order of arrival. Those that are in the server have a pending response. */
   private readonly running = new Map<Statement, Response | undefined>()
 
   constructor(mysqld: Mysqld) {
     this.mysqld = mysqld
   }
 
-  /** @param mayWait another session has a transaction. @returns whether it waits */
+  /** Runs a statement. `mayWait` says that another session has a transaction. @returns whether the statement waits */
   run(statement: Statement, mayWait: boolean): boolean {
     const { running } = this
     running.set(statement, statement.send())
@@ -43,20 +43,20 @@ export class LockWaits {
     return running.has(statement)
   }
 
-  /** Ends its wait. Call `freed` afterwards. */
+  /** Ends the wait of a statement. Call `freed` afterwards. */
   cancel(statement: Statement): void {
     this.interrupt(statement)
     this.running.delete(statement)
   }
 
-  /** Locks have been freed by other means than a statement. */
+  /** Retries the waiting statements after locks were freed from outside, as when a session closes. */
   freed(): void {
     if (this.running.size === 0) return
     this.settle()
     this.retry(() => true)
   }
 
-  /** Nothing that waits may have an effect any more. */
+  /** Cancels all waiting statements, the latest first, so that none gets a lock and takes effect. */
   cancelAll(): void {
     for (const statement of [...this.running.keys()].reverse()) this.cancel(statement)
   }
@@ -76,7 +76,7 @@ export class LockWaits {
     if (hasFreed) this.freed()
   }
 
-  /** The latest go first, since they may wait behind earlier ones. */
+  /** Interrupts all waiting statements but the first. The latest go first, since they may wait behind earlier ones. */
   private keepOne(): void {
     const others = this.inServer.slice(1).filter(({ canRepeat }) => canRepeat)
     for (const statement of others.reverse()) this.interrupt(statement)
@@ -89,7 +89,7 @@ export class LockWaits {
     this.running.set(statement, undefined)
   }
 
-  /** Until each statement in the server has ended or waits. @returns whether locks may have become free */
+  /** Blocks until each statement in the server has ended or waits. @returns whether locks may have become free */
   private settle(): boolean {
     const { mysqld, running, inServer } = this
     const busy = (): number => inServer.filter(({ connection }) => !connection.isIdle).length

@@ -1,4 +1,4 @@
-/** The real MariaDB or MySQL on a Unix socket, and connections to it. */
+/** Starts a real MariaDB or MySQL server on a Unix socket, and provides synchronous connections to it. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { FoundProgram } from '../stores/find-program.ts'
@@ -10,7 +10,7 @@ import type { Row } from './values.ts'
 import { shortened } from '../../../base/shortened.ts'
 
 const SOCKET = 'mysqld.sock'
-/** Waits for rows end by the virtual clock. */
+/** The real timeout for row locks, in seconds, is never reached. The harness ends such waits in virtual time. */
 export const NO_TIMEOUT = 1_000_000
 /** Seconds for which the harness waits for a table. */
 const OWN_TIMEOUT = 10
@@ -28,12 +28,12 @@ const OF_MYSQL = `--lock-wait-timeout=1 --skip-log-bin --loose-mysqlx=OFF --loos
 const BOOTSTRAP = ['--bootstrap', '--skip-innodb', '--default-storage-engine=MyISAM']
 
 export class Connection {
-  /** The server's own number for it. */
+  /** The server's id for this connection. */
   readonly id: number
   readonly version: string
   private readonly wire: Wire
   private readonly server: RealServer
-  /** Those that have not arrived whole, oldest first. */
+  /** The responses that are still incomplete, oldest first. */
   private readonly awaited: Response[] = []
 
   constructor(server: RealServer, login: Login) {
@@ -44,7 +44,7 @@ export class Connection {
     this.id = greeting.integer(4)
     wire.write(packets([loginPayload(login)], 1))
     let reply = wire.read()
-    // It asks for another method, for which the empty password is the same.
+    // The server asks to switch the authentication method. An empty password is the same in every method.
     if (reply[4] === 254) {
       wire.write(packets([Buffer.alloc(0)], reply[3]! + 1))
       reply = wire.read()
@@ -52,7 +52,7 @@ export class Connection {
     if (reply[4] !== 0) throw new Error(`the login has failed: ${reply.toString('utf8', 7)}`)
   }
 
-  /** Sends requests in one go. @returns their responses, which fill as `isIdle` is asked */
+  /** Pipelines requests. @returns their responses, which are filled in whenever `isIdle` is read */
   send(...payloads: readonly Buffer[]): Response[] {
     this.wire.write(Buffer.concat(payloads.map(payload => packets([payload], 0))))
     const responses = payloads.map(payload => new Response(payload[0]!))
@@ -60,12 +60,12 @@ export class Connection {
     return responses
   }
 
-  /** For a request without a response. */
+  /** Sends a request that gets no response. */
   tell(payload: Buffer): void {
     this.wire.write(packets([payload], 0))
   }
 
-  /** All responses have arrived. Never blocks. */
+  /** Reads what has arrived, without blocking, and tells whether all responses are complete. */
   get isIdle(): boolean {
     const { awaited, wire } = this
     while (awaited.length > 0 && wire.hasMessage) {
@@ -90,7 +90,7 @@ export class Connection {
     return this.ask(...statements.map(sql => command(COMMAND.query, sql)))
   }
 
-  /** For statements of the harness, which must succeed. */
+  /** Runs statements of the harness, which must succeed. */
   call(statements: readonly string[]): Response[] {
     const responses = this.run(statements)
     for (const [at, { error }] of responses.entries())
@@ -102,7 +102,7 @@ export class Connection {
     return this.call([sql])[0]!.rows()
   }
 
-  /** The server would free its locks only a little later. */
+  /** Resets the connection first, because after a mere close the server frees its locks asynchronously. */
   close(): void {
     this.ask(command(COMMAND.resetConnection))
     this.tell(command(COMMAND.quit))
@@ -114,7 +114,7 @@ export class Mysqld {
   readonly real: RealServer
   readonly isMariadb: boolean
   readonly control: Connection
-  /** The least that the server takes: a statement that meets a metadata lock fails, and is tried again. */
+  /** The smallest `lock_wait_timeout` that the server accepts. A statement that hits it is retried by the harness. */
   readonly metadataTimeout: number
   private readonly oldestReader: Connection
 
@@ -151,7 +151,7 @@ export class Mysqld {
     return this.control.run([timeout(this.metadataTimeout), ...statements, timeout(OWN_TIMEOUT)]).slice(1, -1)
   }
 
-  /** Purging a deleted row moves the locks on it, at a time of its own. It must leave what an open snapshot sees. */
+  /** Holds back InnoDB's purge by keeping a snapshot open. Purging moves row locks at unpredictable times. */
   holdPurge(isHeld: boolean): void {
     this.oldestReader.call([isHeld ? 'start transaction with consistent snapshot' : 'commit'])
   }
@@ -159,7 +159,7 @@ export class Mysqld {
   /** Whether exactly so many statements wait for a row, and the server has found no deadlock among them. */
   hasWaiting(count: number): boolean {
     if (!this.isMariadb) return this.waitsWithoutCycle() === count
-    // A wait is counted after the search for a deadlock, but still for a moment after its end.
+    // The counter includes a wait only after its deadlock check, but lags behind its end, so check the status too.
     const counters = "show global status like 'Innodb_row_lock%waits'"
     const [before, status, after] = this.control.call([counters, 'show engine innodb status', counters])
     const [current] = before!.rows()
@@ -171,7 +171,7 @@ export class Mysqld {
     )
   }
 
-  /** MySQL looks for deadlocks in the background. */
+  /** Counts the waiting transactions, or returns -1 for a deadlock that MySQL's background check has yet to resolve. */
   private waitsWithoutCycle(): number {
     let edges = this.control.rows(`select requesting_engine_transaction_id as waiter,
       blocking_engine_transaction_id as holder from performance_schema.data_lock_waits`)
@@ -181,7 +181,7 @@ export class Mysqld {
     return edges.length === 0 ? count : -1
   }
 
-  /** Creating all system tables would take seconds. Without its scripts MariaDB has no routines. */
+  /** Creates only the system table that MariaDB needs for routines, since creating all of them takes seconds. */
   private createTableOfRoutines(): void {
     const folder = dirname(String(this.control.rows('select @@character_sets_dir as folder')[0]!['folder']))
     const file = ['mariadb', 'mysql'].map(name => join(folder, `${name}_system_tables.sql`)).find(existsSync)

@@ -1,4 +1,4 @@
-/** The packets of MySQL's protocol, and the handshake. */
+/** Builds and parses the packets of MySQL's client/server protocol, including the handshake. */
 
 export const COMMAND = {
   quit: 1,
@@ -22,9 +22,9 @@ export const MULTI_STATEMENTS = 0x1_0000
 const MULTI_RESULTS = 0x6_0000
 const PLUGIN_AUTH = 0x8_0000
 const LONG_AUTH = 0x20_0000
-/** Those that change what statements mean: FOUND_ROWS, LONG_FLAG, IGNORE_SPACE, TRANSACTIONS and the like. */
+/** These capabilities, such as FOUND_ROWS and IGNORE_SPACE, change what statements mean, so the server gets them. */
 const PASSED_ON = 0x2107 | PROTOCOL_41 | SECURE_CONNECTION | MULTI_STATEMENTS | MULTI_RESULTS
-/** Without compression, local files, tracked sessions and DEPRECATE_EOF, so responses have one form. */
+/** Compression, local files, session tracking and DEPRECATE_EOF are not offered, so responses have one format. */
 const OFFERED = PASSED_ON | CONNECT_WITH_DB | SSL | PLUGIN_AUTH | LONG_AUTH
 const UTF8MB4 = 45
 export const MAX_PAYLOAD = 0xff_ffff
@@ -34,7 +34,7 @@ export const sizeOf = (bytes: Buffer): number =>
 
 export const payloadOf = (packet: Buffer): Buffer => packet.subarray(4)
 
-/** @param first the sequence number of the first */
+/** Frames payloads as packets, with sequence numbers that start at `first`. */
 export function packets(payloads: readonly Uint8Array[], first: number): Buffer {
   return Buffer.concat(
     payloads.flatMap((payload, index) => {
@@ -70,7 +70,7 @@ export class Reader {
     return this.take(size).reduceRight((sum, byte) => sum * 256 + byte, 0)
   }
 
-  /** Of variable length. */
+  /** Reads a length-encoded integer. */
   count(): number {
     const first = this.integer(1)
     return first < 252 ? first : this.integer([2, 3, 8][first - 252] ?? 0)
@@ -88,7 +88,7 @@ export class Reader {
   }
 }
 
-/** The salt is of no use, since every password is right. */
+/** Builds the server's initial handshake. The salt is constant, since every password is accepted. */
 export function greeting(version: string, connectionId: number): Buffer {
   const numbers = Buffer.alloc(31)
   numbers.writeUInt32LE(connectionId, 0)
@@ -100,7 +100,7 @@ export function greeting(version: string, connectionId: number): Buffer {
   return Buffer.concat([command(10, `${version}\0`), numbers, Buffer.from('saltsaltsalt\0mysql_native_password\0')])
 }
 
-/** For real clients, which would begin real TLS. Any other packet stays as it is. */
+/** Removes TLS from a greeting, because a real client would start a real handshake. Other packets stay unchanged. */
 export function withoutTls(packet: Uint8Array): Uint8Array {
   const copy = Buffer.from(packet)
   const at = copy.indexOf(0, 5) + 14
@@ -111,13 +111,13 @@ export function withoutTls(packet: Uint8Array): Uint8Array {
 export interface Login {
   readonly capabilities: number
   readonly collation: number
-  /** Empty: none. */
+  /** This is empty if the client names no database. */
   readonly database: string
 }
 
 export const OWN_LOGIN: Login = { capabilities: PASSED_ON, collation: UTF8MB4, database: '' }
 
-/** TLS in a trial leaves the bytes as they are, so the login follows. */
+/** Recognises an SSLRequest. Simulated TLS does not encrypt, so the plain login follows. */
 export const asksForTls = (payload: Buffer): boolean => payload.length === 32
 
 /** @returns undefined for bytes of another protocol */
@@ -130,7 +130,7 @@ export function readLogin(payload: Buffer): Login | undefined {
   return { capabilities, collation: payload[8]!, database: capabilities & CONNECT_WITH_DB ? reader.terminated() : '' }
 }
 
-/** As root, who has no password. */
+/** Builds the login to the real server as root, who has no password. */
 export function loginPayload({ capabilities, collation }: Login): Buffer {
   const head = Buffer.alloc(32)
   head.writeUInt32LE((capabilities & PASSED_ON) | SECURE_CONNECTION | PLUGIN_AUTH | 1, 0)

@@ -1,4 +1,4 @@
-/** Collects the packets of one response of MySQL. */
+/** Collects the packets of one MySQL response, and decodes its status, error and rows. */
 import { classifyStatement } from '../../../base/sql/classify.ts'
 import { COMMAND, Reader } from './packets.ts'
 import { binaryValue, type Column, isNullAt, NULL_VALUE, readColumn, type Row, textValue } from './values.ts'
@@ -19,19 +19,19 @@ const isEof = (payload: Buffer): boolean => payload[0] === 254 && payload.length
 
 export class Response {
   readonly payloads: Buffer[] = []
-  /** Which of them define columns. */
+  /** The indexes of the payloads that are column definitions. */
   readonly definitions: number[] = []
   isWhole = false
   error: MysqlError | undefined = undefined
-  /** Undefined after an error, and for a statement that is prepared. */
+  /** The server's status flags. They are undefined after an error, and in the response to a prepare. */
   status: number | undefined = undefined
   changed = 0
-  /** Of the latest result with rows. */
+  /** The columns of the latest result set. */
   columns: Column[] = []
   private rowPayloads: Buffer[] = []
   private readonly command: number
   private expects: 'result' | 'columns' | 'rows' = 'result'
-  /** Lists of definitions that are still to come. */
+  /** How many lists of definitions (parameters, columns) are still to come in the response to a prepare. */
   private lists = 0
   private statusAt = 0
 
@@ -39,7 +39,7 @@ export class Response {
     this.command = command
   }
 
-  /** One that the harness gives in the place of the server. */
+  /** Creates a response that the harness gives in place of the server. */
   static of(payload: Buffer): Response {
     const response = new Response(COMMAND.query)
     response.take(payload)
@@ -84,7 +84,7 @@ export class Response {
     })
   }
 
-  /** Of a single result from the catalog: no real times, no estimates, and no order of the server's files. */
+  /** Makes a result from the catalog deterministic: times and estimates become NULL, and unordered rows are sorted. */
   makeCatalogRepeatable(isOrdered: boolean): void {
     const { columns, payloads, rowPayloads } = this
     if (this.error !== undefined || rowPayloads.length === 0) return
@@ -107,7 +107,7 @@ export class Response {
     payloads.splice(-1 - rows.length, rows.length, ...this.rowPayloads)
   }
 
-  /** For stories. */
+  /** Summarizes the response for the report of a failure. */
   describe(sql: string): string {
     if (this.error !== undefined) return this.error.message
     const { verb } = classifyStatement(sql, 'mysql')

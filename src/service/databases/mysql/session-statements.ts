@@ -1,4 +1,7 @@
-/** Runs the statements of one session in the real server: in the trial's time, with its faults, and with waits. */
+/**
+ * Runs the statements of one client session in the real MySQL server. It sets the server's clock to virtual time,
+ * injects errors, lets sleeps and lock waits pass in virtual time, and reports writes to the checks.
+ */
 import { classifyStatement } from '../../../base/sql/classify.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../sim-api/env.ts'
@@ -22,9 +25,9 @@ const INJECTED = {
   full: [1114, 'HY000', 'The table is full'],
   'read-only': [1290, 'HY000', 'The server is running with the --read-only option so it cannot execute this statement'],
 } as const
-/** Seconds, as `innodb_lock_wait_timeout` and `lock_wait_timeout`. */
+/** The defaults, in seconds, for `innodb_lock_wait_timeout` and `lock_wait_timeout`. */
 const DEFAULT_TIMEOUTS = { rows: 50, metadata: 86_400 }
-/** They ask about the previous statement, which must not be ours. */
+/** These statements ask about the previous statement, so the harness must not run a SET in between. */
 const LOOKS_BACK = /\brow_count\s*\(|\b(?:warning|error)_count\b|^\s*(?:show\s+(?:warnings|errors)|get\s+diagnostics)/i
 const FREES_LOCKS: ReadonlySet<string> = new Set(['COMMIT', 'ROLLBACK', 'BEGIN', 'UNLOCK', 'LOCK', 'CALL'])
 const SETS_TIMEOUT = /^\s*set\b[^]*(?:timeout|max_statement_time|max_execution_time)/i
@@ -35,7 +38,7 @@ const errorOf = (name: keyof typeof INJECTED): Response => {
 }
 
 export interface Request {
-  /** As the client has written it, with its values. */
+  /** The statement as the client wrote it, with its parameter values filled in. */
   readonly text: string
   readonly payload: Buffer
 }
@@ -47,7 +50,7 @@ export class SessionStatements {
   private status = AUTOCOMMIT
   private timeouts = { ...DEFAULT_TIMEOUTS }
   private waiting: { readonly statement: Statement; readonly timer: Timer } | undefined = undefined
-  /** Of the open transaction: whether it has run anything, and the ids in what it has changed. */
+  /** These tell whether the open transaction may hold locks, and which record ids its changes contain. */
   private holdsLocks = false
   private changes: Set<number> | undefined = undefined
   private previous = ''
@@ -66,7 +69,7 @@ export class SessionStatements {
     return Response.of(okPayload(this.status & (IN_TRANSACTION | AUTOCOMMIT)))
   }
 
-  /** @param database empty: none */
+  /** Selects a database, unless the name is empty. */
   use(database: string): Response {
     if (database === '') return this.ok()
     this.process.databases.provide(database)
@@ -168,7 +171,7 @@ export class SessionStatements {
     }
     const others = [...process.sessions].some(other => other !== this && other.isInTransaction)
     let waitsNow = waits.run(statement, others)
-    // The server's own threads take metadata locks for moments.
+    // The server's background threads take metadata locks briefly, so retry in real time if no client can hold one.
     for (let tries = 0; waitsNow && !others && refusal?.error !== undefined && tries < 3; tries++) {
       process.mysqld.real.waitAtMost(20, () => false)
       waits.freed()
@@ -187,7 +190,7 @@ export class SessionStatements {
     this.waiting = { statement, timer }
   }
 
-  /** The seconds of SLEEP and of GET_LOCK. */
+  /** Returns the seconds that the statement passes to SLEEP and to GET_LOCK. */
   private waitsIn(text: string, code: string): readonly (number | undefined)[] {
     if (!/\b(?:sleep|get_lock)\s*\(/i.test(code)) return []
     return (['sleep', 'get_lock'] as const).map(name => {
@@ -213,7 +216,7 @@ export class SessionStatements {
     const hasChanged = error === undefined && isWrite(statement) && (response.count > 0 || verb === 'CALL')
     const refusal = error && { ...error, code: String(error.code), isConflict: DUPLICATE_KEY.has(error.code) }
     const ran = { statement, ids: () => idsIn(text), error: refusal, hasChanged: hasChanged || verb === 'TRUNCATE' }
-    // Without code, the statement was only prepared.
+    // Empty `code` means that the statement was only prepared.
     if (code !== '' || error !== undefined) rowWrites.ran(this, ran, env.now())
     if (code === '') return false
     const wasInTransaction = this.isInTransaction
@@ -234,7 +237,7 @@ export class SessionStatements {
     return wasInTransaction ? end !== 'open' || FREES_LOCKS.has(verb) : verb === 'LOCK' || verb === 'UNLOCK'
   }
 
-  /** The server must not count them in real time. */
+  /** Moves the timeouts that a client has set from the server to the harness, which counts them in virtual time. */
   private takeTimeouts(): void {
     const { isMariadb, metadataTimeout } = this.process.mysqld
     const [read] = this.connection.call([

@@ -1,4 +1,7 @@
-/** One connection of a service to MySQL: the login, and the commands of the protocol. */
+/**
+ * Serves one connection of a service to MySQL. It handles the login and the commands of the protocol, and passes
+ * statements to `SessionStatements` once they are rewritten to be deterministic.
+ */
 import type { StoreClient, StoreMachine, StoreSession } from '../stores/store-machine.ts'
 import type { Databases } from './databases.ts'
 import type { LockWaits } from './lock-waits.ts'
@@ -21,7 +24,7 @@ import { type Request, SessionStatements } from './session-statements.ts'
 import { repeatableSql, statementsOf, withValues } from './sql.ts'
 import { Prepared, withJsonType, withName } from './values.ts'
 
-/** What the sessions of one incarnation share. */
+/** What the sessions share from a start of the simulated server until it crashes. */
 export interface MysqlProcess {
   readonly machine: StoreMachine
   readonly mysqld: Mysqld
@@ -36,10 +39,10 @@ type Rename = (column: string) => string
 export class MysqlSession implements StoreSession {
   private readonly process: MysqlProcess
   private readonly client: StoreClient
-  /** Undefined before the login. */
+  /** This is undefined before the login. */
   private statements: SessionStatements | undefined = undefined
   private takesSeveral = false
-  /** By our numbers: the server counts on from its earlier sessions. */
+  /** Prepared statements get ids from the harness, because the server's ids depend on earlier sessions. */
   private readonly prepared = new Map<
     number,
     { readonly id: number; readonly own: Prepared; readonly rename: Rename }
@@ -112,14 +115,14 @@ export class MysqlSession implements StoreSession {
     if (response.error !== undefined) this.client.close()
   }
 
-  /** @param sql its bytes as characters, so that any encoding passes */
+  /** `sql` is decoded as Latin-1, so that the bytes of any encoding pass through unchanged. */
   private rewrite(sql: string): { readonly sql: string; readonly rename: Rename } {
     const { machine, mysqld } = this.process
     const refuse = machine.refuse.bind(machine)
     return repeatableSql(sql, { connectionId: this.client.id, isMariadb: mysqld.isMariadb, refuse })
   }
 
-  /** Each statement runs by itself, so that it can wait and fail by itself. */
+  /** Splits a query into its statements, so that each can wait or fail separately. */
   private query(text: string): void {
     const several = this.takesSeveral ? statementsOf(text) : []
     const parts = several.length > 1 ? several : [text]

@@ -1,17 +1,17 @@
-/** Reads MySQL's SQL as far as a trial must, and replaces what would differ from run to run. */
+/** Splits and inspects MySQL statements, and rewrites or refuses the functions whose results differ between runs. */
 import type { SqlStatement } from '../../../base/sql/classify.ts'
 import { literalOf } from './values.ts'
 
-/** Comments with `!` hold code. */
+/** Matches quoted text and comments, except for version comments, which begin with `!` and hold code. */
 const NO_CODE = /'(?:[^'\\]|\\[^])*'|"(?:[^"\\]|\\[^])*"|`[^`]*`|(?:--(?=\s|$)|#).*|\/\*(?!M?!)[^]*?\*\//g
 
-/** As long as the text, with blanks for comments and for what is within quotes. */
+/** Blanks out comments and quoted text. The result has the same length, so its offsets apply to the original. */
 export const codeOf = (sql: string): string =>
   sql.replace(NO_CODE, part =>
     /^['"`]/.test(part) ? part[0] + ' '.repeat(part.length - 2) + part[0] : ' '.repeat(part.length),
   )
 
-/** With the names, but without values and comments. */
+/** Removes comments and the content of strings, but keeps quoted identifiers. */
 export const outlineOf = (sql: string): string =>
   sql.replace(NO_CODE, part => (part[0] === '`' ? part : /^['"]/.test(part) ? "''" : ' '))
 
@@ -24,7 +24,7 @@ export function withValues(sql: string, values: readonly unknown[]): string {
 const ROUTINE = /^\s*(?:create\s[^(]*?\b(?:trigger|procedure|function)\b|begin\s+not\s+atomic)/i
 const BLOCKS = /\b(?:end\s+(?:if|loop|while|repeat|for)|end(?:\s+case)?|begin|case)\b|;/gi
 
-/** The statements of a text. The body of a routine has semicolons of its own. */
+/** Splits a text into statements. Semicolons within the body of a routine do not end a statement. */
 export function statementsOf(sql: string): string[] {
   const code = codeOf(sql)
   const statements: string[] = []
@@ -44,7 +44,7 @@ export function statementsOf(sql: string): string[] {
   return statements
 }
 
-/** As the command line client reads a file, which may change the `DELIMITER`. */
+/** Splits a script as the command-line client does, which honours `DELIMITER`. */
 export function statementsOfScript(script: string): string[] {
   const [first = '', ...rest] = script.split(/^[ \t]*delimiter[ \t]+(\S+)[ \t\r]*$/im)
   const parts = rest.flatMap((text, at) => {
@@ -61,13 +61,13 @@ const NAMES_DATABASE = new RegExp(
   'i',
 )
 
-/** The one that the statement uses or creates. */
+/** Returns the database that a USE or CREATE DATABASE names. */
 export function databaseIn(sql: string): string | undefined {
   const found = NAMES_DATABASE.exec(outlineOf(sql).replace(/\/\*!.*?\*\//g, ''))
   return found?.[1] ?? found?.[2]
 }
 
-/** Everybody is root in a trial. */
+/** Recognises statements on users and privileges. They are skipped, since every client is root in a trial. */
 export const isAboutUsers = (code: string): boolean =>
   /^\s*(?:(?:create|alter|drop)\s+(?:user|role)|grant|revoke|flush\s+privileges|set\s+password)\b/i.test(code)
 
@@ -83,12 +83,12 @@ const REFUSED: readonly (readonly [RegExp, string])[] = [
   [/\binto\s+(?:out|dump)file\b|\bload_file(?=\s*\()/i, OF_SERVER],
   [/^\s*show\s+(?:full\s+|global\s+|session\s+)?(?:processlist|status|engine|master|binary|binlog)\b/i, OF_SERVER],
   [/\b(?:processlist|innodb_trx|is_used_lock)\b/i, OF_SERVER],
-  // Connector/J reads the variable of this name when it connects.
+  // The variable `@@performance_schema` stays allowed, because Connector/J reads it when it connects.
   [/(?<!@@|\bas\s+)\bperformance_schema\b/i, OF_SERVER],
   [/(?<=\b(?:update|mode)\s+)wait(?=\s+\d)/i, 'set innodb_lock_wait_timeout, which counts virtual time'],
 ]
 
-/** RAND() is seeded for each statement. */
+/** This replaces UUID(). It is deterministic, because RAND() is seeded for each statement. */
 const UUID =
   "insert(insert(insert(insert(left(sha2(concat(rand(),rand()),256),32),9,0,'-'),14,1,'-4'),19,1,'-8'),24,0,'-')"
 const REPLACED = /\b(uuid|connection_id|sleep|get_lock)\s*\(|\butf8mb4_0900_\w+/gi
@@ -109,7 +109,7 @@ function callAt(code: string, open: number): readonly [last: number, end: number
   return [last, at]
 }
 
-/** @returns the statement for the server, and what gives its columns the names that the client expects */
+/** @returns the statement for the server, and a function that restores the column names that the client expects */
 export function repeatableSql(sql: string, { connectionId, isMariadb, refuse }: Rewriting) {
   const code = codeOf(sql)
   if (SETS_GLOBAL.test(code)) refuse('SET GLOBAL', 'set the variable for the session')
@@ -123,7 +123,7 @@ export function repeatableSql(sql: string, { connectionId, isMariadb, refuse }: 
     if (index < from || (name === undefined && !isMariadb)) continue
     const [last, end] = name === undefined ? [0, index + match.length] : callAt(code, index + match.length)
     const isWait = /^(?:sleep|get_lock)$/i.test(name ?? '')
-    // `KEY uuid (uuid)` is no call.
+    // Skip matches such as `KEY uuid (uuid)`, which are not function calls.
     if (name !== undefined && !isWait && code.slice(last, end - 1).trim() !== '') continue
     let made = /^uuid/i.test(match) ? UUID : `abs(${connectionId})`
     // Waits take no real time: the session waits in virtual time.
@@ -134,14 +134,14 @@ export function repeatableSql(sql: string, { connectionId, isMariadb, refuse }: 
     from = end
   }
   return {
-    // The server has no tables of time zones.
+    // Use an offset for UTC, which works even if the server's time zone tables are empty.
     sql: (text + sql.slice(from)).replace(/^(\s*set\b[^']*time_zone\s*=\s*)'(?:etc\/)?utc'/i, "$1'+00:00'"),
     rename: (column: string): string =>
       pairs.reduce((name, [made, written]) => name.replace(made, () => written), column),
   }
 }
 
-/** For how many seconds `SLEEP` or `GET_LOCK` would wait. NaN: only the server knows; undefined: no such call. */
+/** Returns the seconds that SLEEP or GET_LOCK would wait: NaN if only the server can tell, undefined without a call. */
 export function secondsOf(name: 'sleep' | 'get_lock', sql: string): number | undefined {
   const code = codeOf(sql)
   const call = new RegExp(String.raw`\b${name}\s*\(`, 'i').exec(code)

@@ -21,7 +21,7 @@ export const TIME_ZONE_TABLES = [
   'time_zone_leap_second (Transition_time bigint primary key, Correction int not null)',
 ].map(table => `create table mysql.${table} engine = MyISAM character set utf8`)
 
-/** Rows as SQL, without the id of the zone. */
+/** The rows of one zone as SQL values, without the zone's id. */
 interface Zone {
   readonly transitions: readonly string[]
   readonly types: readonly string[]
@@ -57,11 +57,11 @@ function zoneIn(file: Buffer): Zone | undefined {
   }
 }
 
-/** Empty on a system without zone files. */
+/** Returns the INSERT statements, or none on a system without zone files. */
 export function timeZoneInserts(): string[] {
   const rows: Record<string, string[]> = {}
   const add = (table: string, row: string): void => void (rows[table] ??= []).push(`(${row})`)
-  /** By the content of the file, because many names share one. */
+  /** Zone ids are keyed by the content of the file, because many names share one zone. */
   const ids = new Map<string, number>()
   for (const name of existsSync(ZONE_FILES) ? namesBelow(ZONE_FILES) : []) {
     const file = readFileSync(join(ZONE_FILES, name))

@@ -1,4 +1,4 @@
-/** One connection to MySQL as the service sees it. */
+/** Decodes the statements and results of a service's MySQL connection into text for the report of a failure. */
 import type { BeginStatement, Transcript } from '../stores/engine.ts'
 import { asksForTls, COMMAND, payloadOf, Reader, sizeOf } from './packets.ts'
 import { IN_TRANSACTION, Response } from './response.ts'
@@ -13,7 +13,7 @@ export function followMysql(begin: BeginStatement): Transcript {
   const awaited: { readonly response: Response; readonly end: ((response: Response) => void) | undefined }[] = []
   let [isGreeted, hasLoggedIn, isOpen] = [false, false, false]
   const statement = (text: string) => {
-    // Such a statement may hold a password.
+    // Statements about users are left out, because they may hold a password.
     const end = isAboutUsers(codeOf(text)) ? undefined : begin(text)
     return (response: Response): void => {
       const { error, status, count } = response

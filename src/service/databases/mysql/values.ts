@@ -1,4 +1,4 @@
-/** Values of MySQL: in the binary form of prepared statements, in rows, and as literals. */
+/** Decodes MySQL's column definitions and values, in the text and binary protocols, and formats SQL literals. */
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
 import { Reader } from './packets.ts'
 import { isDate } from '../../../base/kinds.ts'
@@ -20,7 +20,7 @@ const DATES: ReadonlySet<number> = new Set([7, 10, 12])
 const BINARY_COLLATION = 63
 export const NULL_VALUE = 251
 const [KEY_FLAG, UNSIGNED_FLAG, BINARY_FLAG] = [2, 32, 128]
-/** From the end of a column's definition. */
+/** These offsets count back from the end of a column definition. */
 const AT = { collation: 12, length: 10, type: 6, flags: 5 }
 
 export function readColumn(payload: Buffer): Column {
@@ -84,7 +84,7 @@ export function binaryValue(reader: Reader, column: Pick<Column, 'type' | 'isUns
   return type === TIME ? two(5, 8, ':') : `${parts.readUInt16LE(0)}-${two(2, 4, '-')} ${two(4, 7, ':')}`
 }
 
-/** @param offset of the first bit */
+/** Reads a NULL bitmap, in which the first value has the bit `offset`. */
 export const isNullAt = (bitmap: Buffer, index: number, offset = 0): boolean =>
   ((bitmap[(index + offset) >> 3] ?? 0) & (1 << ((index + offset) & 7))) > 0
 
@@ -110,7 +110,7 @@ export class Prepared {
     this.count = count
   }
 
-  /** @param payload of COM_STMT_EXECUTE */
+  /** Decodes the parameter values in the payload of a COM_STMT_EXECUTE. */
   valuesOf(payload: Buffer): readonly Value[] {
     if (this.count === 0) return []
     const reader = new Reader(payload, 10)

@@ -1,11 +1,11 @@
 /**
- * Commands that wait. Within MULTI the server responds to them at once, so the host tries one in that way, and again
- * whenever one of its keys was written. Its timeout is virtual.
+ * Emulates Redis's blocking commands, such as BLPOP, in virtual time. Within MULTI the server answers them at once, so
+ * the harness tries a command that way, and tries again whenever one of its keys is written.
  */
 import type { Micros } from '../../../base/time.ts'
 import { type Command, itemsOf, type Reply, textOf, textsOf } from './resp.ts'
 
-/** Where a command has its timeout, and the unit. */
+/** Returns the index of a command's timeout argument, and the timeout's unit in microseconds. */
 function timeoutAt(name: string, command: Command): readonly [number, Micros] | undefined {
   if (/^b(?:[lr]pop|rpoplpush|lmove|zpopmin|zpopmax)$/.test(name)) return [command.length - 1, 1e6]
   if (/^b[lz]mpop$/.test(name)) return [1, 1e6]
@@ -19,27 +19,27 @@ function timeoutAt(name: string, command: Command): readonly [number, Micros] | 
 }
 
 export interface Wait {
-  /** What is tried. */
+  /** The command to try, without a BLOCK option. */
   readonly command: Command
-  /** 0: for ever. */
+  /** Zero means no timeout. */
   readonly timeoutUs: Micros
 }
 
-/** Undefined: it does not wait. */
+/** Returns undefined for a command that does not block. */
 export function waitOf(command: Command): Wait | undefined {
   const name = command[0]!.toLowerCase()
   const [at, unit] = timeoutAt(name, command) ?? []
   if (at === undefined) return undefined
   const timeoutUs = Math.ceil(Number(command[at]) * unit!)
-  // Scripts may not even name BLOCK.
+  // Remove BLOCK, because the command may run in a Lua script, where Redis rejects that option.
   return { command: name.startsWith('xread') && timeoutUs >= 0 ? command.toSpliced(at - 1, 2) : command, timeoutUs }
 }
 
-/** The server would wait instead of this reply. It has no replica for which WAIT could count. */
+/** Whether the server would have blocked instead of giving this reply. WAIT blocks, as there are no replicas. */
 export const isNothingYet = ([name, replicas]: Command, reply: Reply): boolean =>
   reply.value === null || (/^wait$/i.test(name!) && reply.type === ':' && Number(replicas) > 0)
 
-/** `$` of XREAD stands for the last id at the time of the call. */
+/** Replaces each `$` of XREAD with the stream's current last id, so that retries see the entries added since. */
 export function withLastIds(command: Command, infoOf: (key: string) => Reply): Command {
   if (!/^xread$/i.test(command[0]!)) return command
   const streams = (command.length - 1 - command.findIndex(word => /^streams$/i.test(word))) / 2

@@ -1,27 +1,30 @@
-/** What the server says of its commands, and which of them a trial cannot repeat. */
+/**
+ * Reads Redis's table of commands, to tell which commands write, and which a trial must refuse because they are not
+ * deterministic.
+ */
 import { HANDLED } from './lua.ts'
 import { type Command, itemsOf, type Reply, textOf, textsOf } from './resp.ts'
 
 export interface CommandFacts {
-  /** With its subcommand: `client|list`. */
+  /** The name includes the subcommand, as in `client|list`. */
   readonly name: string
-  /** Negative: at least so many words. */
+  /** The number of words. A negative arity gives the minimum. */
   readonly arity: number
-  /** Its flags and tips. */
+  /** The flags and tips that COMMAND reports. */
   readonly flags: ReadonlySet<string>
 }
 
-/** The server calls them nondeterministic, but with listpacks and our handlers they are not. */
+/** Redis flags these as nondeterministic, but listpack encoding and the handlers in lua.ts make them repeatable. */
 const REPEATABLE = /^(?:hgetall|hkeys|hvals|hscan|zscan|xtrim|xinfo\|(?:groups|stream|consumers)|function\|list)$/
 const HASH_FIELD_EXPIRY = /^h(?:p?expire(?:at|time)?|p?ttl|getex|setex)$/
-/** They would reach other servers, or keep times and scripts that the host does not see. */
+/** These would reach other servers, or create expiry times, scripts or other state that the harness cannot see. */
 const UNREPEATABLE =
   /^(?:migrate|restore.*|msetex|fcall.*|function\|(?:load|restore)|script\|(?:debug|kill)|client\|(?:reply|getredir|trackinginfo)|acl\|.*|memory\|.*)$/
 
 export class Commands {
   private readonly facts = new Map<string, CommandFacts>()
 
-  /** @param reply to COMMAND */
+  /** `reply` is the server's reply to COMMAND. */
   constructor(reply: Reply) {
     const add = (one: Reply): void => {
       const [name, arity, flags, , , , , tips, , subcommands] = itemsOf(one)
@@ -37,7 +40,7 @@ export class Commands {
     return (second.length < 30 ? this.facts.get(`${own}|${second.toLowerCase()}`) : undefined) ?? this.facts.get(own)
   }
 
-  /** It may change data. */
+  /** Whether the command may change data. */
   writes(command: Command): boolean {
     return this.of(command)?.flags.has('write') === true
   }
@@ -47,7 +50,7 @@ export class Commands {
     return arity === command.length || (arity < 0 && command.length >= -arity)
   }
 
-  /** @returns its name and a hint, if a trial must not run it */
+  /** @returns the command's name and a hint for the user, if a trial must not run the command */
   refusal(command: Command): readonly [what: string, hint: string] | undefined {
     const facts = this.of(command)
     const name = facts?.name ?? command[0]?.toLowerCase() ?? ''

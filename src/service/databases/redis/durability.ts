@@ -1,6 +1,6 @@
 /**
- * `appendfsync everysec`. The machine's simulated disk decides whether a crash takes the writes since the last fsync:
- * a power loss may, the end of the process does not.
+ * Emulates Redis's `appendfsync everysec`. Each write appends to a file on the simulated disk, which decides whether a
+ * crash loses the writes since the last fsync. A power loss may lose them, but a killed process does not.
  */
 import { US_PER_SECOND } from '../../../base/time.ts'
 import type { FileSystem } from '../../../sim-api/disk.ts'
@@ -11,11 +11,11 @@ const [FOLDER, LOG] = ['redis', 'redis/appendonly.aof']
 
 export class EverySecond {
   private readonly keyspace: Keyspace
-  /** The data before the first write that is not synced; undefined: all are. */
+  /** A snapshot from before the first unsynced write, or undefined if all writes are synced. */
   private synced: RedisSnapshot | undefined = undefined
-  /** How many `RowWrites` there were then. */
+  /** How many committed writes `RowWrites` had at that snapshot. */
   private syncedRows = 0
-  /** The log has a byte for each write. */
+  /** The number of writes since the start. The log has one byte for each. */
   private writes = 0
   private isDue = false
 
@@ -23,7 +23,7 @@ export class EverySecond {
     this.keyspace = keyspace
   }
 
-  /** At the start of a process. */
+  /** Goes back to the snapshot if the disk has lost part of the log. Call it when Redis starts. */
   recover({ env, rowWrites: { committed } }: StoreMachine): void {
     const log = env.disk.open(LOG)
     if (log.size < this.writes && this.synced !== undefined) {

@@ -1,11 +1,14 @@
-/** The side effects that a key holds. Their place is the pattern of `results` that names the key. */
+/**
+ * Converts the content of Redis keys to side effects for the checks. The sink of a key is the pattern in the
+ * definition's `results` that matches it.
+ */
 import { isText } from '../../feeds/encoded-ids.ts'
 import { idsIn, type Trace, traceOfRow } from '../../traces.ts'
 import { itemsOf, pairsOf, type Reply, textOf, textsOf, toBytes, toUtf8 } from './resp.ts'
 
 const patterns = new Map<string, RegExp>()
 
-/** As KEYS matches. */
+/** Matches a key against a glob pattern, as the KEYS command does. */
 export function matchesKey(pattern: string, key: string): boolean {
   const literal = (text: string): string => text.replace(/\W/g, '\\$&')
   const part = (all: string, escaped?: string, range?: string): string =>
@@ -19,7 +22,7 @@ export function matchesKey(pattern: string, key: string): boolean {
   return patterns.get(pattern)!.test(key)
 }
 
-/** `order:*` for `order:1000007`: each part with a digit varies. */
+/** Generalizes a key by replacing numbers and UUIDs, so `order:1000007` becomes `order:*`. */
 export const patternOfKey = (key: string): string =>
   toUtf8(key)
     .replace(/[*?[\]\\]/g, '\\$&')
@@ -32,7 +35,7 @@ const fieldsOf = (reply: Reply | undefined): Readonly<Record<string, unknown>> =
   Object.fromEntries(pairsOf(textsOf(reply)).map(([field, value]) => [toUtf8(field), valueOf(value)]))
 
 export interface StoredKey {
-  /** It names the sink. */
+  /** The pattern that names the key's sink. */
   readonly pattern: string
   readonly database: string
   readonly key: string
@@ -40,7 +43,10 @@ export interface StoredKey {
   readonly content: Reply
 }
 
-/** A string is one, and so is a hash of one record. Each element of anything else is one of its own. */
+/**
+ * A string is one side effect, and so is a hash that belongs to one record. In any other key, each element is a
+ * separate side effect.
+ */
 export function effectsOfKey({ pattern, key: rawKey, type, content }: StoredKey): readonly Trace[] {
   const key = toUtf8(rawKey)
   const effect = (columns: Readonly<Record<string, unknown>>, identity: string[] | undefined, part = ''): Trace => ({
@@ -64,7 +70,7 @@ export function effectsOfKey({ pattern, key: rawKey, type, content }: StoredKey)
     : Object.entries(fields).map(([field, value]) => effect({ field, value }, ['field'], `field ${field} of `))
 }
 
-/** The side effects with what the search for ids leaves out: scores, and the number of the database. */
+/** Returns the key's rows for the state comparison: its side effects, plus scores and the database number. */
 export function rowsOfKey(stored: StoredKey): readonly Trace[] {
   const { database, type, content } = stored
   const scores = type === 'zset' ? pairsOf(textsOf(content)) : undefined

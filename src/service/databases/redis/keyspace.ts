@@ -1,4 +1,7 @@
-/** The data of one trial: expiry in virtual time, snapshots, and the keys that are results. */
+/**
+ * Manages the Redis data of one trial. It expires keys in virtual time, takes snapshots, and reads the keys that the
+ * definition lists as `results`.
+ */
 import type { Millis } from '../../../base/time.ts'
 import type { PendingWrite } from '../../row-writes.ts'
 import { idsIn, type Trace } from '../../traces.ts'
@@ -7,7 +10,7 @@ import { CONTENTS, DUMP, FAR_MS, SWEEP } from './lua.ts'
 import type { RedisProcess } from './redis-process.ts'
 import { type Command, fromUtf8, itemsOf, textOf, textsOf } from './resp.ts'
 
-/** Database, key, real expiry or -1, and the value as DUMP has it. */
+/** Each entry has a database, a key, the server's expiry time or -1, and the value as DUMP returns it. */
 export type RedisSnapshot = readonly (readonly string[])[]
 
 const MOVES = /^(?:rename|copy|b?[ls]move|b?rpoplpush)/i
@@ -22,7 +25,7 @@ export class Keyspace {
   events = ''
   private readonly process: RedisProcess
   private readonly results: readonly string[]
-  /** A result that has expired was a side effect all the same. By database and key. */
+  /** Expired result keys, by database and key. They still count as side effects. */
   private readonly expired = new Map<string, StoredKey>()
 
   constructor(process: RedisProcess, results: readonly string[]) {
@@ -30,7 +33,7 @@ export class Keyspace {
     this.results = results
   }
 
-  /** What a command writes, if it does. */
+  /** Describes a write command for `RowWrites`. */
   writeOf(command: Command): PendingWrite {
     const [name = '', key = '', second = ''] = command
     const keys = MOVES.test(name) ? [second] : /^mset/i.test(name) ? command.slice(1) : [key]
@@ -50,7 +53,7 @@ export class Keyspace {
     if (now <= this.soonest) return false
     const { process, events } = this
     for (const [name, stored] of this.contents(String(now))) this.expired.set(name, stored)
-    // The server would call it `del`.
+    // Turn notifications off, because the server would announce `del`. The `expired` events are published below.
     if (events !== '') process.call(['config', 'set', EVENTS, ''])
     const [soonest, gone] = itemsOf(process.evaluate(SWEEP, String(now)))
     this.soonest = Number(textOf(soonest)) || Infinity
@@ -80,7 +83,7 @@ export class Keyspace {
     )
   }
 
-  /** As after a start of the server. */
+  /** Resets the settings that clients may have changed, as a restart would. */
   forgetSettings(): void {
     this.process.call(['config', 'set', EVENTS, (this.events = '')])
   }
@@ -93,12 +96,12 @@ export class Keyspace {
     return this.withExpired().flatMap(rowsOfKey)
   }
 
-  /** Each key as if a pattern for its sort were among the results. */
+  /** Returns the side effects of all keys, as if `results` had a pattern for each. */
   all(): readonly Trace[] {
     return this.read('*').flatMap(stored => effectsOfKey({ ...stored, pattern: patternOfKey(stored.key) }))
   }
 
-  /** The sinks of the keys that are no results. */
+  /** Returns the patterns of the keys that `results` does not cover. */
   undeclared(): readonly string[] {
     const others = this.read('*').filter(({ key }) => this.resultAmong([key]) === undefined)
     return [...new Set(others.map(({ key }) => `key ${patternOfKey(key)}`))]

@@ -1,14 +1,13 @@
 /**
- * The Lua that makes a real Redis repeatable. Each script of a service, and each command that depends on a clock or on
- * the hash seed, runs below one prelude that replaces `redis.call`. So both follow the same rules, also within MULTI.
- *
- * A key that expires at virtual time T expires for the server at T + FAR_MS, which no real clock reaches. The host
- * deletes it when its time has come.
+ * Holds the Lua scripts that make a real Redis deterministic. A service's scripts, and all commands that depend on the
+ * clock or the hash seed, run after a prelude that replaces `redis.call`, so both follow the same rules, even within
+ * MULTI. A key that expires at virtual time T gets the real expiry T + FAR_MS, which is never reached. The harness
+ * deletes the key at virtual time T.
  */
 
-/** Some 950 years. */
+/** This is about 950 years. */
 export const FAR_MS = 3e13
-/** Those of clients. One more holds when the pending entries of streams were delivered. */
+/** The number of databases for clients. One extra database stores the delivery times of pending stream entries. */
 export const DATABASES = 16
 
 /** The last argument of a script is `NOW DATABASE SEED`. Handlers get the command `a`, and its name in lower case. */
@@ -200,7 +199,7 @@ function H.xinfo(a)
   return r
 end`
 
-/** Further commands of each handler. */
+/** Maps each handler to the other commands that it serves. */
 const ALIASES = {
   expire: ['pexpire', 'expireat', 'pexpireat'],
   set: ['getex'],
@@ -212,7 +211,7 @@ const ALIASES = {
   sort: ['sort_ro'],
 }
 
-/** The server sorts what SORT would leave unordered only for scripts, so that has a handler, too. */
+/** SORT has a handler that changes nothing, because Redis orders otherwise unordered results only within scripts. */
 const HANDLERS = [EXPIRY, ORDER, STREAMS].join('\n')
 
 /** The commands that have a handler. */
@@ -242,10 +241,12 @@ function redis.call(...)
 end
 function redis.setresp(version) calls[#calls + 1] = {'setresp', version} return real.setresp(version) end`
 
-/** One line, so that errors name the lines of the service's script. */
+/** The prelude is a single line, so that line numbers in errors match the service's script. */
 const PRELUDE = [BASE, HANDLERS, DISPATCH].join('').replace(/\s*\n\s*/g, ' ')
 
-/** It returns the soonest expiry that it has set or 0, its calls, and what the script returns. */
+/**
+ * Adds the prelude to a script, which then returns the earliest expiry that it set (or 0), its calls, and its result.
+ */
 export function wrapped(script: string, sha: string): string {
   const [shebang = ''] = /^#![^\n]*\n/.exec(script) ?? []
   return `${shebang}${PRELUDE} local function main(...) local real, calls, soonest, H, now, db, seed, ${LOCALS}; ${script.slice(shebang.length)}
@@ -258,7 +259,7 @@ end
 return {soonest, calls, result}`
 }
 
-/** Hidden from the script, which must not see the prelude. */
+/** The prelude's local functions, which are shadowed so that the service's script cannot see them. */
 const LOCALS = [...PRELUDE.matchAll(/local function (\w+)/g)].map(([, name]) => name!).join(', ')
 
 /** Runs the command in its arguments. */
@@ -291,7 +292,7 @@ export const DUMP = `local all = {}
 ${eachKey(DATABASES + 1, "'*'", "all[#all + 1] = {db, key, redis.call('pexpiretime', key), redis.call('dump', key)}")}
 return all`
 
-/** Database, key, type and content of each key that matches ARGV[1]; with ARGV[2], of those that expire before it. */
+/** Returns database, key, type and content of the keys that match ARGV[1] and expire before the optional ARGV[2]. */
 export const CONTENTS = `local all = {}
 local reads = {string = {'get'}, hash = {'hgetall'}, list = {'lrange', 0, -1}, set = {'sort', 'alpha'},
   zset = {'zrange', 0, -1, 'withscores'}, stream = {'xrange', '-', '+'}}

@@ -1,4 +1,7 @@
-/** Redis and Valkey as stores of a trial. */
+/**
+ * Implements the store engine for Redis and Valkey: it resets the real server for each trial, runs migrations and
+ * seeds, serves clients, and reads keys for the checks.
+ */
 import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import type { RedisDefinition } from '../../definition/definition.ts'
 import type { SeedStep } from '../../feeds/seeds.ts'
@@ -16,9 +19,9 @@ import { followRedis } from './redis-transcript.ts'
 import { type Command, fromUtf8, isError, plainOf, type Reply, textOf, textsOf, wordsOf } from './resp.ts'
 import { dataStep } from './steps.ts'
 
-/** A job that is to run later than this is the service's result, and no work that is still to come. */
+/** A job that is delayed for longer than this counts as a result, and the trial does not wait for it to run. */
 const MAX_AWAITED_DELAY_MS = 300_000
-/** They would change the host's own connection. */
+/** Migrations, seeds and checks may not run these, since they would change the state of the harness's connection. */
 const OF_CONNECTION = /^(?:multi|exec|discard|watch|hello|reset|quit|client|script|[ps]?(?:un)?subscribe)$/i
 
 export const REDIS: StoreEngine<RedisDefinition, RedisSnapshot> = {
@@ -50,7 +53,7 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
   /** The time that migrations see. */
   private startMs = EPOCH_MS
   private hadWorkers = false
-  /** Of seeds, and then of the check. */
+  /** The database that SELECT has chosen in the current migration, seed or check. */
   private database = 0
 
   constructor(program: FoundProgram) {
@@ -79,7 +82,7 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
     return this.keyspace.snapshot()
   }
 
-  /** A row is a hash, and its table the key. */
+  /** A seed row becomes a hash, and the name of its table is the key. */
   seed(steps: readonly SeedStep[]): void {
     for (const step of steps) {
       const fields = 'row' in step ? Object.entries(step.row).filter(([, value]) => value !== undefined) : []
@@ -114,7 +117,7 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
     return this.keyspace.all()
   }
 
-  /** The worker of a job may have died: BullMQ gives the job to another only after its lock has expired. */
+  /** Looks for unfinished queue jobs. If a worker has died, BullMQ reassigns its job only after the lock expires. */
   hasUnfinishedWork(): boolean {
     if (!this.hadWorkers && this.incarnation?.hasWorkers !== true) return false
     return idsIn(textsOf(this.process.evaluate(UNFINISHED_JOBS, String(MAX_AWAITED_DELAY_MS))).join()).size > 0
@@ -132,7 +135,7 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
     return this.incarnation?.now ?? this.startMs
   }
 
-  /** A command of the definition. */
+  /** Runs a command of a migration, a seed or a check. */
   private run(command: Command, seed?: SeedStep): Reply {
     const { process, keyspace, now, database } = this
     const refuse = (one: Command): void => {

@@ -1,4 +1,7 @@
-/** What the sessions of one process of Redis share: scripts, waiting commands, and messages for subscribers. */
+/**
+ * Holds what the client sessions of the simulated Redis share from its start until it crashes: loaded scripts, blocked
+ * commands, and the delivery of messages to subscribers.
+ */
 import { type Millis, msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../sim-api/env.ts'
 import type { Wire } from '../stores/real-server.ts'
@@ -13,13 +16,13 @@ export class RedisIncarnation {
   readonly machine: StoreMachine
   readonly process: RedisProcess
   readonly keyspace: Keyspace
-  /** Undefined: each write is durable at once. */
+  /** This is undefined if each write is durable at once. */
   readonly log: EverySecond | undefined
   readonly scripts = new Map<string, string>()
   readonly sessions = new Set<RedisSession>()
-  /** Those with a command that waits, the longest first. */
+  /** The sessions with a blocked command, the longest waiting first. */
   readonly waiting = new Set<RedisSession>()
-  /** Some client has waited, as the workers of a queue do. */
+  /** Whether any client has blocked, as the workers of a job queue do. */
   hasWorkers = false
   private readonly spares = new Map<boolean, Wire>()
   private expiry: { readonly at: Millis; readonly timer: Timer } | undefined = undefined
@@ -42,7 +45,7 @@ export class RedisIncarnation {
     return env.draw('redis', env.incarnation, ++this.draws)
   }
 
-  /** A connection on which waiting commands are tried: their MULTI would end the WATCH of their own. */
+  /** Returns a connection for trying blocking commands. A MULTI on the client's connection would cancel its WATCH. */
   spare(isResp3: boolean): Wire {
     if (!this.spares.has(isResp3)) {
       this.spares.set(isResp3, this.process.lend())
@@ -51,16 +54,19 @@ export class RedisIncarnation {
     return this.spares.get(isResp3)!
   }
 
-  /** Before each command. */
+  /** Deletes expired keys. Call it before each command. */
   expire(): void {
     if (this.keyspace.expire(this.now)) this.deliver()
   }
 
-  /** After a command. @param written the words of its writes; undefined: it has neither written nor published */
+  /**
+   * Delivers messages and retries blocked commands after a command. `written` has the words of its writes, and is
+   * undefined if it has neither written nor published.
+   */
   settle(written: ReadonlySet<string> | undefined): void {
     if (written !== undefined) {
       this.deliver()
-      // One that is served settles in turn, and may serve others first.
+      // A successful retry calls `settle` again, which may unblock later sessions of this list.
       for (const session of Array.from(this.waiting)) if (this.waiting.has(session)) session.tryAgain(written)
     }
     this.watchExpiry()
@@ -70,7 +76,7 @@ export class RedisIncarnation {
     for (const session of this.sessions) session.deliver()
   }
 
-  /** Only a subscriber notices an expiry without a command. */
+  /** Sets a timer for the next expiry if a client listens. Other clients notice an expiry only through a command. */
   private watchExpiry(): void {
     const at = this.keyspace.soonest
     if (at === this.expiry?.at || ![...this.sessions].some(session => session.isListening)) return

@@ -1,4 +1,4 @@
-/** The real redis-server of a thread, its connections, and the scripts that it has loaded. */
+/** Starts the real redis-server that all trials of a thread share, pools its connections, and caches loaded scripts. */
 import { createHash } from 'node:crypto'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { FoundProgram } from '../stores/find-program.ts'
@@ -22,7 +22,7 @@ const SETTINGS = {
   // Otherwise a script that is slow in real time would make others get BUSY.
   'busy-reply-threshold': LISTPACK,
 }
-/** Has PEXPIRETIME, and stream ids with only their time given. */
+/** Redis 7 added PEXPIRETIME and stream ids of the form `TIME-*`, which the harness needs. */
 const LEAST_VERSION = 7
 
 export const shaOf = (script: string): string => createHash('sha1').update(script, 'latin1').digest('hex')
@@ -30,7 +30,7 @@ export const shaOf = (script: string): string => createHash('sha1').update(scrip
 export class RedisProcess {
   readonly version: string
   readonly commands: Commands
-  /** For the host's own commands. It speaks RESP2, and stays in database 0. */
+  /** The connection for the harness's commands. It speaks RESP2, and stays in database 0. */
   readonly control: Wire
   private readonly server: RealServer
   private readonly idle: Wire[] = []
@@ -43,21 +43,21 @@ export class RedisProcess {
       throw new TrialError('config', `a trial needs Redis 7 or Valkey, and ${path} is ${version}`, 'see `server`')
     this.version = version
     this.server = new RealServer(version)
-    // A script could reach other hosts with MIGRATE before the host has seen the call.
+    // MIGRATE is disabled, because a script could reach other hosts with it before the harness sees the call.
     const settings = Object.entries(SETTINGS).flatMap(([name, value]) => [`--${name}`, value])
     this.server.start(path, [...settings, '--rename-command', 'MIGRATE', ''])
     this.control = this.server.connect(SOCKET, endOfReply)
     this.commands = new Commands(this.call(['command']))
   }
 
-  /** A connection in its first state. */
+  /** Takes a clean connection from the pool. */
   lend(): Wire {
     const wire = this.idle.pop() ?? this.server.connect(SOCKET, endOfReply)
     this.lent.add(wire)
     return wire
   }
 
-  /** Unlike a close, RESET has ended its subscriptions when this returns. */
+  /** Returns a connection to the pool. RESET ends its subscriptions synchronously, which a close would not. */
   takeBack(wire: Wire): void {
     if (!this.lent.delete(wire)) return
     wire.write(toBytes(encodeCommand(['reset']) + encodeCommand(['client', 'setname', ''])))
@@ -70,7 +70,7 @@ export class RedisProcess {
     for (const wire of this.lent) this.takeBack(wire)
   }
 
-  /** Sends all at once. @param pushed takes messages of RESP3 that are no replies */
+  /** Pipelines the commands. `pushed` receives any RESP3 push messages. */
   send(wire: Wire, commands: readonly Command[], pushed?: (message: Reply) => void): Reply[] {
     wire.write(toBytes(commands.map(encodeCommand).join('')))
     const [replies, messages]: [Reply[], Reply[]] = [[], []]
@@ -78,25 +78,25 @@ export class RedisProcess {
       const reply = parseReply(wire.read())
       ;(reply.type === '>' ? messages : replies).push(reply)
     }
-    // Not before: one that is passed on may close the connection.
+    // Pass on push messages only after all replies are read, because doing so may close the connection.
     for (const message of messages) pushed?.(message)
     return replies
   }
 
-  /** Commands of the host, which cannot fail. @returns the last reply */
+  /** Runs commands of the harness, which must succeed. @returns the last reply */
   call(...commands: readonly Command[]): Reply {
     const replies = this.send(this.control, commands)
     const failed = replies.find(isError)
     return failed === undefined ? replies.at(-1)! : this.server.fail(`has refused a command: ${textOf(failed)}`)
   }
 
-  /** @returns its SHA, or why it does not compile */
+  /** @returns the script's SHA, or its compile error */
   load(script: string): Reply {
     if (!this.loaded.has(script)) this.loaded.set(script, this.send(this.control, [['script', 'load', script]])[0]!)
     return this.loaded.get(script)!
   }
 
-  /** Runs a script of the host. */
+  /** Runs a script of the harness. */
   evaluate(script: string, ...args: readonly string[]): Reply {
     return this.call(['evalsha', textOf(this.load(script)), '0', ...args])
   }

@@ -1,4 +1,7 @@
-/** One connection of a service to Redis. */
+/**
+ * Serves one connection of a service to Redis. It forwards commands to the real server, injects errors, and handles
+ * transactions, blocking commands and subscriptions in virtual time.
+ */
 import { type Millis, msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../sim-api/env.ts'
 import type { DependencyOperation } from '../../../sim-api/injected-errors.ts'
@@ -26,7 +29,7 @@ const [READ, WRITE]: readonly (readonly DependencyOperation[])[] = [
   ['store-write', 'store-statement', 'store-commit'],
 ]
 const CHANGES: Command = ['info', 'persistence']
-/** A pause can outlast it. */
+/** A write that sets an expiry this short is reported as a lease, which a paused process can outlast. */
 const MAX_LEASE_MS = 30_000
 const MARK = 'kafka-trial: end of messages'
 
@@ -38,7 +41,7 @@ export class RedisSession implements StoreSession {
   private readonly client: StoreClient
   private own: Wire | undefined = undefined
   private subscriptions = new Subscriptions()
-  /** The host queues a transaction itself, so that all its commands get the time of EXEC. */
+  /** The harness queues a transaction itself, so that all its commands see the virtual time of EXEC. */
   private multi: { readonly queued: Command[]; isAborted: boolean } | undefined = undefined
   private wait: { readonly command: Command; readonly timer: Timer | undefined } | undefined = undefined
 
@@ -83,7 +86,7 @@ export class RedisSession implements StoreSession {
     if (this.isListening) this.exchangeMessages([])
   }
 
-  /** @param written the words of writes that have just run */
+  /** Retries the blocked command if it mentions any of `written`, the words of the writes that have just run. */
   tryAgain(written: ReadonlySet<string>): void {
     const { command } = this.wait!
     if (command.some((word, at) => at > 0 && written.has(word))) this.attempt(command)
@@ -109,7 +112,7 @@ export class RedisSession implements StoreSession {
     const { process, machine } = this.redis
     const multi = this.multi!
     if (name === 'multi' || name === 'watch') {
-      // Versions differ in whether this error ends the transaction.
+      // Ask the server, because versions differ in whether this error aborts the transaction.
       const [, refusal, end] = process.send(process.control, [['multi'], command, ['exec']])
       multi.isAborted ||= resp.isError(end!)
       return this.send(refusal!)
@@ -194,7 +197,7 @@ export class RedisSession implements StoreSession {
     client.hold()
   }
 
-  /** @returns the reply for its timeout, if it must wait */
+  /** Tries a blocking command. @returns the reply to send at its timeout, or undefined if it was served */
   private attempt(command: Command): Reply | undefined {
     const { isResp3 } = this.state
     let nothing: Reply | undefined
@@ -215,7 +218,9 @@ export class RedisSession implements StoreSession {
     this.client.release()
   }
 
-  /** Runs commands in one round trip. @param response undefined: the client gets none yet */
+  /**
+   * Runs commands in one round trip. `response` maps the reply to what the client gets, or to undefined for nothing.
+   */
   private run(commands: readonly Command[], wire: Wire, isMulti: boolean, response: (all: Reply) => Reply | undefined) {
     const { redis, client } = this
     const calls: Command[] = []
@@ -261,7 +266,7 @@ export class RedisSession implements StoreSession {
       const reply = replies[at]
       if (reply === undefined || !resp.isError(reply)) return false
       const [code = '', ...words] = textOf(reply).split(' ')
-      // The library sends the script itself next.
+      // NOSCRIPT is no failure: the client library responds by sending the script's source.
       if (code === 'NOSCRIPT') return false
       const table = process.commands.writes(command) ? keyspace.writeOf(command).table : ''
       const refusal = { code, message: words.join(' '), isConflict: code === 'BUSYGROUP' }
@@ -270,7 +275,7 @@ export class RedisSession implements StoreSession {
     })
   }
 
-  /** @param calls takes the commands that have run, also within scripts */
+  /** Translates commands for the server. `calls` collects the commands that then run, including those in scripts. */
   private stepsOf(commands: readonly Command[], calls: Command[], expires: (time: Millis) => void): readonly Step[] {
     const { redis, state } = this
     const { process, keyspace, scripts, now } = redis

@@ -1,4 +1,4 @@
-/** The commands of one connection and their replies, in words for stories. */
+/** Decodes the commands and replies of a service's Redis connection into text for the report of a failure. */
 import { isText, textOfBytes } from '../../feeds/encoded-ids.ts'
 import type { BeginStatement, Outcome, Transcript } from '../stores/engine.ts'
 import { patternOfKey } from './key-effects.ts'
@@ -11,15 +11,15 @@ import { shortened } from '../../../base/shortened.ts'
 const SHOWN_SHA = 8
 const MAX_SCRIPT_WORD = 120
 const CHATTER = /^(?:auth|hello|ping|info|client|select|quit|reset|script|config|command|echo|readonly|unwatch)$/i
-/** A story sees no server, which would know. */
+/** Lists the commands that only read. The decoder has no server to ask for their flags. */
 const READS =
   /^(?:m?get|getrange|getbit|exists|type|p?ttl|p?expiretime|keys|[shz]?scan|time|watch|dbsize|strlen|bitcount|pfcount|eval\w*_ro|h(?:m?get|getall|exists|keys|vals|len|rand\w+)|l(?:range|len|index|pos)|s(?:m?ismember|members|card|inter|union|diff|rand\w+)|z(?:(?:rev)?ran(?:k|ge(?:by\w+)?)|m?score|card|count)|x(?:(?:rev)?range|len|read|pending|info))$/i
-/** Their reply 0 or nil says that they have changed nothing. */
+/** For these commands, a reply of 0 or nil means that nothing has changed. */
 const CONDITIONAL = /^(?:set|m?setnx|hsetnx|sadd|[szh]rem|[hx]del|del|unlink|p?expire(?:at)?|b?[lr]pop|bzpop\w+)$/i
 
 const MARKS = /(?<![a-z])(?:lock|claim|seen|lease|mutex|inbox)|dedup|idempot|processed|processing|handled|in-?flight/i
 
-/** About the connection, and no work on a record. */
+/** Whether the command only manages the connection, and does no work on a record. */
 export const isChatter = ([name]: Command): boolean => CHATTER.test(name!)
 
 function wordText(word: string): string {
@@ -31,7 +31,7 @@ function wordText(word: string): string {
 export function commandText([name = '', ...args]: Command): string {
   const upper = name.toUpperCase()
   if (!upper.startsWith('EVAL') || args.length < 2) return [upper, ...args.map(wordText)].join(' ')
-  // Libraries pass a dozen keys, which would push the record out of sight.
+  // Show only two keys. Libraries pass a dozen, which would push the record's id out of the shortened text.
   const [script = '', count, ...rest] = args
   const [keys, values] = [rest.slice(0, Number(count)), rest.slice(Number(count))]
   const sha = (upper.startsWith('EVALSHA') ? script : shaOf(script)).slice(0, SHOWN_SHA)
@@ -50,7 +50,7 @@ function outcomeOf(command: Command, reply: Reply): Outcome {
   const text = replyText(reply)
   if (resp.isError(reply)) {
     const [code = '', ...words] = text.split(' ')
-    // The library sends the script itself next.
+    // NOSCRIPT is no failure: the client library responds by sending the script's source.
     if (code === 'NOSCRIPT') return { result: code, rows: 0, isUnchanged: true }
     return { result: '', rows: 0, error: { code, message: words.join(' ') } }
   }
@@ -60,14 +60,14 @@ function outcomeOf(command: Command, reply: Reply): Outcome {
   return { result: text, rows: Number(!isNothing), isUnchanged, isOpen: text === 'QUEUED' || /^multi$/i.test(name) }
 }
 
-/** `key claim:*` for what writes `claim:1000007`; null for a read. */
+/** Returns the sink that a command writes, such as `key claim:*` for `claim:1000007`, or null for a read. */
 function placeOf([name = '', ...args]: Command): string | null {
   if (READS.test(name) || /^(?:multi|exec|discard)$/i.test(name)) return null
   if (/^s?publish$/i.test(name)) return `channel ${patternOfKey(args[0] ?? '')}`
   return `key ${patternOfKey(args[/^eval/i.test(name) ? 2 : 0] ?? '')}`
 }
 
-/** It writes only what is not there yet, or its key is called a mark. */
+/** Whether the command looks like a lock or a deduplication marker, by its NX option or the name of its key. */
 const isClaim = ([name = '', ...args]: Command): boolean =>
   /setnx$/i.test(name) ||
   (/^set$/i.test(name) && args.slice(2).some(word => /^nx$/i.test(word))) ||

@@ -1,18 +1,18 @@
-/** RESP2 and RESP3. Texts are in Latin-1, so that each character is one byte. */
+/** Parses and encodes Redis's protocols RESP2 and RESP3. Strings are Latin-1, so that each character is one byte. */
 
 export interface Reply {
-  /** Its first byte, such as `$` or `*`. */
+  /** The reply's first byte, such as `$` or `*`. */
   readonly type: string
-  /** Of a map its keys and values in turn. */
+  /** A map is a list of alternating keys and values. */
   readonly value: string | readonly Reply[] | null
 }
 
-/** Its name and its arguments. */
+/** A command's name, followed by its arguments. */
 export type Command = readonly string[]
 
 const [BULKS, LISTS] = ['$=!', '*%~>']
 
-/** @returns where the reply that begins at `at` ends; 0: it is incomplete */
+/** @returns the end of the reply that begins at `at`, or 0 if it is incomplete */
 export function endOfReply(bytes: Buffer, at = 0): number {
   for (let left = 1; left > 0; left--) {
     const eol = bytes.indexOf(10, at)
@@ -26,7 +26,7 @@ export function endOfReply(bytes: Buffer, at = 0): number {
   return at <= bytes.length ? at : 0
 }
 
-/** Health checks write a command as a plain line. */
+/** Also accepts inline commands, which are plain lines, as health checks send them. */
 export const sizeOfCommand = (bytes: Buffer): number => (bytes[0] === 42 ? endOfReply(bytes) : bytes.indexOf(10) + 1)
 
 export function parseReply(bytes: Buffer): Reply {
@@ -49,7 +49,7 @@ export function parseReply(bytes: Buffer): Reply {
 export const parseCommand = (bytes: Buffer): Command =>
   bytes[0] === 42 ? textsOf(parseReply(bytes)) : wordsOf(bytes.toString('latin1'))
 
-/** As redis-cli reads a line. */
+/** Splits a line into words, with quotes as in redis-cli. */
 export const wordsOf = (line: string): Command =>
   [...line.matchAll(/"((?:\\.|[^"\\])*)"|'([^']*)'|\S+/g)].map(
     ([word, double, single]) =>

@@ -1,17 +1,20 @@
-/** Commands about the server and the connection. Their real replies hold ids, times and paths of this machine. */
+/**
+ * Handles the Redis commands about the server and the connection, such as INFO and CLIENT. Their real replies hold ids,
+ * times and paths that differ between runs, so they are filtered or replaced.
+ */
 import { DATABASES } from './lua.ts'
 import { shaOf } from './redis-process.ts'
 import { bulk, type Command, error, integer, isError, itemsOf, list, OK, pairsOf, type Reply, textOf } from './resp.ts'
 import { answer, compiled, type Step, type StepContext } from './steps.ts'
 
-/** What the host knows of a connection. */
+/** What the harness tracks for each client connection. */
 export interface ClientState {
   readonly id: number
   readonly peer: string
   name: string
   database: number
   isResp3: boolean
-  /** It may get messages that are no replies. */
+  /** Whether CLIENT TRACKING is on, so that the client may get invalidation messages. */
   isTracking: boolean
 }
 
@@ -37,7 +40,7 @@ const changing = (send: Command, change: (reply: Reply) => Reply | void): Step =
 const byText = (a: Reply, b: Reply): number => (textOf(a) < textOf(b) ? -1 : 1)
 const sorting = (command: Command): Step => changing(command, reply => list(itemsOf(reply).toSorted(byText)))
 
-/** By the names of `Commands`. Undefined: it is refused. */
+/** The handlers, keyed by command names such as `client|id`. A handler returns undefined to refuse the command. */
 export const SERVER_COMMANDS: Readonly<Record<string, (command: Command, context: ServerContext) => Step | undefined>> =
   {
     auth: () => answer(OK),

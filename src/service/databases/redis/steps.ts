@@ -1,11 +1,14 @@
-/** Turns a command of a service into one for the server, and the server's reply into one that repeats. */
+/**
+ * Translates a service's Redis command into the command for the real server, and the server's reply into a
+ * deterministic reply. Commands that depend on time or hash order are run through the Lua prelude in lua.ts.
+ */
 import type { Millis } from '../../../base/time.ts'
 import type { Keyspace } from './keyspace.ts'
 import { HANDLED, ONE_COMMAND, wrapped } from './lua.ts'
 import { type RedisProcess, shaOf } from './redis-process.ts'
 import { type Command, error, isError, itemsOf, list, pairsOf, type Reply, textOf, textsOf } from './resp.ts'
 
-/** One command on its way through the server. Without `send` the host responds itself. */
+/** The translation of one command and of its reply. Without `send`, the harness replies without the server. */
 export interface Step {
   readonly send?: Command
   reply(fromServer: Reply): Reply
@@ -21,9 +24,9 @@ export interface StepContext {
   readonly isResp3: boolean
   /** Seeds `math.random`. */
   draw(): number
-  /** Is told of each command that has run, also within a script. */
+  /** Is called for each command that has run, including those within a script. */
   ran(command: Command): void
-  /** Is told the soonest expiry that a command has set. */
+  /** Is called with the earliest expiry that a command has set. */
   expires?(time: Millis): void
 }
 
@@ -32,7 +35,7 @@ export const answer = (reply: Reply): Step => ({ reply: () => reply })
 const NO_SCRIPT = error('NOSCRIPT No matching script. Please use EVAL.')
 export const isScript = (name: string): boolean => /^eval(?:sha)?(?:_ro)?$/.test(name)
 
-/** Those that read or write data. */
+/** Translates a command that reads or writes data. */
 export function dataStep(command: Command, context: StepContext): Step {
   const name = command[0]!.toLowerCase()
   if (isScript(name)) return scriptStep(name, command, context)
@@ -45,7 +48,7 @@ export function dataStep(command: Command, context: StepContext): Step {
 
 const wrappings = new Map<string, string>()
 
-/** @returns the SHA of the script with its prelude, or why it does not compile */
+/** @returns the SHA of the script with its prelude, or the compile error */
 export function compiled(process: RedisProcess, script: string): Reply {
   if (!wrappings.has(script)) wrappings.set(script, wrapped(script, shaOf(script)))
   return process.load(wrappings.get(script)!)
@@ -54,7 +57,7 @@ export function compiled(process: RedisProcess, script: string): Reply {
 function scriptStep(name: string, command: Command, context: StepContext): Step {
   const [, given = '', count = '', ...rest] = command
   const script = name.startsWith('evalsha') ? context.scripts.get(given.toLowerCase()) : given
-  // The argument of the prelude must not become a key.
+  // Let the server reject a bad key count. Otherwise the prelude's extra argument could be taken for a key.
   if (!/^\d+$/.test(count) || Number(count) > rest.length)
     return { send: ['eval', 'return', ...command.slice(2)], reply: reply => reply }
   if (script === undefined) return answer(NO_SCRIPT)
@@ -80,7 +83,7 @@ function wrappedStep(name: string, sha: Reply, args: Command, context: StepConte
   }
 }
 
-/** The handlers get and return the forms of RESP2. */
+/** Converts a reply of the Lua handlers, which work with RESP2 types, to the types of RESP3. */
 function inResp3(command: Command, reply: Reply): Reply {
   if (!Array.isArray(reply.value)) return reply
   const [name, items] = [command[0]!.toLowerCase(), itemsOf(reply)]

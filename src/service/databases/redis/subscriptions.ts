@@ -1,17 +1,20 @@
-/** The subscriptions of one connection. The server keeps them in hash tables, so the host decides their order. */
+/**
+ * Tracks the Pub/Sub subscriptions of one Redis connection. The server keeps them in hash tables, whose order differs
+ * between runs, so the harness decides the order of their messages.
+ */
 import { type Command, itemsOf, type Reply, textOf, textsOf } from './resp.ts'
 
 export const isSubscribing = (name: string): boolean => /^[ps]?(?:un)?subscribe$/.test(name)
 
 export class Subscriptions {
-  /** By the command that adds to them. */
+  /** The channels or patterns, keyed by the command that subscribed to them. */
   private readonly names = new Map<string, Set<string>>()
 
   get isEmpty(): boolean {
     return [...this.names.values()].every(({ size }) => size === 0)
   }
 
-  /** An UNSUBSCRIBE from all gets the names. */
+  /** Adds the names to an UNSUBSCRIBE without arguments, so that its replies come in a fixed order. */
   explicit(command: Command): Command {
     const name = command[0]!.toLowerCase()
     const all = command.length === 1 && name.includes('unsub') ? this.names.get(name.replace('un', '')) : undefined
@@ -26,7 +29,7 @@ export class Subscriptions {
   }
 }
 
-/** One PUBLISH may match several patterns of a connection. */
+/** Sorts by pattern the messages that one PUBLISH produces when it matches several patterns of a connection. */
 export function inPatternOrder(messages: readonly Reply[]): readonly Reply[] {
   const runs: { readonly published: string; readonly own: Map<string, Reply> }[] = []
   for (const [at, message] of messages.entries()) {

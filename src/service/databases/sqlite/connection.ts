@@ -1,4 +1,7 @@
-/** A connection of SQLite, as its C interface has it. The three modules that services know are built on it. */
+/**
+ * Wraps a connection of SQLite's C API, with hooks for observing statements and injecting errors. The SQLite modules
+ * that a simulated service imports are built on this class.
+ */
 import { type Engine, LOG_MARK, OPEN_CREATE, OPEN_READWRITE } from './engine.ts'
 import { UserFunctions } from './functions.ts'
 import { OK, SqliteFailure } from './result-codes.ts'
@@ -7,12 +10,12 @@ import { MemoryFile } from './storage.ts'
 import { rowOf, type Value } from './values.ts'
 
 export interface StatementEnd {
-  /** The first few. */
+  /** The first few rows of the result. */
   readonly rows: readonly (readonly Value[])[]
   readonly error: { readonly thrown: unknown } | undefined
-  /** The error comes from a fault. */
+  /** Whether the error was injected by a fault. */
   readonly isInjected: boolean
-  /** Undefined: it is no INSERT, UPDATE or DELETE. */
+  /** The number of changed rows, or undefined for a statement that does not write. */
   readonly changes: number | undefined
 }
 
@@ -21,7 +24,7 @@ export interface ConnectionObserver {
   runs?(statement: Statement): (end: StatementEnd) => void
   /** SQLite has refused to prepare the first statement of this text. */
   refused?(connection: Connection, sql: string, thrown: unknown): void
-  /** A statement on a file is about to run. @returns the error that it gets instead */
+  /** Is called before a statement runs on a file. @returns the error to inject, if any */
   fails?(statement: Statement): SqliteFailure | undefined
   /** A transaction has changed its first row of a file, and is still open; or it has committed its rows. */
   wrote(phase: 'written' | 'committed'): void
@@ -33,16 +36,16 @@ export interface ConnectionOptions {
   readonly flags?: number
   readonly timeoutMs?: number
   readonly hasForeignKeys?: boolean
-  /** Text in double quotes that names no column is a string. */
+  /** Whether double-quoted text that names no column is taken as a string. */
   readonly takesDoubleQuotes?: boolean
-  /** With a write-ahead log, `synchronous` is NORMAL unless it is set: commits are not synced. */
+  /** Whether `synchronous` defaults to NORMAL with a write-ahead log, so that commits are not synced. */
   readonly skipsLogSyncs?: boolean
-  /** @param path undefined for a database in memory */
+  /** Creates the observer. `path` is undefined for an in-memory database. */
   readonly observe?: ((path: string | undefined) => ConnectionObserver | undefined) | undefined
 }
 
 const EXTENDED_CODES = 0x0200_0000
-/** The build lacks `sqlite3_db_config`: the offset of the flags in a connection, and those for double quotes. */
+/** This build lacks `sqlite3_db_config`, so the flags for double quotes are set directly at this struct offset. */
 const FLAGS = 32
 const DOUBLE_QUOTES = 0x6000_0000
 const SETS_SYNCHRONOUS = /\bpragma\s+(?:\w+\.)?synchronous\s*[=(]/i
@@ -50,17 +53,17 @@ const SETS_SYNCHRONOUS = /\bpragma\s+(?:\w+\.)?synchronous\s*[=(]/i
 export class Connection {
   readonly engine: Engine
   readonly handle: number
-  /** Undefined: the database is in memory. */
+  /** This is undefined for an in-memory database. */
   readonly path: string | undefined
   readonly statements = new Set<Statement>()
   readonly functions: UserFunctions
   private observer: ConnectionObserver | undefined = undefined
-  /** What `skipsLogSyncs` has made of `synchronous`; undefined: the option is off, or the user has set a level. */
+  /** The level of `synchronous` that `skipsLogSyncs` has chosen. Undefined if that is off, or the user set a level. */
   private defaultSync: 'NORMAL' | 'FULL' | undefined = undefined
-  /** Rows are changed, and not committed yet. */
+  /** Whether the open transaction has changed rows. */
   private hasWritten = false
 
-  /** @param source the name of a file, or the bytes of a database, which is then in memory. @throws SqliteFailure */
+  /** `source` is a file name, or the bytes for an in-memory database. @throws SqliteFailure */
   constructor(engine: Engine, source: string | Uint8Array, options: ConnectionOptions = {}) {
     const { wasm, results } = engine
     const { flags = OPEN_READWRITE | OPEN_CREATE, timeoutMs = 0, hasForeignKeys = true } = options
@@ -87,7 +90,7 @@ export class Connection {
     return this.engine.wasm.call('get_autocommit', this.handle) === 0
   }
 
-  /** Of the last INSERT, UPDATE or DELETE. */
+  /** The number of rows that the last INSERT, UPDATE or DELETE changed. */
   get changes(): number {
     return this.engine.wasm.call('changes', this.handle)
   }
@@ -101,7 +104,7 @@ export class Connection {
     return this.files().get(database)
   }
 
-  /** Prepares the first statement of the text; undefined: there is none. */
+  /** Prepares the first statement of the text, if it has any. */
   prepare(sql: string): { readonly statement: Statement | undefined; readonly rest: string } {
     const { wasm, results, machine } = this.engine
     machine.requireAlive()
@@ -151,7 +154,7 @@ export class Connection {
     }
   }
 
-  /** For statements that are not the service's. */
+  /** Runs statements of the harness, hidden from the observer and from faults. */
   unobserved<T>(code: () => T): T {
     const { observer } = this
     this.observer = undefined
@@ -162,7 +165,7 @@ export class Connection {
     }
   }
 
-  /** The bytes of a file with the same content. */
+  /** Returns the database's content as the bytes of a database file. */
   serialize(database = 'main'): Uint8Array {
     const { scratch } = this.engine
     const name = this.engine.scratchName()
@@ -177,7 +180,7 @@ export class Connection {
   backUp(name: string, database = 'main'): number {
     const { storage } = this.engine.machine
     const bytes = this.serialize(database)
-    // Reading it brings in what its journals hold, and closing removes them.
+    // Opening and reading the target applies its journals, and closing it removes them.
     const target = new Connection(this.engine, name)
     try {
       target.exec('PRAGMA schema_version')
@@ -203,7 +206,7 @@ export class Connection {
     if (code !== OK) throw this.errorOf(code).thrown
   }
 
-  /** What the last call has failed with. Functions of users may throw anything. */
+  /** Returns the error of the last call. It is wrapped, because a user-defined function may throw any value. */
   errorOf(code: number): { readonly thrown: unknown } {
     const { wasm } = this.engine
     return (
@@ -233,7 +236,7 @@ export class Connection {
     if (isWritten && !this.hasWritten && hasSucceeded && verb !== 'ROLLBACK') this.observer?.wrote('committed')
   }
 
-  /** Paths by the names of the databases; those in memory are left out. */
+  /** Maps database names to paths, without the in-memory databases. */
   private files(): ReadonlyMap<string, string> {
     const databases = this.unobserved(() => this.all('PRAGMA database_list'))
     return new Map(databases.flatMap(({ name, file }) => (file ? [[String(name), String(file)]] : [])))

@@ -1,14 +1,14 @@
-/** A copy of a database file in memory, outside of any simulation: for migrations and for checks. */
+/** Opens an in-memory copy of an SQLite database outside any simulation, for migrations, seeds and checks. */
 import { draw32 } from '../../../base/random.ts'
 import { Connection } from './connection.ts'
 import { Engine } from './engine.ts'
 import { JOURNALS, MemoryFile, MemoryStorage, type Storage } from './storage.ts'
 
-/** 2026-01-01 */
+/** The fixed time that SQL sees in a copy: 2026-01-01. */
 const NOW_MS = 1_767_225_600_000
 const NAME = 'copy'
 
-/** The files of a database, by what follows its name. */
+/** The files of a database, keyed by their suffix: '', '-journal' or '-wal'. */
 export type DatabaseFiles = ReadonlyMap<string, Uint8Array>
 
 export function filesIn(storage: Storage, path: string): DatabaseFiles {
@@ -30,7 +30,7 @@ export function putFiles(storage: Storage, path: string, files: DatabaseFiles): 
 }
 
 export class DatabaseCopy {
-  /** It finds what was committed: SQLite recovers from the journals. */
+  /** This connection sees the committed rows, because SQLite recovers from the copied journals. */
   readonly connection: Connection
   private readonly storage = new MemoryStorage()
 

@@ -1,6 +1,7 @@
 /**
- * SQLite for one process, with its operating system (the "VFS"): files, locks, clock and random numbers. SQLite writes
- * and syncs its own journals, so after a crash it recovers as it does on a real disk.
+ * Runs SQLite for one simulated process, and implements its operating system interface (the VFS): files, locks, clock
+ * and random numbers. SQLite writes and syncs its journals on the simulated disk, so it recovers from a crash as it
+ * would on a real disk.
  */
 import { DiskError } from '../../../sim-api/disk.ts'
 import { FileLocks } from './locks.ts'
@@ -12,7 +13,7 @@ export interface Machine {
   readonly storage: Storage
   /** Milliseconds since 1970. */
   now(): number
-  /** How far its local time is ahead of UTC at that moment. */
+  /** Returns how far the machine's local time is ahead of UTC at that moment. */
   zoneOffsetMs(timeMs: number): number
   /** 32 random bits. */
   draw(): number
@@ -29,7 +30,7 @@ const [READ, SHORT_READ, WRITE, FSYNC, TRUNCATE, DELETE, ACCESS] = [1, 2, 3, 4, 
   detail => IOERR | (detail << 8),
 ) as [number, number, number, number, number, number, number]
 
-/** Offsets in the structures `sqlite3_vfs` and `sqlite3_io_methods` of sqlite3.h, and in the package's file. */
+/** Field offsets in `sqlite3_vfs` and `sqlite3_io_methods` (sqlite3.h), and in node-sqlite3-wasm's file struct. */
 const VFS = { open: 24, sleep: 60 }
 const METHODS = { characteristics: 48, index: 52, size: 68 }
 const FILE_NUMBER = 4
@@ -49,16 +50,16 @@ interface OpenFile {
 export class Engine {
   readonly wasm: Wasm
   readonly machine: Machine
-  /** For databases that come from bytes, or become bytes. */
+  /** Holds the temporary files for loading a database from bytes, or serializing one. */
   readonly scratch = new MemoryStorage()
-  /** Room for two results of a call. */
+  /** The address of space for two output parameters of a C call. */
   readonly results: number
-  /** How long SQLite has wanted to wait for locks. It never waits: no other code could run meanwhile. */
+  /** How long SQLite has asked to sleep for locks. It never really sleeps, as no other code could run meanwhile. */
   sleptUs = 0
   private readonly files = new Map<number, OpenFile>()
-  /** By the file and not by its path: a new file of the same name has other locks. */
+  /** Locks are keyed by file and not by path, because a new file of the same name has new locks. */
   private readonly locks = new WeakMap<StoredFile, FileLocks>()
-  /** By path; see `takeWrites`. */
+  /** Counts the writes to each path, for `takeWrites`. */
   private readonly writes = new Map<string, number>()
   private numbers = 0
 
@@ -120,7 +121,7 @@ export class Engine {
     this.writes.set(path, (this.writes.get(path) ?? 0) + 1)
   }
 
-  /** Errors must not pass through SQLite, which would be left in the middle of its work. */
+  /** Turns an exception into a result code. Unwinding through SQLite's C code would leave its state inconsistent. */
   private attempt(failure: number, code: () => number | void): number {
     try {
       this.machine.requireAlive()
@@ -219,11 +220,11 @@ export class Engine {
     }
   }
 
-  /** The VFS of the package sleeps in real time, and lacks the shared memory that a write-ahead log needs. */
+  /** Patches the VFS of node-sqlite3-wasm, which sleeps in real time and lacks shared memory for a write-ahead log. */
   private completeVfs(): void {
     const { wasm, results } = this
     wasm.lend(':memory:', name => wasm.call('open_v2', name, results, OPEN_READWRITE, 0))
-    // The first field of a connection.
+    // The pointer to the VFS is the first field of a connection.
     const vfs = wasm.int(wasm.int(results))
     wasm.call('close_v2', wasm.int(results))
     const openPlainly = wasm.functionAt(wasm.int(vfs + VFS.open))
@@ -241,7 +242,7 @@ export class Engine {
     wasm.setInt(vfs + VFS.sleep, wasm.pointerTo(sleep, 'int'))
   }
 
-  /** @returns a copy of the methods of a file, in version 2 */
+  /** @returns a copy of a file's `sqlite3_io_methods`, extended to version 2 with the methods for shared memory */
   private withSharedMemory(plain: number): number {
     const { wasm } = this
     const map = (handle: number, region: number, size: number, extends_: number, result: number): number => {

@@ -1,10 +1,10 @@
-/** Functions and aggregates in JavaScript that the SQL of one connection can call. */
+/** Registers user-defined JavaScript functions and aggregates with one SQLite connection. */
 import type { Connection } from './connection.ts'
 import { readValue, type Value, writeValue } from './values.ts'
 
 export interface Signature {
   readonly name: string
-  /** -1: any number. */
+  /** The number of arguments, or -1 for any number. */
   readonly arguments: number
   readonly isDeterministic: boolean
   readonly isDirectOnly: boolean
@@ -19,12 +19,12 @@ export interface Aggregate {
 const UTF8 = 1
 const DETERMINISTIC = 0x800
 const DIRECT_ONLY = 0x8_0000
-/** The build lacks `sqlite3_aggregate_context`. This field of a call's context is the same for all rows of a group. */
+/** This build lacks `sqlite3_aggregate_context`, so a group is identified by the context's field at this offset. */
 const GROUP = 8
 
 export class UserFunctions {
   private readonly connection: Connection
-  /** Of the groups that are being added up. */
+  /** The running total of each group that is being aggregated. */
   private readonly totals = new Map<number, unknown>()
   private error: { readonly thrown: unknown } | undefined = undefined
 

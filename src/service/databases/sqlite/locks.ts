@@ -1,4 +1,4 @@
-/** What the connections of one process share of a database file: its locks, and the index of its write-ahead log. */
+/** Implements SQLite's file locks and the shared index of its write-ahead log, for the connections of one process. */
 import { BUSY, OK } from './result-codes.ts'
 
 const SHARED = 1
@@ -10,11 +10,11 @@ const EXCLUSIVE = 4
 const UNLOCKS = 1
 const IS_EXCLUSIVE = 8
 
-/** Holders are the addresses of open files. */
+/** The locks of one database file. A holder is identified by the address of its `sqlite3_file`. */
 export class FileLocks {
-  /** Addresses of the parts of the index. */
+  /** The addresses of the memory regions of the index. */
   readonly regions: number[] = []
-  /** Those that use the index. */
+  /** The holders that have mapped the index. */
   readonly readers = new Set<number>()
   private readonly levels = new Map<number, number>()
   /** For each holder the slots of the index that it has locked, as bits. */

@@ -1,4 +1,4 @@
-/** The result codes of SQLite, their names, and the error that carries one. */
+/** Defines SQLite's result codes, their names, and the error class that carries a code. */
 
 export const OK = 0
 export const ERROR = 1
@@ -10,7 +10,7 @@ export const MISUSE = 21
 export const ROW = 100
 export const DONE = 101
 
-/** By number: the name, the general sentence, and the names of the extended codes from 1 on. */
+/** Indexed by primary code, each entry has the name, the default message, and the names of the extended codes. */
 const CODES: readonly (readonly [string, string, string?])[] = [
   ['OK', 'not an error'],
   ['ERROR', 'SQL logic error', 'MISSING_COLLSEQ RETRY SNAPSHOT'],
@@ -56,14 +56,14 @@ export const primaryOf = (code: number): number => code & 0xff
 
 export const sentenceOf = (code: number): string => CODES[primaryOf(code)]?.[1] ?? 'unknown error'
 
-/** Such as `SQLITE_CONSTRAINT_UNIQUE`. */
+/** Returns a name such as `SQLITE_CONSTRAINT_UNIQUE`. */
 export function nameOf(code: number): string {
   const [name = 'UNKNOWN', , extended = ''] = CODES[primaryOf(code)] ?? []
   const detail = extended.split(' ')[(code >> 8) - 1]
   return detail ? `SQLITE_${name}_${detail}` : `SQLITE_${name}`
 }
 
-/** SQLite has refused something. Each module turns this into the error that its users know. */
+/** An error of SQLite. Each emulated SQLite module converts it to the error class that its users expect. */
 export class SqliteFailure extends Error {
   override readonly name = 'SqliteFailure'
   /** The extended result code. */

@@ -1,9 +1,9 @@
-/** Reads from the text of a statement what the build of SQLite has no function for: its parameters. */
+/** Finds the parameters of an SQLite statement in its text, because the WebAssembly build has no function for that. */
 
 const SKIPPED = String.raw`--[^\n]*|/\*[\s\S]*?(?:\*/|$)`
 const QUOTED = String.raw`'[^']*'|"[^"]*"|\x60[^\x60]*\x60|\[[^\]]*\]`
 const NAME = String.raw`[\w$\u0080-\uffff]+`
-/** Group: a parameter. */
+/** Matches one token. The capture group is set if the token is a parameter. */
 const TOKENS = new RegExp(String.raw`${SKIPPED}|${QUOTED}|(\?\d*|[:@$]${NAME})|${NAME}`, 'g')
 const COMMENTS = new RegExp(SKIPPED, 'g')
 

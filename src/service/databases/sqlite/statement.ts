@@ -1,4 +1,4 @@
-/** A prepared statement of SQLite, as its C interface has it. */
+/** Wraps a prepared statement of SQLite's C API, and reports each execution to its connection's observer. */
 import { classifyStatement, type SqlStatement } from '../../../base/sql/classify.ts'
 import type { Connection, StatementEnd } from './connection.ts'
 import { DONE, OK, ROW, SqliteFailure } from './result-codes.ts'
@@ -17,7 +17,7 @@ export interface Column {
 
 const WRITING_OPCODES: ReadonlySet<Value> = new Set(['Checkpoint', 'Vacuum', 'JournalMode'])
 const SHOWN_ROWS = 3
-/** SQLite's `Mem`, which holds a name: its size, and the offset of its text. */
+/** The size of SQLite's `Mem` struct, which holds a column name, and the offset of its text pointer. */
 const CELL = { size: 40, text: 8 }
 const LARGEST_STATEMENT = 256
 
@@ -26,14 +26,14 @@ export class Statement {
   readonly sql: string
   readonly classified: SqlStatement
   readonly verb: string
-  /** Names with their prefix, such as `@id`; null for `?`. */
+  /** The parameter names with their prefix, such as `@id`, or null for `?`. */
   readonly parameters: readonly (string | null)[]
   /** Rows that its last run has inserted, updated or deleted. */
   changes = 0
   private readonly wasm: Wasm
   private readonly handle: number
   private values: Value[] = []
-  /** Between the first step and the end. */
+  /** This is set from the first step of an execution until its end. */
   private running: { readonly rows: Value[][]; readonly ended: ((end: StatementEnd) => void) | undefined } | undefined
 
   constructor(connection: Connection, handle: number, sql: string) {
@@ -57,8 +57,9 @@ export class Statement {
   }
 
   /**
-   * The build exports no functions for most of this. A statement has one array with the names of all its columns, then
-   * their types, databases, tables and origins: it is the field that leads to the first name.
+   * Reads the column metadata from memory, because this build exports no functions for most of it. A statement has one
+   * array with all column names, followed by their types, databases, tables and origins. The array is found by
+   * searching the statement's fields for a pointer that leads to the first name.
    */
   get columns(): Column[] {
     const { wasm, handle, names } = this
@@ -74,7 +75,7 @@ export class Statement {
     })
   }
 
-  /** As `sqlite3_stmt_readonly`, from the program of the statement. */
+  /** Emulates `sqlite3_stmt_readonly` by inspecting the statement's bytecode. */
   get isReadOnly(): boolean {
     if (this.classified.writes.length > 0) return false
     if (this.verb === 'SELECT' || this.verb === 'EXPLAIN') return true
@@ -87,7 +88,7 @@ export class Statement {
     return withParameters(this.sql, position => write(this.values[position] ?? null)).text
   }
 
-  /** @param position from 0 on */
+  /** `position` counts from 0. */
   bind(position: number, value: Value): void {
     this.connection.check(writeValue(this.wasm, 'bind', value, this.handle, position + 1))
     this.values[position] = value
@@ -121,13 +122,13 @@ export class Statement {
     return rows
   }
 
-  /** Runs it up to the first row, and ends it. */
+  /** Runs the statement up to its first row, and then resets it. */
   run(): void {
     this.step()
     this.reset()
   }
 
-  /** As `run`, but it returns the row, even if its commit fails. */
+  /** Works like `run`, but returns the first row, even if the implicit commit fails. */
   first(): Value[] | undefined {
     const row = this.step()
     this.resetUnchecked()
@@ -139,7 +140,7 @@ export class Statement {
     if (this.running !== undefined) this.end(this.wasm.call('reset', this.handle))
   }
 
-  /** As `reset`, where the native modules ignore its result: a commit that fails goes unnoticed. */
+  /** Resets and ignores errors, for the places where the native modules do so. A failed commit goes unnoticed. */
   resetUnchecked(): void {
     try {
       this.reset()

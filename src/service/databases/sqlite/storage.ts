@@ -1,25 +1,27 @@
-/** Where SQLite keeps its files: on the disk of a simulated machine, or in memory. */
+/** Defines the file storage that SQLite runs on, such as a simulated disk, and implements it in memory. */
 
 export interface StoredFile {
   readonly size: number
-  /** Shorter at the end of the file. */
+  /** Returns fewer bytes at the end of the file. */
   read(position: number, length: number): Uint8Array
-  /** Begins in the file, or at its end. */
+  /** `position` must not lie beyond the end of the file. */
   write(position: number, bytes: Uint8Array): void
   truncate(size: number): void
 }
 
 export interface Storage {
-  /** The whole path. */
+  /** Resolves a file name to its full path. */
   pathOf(name: string): string
-  /** Undefined: there is no such file, and it was not to be created or cannot be. */
+  /**
+   * Opens a file, and creates it if `isCreated` is set. Returns undefined if the file is missing or cannot be created.
+   */
   open(path: string, isCreated: boolean): StoredFile | undefined
   remove(path: string): void
   /** Makes the content and the name of a file durable. */
   sync(path: string): void
 }
 
-/** A database is its file, and these beside it. */
+/** The suffixes of the journal files that belong to a database file. */
 export const JOURNALS = ['-journal', '-wal']
 
 export class MemoryFile implements StoredFile {

@@ -1,11 +1,11 @@
-/** Values on their way into and out of SQLite. */
+/** Converts values between JavaScript and SQLite's C API. */
 import type { Wasm } from './wasm.ts'
 
 /** A bigint is an INTEGER, a number is a REAL. */
 export type Value = bigint | number | string | Uint8Array | null
 
 const [INTEGER, FLOAT, TEXT, BLOB] = [1, 2, 3, 4]
-/** SQLite makes its own copy. */
+/** SQLITE_TRANSIENT tells SQLite to copy the bytes. */
 const TRANSIENT = -1
 
 /** Reads a column of a statement, or an argument of a function. */
@@ -28,7 +28,7 @@ export function writeValue(wasm: Wasm, to: 'bind' | 'result', value: Value, ...p
   return wasm.lend(value, (address, length) => wasm.call(name, ...place, address, length, TRANSIENT))
 }
 
-/** The value, if SQLite has a type for it. */
+/** Returns the value if SQLite has a type for it, and otherwise undefined. */
 export function asValue(given: unknown): Value | undefined {
   if (given === null || typeof given === 'number' || typeof given === 'string' || typeof given === 'bigint')
     return given
@@ -37,13 +37,13 @@ export function asValue(given: unknown): Value | undefined {
 
 export const isTooBig = (value: unknown): boolean => typeof value === 'bigint' && BigInt.asIntN(64, value) !== value
 
-/** With numbers for integers, and buffers for blobs. */
+/** Converts integers to numbers, and blobs to buffers. */
 export function plainValue(value: Value): number | string | Buffer | null {
   if (typeof value === 'bigint') return Number(value)
   return value instanceof Uint8Array ? Buffer.from(value.buffer, value.byteOffset, value.length) : value
 }
 
-/** As it would be written in SQL. */
+/** Formats a value as an SQL literal. */
 export function literalOf(value: Value): string {
   if (value === null) return 'NULL'
   if (typeof value === 'string') return `'${value.replaceAll("'", "''")}'`

@@ -1,6 +1,7 @@
 /**
- * One instance of SQLite's WebAssembly from the package `node-sqlite3-wasm`. The package's own JavaScript is not run:
- * it has one instance for the whole thread, on the real disk and clock.
+ * Instantiates the WebAssembly build of SQLite from the package `node-sqlite3-wasm`, and gives access to its functions
+ * and memory. The package's JavaScript is not run, because it shares one instance across the thread and uses the real
+ * disk and clock.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -18,7 +19,7 @@ interface Memory {
   readonly buffer: ArrayBuffer
   grow(pages: number): number
 }
-/** The types of Node do not declare it. */
+/** Node's type definitions do not declare WebAssembly. */
 const { Module, Instance } = Reflect.get(globalThis, 'WebAssembly') as {
   readonly Module: new (bytes: Uint8Array) => object
   readonly Instance: new (module: object, imports: object) => { readonly exports: Readonly<Record<string, unknown>> }
@@ -29,7 +30,7 @@ const MAX_BYTES = 2 ** 31
 
 interface Compiled {
   readonly module: object
-  /** The build shortens all names; these are pairs of the long and the short one. */
+  /** The build minifies all names. These lists pair each original name with its minified name. */
   readonly imports: readonly (readonly [string, string])[]
   readonly exports: readonly (readonly [string, string])[]
 }
@@ -51,7 +52,7 @@ function compile(): Compiled {
 
 const adapters = new Map<string, object>()
 
-/** Tables take only functions of WebAssembly. This module exports the function that it imports. */
+/** Builds a module that re-exports one imported function, because tables accept only WebAssembly functions. */
 function adapterFor(parameters: number, results: number): object {
   const key = `${parameters} ${results}`
   if (!adapters.has(key)) {
@@ -72,7 +73,7 @@ export class Wasm {
   private readonly table: Table
   private view: Buffer
 
-  /** @param imports by their names in C */
+  /** `imports` is keyed by the functions' names in C. */
   constructor(imports: Imports) {
     compiled ??= compile()
     const all: Imports = { ...imports, emscripten_resize_heap: (size: number) => this.grow(size >>> 0) }
@@ -91,7 +92,7 @@ export class Wasm {
     return this.view
   }
 
-  /** @param name without `sqlite3_` */
+  /** Calls a C function, whose `name` is given without the prefix `sqlite3_`. */
   call(name: string, ...given: (number | bigint)[]): number {
     return this.functions[name]!(...given)
   }
@@ -109,12 +110,12 @@ export class Wasm {
     this.view.writeInt32LE(value, address)
   }
 
-  /** The text that ends with a zero; null for no pointer. */
+  /** Reads a zero-terminated string, or returns null for a null pointer. */
   text(address: number): string | null {
     return address === 0 ? null : this.view.toString('utf8', address, this.view.indexOf(0, address))
   }
 
-  /** Memory that is filled with zeros; the caller frees it. */
+  /** Allocates zeroed memory, which the caller must free. */
   allocate(size: number): number {
     const address = this.call('malloc', size)
     if (address === 0) throw new RangeError('SQLite is out of memory')
@@ -122,7 +123,7 @@ export class Wasm {
     return address
   }
 
-  /** Puts a copy into the memory, with a zero after it, while `use` runs. */
+  /** Copies the value, zero-terminated, into SQLite's memory for the duration of `use`. */
   lend<T>(value: string | Uint8Array, use: (address: number, length: number) => T): T {
     const bytes = typeof value === 'string' ? Buffer.from(value) : value
     const address = this.allocate(bytes.length + 1)
@@ -138,7 +139,7 @@ export class Wasm {
     return this.table.get(pointer)
   }
 
-  /** A pointer by which C calls `code`, with as many integers as it has parameters. */
+  /** Returns a C function pointer to `code`, whose parameters are all integers. */
   pointerTo(code: (...given: number[]) => number | void, returns: 'int' | 'void'): number {
     const pointer = this.table.grow(1)
     const adapter = adapterFor(code.length, returns === 'int' ? 1 : 0)

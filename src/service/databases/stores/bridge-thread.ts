@@ -1,7 +1,7 @@
 /**
- * The bridge: a thread that owns the real processes and sockets, so that the thread of the trials can wait for them
- * without its event loop. Each folder and server is kept by a shell that reads from a pipe of this thread. The system
- * closes that pipe however the harness ends, and the shell then cleans up.
+ * This worker thread, the bridge, owns the processes and sockets of real database servers, so that the thread of the
+ * trials can wait for them synchronously. Each temporary folder and each server is watched by a shell that reads a pipe
+ * from this thread. However the harness ends, the operating system closes that pipe, and the shell cleans up.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { connect } from 'node:net'
@@ -10,7 +10,7 @@ import { workerData } from 'node:worker_threads'
 import { spawnKeeper } from '../../../backend/processes/keeper.ts'
 import type { BridgeData, Order, Report } from './bridge-messages.ts'
 
-/** It has a process group of its own, which also holds whatever the server starts. */
+/** Builds the script that runs a server, and kills its whole process group once the pipe closes or the server ends. */
 const keepServer = (stopSignal: string | undefined): string => `exec 4<&0; ulimit -c 0; trap : INT QUIT
 (trap '' HUP INT TERM QUIT; read _ <&4; ${stopSignal ? `kill -s ${stopSignal} 0; sleep 20;` : ''} kill -s KILL 0) &
 "$@" </dev/null 4<&- 2>&1
@@ -18,7 +18,7 @@ status=$?; trap '' PIPE; echo "exit status $status"; kill -s KILL 0`
 const KEPT_OUTPUT = 4_000
 
 const { port, signal } = workerData as BridgeData
-/** What ends each thing when it is destroyed. */
+/** The pipe or socket for each id. Destroying it ends the folder, process or connection. */
 const streams = new Map<number, Duplex>()
 const paths = new Map<number, string>()
 
@@ -50,10 +50,10 @@ function carryOut(order: Order): void {
   switch (order.kind) {
     case 'folder':
       paths.set(id, order.path)
-      // Servers inherit its pipe, so the folder is removed only when the last of them is gone.
+      // Servers inherit the pipe of the folder's shell, so the folder is removed only after the last server has ended.
       return keep(id, spawnKeeper(order.path))
     case 'spawn': {
-      // Variables such as MYSQL_HOST or MYSQL_HOME belong to the user's own servers.
+      // Pass on few variables: MYSQL_HOST, MYSQL_HOME and the like would point to the user's own servers.
       const { PATH, LD_LIBRARY_PATH } = process.env
       const cwd = paths.get(order.folder)!
       const shell = spawn('/bin/sh', ['-c', keepServer(order.stopSignal), 'trial-server', ...order.command], {
@@ -68,7 +68,7 @@ function carryOut(order: Order): void {
     case 'connect': {
       let text = 'the server has closed the connection'
       const socket = connect(order.path, () => report({ kind: 'opened', id }))
-      // A copy: a view would be sent with all of its buffer.
+      // Copy the bytes, because posting a view would send its whole underlying buffer.
       socket.on('data', (bytes: Buffer) => report({ kind: 'data', id, bytes: new Uint8Array(bytes) }))
       socket.on('error', error => (text = error.message)).on('close', () => ended(id, text))
       return void streams.set(id, socket)

@@ -1,4 +1,7 @@
-/** Gives orders to the bridge (bridge-thread.ts), and blocks this thread until it reports. */
+/**
+ * Gives the thread of the trials synchronous access to real processes and sockets. It sends orders to a worker thread
+ * (bridge-thread.ts), and blocks until that thread reports.
+ */
 import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
@@ -7,13 +10,13 @@ import { SERVER_WAITS } from '../../../base/server-waits.ts'
 import type { BridgeData, Order, Report } from './bridge-messages.ts'
 
 const THREAD = join(PACKAGE, 'dist/src/service/databases/stores/bridge-thread.js')
-/** A suspended harness must not take the time of its suspension for that of a server that hangs. */
+/** Waits are cut into slices, so that a suspension of the harness does not count as a server that hangs. */
 const SLICE_MS = 500
 
 /** A folder, process or socket of the bridge. */
 export class Handle {
   isOpened = false
-  /** Undefined: it has not ended. */
+  /** The error or last output once it has ended, and undefined until then. */
   end: string | undefined = undefined
   onData: ((bytes: Uint8Array) => void) | undefined = undefined
   readonly id: number
@@ -62,7 +65,7 @@ export class Bridge {
       if (left <= 0) return false
       const [began, slice] = [performance.now(), Math.min(left, SLICE_MS)]
       const hasTimedOut = Atomics.wait(this.signal, 0, count, slice) === 'timed-out'
-      // Not for prompt responses: a check that queries in an endless loop must still be stopped.
+      // Only slow responses count as waiting for a server, so a check that queries in an endless loop is still stopped.
       if (hasTimedOut) SERVER_WAITS.publish(undefined)
       left -= hasTimedOut ? slice : Math.min(performance.now() - began, slice)
     }

@@ -1,6 +1,7 @@
 /**
- * What the protocol of one store implements. Its real server runs in lockstep: virtual time stands still while it works
- * on a request. Each byte that a client gets must depend on the plan only.
+ * Defines the interfaces that the engine of a store (MongoDB, MySQL or Redis) implements. An engine puts a real server
+ * behind a simulated machine, and virtual time is paused while that server works on a request. For replays to work,
+ * every byte that a client gets must depend on the trial's plan alone.
  */
 import type { Millis } from '../../../base/time.ts'
 import type { StoreDefinition } from '../../definition/definition.ts'
@@ -14,38 +15,38 @@ export interface StoreEngine<Definition extends StoreDefinition = StoreDefinitio
   readonly program: ServerProgram
   /** Starts the server. Called once in a thread for each program, and again after the server has failed. */
   start(program: FoundProgram): StoreServer<Definition, Snapshot>
-  /** Reads one connection as the service sees it, for stories and `trial init`. */
+  /** Creates a decoder for one connection of a service, whose statements appear in reports and guide `trial init`. */
   follow(begin: BeginStatement): Transcript
 }
 
 /** One server serves all definitions of a thread, one trial after the other. */
 export interface StoreServer<Definition extends StoreDefinition = StoreDefinition, Snapshot = unknown> {
   /**
-   * Ends all sessions, and leaves only the data of the snapshot; undefined: none. Called before each trial.
-   * @param startMs the time that migrations and seeds see; by default the start of a simulated trial
+   * Ends all sessions before a trial, and leaves only the data of the snapshot, if any. `startMs` is the time that
+   * migrations and seeds see, by default the start of a simulated trial.
    */
   reset(definition: Definition, snapshot: Snapshot | undefined, startMs?: Millis): void
   /** Runs a migration that is text. @throws StatementRefused */
   execute(text: string): void
-  /** What the migrations have left. */
+  /** Captures the data after the migrations. */
   snapshot(): Snapshot
   /** Inserts all rows or none. @throws StatementRefused */
   seed(steps: readonly SeedStep[]): void
   /** Called for each incarnation of the store's process. The sessions of the previous one must end, as in a crash. */
   serve(machine: StoreMachine): void
-  /** What is committed, in an order that repeats. It may be called while clients have open transactions. */
+  /** Returns the committed side effects in a deterministic order, even while clients have open transactions. */
   effects(): readonly Trace[]
-  /** As `databaseRows` describes them. */
+  /** Returns the rows for the state comparison. See `databaseRows`. */
   rows(): readonly Trace[]
-  /** The sinks of the data that `rows` leaves out. */
+  /** Names the kinds of keys that `rows` leaves out. */
   undeclaredKeys?(): readonly string[]
   /** Skips about `count` values of each counter from which the store generates keys. */
   skipGeneratedKeys?(count: number): void
-  /** For `trial init`: data that are side effects only if the definition says so. */
+  /** Returns data that count as side effects only if the definition says so, for `trial init` to suggest. */
   otherData?(): readonly Trace[]
-  /** The store holds work on records that the services will do later, such as jobs of a queue. */
+  /** Whether the store holds work on records that the services will do later, such as jobs of a queue. */
   hasUnfinishedWork?(): boolean
-  /** For `check`: gets the arguments of `trial.redis`, `trial.mongodb` or `trial.mysql`. */
+  /** Runs a query of the user's `check`, with the arguments of `trial.redis`, `trial.mongodb` or `trial.mysql`. */
   query(...args: readonly unknown[]): unknown
   /** Ends the server and removes its folder. */
   stop(): void
@@ -54,7 +55,7 @@ export interface StoreServer<Definition extends StoreDefinition = StoreDefinitio
 /** The server has refused a migration or a seed. */
 export class StatementRefused extends Error {
   readonly step: SeedStep | undefined
-  /** It may pass later, when the service has created its tables. */
+  /** Whether the statement may succeed later, once the service has created its tables. */
   readonly mayPass: boolean
 
   constructor(message: string, step?: SeedStep, mayPass = false) {
@@ -64,7 +65,7 @@ export class StatementRefused extends Error {
   }
 }
 
-/** Gets whole messages. */
+/** Decodes the traffic of one connection. `request` and `response` each get one whole message. */
 export interface Transcript {
   readonly sizeOfRequest: SizeOf
   readonly sizeOfResponse: SizeOf
@@ -73,10 +74,10 @@ export interface Transcript {
 }
 
 /**
- * The service sends a statement, given with its values. Leave out handshakes, heartbeats and passwords.
- * @param place only if it is no SQL: what it writes, such as `collection shop.orders`; null: it writes nothing
- * @param isClaim it takes a lock or marks a record as seen, which is no result
- * @param session a negative number for it, if a transaction may use several connections
+ * Reports that the service sends a statement, given with its values, and returns the callback for its outcome. Leave
+ * out handshakes, heartbeats and passwords. Stores without SQL pass `place`: the sink that is written, such as
+ * `collection shop.orders`, or null for a read. `isClaim` says that the statement only takes a lock or marks a record
+ * as seen. `session` is a negative id for a session whose transaction may span connections.
  */
 export type BeginStatement = (
   text: string,
@@ -86,12 +87,12 @@ export type BeginStatement = (
 ) => (outcome: Outcome) => void
 
 export interface Outcome {
-  /** For stories: `INSERT 0 1`, `OK`, or the first rows. */
+  /** The result as reports show it: `INSERT 0 1`, `OK`, or the first rows. */
   readonly result: string
-  /** How many rows it has returned or changed. */
+  /** How many rows the statement has returned or changed. */
   readonly rows: number
   readonly error?: { readonly code: string; readonly message: string } | undefined
-  /** Only if it is no SQL: the write has changed nothing. */
+  /** Whether a write has changed nothing. Only stores without SQL set this. */
   readonly isUnchanged?: boolean
   /** A transaction is still open. The statement that commits it has a result that begins with `COMMIT`. */
   readonly isOpen?: boolean

@@ -1,4 +1,4 @@
-/** Finds the program of a store's server, which the user has installed, and asks it for its version. */
+/** Finds the database server program that the user has installed, and asks it for its version. */
 import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { TrialError } from '../../../base/trial-error.ts'
@@ -6,11 +6,11 @@ import { isProgram, onPath } from '../../../backend/processes/on-path.ts'
 import { type StoreName, STORES } from '../../definition/stores.ts'
 
 export interface ServerProgram {
-  /** In the order of preference. */
+  /** The program's possible names, in order of preference. */
   readonly names: readonly string[]
   /** Commands that install it. */
   readonly install: string
-  /** `Redis 7.0.15` from the output of `--version`; undefined: it is another program. */
+  /** Extracts a text such as `Redis 7.0.15` from the output of `--version`, or undefined for another program. */
   versionIn(output: string): string | undefined
 }
 
@@ -22,8 +22,8 @@ export interface FoundProgram {
 const VERSION_WITHIN_MS = 60_000
 
 /**
- * @param given `server` of the definition: a name on the PATH, or a path that begins at `folder`
- * @throws TrialError('config')
+ * `given` is the definition's `server`: a name on the PATH, or a path relative to `folder`. @throws
+ * TrialError('config')
  */
 export function findProgram(
   store: StoreName | 'postgres',

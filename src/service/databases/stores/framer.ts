@@ -1,6 +1,6 @@
-/** Cuts a stream of bytes into whole messages. */
+/** Splits the byte stream of a database connection into whole protocol messages. */
 
-/** The length of the first message; 0 while it is incomplete. Never called without bytes. */
+/** Returns the length of the first message, or 0 while it is incomplete. `bytes` is never empty. */
 export type SizeOf = (bytes: Buffer) => number
 
 export class Framer {
@@ -11,7 +11,7 @@ export class Framer {
     this.sizeOf = sizeOf
   }
 
-  /** Keeps a copy. */
+  /** Copies the bytes, so the caller may reuse its buffer. */
   push(bytes: Uint8Array): void {
     this.bytes = Buffer.concat([this.bytes, bytes])
   }

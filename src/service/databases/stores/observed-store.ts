@@ -1,4 +1,7 @@
-/** Observes the statements that a service sends over one connection to a store, with their results. */
+/**
+ * Records the statements and results of a service's connection to MongoDB, MySQL or Redis as events, for the report of
+ * a failure.
+ */
 import { accessOf } from '../../../base/sql/classify.ts'
 import type { Env } from '../../../sim-api/env.ts'
 import type { EndedStatement } from '../../probe.ts'
@@ -11,14 +14,14 @@ const MAX_TEXT = 400
 
 export interface StatementObserver {
   readonly env: Env
-  /** The user's line that runs now. */
+  /** Returns the source line of the service that is running now. */
   line(): string | null
-  /** Numbers the statements and connections of the process. */
+  /** Returns a new id for a statement or connection of the process. */
   number(): number
   readonly onEnd: ((statement: EndedStatement) => void) | undefined
 }
 
-/** @param guarded keeps errors of the transcript from the service */
+/** `guarded` catches errors of the decoder, so that they never reach the service. */
 export function observeStore(
   follow: (begin: BeginStatement) => Transcript,
   { env, line, number, onEnd }: StatementObserver,

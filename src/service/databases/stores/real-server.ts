@@ -1,6 +1,7 @@
 /**
- * A real server in a private temporary folder, and synchronous connections to its Unix socket. No process and no folder
- * outlives the thread. A server that dies or hangs is an error of the harness.
+ * Runs a real database server in a private temporary folder, and offers synchronous connections to its Unix socket.
+ * Neither the process nor the folder outlives the thread. A server that dies or hangs is reported as an error of the
+ * harness, not of the service.
  */
 import { randomBytes } from 'node:crypto'
 import { chmodSync, chownSync, statSync } from 'node:fs'
@@ -18,8 +19,9 @@ const RETRY_MS = 5
 const LAST_WORDS_MS = 200
 const SHOWN_LINES = 6
 /**
- * Not the system's user of that database, who owns the data of the user's own server. Other programs run as `nobody`
- * too, so only the group gives access to the folder. Its id is from a range that systems leave unassigned.
+ * The user for servers that refuse to run as root. It is not the database's system account, which owns the user's real
+ * data. Other programs run as `nobody` too, so only the group gives access to the folder, and its id is from a range
+ * that systems leave unassigned.
  */
 const NOBODY = { uid: 65_534, gid: 65_529 }
 
@@ -27,14 +29,14 @@ const NOBODY = { uid: 65_534, gid: 65_529 }
 export const isPublic = (path: string): boolean =>
   (statSync(path).mode & 1) === 1 && (path === dirname(path) || isPublic(dirname(path)))
 
-/** The temporary folder in which each server gets its own. */
+/** Returns the directory in which each server's folder is created. */
 export function serversFolder(): string {
   const temporary = resolve(tmpdir())
   return Buffer.byteLength(temporary) > MAX_TEMPORARY_PATH ? '/tmp' : temporary
 }
 
 export class RealServer {
-  /** Only this user and the server can enter it. It is the working directory of the programs. */
+  /** The working directory of the server's programs. Only the current user and the server can enter it. */
   readonly folder: string
   private readonly title: string
   private readonly watchdogMs: number
@@ -44,9 +46,8 @@ export class RealServer {
   private process: Handle | undefined = undefined
 
   /**
-   * Creates the folder.
-   * @param title for messages, such as `Redis 7.0.15`
-   * @param refusesRoot under root, the programs run as `nobody`
+   * Creates the folder. `title` names the server in messages, such as `Redis 7.0.15`. With `refusesRoot`, the programs
+   * run as `nobody` if the harness runs as root.
    */
   constructor(title: string, watchdogMs = WATCHDOG_MS, refusesRoot = false) {
     this.title = title
@@ -70,8 +71,8 @@ export class RealServer {
   }
 
   /**
-   * Starts the server, which must stay in the foreground. What it prints goes into errors.
-   * @param stopSignal ends it in the place of SIGKILL
+   * Starts the server, which must stay in the foreground. Its output is kept for error messages. If `stopSignal` is
+   * given, it is tried before SIGKILL.
    */
   start(path: string, args: readonly string[], stopSignal?: string): void {
     this.kill()
@@ -89,7 +90,7 @@ export class RealServer {
     return process.end!
   }
 
-  /** Waits until the server listens. @param socket its name in the folder */
+  /** Connects as soon as the server listens. `socket` is a path relative to the folder. */
   connect(socket: string, sizeOf: SizeOf): Wire {
     const path = resolve(this.folder, socket)
     for (let waited = 0; waited < this.watchdogMs; waited += RETRY_MS) {
@@ -102,12 +103,12 @@ export class RealServer {
     return this.fail(`does not listen after ${this.watchdogMs / 1_000} s`)
   }
 
-  /** Waits for what arrives on its connections, under the watchdog. */
+  /** Waits until data from the server make the condition true, and fails if the server hangs. */
   waitFor(condition: () => boolean): void {
     if (!this.waitAtMost(this.watchdogMs, condition)) this.fail(`has not responded for ${this.watchdogMs / 1_000} s`)
   }
 
-  /** Asks the server again and again, under the watchdog: `isDone` may use its connections. */
+  /** Calls `isDone`, which may query the server, until it returns true, and fails if that takes too long. */
   poll(isDone: () => boolean, everyMs = 1): void {
     for (let waited = 0; !isDone(); waited += everyMs) {
       if (waited >= this.watchdogMs) this.fail(`has not come to rest for ${this.watchdogMs / 1_000} s`)
@@ -115,7 +116,7 @@ export class RealServer {
     }
   }
 
-  /** @returns whether the condition, which must not send anything, has come to hold in this real time */
+  /** Waits up to `ms` of real time for the condition, which must not send anything. @returns whether it holds */
   waitAtMost(ms: number, condition: () => boolean): boolean {
     let holds = false
     this.bridge.until(() => (holds = condition()) || this.process?.end !== undefined, ms)
@@ -173,7 +174,7 @@ export class Wire {
     Bridge.ofThread.send({ kind: 'write', id: this.handle.id, bytes: new Uint8Array(bytes) })
   }
 
-  /** A whole message has arrived by the end of the latest wait, on any connection. For conditions of waits. */
+  /** Whether a whole message has arrived. Data are received only during a wait, on whichever connection. */
   get hasMessage(): boolean {
     return (this.message ??= this.framer.next()) !== undefined
   }
@@ -194,7 +195,7 @@ export class Wire {
     return message
   }
 
-  /** The server notices it a little later, so release locks before. */
+  /** The server notices the close only a little later, so release any locks first. */
   close(): void {
     Bridge.ofThread.send({ kind: 'close', id: this.handle.id })
   }

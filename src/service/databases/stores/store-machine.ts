@@ -1,4 +1,7 @@
-/** One incarnation of a store's process in the simulation: it accepts clients, and hands their requests to an engine. */
+/**
+ * Represents a store (MongoDB, MySQL or Redis) as a process in the simulation, from its start until it crashes. It
+ * accepts clients, hands their requests to the store's engine, delays the responses, and decides on injected errors.
+ */
 import type { Micros } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { Env, Timer } from '../../../sim-api/env.ts'
@@ -13,16 +16,16 @@ import { TRAFFIC } from '../../traffic/service-traffic.ts'
 import { Framer, type SizeOf } from './framer.ts'
 import { shortened } from '../../../base/shortened.ts'
 
-/** From when a request has run until its response leaves, so that a fault can fall between them. */
+/** The delay between running a request and sending its response, so that a fault can fall in between. */
 const RESPOND_US = { least: 50, range: 500 }
 const COMMIT_US = 20
-/** As operators set it: the locks of a client without power are free soon. */
+/** A typical TCP keepalive time. It frees the locks of a client whose machine has lost power. */
 const IDLE_US = 10_000_000
 const MAX_SUBJECT = 400
 
 /** What an engine does for one client. */
 export interface StoreSession {
-  /** The next whole request. It is a copy, and may be changed. */
+  /** Handles the next whole request. The buffer is a copy, and may be changed. */
   request(bytes: Buffer): void
   /** Either side has closed the connection. Not called when the store's process ends. */
   closed(): void
@@ -38,9 +41,9 @@ export interface MachineOptions {
 }
 
 export class StoreMachine {
-  /** For clocks, draws and observations. Use `timer` and `listen` of this class, whose errors are no verdicts. */
+  /** Use this for clocks, random draws and events only. `timer` and `listen` of this class also catch engine errors. */
   readonly env: Env
-  /** No process of this trial has served before. */
+  /** Whether this is the store's first start in the trial, as opposed to a restart. */
   readonly isFirst: boolean
   readonly options: MachineOptions
   private clients = 0
@@ -52,7 +55,7 @@ export class StoreMachine {
     this.isFirst = options.isFirst
   }
 
-  /** @param sizeOf of requests */
+  /** `sizeOf` finds the end of each request. */
   listen(sizeOf: SizeOf, accept: (client: StoreClient) => StoreSession): void {
     this.env.network.listen(STORES[this.options.store].port, connection => {
       connection.keepAlive?.(IDLE_US)
@@ -65,15 +68,15 @@ export class StoreMachine {
   }
 
   /**
-   * Ends the trial without a verdict. The service gets no error that it could swallow.
-   * @param what such as `$sample`
+   * Ends the trial without a verdict, because the service uses a feature that is not deterministic, such as `$sample`.
+   * The service gets no error that it could swallow.
    */
   refuse(what: string, hint: string): never {
     const { title } = STORES[this.options.store]
     throw new TrialError('config', `a service uses ${what} of ${title}, which a trial cannot repeat`, hint)
   }
 
-  /** Tell it what has been written, so that the order of updates can be checked. */
+  /** Engines report their writes here, so that the order of updates can be checked. */
   get rowWrites(): RowWrites {
     return ROW_WRITES.of(this.options.outside)
   }
@@ -86,7 +89,7 @@ export class StoreMachine {
 
 /** One connection of a service. */
 export class StoreClient {
-  /** From 1, in each incarnation of the store. */
+  /** Connections are numbered from 1 after each start of the store. */
   readonly id: number
   readonly peer: string
   isClosed = false
@@ -96,7 +99,7 @@ export class StoreClient {
   private session: StoreSession | undefined = undefined
   private isHeld = false
   private losesResponse = false
-  /** When the latest response leaves. */
+  /** The time at which the latest response will be sent. */
   private due: Micros = 0
 
   constructor(machine: StoreMachine, id: number, connection: Connection, sizeOf: SizeOf) {
@@ -127,7 +130,7 @@ export class StoreClient {
     if (!this.isClosed) this.afterResponses(() => this.connection.send(chunkFrame(bytes)))
   }
 
-  /** What was sent before still leaves. */
+  /** Closes the connection after the pending responses have been sent. */
   close(): void {
     if (this.isClosed) return
     this.isClosed = true
@@ -135,7 +138,7 @@ export class StoreClient {
     this.session?.closed()
   }
 
-  /** The current request waits: no further one is handed over until `release`. */
+  /** Holds back further requests until `release`, because the current request waits. */
   hold(): void {
     this.isHeld = true
   }
@@ -146,11 +149,11 @@ export class StoreClient {
   }
 
   /**
-   * Call it before a statement runs, and with `store-connect` for a new session.
-   * @param operations all that apply: a write outside a transaction is a statement, a write and a commit
-   * @param impossible an error that the real server never returns for this statement
-   * @returns the error with which the engine must respond instead. `closed`: the connection is gone, do nothing. For a
-   * fault that loses the response it is undefined, and the next `send` closes the connection.
+   * Decides whether a fault hits a statement that is about to run, or with `store-connect` a new session. `operations`
+   * lists all that apply: a write outside a transaction is a statement, a write and a commit. `impossible` excludes an
+   * error that the real server never returns here. @returns the error with which the engine must respond, or `closed`
+   * if the connection is gone. If the fault loses the response, the result is undefined, and the next `send` closes the
+   * connection.
    */
   injected(
     operations: readonly DependencyOperation[],
@@ -183,14 +186,14 @@ export class StoreClient {
     this.machine.env.observe({ kind: 'database-commit', phase: 'durable', client: this.peer })
   }
 
-  /** A statement has changed data, so the services are at work. @param results ids in what may be side effects */
+  /** Reports that data have changed, so the services are not idle. `results` has the record ids in the change. */
   changed(results: Iterable<number>): void {
     const traffic = TRAFFIC.in(this.machine.options.outside)
     traffic?.works()
     traffic?.lateWork?.left('database', results)
   }
 
-  /** For the trace. `describe` is only called if there is one. */
+  /** Adds a statement to the trace. `describe` is called only if the run is traced. */
   ran(describe: () => { readonly sql: string; readonly result: string }): void {
     const { env } = this.machine
     if (env.isTraced) env.observe({ kind: 'database-statement', client: this.peer, ...describe() })
