@@ -78,7 +78,7 @@ export const STEP_EXCEPTIONS = {
   late: {
     label: 'late',
     evidence: 'The result arrives when the same trial waits longer.',
-    limit: 'It arrives within the wait for late work, and is not repeated then.',
+    limit: 'It arrives within the wait for late work, and is not repeated then. A late dead letter is no result.',
     beyond: '`never-handled`; unknown, or a warning if repeats are allowed',
   },
   'without-id': {
@@ -221,7 +221,9 @@ export const CALL_EXCEPTIONS = {
   'failed-call': {
     label: 'failed',
     evidence: 'The call got an error or no response, or its `outcome` says that it failed.',
-    limit: 'Each operation succeeds once, the final reads succeed, and a simulated service accepts writes again.',
+    limit:
+      'Each operation succeeds once, and the final reads succeed. ' +
+      'After a 5xx, a 429 or no response, a simulated service accepts writes again.',
     beyond: 'unknown; `no-progress`',
   },
   'discarded-read': {

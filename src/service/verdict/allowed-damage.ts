@@ -2,7 +2,6 @@
 import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { count } from '../../base/words.ts'
-import type { ServiceBaseline } from '../baseline/baseline.ts'
 import { commitOrder } from '../baseline/commit-order.ts'
 import { missedSinks } from '../baseline/required-sinks.ts'
 import { baselineFor } from '../baseline/shared-steps.ts'
@@ -20,11 +19,15 @@ interface Damage extends AllowedDamage {
 }
 
 /** The dead letters of a trial that are none without faults. */
-export async function goodDeadLetters(references: TrialReferences, baseline: ServiceBaseline, sinks: Sinks) {
+export async function goodDeadLetters(
+  references: TrialReferences,
+  { baseline, exceptions: { lateDeadLetters = {} } }: ServiceComparison,
+  sinks: Sinks,
+) {
   const { trial, selection, runs } = references
-  const deadIn = (run: RunObservation) =>
-    checkIds(run, { baseline, exceptions: {} }, sinks).filter(({ outcome }) => outcome === 'dead-lettered')
-  const dead = deadIn(trial)
+  const deadIn = (run: RunObservation, exceptions = {}) =>
+    checkIds(run, { baseline, exceptions }, sinks).filter(({ outcome }) => outcome === 'dead-lettered')
+  const dead = deadIn(trial, { lateDeadLetters })
   if (dead.length === 0) return []
   const reference =
     baselineFor(dead, await runs.baseline()) ?? (await references.quick(commitOrder(selection.possible, trial.writes)))
@@ -41,6 +44,23 @@ function ofSteps(
   if (step === undefined) return []
   const subject = count(steps.length, step.request === undefined ? 'record' : 'request')
   return [{ limit, amount: steps.length, step, text: `${subject}, such as ${step.id}, ${happened(step)}` }]
+}
+
+/** A row that several steps write, such as a total, does not show which of them it lacks, so it counts as one step. */
+function lostSteps(steps: readonly AccountedStep[], { allowedLosses = [] }: ServiceComparison): readonly Damage[] {
+  const byIds = steps.filter(({ account }) => account === 'allowed-loss')
+  const counted = new Set(byIds.map(({ id }) => id))
+  let further = 0
+  for (const writers of allowedLosses.toSorted((a, b) => a.length - b.length)) {
+    if (writers.length === 0 ? counted.size + further > 0 : writers.some(id => counted.has(id))) continue
+    for (const id of writers) counted.add(id)
+    further++
+  }
+  if (further === 0) return ofSteps('lostRecords', byIds, () => 'lacked a result, which `allowed` accepts')
+  const amount = byIds.length + further
+  const step = byIds[0] ?? steps.find(({ id }) => counted.has(id))
+  const text = `the final state lacks a result of at least ${count(amount, 'step')}, which \`allowed\` accepts`
+  return [{ limit: 'lostRecords', amount, step, text }]
 }
 
 function mostCopies(checked: CheckedRun): readonly Damage[] {
@@ -80,7 +100,7 @@ function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, com
       steps.filter(({ id, deadLetters }) => deadLetters.length > 0 && comparison.goodDeadLetters?.includes(id)),
       ({ deadLetters }) => `ended in ${withoutCredentials(deadLetters[0]!)} only because of faults or conditions`,
     ),
-    ...ofSteps('lostRecords', having('allowed-loss'), () => 'lacked a result, which `allowed` accepts'),
+    ...lostSteps(steps, comparison),
     ...ofSteps(
       'skippedRecords',
       having('before-first-fetch').filter(one => one.resetTo === undefined && one.deliveries.length === 0),

@@ -81,6 +81,8 @@ function outcomeOf(
       ? { outcome: 'handled', missed: [] }
       : { outcome: 'dead-lettered', missed: lacking, deadLetters: [sinks.endpointOf(substitute)] }
   }
+  const givenUp = exceptions.lateDeadLetters?.[id]
+  if (givenUp !== undefined) return { outcome: 'dead-lettered', missed: lacking, deadLetters: [givenUp.sink] }
   const late = exceptions.late?.[id]
   if (late?.length === 0) return { outcome: 'late', missed: lacking }
   const isAllowed = (sink: string): boolean => sinks.of(settingsName(sink, baseline)).allowed.includes('never-handled')

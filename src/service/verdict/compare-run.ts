@@ -8,8 +8,8 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 import { Sinks } from '../definition/sinks.ts'
 import type { ObservedStep, RunObservation } from '../observation/observation.ts'
 import { checkIds } from './check-ids.ts'
-import { compareState } from './compare-state.ts'
-import type { ServiceComparison } from './comparison.ts'
+import { compareState, findAllowedLosses } from './compare-state.ts'
+import type { IdExceptions, ServiceComparison } from './comparison.ts'
 import { findExceptions } from './id-exceptions.ts'
 import { idFindings } from './id-findings.ts'
 import { NEW_GROUP } from './record-findings.ts'
@@ -51,9 +51,12 @@ async function compare(
   let baseline = { ...learnBaseline(definition, faultFree, learnEndpoints([faultFree[0], trial])), ...assumed }
   if (!trial.gotInput) return { baseline, exceptions: {} }
   let sinks = new Sinks(definition, baseline)
-  const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
-  const selection = selectSteps(steps, trial, sinks, allowed.includes('never-handled'))
-  const references = new TrialReferences(trial, runs, selection, faultFree[0])
+  const referencesFor = (exceptions: IdExceptions): TrialReferences => {
+    const steps = checkIds(trial, { baseline, exceptions }, sinks)
+    const selection = selectSteps(steps, trial, sinks, allowed.includes('never-handled'))
+    return new TrialReferences(trial, runs, selection, faultFree[0])
+  }
+  let references = referencesFor({})
   if (references.shared === undefined) {
     // The trial may have feeds and paths that the baseline lacks.
     const quick = await references.quick()
@@ -65,12 +68,15 @@ async function compare(
   const checksState = definition.severities.wrongState === 'failure'
   // If a wrong state is a warning, only runs in virtual time have failed for this.
   const hasUpdates = !checksState && trial.realTime === undefined && trial.increments.length > 0
+  const exceptions = stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks)
+  const { lateDeadLetters } = exceptions
+  if (lateDeadLetters !== undefined) references = referencesFor({ lateDeadLetters })
   // The shrinker needs no risks.
   const countsDeadLetters = stateCheck === 'full' || definition.limits?.deadLetters !== undefined
-  const good = countsDeadLetters ? await goodDeadLetters(references, baseline, sinks) : []
+  const good = countsDeadLetters ? await goodDeadLetters(references, { baseline, exceptions }, sinks) : []
   const byIds: ServiceComparison = {
     baseline,
-    exceptions: stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks),
+    exceptions,
     ...(good.length > 0 && { goodDeadLetters: good }),
     ...(hasUpdates && { repeatedUpdates: repeatedUpdates(trial, await references.quick()) }),
   }
@@ -84,7 +90,14 @@ async function compare(
   const shortfalls = isSettled || stateCheck !== 'full' ? [] : await findShortfalls(checked, references, sinks)
   const isPassing = stateCheck === 'full' && state.differences.length === 0
   const lateRepeat = isPassing ? await findLateRepeat(checked, references, byIds, sinks) : undefined
-  return { ...byIds, state, ...(lateRepeat && { lateRepeat }), ...(shortfalls.length > 0 && { shortfalls }) }
+  const allowedLosses = isPassing && state.hasAllowedLoss ? await findAllowedLosses(references, sinks, definition) : []
+  return {
+    ...byIds,
+    state,
+    ...(lateRepeat && { lateRepeat }),
+    ...(allowedLosses.length > 0 && { allowedLosses }),
+    ...(shortfalls.length > 0 && { shortfalls }),
+  }
 }
 
 /** For a run without reference runs, such as a released recording: its own steps before any fault are the baseline. */

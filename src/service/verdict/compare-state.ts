@@ -35,12 +35,25 @@ export async function compareState(
   return new StateComparison(references, sinks, definition, runs).run(confirms)
 }
 
+/** Compares again as if no loss were allowed, so that an order or a batch is not taken for one. */
+export async function findAllowedLosses(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
+  const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }
+  const { differences } = await new StateComparison(references, sinks, definition, runs, false).run(true)
+  return differences
+    .filter(({ difference, drift }) => difference === 'missing' || (difference === 'changed' && drift !== 'surplus'))
+    .map(({ writers }) => writers.map(({ id }) => id))
+}
+
+const withoutLoss = <T extends string>(allowed: readonly T[]) => allowed.filter(one => one !== 'never-handled')
+
 class StateComparison {
   private readonly references: TrialReferences
   private readonly sinks: Sinks
   private readonly allowed: readonly string[]
   /** Releases did not compare times from the clock, so these must not fail a definition that was written for one. */
   private readonly warnsOfTimes: boolean
+  private readonly acceptsLoss: boolean
+  private hasAllowedLoss = false
   private readonly comparer: SinkComparer
   private readonly baseline: RunObservation
   /** The steps whose own rows may be anything. */
@@ -59,11 +72,13 @@ class StateComparison {
     sinks: Sinks,
     { allowed, severities }: ResolvedService,
     runs: { readonly baseline: RunObservation; readonly first: RunObservation },
+    acceptsLoss = true,
   ) {
     const { trial, selection } = references
     this.references = references
     this.sinks = sinks
     this.allowed = allowed
+    this.acceptsLoss = acceptsLoss
     this.warnsOfTimes = severities.wrongTime !== severities.wrongState
     this.comparer = new SinkComparer(sinks, trial, runs.baseline)
     this.baseline = runs.baseline
@@ -211,7 +226,11 @@ class StateComparison {
       if (isOwnRow && [...rowsOf(one), ...(one.rivals ?? [])].some(({ ids }) => ids.some(id => this.excused.has(id))))
         return false
       if (one.kind === 'repeated' && ofIdle.has(signatureOf(one.actual!))) return false
-      return !isAllowed(one, behaviour, this.sinks.of(sink), this.allowed)
+      const own = this.sinks.of(sink)
+      if (isAllowed(one, behaviour, { allowed: withoutLoss(own.allowed) }, withoutLoss(this.allowed))) return false
+      if (!this.acceptsLoss || !isAllowed(one, behaviour, own, this.allowed)) return true
+      this.hasAllowedLoss = true
+      return false
     })
   }
 
@@ -268,6 +287,7 @@ class StateComparison {
       differences,
       ...(begun.length > 0 && { begun }),
       ...(times.length > 0 && { times }),
+      ...(this.hasAllowedLoss && { hasAllowedLoss: true }),
       coverage,
       hasComparedValues,
       unused,

@@ -15,6 +15,8 @@ export interface IdExceptions {
   readonly withoutId?: readonly number[]
   /** The required sinks that a step reaches if the trial waits longer. An empty list stands for all of them. */
   readonly late?: ByStep<readonly string[]>
+  /** Steps that become dead letters if the trial waits longer. `isMention`: only a sentence there has the id. */
+  readonly lateDeadLetters?: ByStep<{ readonly sink: string; readonly isMention: boolean }>
   /** By sink, how many different side effects a step has there. */
   readonly copies?: ByStep<Readonly<Record<string, number>>>
 }
@@ -25,6 +27,8 @@ export interface StateResult {
   readonly times?: readonly StateEvidence[]
   /** Failed steps that have left their id nowhere, but without which no reference run explains some sink. */
   readonly begun?: readonly number[]
+  /** `never-handled` in `allowed` has accepted a difference, for which no harmless explanation was then sought. */
+  readonly hasAllowedLoss?: true
   readonly coverage: readonly SinkCoverage[]
   /** A value that the input changes was compared. */
   readonly hasComparedValues: boolean
@@ -66,6 +70,8 @@ export interface ServiceComparison {
   /** Absent if the ids already show a failure, or the services did not finish. */
   readonly state?: StateResult
   readonly lateRepeat?: LateRepeat
+  /** For each loss in the state that `allowed` accepts, the steps that have written that row without faults. */
+  readonly allowedLosses?: readonly (readonly number[])[]
   readonly shortfalls?: readonly TopicShortfall[]
   /** Only if real processes have gone on refusing steps: whether a reference run accepts the last of them. */
   readonly acceptsRefusedStep?: boolean

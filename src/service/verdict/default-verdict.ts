@@ -67,7 +67,9 @@ export function defaultVerdict(
     whyIncomplete(checked, state) ??
     late.reason ??
     whyTopicIsShort(shortfalls, sinks) ??
-    (isDefault ? (whyGuessIsWeak(checked) ?? whyUnaccounted(absences, isFaultFree)) : undefined) ??
+    (isDefault
+      ? (whyGuessIsWeak(checked, comparison.exceptions) ?? whyUnaccounted(absences, isFaultFree))
+      : undefined) ??
     (found.length === 0 ? whyUnexcused(accounted) : undefined)
   const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
   const isStuck = state?.unknown?.code === 'reference-failed'

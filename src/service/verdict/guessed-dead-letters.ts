@@ -1,9 +1,11 @@
 /** A sink whose role was only guessed excuses a record if the record can be recovered from it. An alert does not. */
 import { count } from '../../base/words.ts'
-import { withoutCredentials } from '../definition/sinks.ts'
+import { type Sinks, withoutCredentials } from '../definition/sinks.ts'
 import type { ObservedStep } from '../observation/observation.ts'
 import { cellsOf, ITEM_SEPARATOR } from '../observation/rows.ts'
 import { idsIn, type Trace } from '../traces.ts'
+import type { CheckedStep } from './check-ids.ts'
+import type { IdExceptions } from './comparison.ts'
 import type { CheckedRun } from './id-findings.ts'
 
 /** Such as `order-1000002`, a path, or a list of these. */
@@ -26,14 +28,17 @@ function holdsStep(effect: Trace, { id, record, request }: ObservedStep): boolea
   return hasValue || position?.every(part => fields.includes(part)) === true
 }
 
-export function whyGuessIsWeak({ definition, steps, sinks }: CheckedRun): string | undefined {
+export function isOnlyMentioned(step: CheckedStep, sinks: Sinks): boolean {
+  const { deadLetters, deadLetterEffects, results, intermediate } = step
+  const substitutes = [...results, ...intermediate].filter(([sink]) => deadLetters.includes(sinks.endpointOf(sink)))
+  return ![...deadLetterEffects, ...substitutes].some(([, all]) => all.some(effect => holdsStep(effect, step)))
+}
+
+export function whyGuessIsWeak({ definition, steps, sinks }: CheckedRun, { lateDeadLetters }: IdExceptions) {
   if (sinks.areDeclared || definition.allowed.includes('never-handled')) return undefined
-  const mentioned = steps.filter(step => {
-    const { outcome, deadLetters, deadLetterEffects, results, intermediate } = step
-    if (outcome !== 'dead-lettered') return false
-    const substitutes = [...results, ...intermediate].filter(([sink]) => deadLetters.includes(sinks.endpointOf(sink)))
-    return ![...deadLetterEffects, ...substitutes].some(([, all]) => all.some(effect => holdsStep(effect, step)))
-  })
+  const mentioned = steps.filter(
+    step => step.outcome === 'dead-lettered' && (lateDeadLetters?.[step.id]?.isMention ?? isOnlyMentioned(step, sinks)),
+  )
   const [first] = mentioned
   if (first === undefined) return undefined
   const sink = withoutCredentials(first.deadLetters[0]!)

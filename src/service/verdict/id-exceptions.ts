@@ -16,11 +16,16 @@ import { signatureOf } from './row-differences.ts'
 import type { TrialReferences } from './trial-references.ts'
 import { stepsWithoutId } from './steps-without-id.ts'
 import { ordersFor } from '../baseline/commit-order.ts'
+import { isOnlyMentioned } from './guessed-dead-letters.ts'
 import { withoutRefused } from './large-records.ts'
 
 const isLacking = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
 
-export async function findExceptions(references: TrialReferences, baseline: ServiceBaseline, sinks: Sinks) {
+export async function findExceptions(
+  references: TrialReferences,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+): Promise<IdExceptions> {
   const { trial } = references
   const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
   const lacking = steps.filter(isLacking)
@@ -42,11 +47,18 @@ export async function findExceptions(references: TrialReferences, baseline: Serv
   const later = new Map(checkIds(longer, { baseline, exceptions }, sinks).map(step => [step.id, step]))
   const late = left.flatMap(({ id, missed }) => {
     const step = later.get(id)
-    if (step === undefined || !step.isRequired) return []
+    if (step === undefined || !step.isRequired || step.outcome === 'dead-lettered') return []
     const arrived = missed.filter(sink => !step.missed.includes(sink))
-    return !isLacking(step) ? [[id, []]] : arrived.length > 0 ? [[id, arrived]] : []
+    if (step.outcome === 'handled') return [[id, []]]
+    return arrived.length > 0 || !isLacking(step) ? [[id, arrived]] : []
   })
-  return { ...exceptions, late: Object.fromEntries(late) } satisfies IdExceptions
+  const dead = left.flatMap(({ id }) => {
+    const step = later.get(id)
+    if (step?.outcome !== 'dead-lettered') return []
+    return [[id, { sink: step.deadLetters[0]!, isMention: isOnlyMentioned(step, sinks) }] as const]
+  })
+  const lateDeadLetters = dead.length > 0 && { lateDeadLetters: Object.fromEntries(dead) }
+  return { ...exceptions, late: Object.fromEntries(late), ...lateDeadLetters }
 }
 
 /** A filter that no record of the baseline met drops the record without faults, too. */

@@ -17,6 +17,7 @@ import { NO_LISTENER } from '../requests/exchange.ts'
 import type { ServiceFinding } from '../service-finding.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { type CheckedStep, checkIds } from './check-ids.ts'
+import type { IdExceptions } from './comparison.ts'
 import type { DefaultVerdict } from './default-verdict.ts'
 import { apiOf } from '../api/service-api.ts'
 
@@ -63,8 +64,9 @@ export function attemptsIn(
   run: RunObservation,
   baseline: ServiceBaseline,
   history: History = [],
+  { lateDeadLetters = {} }: IdExceptions = {},
 ): readonly Attempt[] {
-  const steps = checkIds(run, { baseline, exceptions: {} }, new Sinks(definition, baseline))
+  const steps = checkIds(run, { baseline, exceptions: { lateDeadLetters } }, new Sinks(definition, baseline))
   const unheard = history.flatMap(({ f, error, value, time }): readonly Attempt[] => {
     if (f !== 'request' || error !== NO_LISTENER) return []
     const [kind, id] = value as readonly [string, number]

@@ -7,6 +7,7 @@ import { RECOVERABLE_PLAN } from '../../../workloads/outside.ts'
 import { msToUs } from '../../base/time.ts'
 import { learnBaseline } from '../baseline/baseline.ts'
 import { learnEndpoints } from '../baseline/endpoints.ts'
+import { Sinks } from '../definition/sinks.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { observeRun } from '../observation/observe-run.ts'
@@ -43,15 +44,14 @@ export async function checkServiceRecovery(
   const plan = RECOVERABLE_PLAN.in(outside)
   if (plan === undefined || observed.isStuck || allowed.includes('no-progress')) return NO_OBJECTION
   // Beside a user's own check, a trial without refusals needs no baseline.
-  const known = COMPARISON.in(outside)?.baseline
+  const { baseline: known, exceptions, goodDeadLetters } = COMPARISON.in(outside) ?? {}
   const assumed = known ?? ownComparison(definition, observed).baseline
-  if (lastingRefusals(attemptsIn(definition, observed, assumed, history)).length === 0) return NO_OBJECTION
+  if (lastingRefusals(attemptsIn(definition, observed, assumed, history, exceptions)).length === 0) return NO_OBJECTION
   const usual = await references.baseline(runs)
   const baseline = known ?? learnBaseline(definition, [usual], learnEndpoints([usual, observed]))
-  const ofTrial = attemptsIn(definition, observed, baseline, history)
+  const ofTrial = attemptsIn(definition, observed, baseline, history, exceptions)
   // The dead letters of the baseline explain none that the same records do not get without faults.
-  const hasGoodDeadLetters = COMPARISON.in(outside)?.goodDeadLetters !== undefined
-  const refusals = lastingRefusals(ofTrial, hasGoodDeadLetters ? [] : attemptsIn(definition, usual, baseline))
+  const refusals = lastingRefusals(ofTrial, goodDeadLetters ? [] : attemptsIn(definition, usual, baseline))
   if (refusals.length === 0 || !usual.gotInput) return NO_OBJECTION
   if (plan.obstacle !== undefined) {
     const text = `the service refused its last steps, and its recovery was not checked, because ${plan.obstacle}`
@@ -70,8 +70,13 @@ export async function checkServiceRecovery(
   if (!neverAccepted(attemptsOf(run).filter(isNew)).every(hadItsTime)) run = await runs.again(given('all'))
   const all = attemptsOf(run)
   const attempts = all.filter(isNew)
+  // By now the service may have processed a dead letter again, so only the write shows that it was one.
+  const sinks = new Sinks(definition, baseline)
+  const dead = observeRun(definition, run).writes.filter(({ sink }) => sinks.of(sink).role === 'dead-letter')
   // The seeded rows of the new steps are there from the start, and may have changed what the faults hit.
-  const isRepeated = all.some(one => !one.isAccepted && refusals.some(({ id }) => id === one.id))
+  const isRepeated = refusals.some(
+    ({ id }) => all.some(one => one.id === id && !one.isAccepted) || dead.some(({ ids }) => ids.has(id)),
+  )
   if (!isRepeated || attempts.length === 0) return recoveryUnknown('the trial could not be continued with new steps')
   if (neverAccepted(attempts).length === 0) return NO_OBJECTION
 

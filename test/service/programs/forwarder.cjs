@@ -1,6 +1,7 @@
 // Sends each request, or with CONSUMES each record, to the topic `shipped`. If that fails, it responds with 503 or
 // makes a dead letter, and then refuses all steps for OPEN_MS, as a circuit breaker does.
 // With EVERY_MS it accepts only one step in that time. With LAST_ID it refuses all higher ids.
+// With REDRIVE_MS it sends each dead letter to `shipped` after that time.
 const { createServer } = require('node:http')
 const { text } = require('node:stream/consumers')
 const { Kafka, logLevel } = require('kafkajs')
@@ -37,7 +38,10 @@ const server = createServer(async (request, response) => {
 })
 
 async function eachMessage({ message: { value } }) {
-  if ((await forward(value)) !== 202) await patient.send({ topic: 'parked', messages: [{ key: 'all', value }] })
+  const sendTo = topic => patient.send({ topic, messages: [{ key: 'all', value }] })
+  if ((await forward(value)) === 202) return
+  await sendTo('parked')
+  if (process.env.REDRIVE_MS) setTimeout(sendTo, Number(process.env.REDRIVE_MS), 'shipped')
 }
 
 async function start() {

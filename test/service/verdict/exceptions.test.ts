@@ -268,6 +268,67 @@ it('a timer that repeats its late work after the end of the trial does not pass 
   expect(await Promise.all(models.map(model => told([model, DOWN])))).toEqual(['nothing', 'unknown', 'warning'])
 })
 
+describe('a record that is given up only after the end of the trial', () => {
+  const givingUp = (entry: (id: number) => unknown): Model => ({
+    handle: orElse(({ id }, world) => world.memory.push(id)),
+    end: (world, isLate) => isLate && world.memory.forEach(id => world.send('dlq', entry(id))),
+  })
+  const keeps = givingUp(id => ({ id }))
+
+  it.each([true, false])('counts as a dead letter, with `sinks`: %s', async hasSinks => {
+    const model = { ...keeps, ...(hasSinks && { sinks: DEAD.sinks }) }
+    expect(await verdictOf(model, DOWN, hasSinks)).toMatchObject({
+      outcome: 'valid',
+      risks: [{ limit: 'deadLetters', amount: 1 }],
+      counts: { steps: { checked: 5, [hasSinks ? 'dead-letter' : 'guessed-dead-letter']: 1 } },
+    })
+    expect(await told([{ ...model, limits: { deadLetters: 0 } }, DOWN, hasSinks])).toBe('limit-exceeded')
+  })
+
+  it('is not excused by an alert', async () => {
+    expect(await told([givingUp(id => `gave up on order ${id}`), DOWN, false])).toBe('unknown')
+  })
+})
+
+describe('an allowed loss', () => {
+  const allowed = ['never-handled'] as const
+  const twoLines: Handler = ({ id, fault }, world) => {
+    for (const line of fault === 'down' ? [1] : [1, 2]) world.put('lines', { id, line })
+  }
+  const counts: Handler = (one, world) => (bills(one, world), one.fault === 'down' || world.add('totals', 'all', 5))
+  const alsoLate: Model = {
+    handle(one, world) {
+      world.claim('seen', one.id)
+      if (one.fault === 'down') return world.memory.push(one.id)
+      bills(one, world)
+      world.send('mails', one.id)
+    },
+    end: (world, isLate) => isLate && world.memory.forEach(id => world.put('bills', { id })),
+    sinks: { 'topic mails': { allowed } },
+  }
+
+  it.each<[string, Model]>([
+    ['one of two rows', { handle: twoLines, allowed }],
+    ['a part of a total', { handle: counts, sinks: { 'table totals': { allowed } } }],
+    ['a record whose other result is late', alsoLate],
+  ])('of %s is a risk, and has a limit', async (_, model) => {
+    expect(await told([model, SIX])).toBe('nothing')
+    expect(await verdictOf(model, DOWN)).toMatchObject({ risks: [{ limit: 'lostRecords', amount: 1 }] })
+    expect(await told([{ ...model, limits: { lostRecords: 0 } }, DOWN])).toBe('limit-exceeded')
+  })
+
+  it('is counted once if both the ids and the state show it', async () => {
+    const model = { handle: orElse(), sinks: { 'table bills': { allowed } } }
+    expect((await verdictOf(model, DOWN)).risks).toMatchObject([{ amount: 1 }])
+    expect((await verdictOf({ handle: counts, allowed }, DROP)).risks).toMatchObject([{ amount: 1 }])
+  })
+
+  it('is not assumed where batches explain the missing rows', async () => {
+    const model = { ...VALUES.batched[0][0], allowed, limits: { lostRecords: 0 } }
+    expect(await told([model, at2('batch')])).toBe('nothing')
+  })
+})
+
 it('a limit accepts its amount of damage, and fails for more', async () => {
   const model = { ...DEAD, limits: { deadLetters: 1 } }
   expect(await told([model, DOWN])).toBe('nothing')
