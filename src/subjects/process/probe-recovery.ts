@@ -26,12 +26,13 @@ export async function probeRecovery(
   send: Send,
 ): Promise<Stall | undefined> {
   const { cluster, expected } = waits
-  const isRefused = (id: number): boolean => refusalOf(waits, id) !== undefined
   // Input can only be fed in the order of its ids, so the feeds and routes are probed one after the other.
   for (const [source, own] of groupBy(probes, probe => cluster.masks.hideInName(sourceOf(probe)))) {
     const sent = ids.filter(id => cluster.tracker.feedOf(id) === source)
     const lastByTarget = new Map(sent.map(id => [targetOf(waits, id), id]))
-    if (![...lastByTarget.values()].some(isRefused) || expected.baselineOf(source).some(isRefused)) continue
+    // The input explains a refusal that the baseline has too, but a 422 there does not explain a 503.
+    const usual = new Set([undefined, ...expected.baselineOf(source).map(id => refusalOf(waits, id))])
+    if ([...lastByTarget.values()].every(id => usual.has(refusalOf(waits, id)))) continue
     const stall = await probeSource(waits, own, send)
     if (stall !== undefined) return stall
   }

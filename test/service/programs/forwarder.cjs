@@ -1,6 +1,7 @@
 // Sends each request, or with CONSUMES each record, to the topic `shipped`. If that fails, it responds with 503 or
 // makes a dead letter, and then refuses all steps for OPEN_MS, as a circuit breaker does.
 // With EVERY_MS it accepts only one step in that time. With LAST_ID it refuses all higher ids.
+// With INVALID_ID it refuses that id alone.
 // With REDRIVE_MS it sends each dead letter to `shipped` after that time.
 const { createServer } = require('node:http')
 const { text } = require('node:stream/consumers')
@@ -14,6 +15,7 @@ let [openUntil, limitedUntil] = [0, 0]
 
 async function forward(value) {
   if (JSON.parse(value).id > Number(LAST_ID)) return 409
+  if (JSON.parse(value).id === Number(process.env.INVALID_ID)) return 422
   if (Date.now() < openUntil) return 503
   if (Date.now() < limitedUntil) return 429
   limitedUntil = Date.now() + Number(EVERY_MS)
