@@ -25,6 +25,8 @@ export interface InjectionPoint {
   readonly buildsView?: true
   /** It is the COMMIT of a database. */
   readonly endsTransaction?: true | undefined
+  /** It is a statement between the start of a database transaction and its COMMIT. */
+  readonly inTransaction?: 'first-write' | 'other' | undefined
   /** Only some records of the baseline have reached it, so a fault waits for any record of its experiment. */
   readonly isBranch?: boolean
   /** It has no id, or no target of the baseline has reached it, so it may not come again. */
@@ -55,10 +57,17 @@ export interface Guard {
   readonly right: Operand
 }
 
+export interface SurveyedPoint extends InjectionPoint {
+  /** The number of records that have passed it. */
+  readonly count: number
+  /** The number of messages that have passed it, which is less if the service collects records into batches. */
+  readonly messages: number
+}
+
 /** What the baseline of a simulated service has shown. */
 export interface SurveyedPoints {
-  /** In the order in which they first came, each with the number of its occurrences. */
-  readonly points: readonly (InjectionPoint & { readonly count: number })[]
+  /** In the order in which they first came. */
+  readonly points: readonly SurveyedPoint[]
   readonly commitsByTimer: boolean
   /** By file, in the order of the code. */
   readonly guards?: readonly Guard[]

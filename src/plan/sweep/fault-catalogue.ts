@@ -22,6 +22,8 @@ interface FaultEntry {
   readonly family?: FaultFamily
   /** It goes on until the service gives up, or a stated time has passed. */
   readonly isLasting?: true
+  /** Before the first write of a database transaction, it shows something that it does not show at the COMMIT. */
+  readonly isForFirstWrite?: true
   /** Chooses among the points of a record, in the order of their experiments. */
   ofRecord(points: Points): Points
   /** Chooses among the requests with which a process starts and joins its group. */
@@ -58,7 +60,8 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
     ofStart: point => isAfter(point) || isAt(point, 'before', CHANGING_APIS),
   },
   // After its fetch, a paused instance has records that it will work on although another instance has taken over.
-  pause: { ofRecord: all => all.filter(one => isBefore(one) || one.kind === 'fetch') },
+  // Before its first write it holds no lock that would keep the other instance waiting.
+  pause: { isForFirstWrite: true, ofRecord: all => all.filter(one => isBefore(one) || one.kind === 'fetch') },
   deploy: { family: 'deploy', ofRecord: all => all.filter(one => isBefore(one) && one.kind !== 'commit') },
   crash: {
     family: 'crash',
@@ -72,6 +75,8 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
   refuse: {
     family: 'dependency',
     isLasting: true,
+    // That write often claims the record, and a service may take any error there for a duplicate.
+    isForFirstWrite: true,
     // A producer with acks=0 gets no response, and so no error. A program fails by the faults at its own points.
     ofRecord: all =>
       all.filter(one => isBefore(one) && hasOwnHandler(one) && one.acks !== 0 && !isEndTxn(one) && !one.isInternal),

@@ -19,7 +19,7 @@ export interface SweepRequest {
 
 export interface SweepPlan {
   readonly experiments: readonly Experiment[]
-  /** Those at writes, commits and the fetches of a view, which come first. */
+  /** Those at writes, commits and the fetches of a view, which come first. A transaction counts as one write. */
   readonly firstTier: readonly Experiment[]
   /** Each single fault of the whole sweep, whatever its length. */
   readonly singles: readonly Experiment[]
@@ -34,10 +34,10 @@ export function planSweep(points: readonly InjectionPoint[], request: SweepReque
       chosen.map(fault => among(fault).map(({ name }) => [{ fault, point: name }])),
       isSystem,
     )
-  const isFirstTier = ({ kind, buildsView }: InjectionPoint): boolean =>
-    kind === 'write' || kind === 'commit' || buildsView === true
-  const firstTier = tier(fault => recordPointsFor(fault, points).filter(isFirstTier))
-  const ofRecords = [...firstTier, ...tier(fault => recordPointsFor(fault, points).filter(one => !isFirstTier(one)))]
+  const ofTier = (wanted: RecordTier): readonly Experiment[] =>
+    tier(fault => recordPointsFor(fault, points).filter(point => tierOf(fault, point) === wanted))
+  const firstTier = ofTier('writes')
+  const ofRecords = [...firstTier, ...ofTier('reads'), ...ofTier('within-transactions')]
   // These experiments kill the service first, which a user who leaves out that fault does not want.
   const startPoints = faults.includes('kill') ? points.filter(isOfStart) : []
   const ofStart = tier(fault => startPoints.filter(one => FAULT_CATALOGUE[fault].ofStart?.(one) === true))
@@ -51,6 +51,15 @@ export function planSweep(points: readonly InjectionPoint[], request: SweepReque
   const whole = [...ofRecords, ...repeated, ...Array.from({ length: PAIRS }, (_, at) => pair(at)), ...ofStart]
   const { length = whole.length } = request
   return { experiments: Array.from({ length }, (_, at) => whole[at] ?? pair(at)), firstTier, singles }
+}
+
+type RecordTier = 'writes' | 'reads' | 'within-transactions'
+
+/** A fault within a database transaction mostly rolls it back, as the same fault before its COMMIT does. */
+function tierOf(fault: ExperimentFault, { kind, buildsView, inTransaction }: InjectionPoint): RecordTier {
+  if (inTransaction === 'first-write' && FAULT_CATALOGUE[fault].isForFirstWrite) return 'writes'
+  if (inTransaction !== undefined) return 'within-transactions'
+  return kind === 'write' || kind === 'commit' || buildsView === true ? 'writes' : 'reads'
 }
 
 export const recordPointsFor = (fault: ExperimentFault, points: readonly InjectionPoint[]): readonly InjectionPoint[] =>

@@ -31,7 +31,7 @@ type Run = Extract<PlanOperation, { readonly f: 'run' }>
 /** @param calm a plan without faults */
 export function withScenario(calm: Plan, scenario: Experiment, setting: ScenarioSetting): Plan {
   const { points } = setting
-  const pointOf = ({ point }: AimedFault): InjectionPoint & { readonly count?: number } => ({
+  const pointOf = ({ point }: AimedFault): InjectionPoint & { readonly messages?: number } => ({
     ...(points.find(({ name }) => name === point || name.startsWith(`${point} for `)) ?? pointOfName(point)),
     name: point,
   })
@@ -52,7 +52,8 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   const faults: Fault[] = restarts ? around.instances.map((host, id) => ({ id, when, action: killOf({ host }) })) : []
   for (const aimed of scenario) {
     const point = pointOf(aimed)
-    const choices = faults.length > 0 ? 1 : Math.min(MAX_NTH, Math.ceil((point.count ?? 1) / OCCURRENCES_PER_NTH))
+    // A trigger counts messages. A service that writes by a timer sends few of them, however many records it gets.
+    const choices = faults.length > 0 ? 1 : Math.min(MAX_NTH, Math.ceil((point.messages ?? 1) / OCCURRENCES_PER_NTH))
     // The first two occurrences may be the first records of the batches of two instances.
     const isInBatch = plan.conditions?.fullBatches !== undefined && (point.kind === 'read' || point.kind === 'write')
     const { nth = isInBatch ? choices : 1 + below(draw32(plan.rootKey, 'nth'), choices), leaderOf } = aimed
@@ -77,6 +78,12 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
     },
     swarm: [...plan.swarm.filter(word => word !== 'no faults'), experimentText(scenario)],
   }
+}
+
+/** Aims a scenario at the first occurrence of its point. Returns undefined unless the seed has chosen a later one. */
+export function atFirstOccurrence([first, ...rest]: Experiment, { faults: [fault] }: Plan): Experiment | undefined {
+  const isLater = fault !== undefined && 'nth' in fault.when && fault.when.nth > 1
+  return isLater && first !== undefined && first.nth === undefined ? [{ ...first, nth: 1 }, ...rest] : undefined
 }
 
 const withoutLongWait = ({ waitsLong: _, ...run }: Run): Run => run

@@ -6,6 +6,7 @@ import {
   isOfStart,
   PERIODIC_MS,
   pointName,
+  type SurveyedPoint,
   type SurveyedPoints,
   withoutGenerated,
 } from '../../config/injection-point.ts'
@@ -47,7 +48,8 @@ export class PointSurvey {
       const call = withEndpoint(withoutHost(name), endpoints)
       return namesHosts ? withHost(call, scope!) : call
     }
-    const points = new Map<string, SurveyedPoints['points'][number] & Place>()
+    const points = new Map<string, SurveyedPoint & Place>()
+    const lastMessages = new Map<string, InjectionPoint>()
     for (const { point, occurrence, feed } of passed) {
       const { kind, protocol, acks, timeoutMs, endsTransaction } = point
       const message = isCall(point) ? callName(point) : point.name
@@ -56,9 +58,15 @@ export class PointSurvey {
         occurrence,
         namesFeeds ? feed && withoutSecrets(feed, hide) : undefined,
       )
-      const count = (points.get(name)?.count ?? 0) + 1
+      const earlier = points.get(name)
+      const count = (earlier?.count ?? 0) + 1
+      const messages = (earlier?.messages ?? 0) + Number(lastMessages.get(name) !== point)
+      lastMessages.set(name, point)
+      // A statement that the service also sends in another place must not wait for the faults of a transaction.
+      const inTransaction = earlier && earlier.inTransaction !== point.inTransaction ? undefined : point.inTransaction
       const scope = stableScope(point, hide)
-      points.set(name, { name, kind, protocol, acks, timeoutMs, endsTransaction, scope, count, occurrence, feed })
+      const ofMessage = { kind, protocol, acks, timeoutMs, endsTransaction, inTransaction, scope }
+      points.set(name, { name, ...ofMessage, count, messages, occurrence, feed })
     }
     // A second occurrence for a single record is a retry while the service warms up.
     return { points: [...points.values()].filter(one => one.occurrence === 1 || one.count > 1), commitsByTimer }

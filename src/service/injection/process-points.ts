@@ -64,9 +64,9 @@ export class ProcessPoints {
   }
 
   /** SQLite runs within the process, so its statements have no response that could be lost. */
-  writesToSqlite(statement: string, ids: readonly number[]): void {
-    const known = ids.filter(this.records.has)
-    this.pass('before', { name: `sqlite ${statement}`, kind: 'write', protocol: 'sqlite', ids: known }, null)
+  writesToSqlite(statement: string, ids: readonly number[], inTransaction: InjectionPoint['inTransaction']): void {
+    const point = { name: `sqlite ${statement}`, kind: 'write', protocol: 'sqlite', inTransaction } as const
+    this.pass('before', { ...point, ids: ids.filter(this.records.has) }, null)
   }
 
   /** The process has got a request of the input. */

@@ -36,6 +36,7 @@ export class StatementSteps implements StepReader {
   private readonly running = new Map<number, { readonly name: string; readonly step: Step | undefined }>()
   /** The writes of the open transaction. */
   private open: Step[] = []
+  private isInTransaction = false
   /** Of the bytes since the last statement: its values may come in a chunk of their own. */
   private ids: number[] = []
   private found: Step[] = []
@@ -72,7 +73,7 @@ export class StatementSteps implements StepReader {
 
   private take(event: Observation): number {
     if (event.kind === 'service-queried') {
-      const step = this.stepOf(event)
+      const step = this.placed(this.stepOf(event))
       this.running.set(event.id, { name: nameOf(this.wire.protocol, event), step })
       if (step?.kind === 'write') this.open.push(step)
       if (step !== undefined) this.found.push(step)
@@ -83,9 +84,16 @@ export class StatementSteps implements StepReader {
       if (step !== undefined && event.error === null) this.found.push(step)
       // The database may have made the key of the row.
       if (step?.kind === 'write' && step.ids.length > 0) this.wire.follow?.(event.result, step.ids)
+      this.isInTransaction = event.isOpen
       if (!event.isOpen && this.running.size === 0) this.open = []
     }
     return 0
+  }
+
+  /** Adds the place of a statement in the open transaction. */
+  private placed(step: Step | undefined): Step | undefined {
+    if (step === undefined || step.endsTransaction || !this.isInTransaction) return step
+    return { ...step, inTransaction: step.kind === 'write' && this.open.length === 0 ? 'first-write' : 'other' }
   }
 
   /** @returns undefined for a statement that neither reads nor changes data */

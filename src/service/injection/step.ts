@@ -2,7 +2,7 @@
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { PortProtocol } from '../definition/definition.ts'
 
-type OfPoint = 'kind' | 'acks' | 'timeoutMs' | 'scope' | 'endsTransaction' | 'program' | 'isInternal'
+type OfPoint = 'kind' | 'acks' | 'timeoutMs' | 'scope' | 'endsTransaction' | 'inTransaction' | 'program' | 'isInternal'
 
 export interface Step extends Pick<InjectionPoint, OfPoint> {
   /** Such as `Produce shipments` or `postgres INSERT bills`. */

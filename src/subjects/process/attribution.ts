@@ -77,13 +77,14 @@ export class Attribution {
    */
   pass(phase: 'before' | 'after', message: Step, host: string): Step | undefined {
     const { tracker, fetchedBy } = this
-    const { kind, protocol, acks, sink, program, isInternal, ids, tables = [] } = message
+    const { kind, protocol, acks, sink, program, isInternal, inTransaction, ids, tables = [] } = message
     if (protocol === 'http' && phase === 'before' && this.rules === undefined) this.calls.push(message.name)
     const name = withEndpoint(message.name, this.endpoints)
     if (ids.length === 0) return this.passWithoutId(phase, { ...message, name }, host)
     const step = { ...message, name: inProgram(name, program) }
+    const point = `${phase} ${step.name}`
     for (const id of ids) {
-      tracker.pass(id, { point: `${phase} ${step.name}`, kind, protocol, acks, sink, program, isInternal, host })
+      tracker.pass(id, { point, kind, protocol, acks, sink, program, isInternal, inTransaction, host })
       if (kind === 'fetch') fetchedBy.set(id, (fetchedBy.get(id) ?? new Set<string>()).add(host))
     }
     if (kind === 'write') for (const table of tables) this.written.add(table)

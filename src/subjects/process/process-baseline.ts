@@ -39,7 +39,8 @@ function pointsOf(
   rules?: AttributionRules,
 ): readonly InjectionPoint[] {
   const counts = new Map<string, number>()
-  return tracker.passed(id).flatMap(({ point, kind, protocol, acks, program, isInternal, isByTime = false }) => {
+  return tracker.passed(id).flatMap(passed => {
+    const { point, kind, protocol, acks, program, isInternal, inTransaction, isByTime = false } = passed
     const before = counts.get(point) ?? 0
     // A consumer that has dropped a response fetches the same records again.
     const count = Math.min(rules?.occurrences.get(point) ?? before + 1, kind === 'fetch' ? 1 : MAX_OCCURRENCES)
@@ -50,6 +51,7 @@ function pointsOf(
       acks,
       ...(program !== undefined && { program }),
       ...(isInternal && { isInternal }),
+      ...(inTransaction && { inTransaction }),
       name: pointName(point, before + at + 1, namesFeeds ? tracker.feedOf(id) : undefined),
       isUncertain: isByTime,
     }))

@@ -11,7 +11,7 @@ import type { Step } from '../../service/injection/step.ts'
 import type { RequestOutcome } from '../../service/workload/experiment-state.ts'
 
 /** A request or response that concerned a record, and has passed between a process and a server. */
-export interface Passed extends Pick<Step, 'program' | 'isInternal'> {
+export interface Passed extends Pick<Step, 'program' | 'isInternal' | 'inTransaction'> {
   /** The name of the injection point, such as `before OffsetCommit`. */
   readonly point: string
   readonly kind: Step['kind']

@@ -31,8 +31,6 @@ import type { SweepTurn } from './sweep-trials.ts'
 
 /** All probes run within so many trials, which is the default of `--seeds`. */
 const PROBES_END = 100
-/** They begin after the first tier of the sweep, but no later than this. */
-const LATEST_PROBES_START = 40
 /** The first of so many trials beside the sweep stays random. */
 const STAYS_RANDOM_EVERY = 3
 /** So many variants get an early trial without faults. */
@@ -90,12 +88,16 @@ export class ConditionSchedule {
     return { ...(!this.hasUsualFaults && without(NOT_SCHEDULED, Object.keys(this.stated(required)))), ...notTried }
   }
 
-  /** Only trials that are never in the sweep take part, because a probe may put a failure in their place. */
+  /**
+   * Probes follow the first tier of the sweep. If it is too long, the last slot before `PROBES_END` has them all.
+   * Only trials that are never in the sweep take part, because a probe may put a failure in their place.
+   */
   get probeSlot(): { readonly at: number; readonly of: number } | undefined {
     const { job, turn, workloads } = this.trial
     if (turn === undefined || turn.firstTierEnd === 0 || !this.hasUsualFaults) return undefined
-    const first = Math.ceil(Math.min(turn.firstTierEnd, LATEST_PROBES_START) / workloads / RANDOM_EVERY)
-    const of = Math.max(1, Math.ceil(Math.floor(PROBES_END / workloads) / RANDOM_EVERY) - first)
+    const slots = Math.max(1, Math.ceil(Math.floor(PROBES_END / workloads) / RANDOM_EVERY))
+    const first = Math.min(Math.ceil(turn.firstTierEnd / workloads / RANDOM_EVERY), slots - 1)
+    const of = slots - first
     const at = Math.floor(job.index / workloads) / RANDOM_EVERY - first
     return Number.isInteger(at) && at >= 0 && at < of ? { at, of } : undefined
   }

@@ -25,6 +25,7 @@ import { reducedConditionsOf, unmetConditions, whyNotAsNamed } from '../../trial
 import type { WorkerOptions } from './options.ts'
 import { type CampaignJob, type TrialSummary, summaryOf } from '../trial-summary.ts'
 import { planOfJob } from './jobs.ts'
+import { secondTryOf, withFirstTry } from './second-try.ts'
 import { conditionRunOf } from '../../plan/conditions/risk-search.ts'
 import type { SweepTurn } from './sweep-trials.ts'
 import { reportInWorker } from './worker-report.ts'
@@ -90,6 +91,12 @@ export class SimulatedTrial {
     const isVerified = options.verifyEvery > 0 && job.index % options.verifyEvery === 0
     const again = isVerified ? await runTrial(await this.plan(), workload, judge) : undefined
     const nondeterminism = again && differenceOf(result, again)
+    const isMissed = result.verdict === 'valid' && !(failure ?? nondeterminism) && !wasInjected(plan, result)
+    const next = isMissed ? secondTryOf(scheduled, options.generate, plan) : undefined
+    if (next !== undefined) {
+      const first = { ...this.shownConditions(plan, result), ...this.allowedDamage(plan, result) }
+      return withFirstTry(first, await this.run({ ...scheduled, ...next }))
+    }
     const summary = summaryOf(result, performance.now() - this.started)
     const failed = failure === undefined ? {} : this.failing(result, failure)
     const { isRepeated, turn } = this

@@ -76,6 +76,17 @@ describe('the schedule', () => {
   })
 
   it.each([
+    [5, 6],
+    [60, 60],
+    [500, 99],
+  ])('has no probe before a first tier of %i trials is over, or the campaign is', (firstTierEnd, expected) => {
+    const turn = { experiment: undefined, firstTierEnd, sweepTurns: 500, othersBefore: 0 }
+    const common = { generate: optionsWith({}), workload: counter, workloads: 1, turn, progress: {} }
+    const jobs = Array.from({ length: 100 }, (_, index) => ({ index, seed: 'a', workload: 'counter' }))
+    expect(jobs.findIndex(job => new ConditionSchedule({ ...common, job }).probeSlot)).toBe(expected)
+  })
+
+  it.each([
     [{}, true],
     [{ conditions: {} }, false],
     [{ scenario: [] }, false],

@@ -42,6 +42,29 @@ describe('a sweep', () => {
     expect(faults.slice(0, 6)).toEqual(['kill', 'cut', 'kill', 'kill', 'kill', 'cut'])
   })
 
+  it('gives each transaction its faults before it goes into one of them', () => {
+    const write = { kind: 'write', protocol: 'postgres' } as const
+    const transaction = (suffix: string): InjectionPoint[] => [
+      ...around(`postgres INSERT inbox${suffix}`, { ...write, inTransaction: 'first-write' }),
+      ...around(`postgres UPDATE accounts${suffix}`, { ...write, inTransaction: 'other' }),
+      ...around(`postgres COMMIT${suffix}`, { ...write, endsTransaction: true }),
+    ]
+    const points = [POINTS[0]!, ...transaction(''), ...transaction(' #2')]
+    const request = { faults: ['kill', 'pause', 'refuse'], seed: 'a' } as const
+    const sweep = planSweep(points, request)
+    const all = sweep.singles.map(experimentText)
+    const telling = ['kill COMMIT', 'pause COMMIT', 'refuse COMMIT', 'pause INSERT inbox', 'refuse INSERT inbox']
+      .map(text => text.replace(' ', ' before postgres '))
+      .flatMap(text => [text, `${text} #2`])
+    expect(sweep.firstTier.map(experimentText).sort()).toEqual(telling.sort())
+    expect(all.slice(telling.length, telling.length + 2)).toEqual([
+      'kill after Fetch orders',
+      'pause after Fetch orders',
+    ])
+    const outside = points.map(point => ({ ...point, inTransaction: undefined }))
+    expect(all.sort()).toEqual(planSweep(outside, request).singles.map(experimentText).sort())
+  })
+
   it('has a fault at each point of a record, and at each request of a start', () => {
     const aimedAt = new Set(singles.flat().map(({ point }) => point))
     expect(POINTS.map(({ name }) => name).filter(name => !aimedAt.has(name))).toEqual(['before Metadata'])

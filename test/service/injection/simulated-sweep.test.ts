@@ -18,6 +18,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { reportOf } from '../../reports/planted-mistakes.ts'
+import { stockroom } from '../variants/stockroom.ts'
 
 const fieldsOf = (MISTAKE: string, MAIL_URL = 'http://mail.example.com') => ({
   name: 'mailer',
@@ -136,6 +137,27 @@ describe('the injection points', () => {
       'after POST /send',
       'before OffsetCommit',
       'after OffsetCommit',
+    ])
+  })
+
+  it('know their place in a transaction of PostgreSQL', LONG, async () => {
+    const { points } = await surveyPoints(stockroom({ records: [4, 4] }))
+    const placeOf = (name: string) => points.find(one => one.name === `before ${name}`)!.inTransaction
+    const statements = ['SELECT stock', 'INSERT orders', 'UPDATE stock', 'COMMIT'].map(one => `postgres ${one}`)
+    expect(statements.map(placeOf)).toEqual(['other', 'first-write', 'other', undefined])
+  })
+
+  it('know their place in a transaction of SQLite', LONG, async () => {
+    const booker = defineService({
+      name: 'booker',
+      entry: '../programs/booker.cjs',
+      feeds: [{ name: 'orders' }],
+      records: [4, 4],
+      sqlite: { file: 'data/books.db', migrations: 'CREATE TABLE books (id INTEGER PRIMARY KEY, note)' },
+    })
+    expect((await surveyPoints(booker)).points.filter(({ protocol }) => protocol === 'sqlite')).toMatchObject([
+      { name: expect.stringContaining('INSERT'), inTransaction: 'first-write' },
+      { name: 'before sqlite COMMIT', inTransaction: undefined },
     ])
   })
 
