@@ -113,7 +113,8 @@ export async function learnService(
   const subjects = subjectsLearner(service.sources.project)
   const starting = [...others, connectionsLearner, storesLearner(service), variables, tables, subjects, topics]
   const later = [whileReading, resultKeysLearner, guessesLearner(service)]
-  const common = await learn(first, { starting, later, withoutIds: records.withoutIds.bind(records) }, learning)
+  const ofRecords = { isIdle: records.isIdle.bind(records), withoutIds: records.withoutIds.bind(records) }
+  const common = await learn(first, { starting, later, ...ofRecords }, learning)
   const { draft, observed, hasSideEffects } = common
   const isLacking = lacksTables(draft, observed)
   // Without its tables no record can work, so the tables are all that the user must write.
@@ -145,16 +146,16 @@ export function finalDraft({ service, draft, observed, hasSideEffects }: Learned
   const withIds = records.flatMap(({ sideEffects }) => sideEffects.map(({ place, seeded }) => seeded?.sink ?? place))
   // A topic that the service also reads is no result. If a retry topic counted as one, a later loss would be hidden.
   const ends = written.filter(sink => !reads.some(topic => sinkName('topic', topic) === sink))
-  const final = withSinks(draft, {
+  // A config without a checked feed does not load. So the feeds are checked even if their records only led to failures.
+  // The sinks of those failures count as dead letters, which alone do not let a trial pass.
+  const onlyFails = !hasSideEffects && draft.feeds.every(({ fields }) => 'checked' in fields)
+  return withSinks(onlyFails ? { ...draft, feeds: draft.feeds.map(checked) } : draft, {
     project: service.sources.project,
     files: ownFiles(service),
     results: hasSideEffects ? [...withIds, ...ends] : [],
+    failures: onlyFails ? withIds : [],
     reads,
     observed,
     known: [...written, ...tables, ...[...(topics?.lookedUp ?? [])].map(topic => sinkName('topic', topic))],
   })
-  // A config without a checked feed does not load. Checking the feeds is safe if their records only became dead
-  // letters, because dead letters alone do not let a trial pass.
-  const areDeadLetters = withIds.every(sink => final.sinks?.[sink] === 'dead-letter')
-  return !hasSideEffects && areDeadLetters ? { ...final, feeds: final.feeds.map(checked) } : final
 }

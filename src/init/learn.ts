@@ -16,6 +16,7 @@ import { failureOf, hasNoServer, isReading, progressOf, workingTopics } from './
 import { type Hints, NO_HINTS } from './records/hints.ts'
 import { GivenLearner } from './learners/given-learner.ts'
 import { failedStage, stageNumber } from './stages.ts'
+import { checked } from './try-draft.ts'
 
 /** A `command` gets fewer tries, because a real process takes real time. */
 const MAX_TRIES = { entry: 40, command: 14 }
@@ -28,8 +29,8 @@ export interface Learning {
   tries?(because: string): void
   /** Is called with the reason why a try has failed, or why a guess is undone. */
   fails?(why: string): void
-  /** Is called with the first draft before any try, and then with each better draft. */
-  keeps?(draft: Draft): void
+  /** Is called with the first draft before any try, and then with each better draft. The loop awaits it. */
+  keeps?(draft: Draft): unknown
 }
 
 /** What differs between the runtimes: how a service is brought to read, and where guessed records come from. */
@@ -41,6 +42,8 @@ export interface RuntimeLearners {
   readonly hints?: Hints
   /** These learners are asked when no candidate for the records is left. */
   readonly later?: readonly Learner[]
+  /** Tells whether the records of a topic have no side effect in a try, or only ones that report failures. */
+  isIdle?(topic: string, observed: Observed): boolean
   /** Returns the input topics whose records have side effects that do not carry the records' ids. */
   withoutIds?(draft: Draft, observed: Observed): readonly string[]
 }
@@ -75,6 +78,14 @@ function withGivenTopics(draft: Draft, { records }: GivenInput, isTried: boolean
 const prepared = (draft: Draft, learners: readonly Learner[]): Draft =>
   learners.reduce((before, learner) => learner.prepare?.(before) ?? before, draft)
 
+/** Derives `checked` of each feed from this try alone, so that no mark survives from an earlier draft. */
+const withChecks = (draft: Draft, observed: Observed, own: RuntimeLearners): Draft => ({
+  ...draft,
+  feeds: draft.feeds
+    .map(checked)
+    .map(feed => (own.isIdle?.(feed.topic, observed) ? { ...feed, fields: { ...feed.fields, checked: 'false' } } : feed)),
+})
+
 /** Completes a draft with the likeliest records and requests, without running the service. */
 export function surmise(first: Draft, given: GivenInput, guesses?: RecordGuesses): Learned {
   const [routes, candidates] = [new RoutesLearner(given.routes), new CandidatesLearner(given.records, guesses)]
@@ -105,16 +116,16 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   let plain: typeof latest | undefined
   while (next !== undefined) {
     const draft = prepared(next.draft, [...learners, givenLearner])
-    if (latest === undefined) keeps?.(draft)
+    if (latest === undefined) await keeps?.(draft)
     const observed = await run(draft, { because: next.because })
     const isKept = next.isKept ?? (next.isGuess === true ? isFurther : undefined)
     const why = whyFailed(observed)
     const isLater = latest !== undefined && stageNumber(observed) > stageNumber(latest.observed)
     if (!isLater && isKept?.(observed, latest.observed) === false) fails?.(`undone: ${why ?? 'it did not help'}`)
     else {
-      latest = { draft, observed }
+      latest = { draft: withChecks(draft, observed, own), observed }
       if (why !== undefined) fails?.(why)
-      if (observed.refusal === undefined) keeps?.(draft)
+      if (observed.refusal === undefined) await keeps?.(latest.draft)
     }
     next = undefined
     const asked = hasNoServer(latest.draft, latest.observed) ? own.starting : learners
@@ -122,6 +133,8 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
       next ??= await learner.propose(latest.draft, latest.observed, run)
       if (next !== undefined && learner === variety) plain ??= latest
       if (next !== undefined) break
+      // The learner may have found out what the side effects of the try mean.
+      latest = { ...latest, draft: withChecks(latest.draft, latest.observed, own) }
     }
   }
   const { observed } = latest
@@ -144,7 +157,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
     failedSamples: [...new Set(failed.map(({ plans }) => plans[0]!.from))],
     assumes: told.flatMap(one => one.assumes ?? []),
     lacks: told.flatMap(one => one.lacks ?? []),
-    plain: plain && plain !== latest ? checks.finished(plain.draft, plain.observed) : undefined,
+    plain: plain && plain.observed !== observed ? checks.finished(plain.draft, plain.observed) : undefined,
   } satisfies Learned
 }
 

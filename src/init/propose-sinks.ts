@@ -26,6 +26,8 @@ interface SinkEvidence {
   readonly files: readonly string[]
   /** The sinks that got the service's results. The list is empty if the service may have rejected its records. */
   readonly results: readonly string[]
+  /** The sinks in which the service has only reported that it rejects the records. */
+  readonly failures?: readonly string[]
   /** The topics that the service reads, in addition to the feeds. */
   readonly reads: readonly string[]
   /** Further sinks that are known to exist. */
@@ -57,7 +59,7 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
         sinks[sink] = role
   }
   add(results, 'result')
-  add(deadLetters, 'dead-letter')
+  add([...deadLetters, ...(evidence.failures ?? []).map(entryOf).filter(sink => !isRead(sink))], 'dead-letter')
   add(unused, 'bookkeeping')
   const written = Object.fromEntries(Object.entries(sinks).filter(([sink]) => isWritable(sink, draft)))
   const relayed = evidence.observed === undefined ? [] : relayedTopics(evidence.observed)

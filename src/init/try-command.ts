@@ -3,6 +3,7 @@
  * without faults.
  */
 import { dirname, resolve } from 'node:path'
+import type { Workload } from '../../workloads/contract.ts'
 import type { ServiceOptions } from '../service/definition/definition.ts'
 import { serviceIn } from '../service/workload/define-service.ts'
 import type { SurveyOptions } from '../subjects/process/survey-command.ts'
@@ -15,17 +16,16 @@ import { checked, type ConfigPlace } from './try-draft.ts'
 /** The first batch has at least this many records in each topic, and at least one for each partition. */
 const FIRST_RECORDS = 6
 
+/** @throws TrialError if the draft is refused */
+export const commandOf = async (draft: Draft, { file, root, here }: ConfigPlace): Promise<Workload> =>
+  serviceIn(resolve(dirname(file)), (await evaluateConfig(definitionText(draft, root, here), file)) as ServiceOptions)
+
 export const commandTries =
-  ({ file, root, here }: ConfigPlace, options: SurveyOptions): Run =>
+  (place: ConfigPlace, options: SurveyOptions): Run =>
   async (draft, { isAlone = false } = {}) => {
     const feeds = draft.feeds.map(feed => withPartitions(checked(feed), feed.records?.kinds.length ?? 1, isAlone))
     const tried = { ...draft, feeds, fields: { ...draft.fields, ...(isAlone && { instances: '1' }) } }
-    const load = async () =>
-      serviceIn(
-        resolve(dirname(file)),
-        (await evaluateConfig(definitionText(tried, root, here), file)) as ServiceOptions,
-      )
-    return observeCommand(load, options)
+    return observeCommand(() => commandOf(tried, place), options)
   }
 
 /**

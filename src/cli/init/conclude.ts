@@ -9,6 +9,7 @@ import { shortList } from '../../trial/users/sink-coverage.ts'
 import type { CliOutput } from '../output.ts'
 import { topicsWithoutRecords } from './ask-samples.ts'
 import { isUneditedDraft, removeDraft } from './draft-file.ts'
+import { withInput } from './load-draft.ts'
 import type { PlacedRequest } from './service-request.ts'
 import { factLine, tell, tellFacts, tellLacks } from './tell-service.ts'
 import { diagnose, logOf } from '../../init/doctor/diagnose.ts'
@@ -34,7 +35,7 @@ export interface Conclusion {
 
 /** A draft that is not finished can be replaced by a later `trial init` with further flags. */
 export function writeDraft(draft: Draft, isFinished: boolean, { place, write }: PlacedRequest): void {
-  write(configText(draft, place.root, place.here), { needsPackage: draft.command === undefined, isFinished })
+  write(configText(withInput(draft), place.root, place.here), { needsPackage: draft.command === undefined, isFinished })
 }
 
 export function conclude(

@@ -17,6 +17,7 @@ import { STORES } from '../../service/definition/stores.ts'
 import { networkAbilities } from '../../subjects/process/survey-command.ts'
 import type { CliOutput } from '../output.ts'
 import { conclude, refuse, UNTRIED, writeDraft } from './conclude.ts'
+import { whyNotLoaded } from './load-draft.ts'
 import { learningFor, type PlacedRequest } from './service-request.ts'
 import { factLine, setupFacts } from './tell-service.ts'
 import { followOutput } from '../doctor/print-diagnosis.ts'
@@ -55,17 +56,18 @@ export async function initCommand(
 }
 
 /** Writes what was learned of a real process, and says how its last try went. */
-export function tellCommand(
+export async function tellCommand(
   start: CommandStart,
   learned: Learned,
   request: PlacedRequest,
   output: CliOutput,
-): ExitCode {
+): Promise<ExitCode> {
   const { found, foreignAddress } = start
   const { draft, observed, hasSideEffects } = learned
   const survey = observed?.process
   const missing = survey?.reads.length === 0 && !hasSideEffects ? lackOf(found, wordsOf(observed!)) : undefined
-  if (missing !== undefined) return refuse(found.name, found.main, missing, request, output)
+  const problem = missing ?? (observed && (await whyNotLoaded(draft, request.place)))
+  if (problem !== undefined) return refuse(found.name, found.main, problem, request, output)
   const hasInput = draft.feeds.length > 0 || 'requests' in draft.fields
   const isReady = survey ? hasSideEffects && survey.verdict === 'valid' : hasInput && foreignAddress === undefined
   writeDraft(draft, isReady && learned.failedSamples.length === 0, request)

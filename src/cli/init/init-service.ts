@@ -28,6 +28,7 @@ import { initCommand } from './init-command.ts'
 import { initSystem } from './init-system.ts'
 import { conclude, refuse, UNTRIED, writeDraft } from './conclude.ts'
 import { writeConfig } from './draft-file.ts'
+import { whyNotLoaded } from './load-draft.ts'
 import { learningFor, type PlacedRequest, type ServiceRequest, tellTry } from './service-request.ts'
 import { assumptionsOf, factLine, tell } from './tell-service.ts'
 import { pairsOf } from '../service-flags.ts'
@@ -129,6 +130,9 @@ async function initEntry(
 
 async function writeAndTell(first: LearnedService, request: PlacedRequest, output: CliOutput): Promise<ExitCode> {
   const { isTried } = request
+  // A draft that was not tried may need packages that are not installed yet, so it cannot be loaded.
+  const problem = isTried ? await whyNotLoaded(finalDraft(first), request.place) : undefined
+  if (problem !== undefined) return refuse(first.service.name, first.service.entry.file, problem, request, output)
   const mayWork = isTried && first.hasSideEffects && !first.lacksTables
   const [learned, tried] = mayWork ? await wholeTrial(first, request, output) : [first]
   const draft = finalDraft(learned)
@@ -153,9 +157,9 @@ const withoutTrial = ({ lacks }: LearnedService, isTried: boolean) => ({
 async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, output: CliOutput) {
   const trial = async (one: LearnedService): Promise<readonly [LearnedService, TriedService]> => {
     tellTry(output, `${learned.service.name}: a whole trial without faults`)
-    const text = configText(finalDraft(one), place.root, place.here)
-    writeConfig(place.file, text, false)
-    return [one, await tryService(await workloadOf(finalDraft(one), place))]
+    const workload = await workloadOf(finalDraft(one), place)
+    writeConfig(place.file, configText(finalDraft(one), place.root, place.here), false)
+    return [one, await tryService(workload)]
   }
   const varied = await trial(learned)
   const [{ plain, assumes }, { verdict, finding }] = varied

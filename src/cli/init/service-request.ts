@@ -1,12 +1,11 @@
 /** What `trial init` is asked for, when the project has a service, and how it tells its progress. */
 import { masked } from '../../base/secrets/secrets.ts'
-import { configText } from '../../init/config-text.ts'
-import type { Draft, Run } from '../../init/draft.ts'
+import type { Run } from '../../init/draft.ts'
 import type { GivenInput } from '../../init/given/given-input.ts'
 import type { Learning } from '../../init/learn.ts'
 import type { ConfigPlace } from '../../init/try-draft.ts'
 import type { CliOutput } from '../output.ts'
-import { writeConfig } from './draft-file.ts'
+import { keepDraft } from './load-draft.ts'
 import type { Switches } from '../../config/switches.ts'
 
 export interface ServiceRequest {
@@ -50,12 +49,6 @@ export function tellTry(output: CliOutput, text: string): void {
 
 /** @returns for the name of a program, what the learner needs. Tries are counted over all programs. */
 export function learningFor(request: PlacedRequest, run: Run, output: CliOutput): (name: string) => Learning {
-  const { file, root, here } = request.place
-  // A definition with an `entry` must have some input.
-  const loadable = (draft: Draft): Draft =>
-    draft.command !== undefined || draft.feeds.length > 0 || 'requests' in draft.fields
-      ? draft
-      : { ...draft, feeds: [{ topic: 'YOUR_TOPIC', fields: {} }] }
   let count = 0
   return name => ({
     run,
@@ -64,6 +57,6 @@ export function learningFor(request: PlacedRequest, run: Run, output: CliOutput)
     fails(why) {
       if (output.verbose) output.note(`  ${masked(why)}`)
     },
-    keeps: draft => void writeConfig(file, configText(loadable(draft), root, here), false),
+    keeps: draft => keepDraft(draft, request.place),
   })
 }

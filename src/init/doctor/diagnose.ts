@@ -156,8 +156,10 @@ function whyFailed(stage: Stage | undefined, observed: Observed, reason = ''): s
         ? ofCheck
         : own + crash
     }
-    default:
+    case 'committed':
       return ofCheck || 'it committed no offset'
+    default:
+      return ofCheck || 'its input had no side effect that a trial can check'
   }
 }
 

@@ -2,7 +2,8 @@
  * Turns the sample records that the user gives to `trial init` into templates. Its main task is to choose the fields
  * that get the id, the unique number by which a trial follows each record into the service's output.
  */
-import { WrittenNumber } from '../../base/exact-json.ts'
+import { exactJson, WrittenNumber } from '../../base/exact-json.ts'
+import { groupBy } from '../../base/group-by.ts'
 import { checkLimit } from '../../base/input-limits.ts'
 import type { Sample } from '../../service/feeds/samples/read-samples.ts'
 import {
@@ -30,6 +31,8 @@ import {
 
 /** At most this many samples are used, because one short run must send them all. */
 const MAX_SAMPLES = 12
+/** Three steps of an entity show whether a field grows. */
+const MAX_STEPS = 3
 /** A field with more distinct values than this is not taken for an event type. */
 const MAX_KINDS = 8
 /** This number marks the place of the id in a template. No sample is likely to contain it. */
@@ -55,23 +58,61 @@ function fieldsIn(sample: SampleParts): readonly SampleField[] {
 /**
  * @param file the sample file, relative to the project
  * @param count the number of samples that the definition would take from the file
- * @returns a plan with varied amounts, if the samples have amounts, and then a plan with the original values
+ * @returns the ways to make input from the samples, the likeliest first
  */
 export function samplePlans(all: readonly Sample[], file: string, count = all.length): readonly RecordPlan[] {
   const samples = representatives(all)
   const fields = samples.flatMap(fieldsIn)
   checkLimit('sample-fields', fields.length, file)
-  const ids = idFields(samples)
-  const kinds = samples.map(sample => ({ shape: shapeOfSample(sample, ids), rows: [], sample: sample.number }))
-  const amounts = fields.filter(({ path, value }) => !ids.has(path) && isAmount(path) && Number(value) >= 2)
-  const plain = { from: file, kinds, amounts: [], samples: { file, count, ids: [...ids] } }
-  // Varied amounts are tried first, which saves a run. The originals follow, as amounts may have to match each other.
-  return amounts.length === 0 ? [plain] : [{ ...plain, amounts: pathsOf(amounts) }, plain]
+  const entities = entitiesIn(samples)
+  const plansWith = (ids: ReadonlySet<Path>): readonly RecordPlan[] => {
+    const kinds = samples.map(sample => ({ shape: shapeOfSample(sample, ids), rows: [], sample: sample.number }))
+    const amounts = fields.filter(
+      ({ path, value }) => !ids.has(path) && isAmount(path) && Number(value) >= 2 && !countsSteps(path, entities),
+    )
+    const plain = { from: file, kinds, amounts: [], samples: { file, count, ids: [...ids] } }
+    // Varied amounts are tried first, which saves a run. The originals follow, as amounts may have to match each other.
+    return amounts.length === 0 ? [plain] : [{ ...plain, amounts: pathsOf(amounts) }, plain]
+  }
+  const [usual, ofEntities] = [idFields(samples), idFields(samples, entityFields(entities))]
+  if (String([...usual].sort()) === String([...ofEntities].sort())) return plansWith(usual)
+  // A key that is a plain word may name the type of an event instead of an entity.
+  const isWord = entities.every(([first]) => !/[\d@]/.test(exactJson(first!.key)))
+  return (isWord ? [usual, ofEntities] : [ofEntities, usual]).flatMap(plansWith)
+}
+
+/** Groups the samples that have the same key. Each group holds the steps of one entity, in the order of the file. */
+function entitiesIn<T extends SampleParts>(samples: readonly T[]): readonly (readonly T[])[] {
+  const keyed = samples.filter(({ key }) => key !== undefined && key !== null)
+  return [...groupBy(keyed, ({ key }) => exactJson(key)).values()].filter(({ length }) => length > 1)
+}
+
+/**
+ * Returns the key and its copies, whatever their names are. With the id in these fields, a trial can make many entities
+ * from the samples of a single one.
+ */
+function entityFields(entities: readonly (readonly SampleParts[])[]): readonly Path[] {
+  const steps = entities.flat().map(fieldsIn)
+  const isCopy = (path: Path) => (fields: readonly SampleField[]) => {
+    const own = fields.find(field => field.path === path)
+    return own === undefined || fields.some(one => namesOf(one.path)[0] === 'key' && `${one.value}` === `${own.value}`)
+  }
+  return pathsOf(steps.flat().filter(({ isInList }) => !isInList)).filter(path => steps.every(isCopy(path)))
+}
+
+/** Tells whether a field grows by one with each step of an entity. It is then a version, which must not be varied. */
+function countsSteps(path: Path, entities: readonly (readonly SampleParts[])[]): boolean {
+  const numberIn = (step: SampleParts): number => Number(fieldsIn(step).find(field => field.path === path)?.value)
+  const counts = (steps: readonly SampleParts[]) => steps.every((one, at) => numberIn(one) === numberIn(steps[0]!) + at)
+  return entities.length > 0 && entities.every(counts)
 }
 
 const pathsOf = (fields: readonly SampleField[]): readonly Path[] => [...new Set(fields.map(({ path }) => path))]
 
-/** If there are too many samples, keeps those that have a field or an event type that no earlier sample has. */
+/**
+ * If there are too many samples, keeps those that have a field or an event type that no earlier sample has, and then
+ * the first steps of one entity.
+ */
 function representatives(samples: readonly Sample[]): readonly Sample[] {
   if (samples.length <= MAX_SAMPLES) return samples
   const all = samples.map(sample => [...fieldsOfSample(sample)])
@@ -86,17 +127,21 @@ function representatives(samples: readonly Sample[]): readonly Sample[] {
     }
     return at === 0 || seen.size > before
   }
-  return samples.filter(isNew).slice(0, MAX_SAMPLES)
+  const steps = entitiesIn(samples)[0]?.slice(0, MAX_STEPS) ?? []
+  const kept = [...new Set([...samples.filter(isNew), ...steps])].slice(0, MAX_SAMPLES)
+  return samples.filter(sample => kept.includes(sample))
 }
 
 /**
  * Chooses the fields that get the id: all identifiers, or else the first field. A key or header with the same value as
  * a chosen field gets the id too.
+ * @param ofEntity fields that are known to be identifiers
  */
-export function idFields(samples: readonly SampleParts[]): ReadonlySet<Path> {
+export function idFields(samples: readonly SampleParts[], ofEntity: readonly Path[] = []): ReadonlySet<Path> {
   const fields = samples.flatMap(fieldsIn)
   const ofValue = fields.filter(({ path }) => path.startsWith('value'))
-  const names = ({ path, value }: SampleField): boolean => isIdentity(path) || UUID.test(String(value))
+  const names = ({ path, value }: SampleField): boolean =>
+    ofEntity.includes(path) || isIdentity(path) || UUID.test(String(value))
   // The items of a list must stay different from each other.
   const identities = pathsOf(ofValue.filter(field => names(field) && !field.isInList))
   const others = pathsOf([...ofValue.filter(({ path }) => !isAmount(path)), ...ofValue])
@@ -104,7 +149,8 @@ export function idFields(samples: readonly SampleParts[]): ReadonlySet<Path> {
   const isCopy = (field: SampleField, paths: readonly Path[]): boolean =>
     ofValue.some(({ path, value }) => String(value) === String(field.value) && paths.includes(path))
   // A service may dispatch on a key or header that is a plain word, such as `order`.
-  const isSeparateId = (field: SampleField): boolean => names(field) && /\d/.test(String(field.value))
+  const isSeparateId = (field: SampleField): boolean =>
+    ofEntity.includes(field.path) || (names(field) && /\d/.test(String(field.value)))
   const envelope = fields.filter(field => !ofValue.includes(field))
   const ofEnvelope = envelope.filter(field => isCopy(field, chosen) || (!isCopy(field, others) && isSeparateId(field)))
   return new Set([...chosen, ...pathsOf(ofEnvelope), ...pathsOf(fields.filter(({ value }) => looksLikeId(value)))])

@@ -4,7 +4,7 @@
  * topics it found no working record.
  */
 import { SERVICE_PROBE } from '../../service/probe.ts'
-import { idsIn } from '../../service/traces.ts'
+import { idsIn, type Trace } from '../../service/traces.ts'
 import { quoted } from '../config-text.ts'
 import type { Draft, Learner, Observed, Proposal, Run } from '../draft.ts'
 import { ProgramCode } from '../parsers/code/program-code.ts'
@@ -12,7 +12,7 @@ import { named, workingTopics } from '../progress.ts'
 import type { Project } from '../project.ts'
 import { FeedCode } from './feed-code.ts'
 import { type Hints, hintsOf } from './hints.ts'
-import { regularPlaces, REPLIES, writesWithoutId } from './outcome.ts'
+import { isForFailures, regularPlaces, REPLIES, writesWithoutId } from './outcome.ts'
 import { type Learned, MAX_PROBE_MS, Probe } from './probe.ts'
 import { feedOf, isOfRecord, type RecordPlan } from './record-plan.ts'
 import { withServiceSeed } from './service-seed.ts'
@@ -120,6 +120,19 @@ export class RecordsLearner implements Learner {
     return draft
   }
 
+  /**
+   * Tells whether the records of a topic have no regular side effect in this try. A side effect does not count if the
+   * probe has met an error, or has found that its sink only reports failures.
+   */
+  isIdle(topic: string, observed: Observed): boolean {
+    const learned = this.learned.get(topic)
+    if (learned === undefined || learned.hasEffect) return false
+    const { error, sideEffects: known } = learned.outcome
+    const isRegular = ({ place }: Trace): boolean => !isForFailures(place) && !known.some(one => one.place === place)
+    const own = observed.records.filter(record => record.topic === topic)
+    return error !== undefined || own.length === 0 || !own.every(({ sideEffects }) => sideEffects.some(isRegular))
+  }
+
   /** Returns the input topics whose records make the service write something, but not their ids. */
   withoutIds({ feeds }: Draft, { written, isStuck }: Observed): readonly string[] {
     if (isStuck || written.length === 0) return []
@@ -133,7 +146,9 @@ export class RecordsLearner implements Learner {
     const [{ feeds }, { records }] = [draft, observed]
     const topics = [...new Set([...feeds.map(({ topic }) => topic), ...this.probed.keys()])]
     const works = (topic: string): boolean =>
-      this.learned.get(topic)?.hasEffect ?? records.some(one => one.topic === topic && one.sideEffects.length > 0)
+      this.learned.has(topic)
+        ? !this.isIdle(topic, observed)
+        : records.some(one => one.topic === topic && one.sideEffects.length > 0)
     const assumes = topics.filter(works).flatMap(topic => {
       const error = this.learned.get(topic)?.outcome.error
       return error === undefined ? [] : `records   ${topic}: they have side effects, but also lead to: ${error}`
@@ -240,8 +255,7 @@ export class RecordsLearner implements Learner {
       // Another learner may have varied these records since.
       if (this.applications.has(learned)) return feed
       this.applications.add(learned)
-      const next = feedOf(feed.topic, planOf(learned, feed.records))
-      return learned.hasEffect ? next : { ...next, fields: { ...next.fields, checked: 'false' } }
+      return feedOf(feed.topic, planOf(learned, feed.records))
     })
     const written = all.flatMap(({ outcome }) =>
       outcome.sideEffects.flatMap(({ place }) => /^topic (.*)/.exec(place)?.[1] ?? []),
