@@ -229,7 +229,7 @@ export interface PlaceCounts {
   readonly allowed?: Readonly<Record<string, readonly string[]>>
   /** A `check` of the user has judged side effects, which need not carry ids. */
   readonly hasOthers?: true
-  /** Only with `ordered`: how often a side effect followed that of another record of its key. */
+  /** Only with `ordered` or requests: how often the side effects of two steps of one key were compared. */
   readonly orderedPairs?: number
   /** Number of records and HTTP requests that the services had to process. */
   readonly records: number

@@ -276,7 +276,10 @@ export const USUAL_DAMAGE: Required<DamageLimits> = {
 }
 
 export interface AllowedDamage {
-  readonly limit: keyof DamageLimits
+  /** The entry of `limits` that makes it a failure, or `ordered` for requests that took effect out of order. */
+  readonly limit: keyof DamageLimits | 'ordered'
+  /** The value of `ordered` that makes it a failure. It keeps what the definition names already. */
+  readonly ordered?: readonly string[]
   readonly amount: number
   /** A sentence without its full stop. */
   readonly text: string

@@ -61,8 +61,11 @@ export type ServiceEvidence = Record<'handled-twice' | 'commit-off-by-one' | 'ne
     'wrong-state': State
     'skipped-by-new-group': Input & { beganAt?: number }
     'handled-uncommitted': { id: number; places: readonly string[] }
-    /** The record `later` has overtaken the record `id`. */
-    'out-of-order': Position & ReorderedWrites & { id: number; key: string; later: { id: number; offset: number } }
+    /** The step `later` has overtaken the step `id`. `request` is the route of a request. */
+    'out-of-order': ReorderedWrites & { id: number; key: string } & (
+        | (Position & { later: { id: number; offset: number } })
+        | { request: string; later: { id: number } }
+      )
     'waited-too-long': { id: number; waitedMs: number } & ((Position & { fromUs: number }) | { call: string })
     'consumer-crashed': { crashes: readonly { program: string; what: string; reason: string }[] }
     'limit-exceeded': Partial<Position> & { limit: string; amount: number; id?: number }

@@ -1,7 +1,8 @@
-/** Tells how a record was overtaken by a later one of its key: when both were read, written, and took effect. */
+/** Tells how a record or request was overtaken by a later one of its key: when both arrived and took effect. */
 import { evidenceFor } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
+import { requestStory } from './request-steps.ts'
 import { queriesFor } from './service-queries.ts'
 import { writesFor } from './service-writes.ts'
 import { stepAt, type StoryStep, untimed } from './story.ts'
@@ -9,9 +10,11 @@ import { factsOf } from './user-facts.ts'
 import type { UserRun, UserStory } from './user-steps.ts'
 
 /** @returns undefined for other findings, such as one of a user's check with the same name */
-export function orderStory({ finding, timeline, trace, nameOf }: UserRun): UserStory | undefined {
+export function orderStory(run: UserRun): UserStory | undefined {
+  const { finding, timeline, trace, nameOf } = run
   const evidence = evidenceFor('out-of-order', finding)
   if (evidence === undefined) return undefined
+  if ('request' in evidence) return storyOfRequests(run, evidence.id, evidence.later.id, evidence.place)
   const { key, place, times, isOverwrite } = evidence
   const partition = partitionName(evidence.topic, evidence.partition)
   const polls = factsOf('client-polled', 'polled', timeline, trace).filter(({ data }) => data.isFetched === true)
@@ -70,4 +73,18 @@ export function orderStory({ finding, timeline, trace, nameOf }: UserRun): UserS
   const since = steps.length === 0 ? 0 : Math.min(...steps.map(step => step.time ?? 0))
   steps.push({ ...untimed({ code: 'overtaken' }, `${how}: ${end}.`), ...(steps.length > 0 && { time: time + 1 }) })
   return { steps: steps.map(step => ({ step, worth: 10 })), partition, hosts, since, isOfReading: false }
+}
+
+function storyOfRequests(run: UserRun, earlier: number, later: number, place: string): UserStory | undefined {
+  const stories = [earlier, later].flatMap(id => requestStory(run, id) ?? [])
+  if (stories.length === 0) return undefined
+  const steps = stories.flatMap(story => story.steps)
+  const text = `Request ${later} takes effect in ${place} first, and request ${earlier} after it.`
+  const time = Math.max(...steps.map(({ step }) => step.time ?? 0)) + 1
+  return {
+    ...stories[0]!,
+    steps: [...steps, { step: { ...untimed({ code: 'overtaken' }, text), time }, worth: 10 }],
+    hosts: new Set(stories.flatMap(({ hosts }) => [...hosts])),
+    maxSteps: steps.length + 4,
+  }
 }

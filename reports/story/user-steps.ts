@@ -58,7 +58,7 @@ const MAX_POLLS = 3
 const STEPS_PER_INPUT = 3
 
 export function userSteps(run: UserRun): UserStory {
-  const own = stateStory(run) ?? requestStory(run) ?? orderStory(run)
+  const own = stateStory(run) ?? orderStory(run) ?? requestStory(run)
   if (own !== undefined) return own
   const { finding, timeline, trace } = run
   const all = userFacts(timeline, trace)

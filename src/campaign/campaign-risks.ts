@@ -26,6 +26,7 @@ export const risksOf = ({ workloads }: CampaignOutcome): readonly CampaignRisk[]
       workload,
       ...risk,
       ...OF_DAMAGE,
+      ...(risk.limit === 'ordered' && { anomaly: 'out-of-order' }),
       title: `In a valid trial, ${risk.text}.`,
       require: limitFor(risk),
     })),

@@ -83,7 +83,9 @@ const withChecks = (draft: Draft, observed: Observed, own: RuntimeLearners): Dra
   ...draft,
   feeds: draft.feeds
     .map(checked)
-    .map(feed => (own.isIdle?.(feed.topic, observed) ? { ...feed, fields: { ...feed.fields, checked: 'false' } } : feed)),
+    .map(feed =>
+      own.isIdle?.(feed.topic, observed) ? { ...feed, fields: { ...feed.fields, checked: 'false' } } : feed,
+    ),
 })
 
 /** Completes a draft with the likeliest records and requests, without running the service. */

@@ -71,3 +71,18 @@ it.each([
   await learn({ ...first, feeds }, { starting: [] }, { run, given: { records, routes: [] } })
   expect(fed[0]).toEqual(expected)
 })
+
+it('takes `checked` from the last try alone', async () => {
+  const withResults: Learner = {
+    propose: draft => ('A' in draft.env ? undefined : { draft: { ...draft, env: { A: '1' } }, because: '' }),
+  }
+  const run = async ({ env }: Draft) => {
+    const sideEffects = 'A' in env ? [{ place: 'key usage:*', text: '1000001' }] : []
+    return observed({ isStuck: false, records: [{ id: 1_000_001, topic: 'orders', sideEffects }] })
+  }
+  const isIdle = (_: string, { records }: Observed) => records[0]!.sideEffects.length === 0
+  const marks: unknown[] = []
+  const keeps = ({ feeds }: Draft) => marks.push(feeds[0]!.fields['checked'])
+  const learned = await learn(first, { starting: [withResults], isIdle }, { run, given: NO_INPUT, keeps })
+  expect([marks, learned.hasSideEffects]).toEqual([[undefined, 'false', undefined], true])
+})

@@ -1,8 +1,9 @@
 /** Tests samples and OpenAPI files: how they are read, where the id goes, and what `trial init` makes of them. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { isUneditedDraft, removeDraft, writeConfig } from '../../src/cli/init/draft-file.ts'
+import { keepDraft } from '../../src/cli/init/load-draft.ts'
 import { configText } from '../../src/init/config-text.ts'
 import { openApiRoutes } from '../../src/init/given/openapi.ts'
 import { idFields, samplePlans, shapeOfSample } from '../../src/init/given/sample-plans.ts'
@@ -18,7 +19,7 @@ import { parseSamples } from '../../src/service/feeds/samples/read-samples.ts'
 import { withId } from '../../src/service/feeds/samples/sample-fields.ts'
 import { withSamples } from '../../src/service/feeds/samples/sampled-input.ts'
 import { emptyFolder, removeFolders, sharedProcess } from '../cli/run-cli.ts'
-import { NIGHTLY, variants } from '../long.ts'
+import { LONG, NIGHTLY, variants } from '../long.ts'
 import { configIn, CONSUMER, installed, program, serviceOf } from './projects.ts'
 
 afterAll(removeFolders)
@@ -215,4 +216,50 @@ it('seeds the row without which a sample only gets an error reply', NIGHTLY, asy
   const cwd = replying('rowCount > 0')
   const { code, stdout } = await trial(cwd, 'init', '--record', 'a.json')
   expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringMatching(/seed: [^}]*depots: \{ id/)])
+})
+
+const plansFor = (...samples: string[]) =>
+  samplePlans(parseSamples(samples.join(''), 'a.json'), 'a.json').map(plan => feedOf('parcels', plan).fields['samples'])
+
+it('puts the id into the key that samples share and into its copies, and does not vary their version', () => {
+  const steps = [1, 2, 3].map(seq => kcat('u-17', { eventId: `e-${seq}`, user: 'u-17', seq }))
+  const [first, fallback] = plansFor(...steps)
+  expect(first).toMatch(/ids: \['value.eventId', 'value.user', 'key'\]/)
+  expect(first).not.toContain('amounts')
+  expect(fallback).toContain("ids: ['value.eventId']")
+})
+
+it('first leaves a shared key alone if it is a plain word', () => {
+  const [first, second] = plansFor(...[1, 2].map(id => kcat('order', { id, type: 'order' })))
+  expect(first).toContain("ids: ['value.id']")
+  expect(second).toContain("'value.type', 'key'")
+})
+
+it('keeps the first steps of an entity among many samples', () => {
+  const samples = Array.from({ length: 30 }, (_, at) => kcat(`u-${at % 10}`, { userId: `u-${at % 10}` }))
+  expect(plansFor(...samples)[0]).toContain('only: [1, 11, 21]')
+})
+
+it('writes a working config for samples of one account whose totals are in Redis', LONG, async () => {
+  const cwd = installed({
+    'a.json': [3, 5].map(units => kcat('a-17', { usageId: `us-${units}`, accountId: 'a-17', units })).join(''),
+    'main.js': program({
+      before: "const redis = new (require('ioredis'))(process.env.REDIS_URL)",
+      handler: "await redis.hset('usage:' + record.accountId, 'units', record.units)",
+    }),
+  })
+  symlinkSync(join(cwd, 'node_modules/kafka-trial/node_modules/ioredis'), join(cwd, 'node_modules/ioredis'))
+  const { code, stdout } = await trial(cwd, 'init', '--record', 'a.json')
+  expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringMatching(/samples: .* results: \['usage:a-\*'\]/)])
+  expect(configIn(cwd)).not.toContain('checked')
+})
+
+it('writes a draft only if it loads', async () => {
+  const cwd = installed({ 'main.js': CONSUMER })
+  const place = { file: join(cwd, 'trial.config.ts'), root: './' }
+  const { draft } = surmiseService(serviceOf({ 'package.json': '{}', 'main.js': CONSUMER }))
+  await keepDraft({ ...draft, feeds: [{ topic: 'orders', fields: { checked: 'false' } }] }, place)
+  expect(existsSync(place.file)).toBe(false)
+  await keepDraft(draft, place)
+  expect(existsSync(place.file)).toBe(true)
 })

@@ -5,6 +5,7 @@ import { dirname, posix, relative, resolve, sep } from 'node:path'
 import { prepareOut } from '../../replay/run-store/write-artifacts.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
+import { without } from '../../base/without.ts'
 import { commandOfService, findCommands } from '../../init/command/find-commands.ts'
 import type { Checkout, FoundCommand } from '../../init/command/found-command.ts'
 import { typedCommand } from '../../init/command/typed-command.ts'
@@ -215,7 +216,9 @@ function isWorthMore(one: LearnedService, other: LearnedService): boolean {
 
 /** Says how the whole trial went. */
 function confirmed(tried: TriedService, inputs: string, output: CliOutput) {
-  const { verdict, records, sideEffects, finding, reason, isReferenceStuck } = tried
+  const { verdict, records, finding, reason, isReferenceStuck } = tried
+  // Only the trials of a run have entities, and so an order to compare.
+  const sideEffects = tried.sideEffects && without(tried.sideEffects, ['orderedPairs'])
   const start = 'tried it once, without faults'
   // The config is right, and a run has something to find.
   const loops = verdict === 'invalid' && 'livelock' in serviceEvidence(finding ?? {})

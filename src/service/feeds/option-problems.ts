@@ -2,11 +2,12 @@
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { BROKEN_KINDS } from '../../config/feeding.ts'
 import { isCount, type Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
+import { routeNames } from '../requests/http-messages.ts'
 import { FIRST_ID } from '../traces.ts'
 import { checkFields } from '../definition/unknown-fields.ts'
 import type { FedTopicDefinition } from './definition.ts'
 import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
-import { hasMagicByte, orderedFeedsOf, type WithFeeds } from './options.ts'
+import { hasMagicByte, orderedFeedsOf, orderedRoutesOf, type WithFeeds } from './options.ts'
 import { samplePart } from '../../../workloads/user/input/record-parts.ts'
 import { USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 
@@ -20,9 +21,14 @@ const TRIED_KEYS = 60
 export function checkFeedOptions(definition: WithFeeds, refuse: Refuse): void {
   const { feeds, ordered = false, brokenRecords = false, lateTopics = [], backlog = 0, limits = {} } = definition
   const names = feeds.map(({ name }) => name)
-  if (!isFlagOrSome(ordered, names))
-    refuse(`has ordered: ${shown(ordered)}`, `true, or a list of its feeds: ${names.join(', ')}`)
-  if (ordered !== false && !orderedFeedsOf(definition).some(repeatsKeys))
+  // The routes of entities are only known once their steps are generated.
+  const routes = [...routeNames(definition.requests ?? []), ...(definition.entities ? orderedRoutesOf(definition) : [])]
+  const known = [...names, ...routes]
+  if (!isFlagOrSome(ordered, known))
+    refuse(`has ordered: ${shown(ordered)}`, `true, or a list of its feeds and routes: ${known.join(', ')}`)
+  if (ordered === true && feeds.length === 0)
+    refuse('has `ordered: true`, which is about feeds', `name its routes: ordered: ['${routes[0] ?? 'POST /PATH'}']`)
+  if (orderedFeedsOf(definition).length > 0 && !orderedFeedsOf(definition).some(repeatsKeys))
     refuse(
       'is `ordered`, but no two records of a feed have the same key',
       'let `key` use the default key, which repeats, and put the id into the value: key: (id, key) => key',

@@ -2,6 +2,7 @@
 import type { ConditionOptions } from '../../config/conditions.ts'
 import { BROKEN_KINDS, type BrokenKind, type Feeding } from '../../config/feeding.ts'
 import { optionsOf } from '../registry/topic-schemas.ts'
+import type { RequestDefinition } from '../requests/definition.ts'
 import type { FedTopicDefinition } from './definition.ts'
 import { type DamageLimits, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 
@@ -31,6 +32,8 @@ export interface FeedOptions {
   readonly conditions?: ConditionOptions
   /**
    * The records of each key must take effect in the order of their partition: in all feeds, or in the named ones.
+   * The list may also name routes, whose requests for one entity must take effect in the order in which they succeeded.
+   * @example ['orders', 'POST /changes']
    * @default false
    */
   readonly ordered?: boolean | readonly string[]
@@ -60,6 +63,7 @@ export interface FeedOptions {
 
 export interface WithFeeds extends FeedOptions {
   readonly feeds: readonly FedTopicDefinition[]
+  readonly requests?: readonly RequestDefinition[]
   readonly check?: unknown
   readonly entities?: unknown
 }
@@ -75,6 +79,10 @@ export const lateTopicsOf = ({ lateTopics = [] }: FeedOptions): readonly string[
 
 export const orderedFeedsOf = ({ feeds, ordered = false }: WithFeeds): readonly FedTopicDefinition[] =>
   feeds.filter(({ name }) => (typeof ordered === 'boolean' ? ordered : ordered.includes(name)))
+
+/** The name of a route has a space, which that of a topic cannot have. */
+export const orderedRoutesOf = ({ ordered }: FeedOptions): readonly string[] =>
+  Array.isArray(ordered) ? ordered.filter(name => /^[A-Z]+ \//.test(name)) : []
 
 export const hasMagicByte = ({ schema }: FedTopicDefinition): boolean =>
   schema !== undefined && optionsOf(schema).registry !== false

@@ -14,6 +14,7 @@ import type { CheckedRun } from './id-findings.ts'
 import type { TrialReferences } from './trial-references.ts'
 
 interface Damage extends AllowedDamage {
+  readonly limit: keyof DamageLimits
   /** The step that a report follows. */
   readonly step: ObservedStep | undefined
 }

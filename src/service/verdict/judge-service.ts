@@ -9,7 +9,7 @@ import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { metConditions } from './met-conditions.ts'
-import { checkKeyOrder } from './key-order.ts'
+import { checkKeyOrder, OUT_OF_ORDER } from './key-order.ts'
 import { userJudgement } from '../../../workloads/user/scripts/user-check.ts'
 import { hasSingleRecords } from '../input/generate-entity.ts'
 import { REAL_TIME_END, type RunObservation } from '../observation/observation.ts'
@@ -76,13 +76,15 @@ function checkService(
   const ofSinks = defaultVerdict(definition, run, comparison, { waitsForLateWork, isFaultFree: isPlain })
   const verdict = withRecovery(withApiVerdict(ofSinks, definition, run.calls, { context, outside }), outside)
   const { baseline } = comparison
-  const order = checkKeyOrder(definition, outside, isResultOf(run, new Sinks(definition, baseline)))
+  const order = checkKeyOrder(definition, { history, outside }, isResultOf(run, new Sinks(definition, baseline)))
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
   const notes = [...limits.notes, ...verdict.warnings]
+  const hasOrder = orderedFeedsOf(definition).length > 0 || (verdict.counts.requests ?? 0) > 0
+  const risks = [...verdict.risks, ...(definition.allowed.includes(OUT_OF_ORDER) ? [] : order.risks)]
   const observed = {
-    sideEffects: { ...verdict.counts, ...(orderedFeedsOf(definition).length > 0 && { orderedPairs: order.pairs }) },
+    sideEffects: { ...verdict.counts, ...(hasOrder && { orderedPairs: order.pairs }) },
     ...(notes.length > 0 && { notes }),
-    ...(verdict.risks.length > 0 && { risks: verdict.risks }),
+    ...(risks.length > 0 && { risks }),
   }
   const refused = whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, !isFaultFree)
   const notRun = whyNotRun(run, baseline, { traffic, activity }, whyNoInput(definition, refused, verdict))

@@ -1,34 +1,30 @@
 /**
- * Checks that the records of each key take effect in the order of their partition. In each place only the first side
- * effect of a record counts, so a redelivery that repeats some records is no reordering. In a table whose rows are
- * overwritten, the last record must also be the one that stays.
+ * Checks that the steps of each key or entity (ordered-steps.ts) take effect in their order. In each place only the
+ * first side effect of a step counts, so a redelivery or a further copy is no reordering. In a table whose rows are
+ * overwritten, the last step must also be the one that stays.
  *
- * Where only the condition `ordered` asks, nobody has said that order matters. So it counts only for results that show
- * a common subject: calls and overwritten rows that name the key, and written records with an equal key.
+ * Unless `ordered` names the feed or route, nobody has said that order matters. So it counts only for results that show
+ * a common subject: calls and overwritten rows that name the key, and written records with an equal key. Such a feed is
+ * only checked under the condition `ordered`. Such a route is always checked, and its reordering is a risk.
  */
 import type { ServiceFinding } from '../service-finding.ts'
 import type { ReorderedWrites } from '../../../checkers/evidence/of-services.ts'
+import type { AllowedDamage } from '../../../checkers/exceptions.ts'
 import type { Micros } from '../../base/time.ts'
-import { DRAINED_LOG, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import type { History } from '../../history/operation.ts'
+import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { CONDITIONS, type Outside, type ReadonlyOutside } from '../../../workloads/outside.ts'
-import { BROKEN_IDS } from '../feeds/broken-records.ts'
-import { orderedFeedsOf, type WithFeeds } from '../feeds/options.ts'
+import { withoutCredentials } from '../definition/sinks.ts'
+import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../feeds/options.ts'
 import { ROW_WRITES, type RowWrite, tableOf } from '../row-writes.ts'
-import { FIRST_ID, idsIn, isStored, type Trace, TRACES } from '../traces.ts'
+import { idsIn, isStored, type Trace, TRACES } from '../traces.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
+import { type OrderedStep, precedes, recordSequences, requestSequences, type Sequence } from './ordered-steps.ts'
 
-const OUT_OF_ORDER = 'out-of-order'
+export const OUT_OF_ORDER = 'out-of-order'
 const ADVICE =
   'Process the records of a key one after the other: await each before the next begins, and retry it in place.'
 const GUARD = `${ADVICE} An instance that has lost its partition may still write: let only newer records replace rows.`
-
-interface KeyedRecord {
-  readonly id: number
-  readonly key: string
-  readonly topic: string
-  readonly partition: number
-  readonly offset: number
-}
 
 interface Effect {
   readonly place: string
@@ -40,29 +36,18 @@ interface Effect {
   readonly trace?: Trace
 }
 
-export interface KeyOrder {
-  readonly findings: readonly UserFinding[]
-  /** How often a side effect followed that of another record of its key. */
-  readonly pairs: number
+/** The step `later` has taken effect before the step `earlier`. */
+interface Reordering {
+  readonly earlier: OrderedStep
+  readonly later: OrderedStep
+  readonly writes: ReorderedWrites
 }
 
-/** For each key of the ordered feeds, its records by offset. A record that is in the log twice counts once. */
-function recordsByKey(definition: WithFeeds, outside: ReadonlyOutside): readonly (readonly KeyedRecord[])[] {
-  const topics = new Set(orderedFeedsOf(definition).map(({ name }) => name))
-  const seen = new Set(BROKEN_IDS.in(outside))
-  const byKey = new Map<string, KeyedRecord[]>()
-  for (const [name, records] of Object.entries(topics.size === 0 ? {} : DRAINED_LOG.in(outside).records)) {
-    const dash = name.lastIndexOf('-')
-    const [topic, partition] = [name.slice(0, dash), Number(name.slice(dash + 1))]
-    for (const { id, key, offset } of topics.has(topic) ? records : []) {
-      if (typeof id !== 'number' || typeof key !== 'string' || seen.has(FIRST_ID + id)) continue
-      seen.add(FIRST_ID + id)
-      const same = byKey.get(`${name} ${key}`) ?? []
-      byKey.set(`${name} ${key}`, same)
-      same.push({ id: FIRST_ID + id, key, topic, partition, offset })
-    }
-  }
-  return [...byKey.values()].filter(({ length }) => length > 1)
+export interface KeyOrder {
+  readonly findings: readonly UserFinding[]
+  readonly risks: readonly AllowedDamage[]
+  /** How often a side effect was compared with that of an earlier or a later step of its key. */
+  readonly pairs: number
 }
 
 /** Calls are noted as they take effect, and the drain reads each partition in order. */
@@ -84,7 +69,7 @@ const wordsOf = (text: string): string =>
     .join(' ')
     .trim()} `
 
-/** What a side effect is about, if another record of this key can be about the same. */
+/** What a side effect is about, if another step of this key can be about the same. */
 function subjectOf({ position, fields, row }: Trace, key: string): string | undefined {
   if (position !== undefined) return (fields?.['key'] as string | null | undefined) ?? undefined
   return wordsOf(toJson(Object.values(row ?? fields ?? {}), () => '')).includes(wordsOf(key)) ? key : undefined
@@ -92,63 +77,89 @@ function subjectOf({ position, fields, row }: Trace, key: string): string | unde
 
 export function checkKeyOrder(
   definition: WithFeeds,
-  outside: ReadonlyOutside,
+  { outside, history }: { readonly outside: ReadonlyOutside; readonly history: History },
   isResult = (_sink: string): boolean => true,
 ): KeyOrder {
   const isTried = orderedFeedsOf(definition).length === 0 && CONDITIONS.in(outside).ordered !== undefined
-  const subjectIn = (trace: Trace | undefined, { key }: KeyedRecord): string | undefined =>
-    !isTried ? key : trace && isResult(trace.place) ? subjectOf(trace, key) : undefined
-  const keys = recordsByKey(isTried ? { ...definition, ordered: true } : definition, outside)
-  const known = new Map(keys.flatMap((records, index) => records.map(record => [record.id, { record, index }])))
-  const findings: UserFinding[] = []
+  const routes = orderedRoutesOf(definition)
+  const isNamed = ({ route }: OrderedStep): boolean => (route === undefined ? !isTried : routes.includes(route))
+  const subjectIn = (trace: Trace | undefined, step: OrderedStep): string | undefined => {
+    // The key of a written record is the only order that a caller can ask of a topic.
+    if (step.route !== undefined && trace?.position !== undefined && isNamed(step)) return subjectOf(trace, step.key)
+    if (step.route !== undefined && step.key === '') return undefined
+    return isNamed(step) ? step.key : trace && isResult(trace.place) ? subjectOf(trace, step.key) : undefined
+  }
+  const sequences = [
+    ...recordSequences(isTried ? { ...definition, ordered: true } : definition, outside),
+    ...requestSequences(definition, outside, history),
+  ]
+  const { overtaken, pairs } = compareEffects(sequences, outside, subjectIn)
+  const stale = overwrittenTables(sequences, outside).flatMap(({ row, stays, gone }): Reordering[] => {
+    const newer = gone.findLast(one => precedes(stays.step, one.step))
+    if (newer === undefined || subjectIn(row, stays.step) === undefined) return []
+    const writes = { place: row.place, times: [newer.write.time, stays.write.time], isOverwrite: true } as const
+    return [{ earlier: stays.step, later: newer.step, writes }]
+  })
+  const all = [...stale, ...overtaken]
+  const fails = ({ earlier, later }: Reordering) => earlier.route === undefined || (isNamed(earlier) && isNamed(later))
+  const risky = all.filter(one => !fails(one))
+  return { findings: all.filter(fails).map(findingOf), risks: risksOf(risky, definition), pairs }
+}
+
+function compareEffects(
+  sequences: readonly Sequence[],
+  outside: ReadonlyOutside,
+  subjectIn: (trace: Trace | undefined, step: OrderedStep) => string | undefined,
+) {
+  const known = new Map(sequences.flatMap((steps, index) => steps.map(step => [step.id, { step, index }])))
+  const overtaken: Reordering[] = []
   let pairs = 0
   const seen = new Set<string>()
-  /** By lane and key, the latest record in the log that has taken effect. */
-  const furthest = new Map<string, { readonly record: KeyedRecord; readonly effect: Effect }>()
-  const effects = keys.length === 0 ? [] : effectsIn(outside)
+  /** By lane and key, the latest step that has taken effect. */
+  const furthest = new Map<string, { readonly step: OrderedStep; readonly effect: Effect }>()
+  const effects = sequences.length === 0 ? [] : effectsIn(outside)
   const lanes = new Map<string, Set<string>>()
   for (const { place, lane, ids } of effects)
     for (const id of ids) lanes.set(`${place} ${id}`, (lanes.get(`${place} ${id}`) ?? new Set<string>()).add(lane))
   for (const effect of effects) {
-    // The records of one statement or call take effect together.
-    const own = [...effect.ids].flatMap(id => known.get(id) ?? []).sort((a, b) => a.record.offset - b.record.offset)
-    for (const { record, index } of own) {
+    // The steps of one statement or call take effect together.
+    const own = [...effect.ids].flatMap(id => known.get(id) ?? []).sort((a, b) => a.step.from - b.step.from)
+    for (const { step, index } of own) {
       // A record that is sent again may go to another partition, and nothing shows which copy was the first.
-      if (seen.has(`${effect.lane} ${record.id}`) || lanes.get(`${effect.place} ${record.id}`)!.size > 1) continue
-      seen.add(`${effect.lane} ${record.id}`)
-      const subject = subjectIn(effect.trace, record)
+      if (seen.has(`${effect.lane} ${step.id}`) || lanes.get(`${effect.place} ${step.id}`)!.size > 1) continue
+      seen.add(`${effect.lane} ${step.id}`)
+      const subject = subjectIn(effect.trace, step)
       if (subject === undefined) continue
       const queue = `${effect.lane} ${index} ${subject}`
       const before = furthest.get(queue)
-      if (before !== undefined) pairs++
-      if (before !== undefined && before.record.offset > record.offset)
-        findings.push(overtaken(record, before.record, effect.place, [before.effect.time, effect.time]))
-      else furthest.set(queue, { record, effect })
+      if (before === undefined || before.step.from < step.from) furthest.set(queue, { step, effect })
+      // Concurrent requests may take effect in any order.
+      if (before === undefined || !(precedes(before.step, step) || precedes(step, before.step))) continue
+      pairs++
+      const times = effect.time === undefined ? {} : { times: [before.effect.time!, effect.time] as const }
+      if (precedes(step, before.step))
+        overtaken.push({ earlier: step, later: before.step, writes: { place: effect.place, ...times } })
     }
   }
-  const stale = overwrittenTables(keys, outside).flatMap(({ row, stays, gone }) => {
-    const newer = gone.findLast(one => one.record.offset > stays.record.offset)
-    return newer === undefined || subjectIn(row, stays.record) === undefined ? [] : [outdated(stays, newer, row.place)]
-  })
-  return { findings: [...stale, ...findings], pairs }
+  return { overtaken, pairs }
 }
 
-interface WrittenRecord {
-  readonly record: KeyedRecord
+interface WrittenStep {
+  readonly step: OrderedStep
   /** Its last write to the table. */
   readonly write: RowWrite
 }
 
 interface Overwritten {
-  /** The only row of the table with a record of the key. */
+  /** The only row of the table with a step of the key. */
   readonly row: Trace
-  readonly stays: WrittenRecord
-  /** Records of the key that it has replaced, or whose writes have yielded to it. */
-  readonly gone: readonly WrittenRecord[]
+  readonly stays: WrittenStep
+  /** Steps of the key that it has replaced, or whose writes have yielded to it. */
+  readonly gone: readonly WrittenStep[]
 }
 
-function overwrittenTables(keys: readonly (readonly KeyedRecord[])[], outside: ReadonlyOutside): Overwritten[] {
-  if (keys.length === 0) return []
+function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOutside): Overwritten[] {
+  if (sequences.length === 0) return []
   const { ofRecords: committed } = ROW_WRITES.in(outside)
   return [...new Set(committed.flatMap(({ table, overwrites }) => (overwrites ? [table] : [])))].flatMap(table => {
     const rows = new Map<number, Trace>()
@@ -159,51 +170,61 @@ function overwrittenTables(keys: readonly (readonly KeyedRecord[])[], outside: R
     for (const write of committed)
       for (const id of write.table === table ? write.ids : [])
         if (write.hasChanged || last.get(id)?.hasChanged !== true) last.set(id, write)
-    return keys.flatMap(records => {
-      const written = records.flatMap(record => (last.has(record.id) ? [{ record, write: last.get(record.id)! }] : []))
-      const [stays, ...others] = written.filter(({ record }) => rows.has(record.id))
+    return sequences.flatMap(steps => {
+      const written = steps.flatMap(step => (last.has(step.id) ? [{ step, write: last.get(step.id)! }] : []))
+      const [stays, ...others] = written.filter(({ step }) => rows.has(step.id))
       if (stays === undefined || others.length > 0) return []
-      const isAfter = ({ write }: WrittenRecord): boolean =>
+      const isAfter = ({ write }: WrittenStep): boolean =>
         write.hasChanged && stays.write.overwrites && committed.indexOf(write) <= committed.indexOf(stays.write)
-      const hasYielded = ({ record, write }: WrittenRecord): boolean =>
-        !write.hasChanged && write.overwrites && record.offset < stays.record.offset
+      const hasYielded = ({ step, write }: WrittenStep): boolean =>
+        !write.hasChanged && write.overwrites && precedes(step, stays.step)
       const gone = written.filter(one => one !== stays && (isAfter(one) || hasYielded(one)))
-      return [{ row: rows.get(stays.record.id)!, stays, gone }]
+      return [{ row: rows.get(stays.step.id)!, stays, gone }]
     })
   })
 }
 
 /** A record whose row another one of its key has overwritten was handled: this leaves a side effect for it. */
 export function leaveOverwritten(definition: WithFeeds, outside: Outside): void {
-  for (const { row, stays, gone } of overwrittenTables(recordsByKey(definition, outside), outside))
-    for (const { record } of gone)
-      TRACES.of(outside).push({ place: row.place, text: String(record.id), name: `overwritten by ${stays.record.id}` })
+  for (const { row, stays, gone } of overwrittenTables(recordSequences(definition, outside), outside))
+    for (const { step } of gone)
+      TRACES.of(outside).push({ place: row.place, text: String(step.id), name: `overwritten by ${stays.step.id}` })
 }
 
-const placeOf = ({ topic, partition, offset }: KeyedRecord) => ({ topic, partition, offset })
+/** Returns a sentence without its full stop. */
+function textOf({ earlier, later, writes: { place, isOverwrite } }: Reordering): string {
+  const noun = earlier.route === undefined ? 'record' : 'request'
+  const [first, second, sink] = [`${noun} ${earlier.id}`, `${noun} ${later.id}`, withoutCredentials(place)]
+  if (isOverwrite) return `${first} overwrote ${second} in ${sink}, although that one is newer`
+  const order = earlier.route === undefined ? 'follows it and has the same key' : 'was sent after its response'
+  return `${first} reached ${sink} after ${second}, which ${order}`
+}
 
-function finding(
-  earlier: KeyedRecord,
-  later: KeyedRecord,
-  more: ReorderedWrites,
-): Omit<ServiceFinding<'out-of-order'>, 'title'> {
-  const { key, topic, partition } = earlier
+function findingOf(reordering: Reordering): ServiceFinding<'out-of-order'> {
+  const { earlier, later, writes } = reordering
+  const { id, key, position } = earlier
+  const common = { anomaly: OUT_OF_ORDER, title: `R${textOf(reordering).slice(1)}.` } as const
+  if (position === undefined)
+    return {
+      ...common,
+      because:
+        `Both requests are about ${key === '' ? 'one key of that topic' : `the entity ${key}`}, and request ${id} ` +
+        `was acknowledged before request ${later.id} was sent. \`ordered\` demands that they take effect in that order.`,
+      evidence: { id, key, request: earlier.route!, later: { id: later.id }, ...writes },
+    }
   return {
-    anomaly: OUT_OF_ORDER,
+    ...common,
     because:
-      `Both have the key ${key}, and ${topic}-${partition} has record ${earlier.id} first: at offset ` +
-      `${earlier.offset}, and record ${later.id} at offset ${later.offset}. ${'isOverwrite' in more ? GUARD : ADVICE}`,
-    evidence: { id: earlier.id, key, ...placeOf(earlier), later: { id: later.id, offset: later.offset }, ...more },
-    records: [placeOf(earlier), placeOf(later)],
+      `Both have the key ${key}, and ${position.topic}-${position.partition} has record ${id} first: at offset ` +
+      `${earlier.from}, and record ${later.id} at offset ${later.from}. ${writes.isOverwrite ? GUARD : ADVICE}`,
+    evidence: { id, key, ...position, later: { id: later.id, offset: later.from }, ...writes },
+    records: [position, later.position!],
   }
 }
 
-const overtaken = (earlier: KeyedRecord, later: KeyedRecord, place: string, times: (Micros | undefined)[]) => ({
-  ...finding(earlier, later, { place, ...(times[0] === undefined ? {} : { times: [times[0], times[1]!] }) }),
-  title: `Record ${earlier.id} reached ${place} after record ${later.id}, which follows it and has the same key.`,
-})
-
-const outdated = (stays: WrittenRecord, newer: WrittenRecord, place: string): UserFinding => ({
-  ...finding(stays.record, newer.record, { place, times: [newer.write.time, stays.write.time], isOverwrite: true }),
-  title: `Record ${stays.record.id} overwrote record ${newer.record.id} in ${place}, although that one is newer.`,
-})
+function risksOf(all: readonly Reordering[], definition: WithFeeds): readonly AllowedDamage[] {
+  if (all.length === 0) return []
+  const named = [...orderedFeedsOf(definition).map(({ name }) => name), ...orderedRoutesOf(definition)]
+  const ordered = [...new Set([...named, ...all.flatMap(({ earlier, later }) => [earlier.route!, later.route!])])]
+  return [{ limit: 'ordered', amount: all.length, ordered, text: `${textOf(all[0]!)} (${OUT_OF_ORDER})` }]
+}

@@ -21,7 +21,8 @@ export function worstDamage(...lists: readonly (readonly DamageRisk[] | undefine
   return [...groupBy(all, ({ limit }) => limit).values()].map(([worst]) => worst!)
 }
 
-export const limitFor = ({ limit }: AllowedDamage): string => `limits: { ${limit}: 0 }`
+export const limitFor = ({ limit, ordered = [] }: AllowedDamage): string =>
+  limit === 'ordered' ? `ordered: [${ordered.map(name => `'${name}'`).join(', ')}]` : `limits: { ${limit}: 0 }`
 
 /** For the replay of a single trial. */
 export const damageLines = (service: string, damage: readonly AllowedDamage[] = []): string[] =>

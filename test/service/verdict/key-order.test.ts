@@ -1,5 +1,8 @@
 /** The order of a key, judged from given side effects. */
 import { expect, it } from 'vitest'
+import type { Operation } from '../../../src/history/operation.ts'
+import type { WithFeeds } from '../../../src/service/feeds/options.ts'
+import { SENT_REQUESTS } from '../../../src/service/requests/sent-requests.ts'
 import { ROW_WRITES } from '../../../src/service/row-writes.ts'
 import { type Trace, TRACES } from '../../../src/service/traces.ts'
 import { checkKeyOrder } from '../../../src/service/verdict/key-order.ts'
@@ -20,7 +23,7 @@ function reordered(traces: readonly Trace[], upserts: readonly number[] = []) {
       overwrites: true,
       time: 0,
     })
-  const { findings } = checkKeyOrder({ feeds: [{ name: 'steps' }], ordered: true }, outside)
+  const { findings } = checkKeyOrder({ feeds: [{ name: 'steps' }], ordered: true }, { outside, history: [] })
   return findings.map(({ records: both }) => both!.map(record => record!.offset))
 }
 
@@ -46,4 +49,56 @@ it('compares records only within a partition', () => {
 it('demands that the last record of an upsert stays', () => {
   expect(reordered([row(3)], [1, 2, 3, 2, 3])).toEqual([])
   expect(reordered([row(2)], [1, 2, 3, 2])).toEqual([[2, 3]])
+})
+
+const ROUTE = 'POST /changes'
+const ROUTES: WithFeeds = { feeds: [], requests: [{ path: '/changes', vary: true }] }
+
+/**
+ * @param events `1` sends request 1, `-1` acknowledges it. Requests 1 to 3 share an account, and 4 has another.
+ * @param written the requests whose records are in the topic, in its order
+ */
+function orderOfRequests(events: number[], written: number[], definition = ROUTES, keyOf = (_id: number) => 'a') {
+  const outside = new Map<string, unknown>()
+  const history = events.map((event, index): Operation => {
+    const value = [ROUTE, 1_000_000 + Math.abs(event)]
+    return { index, time: 0, process: 0, f: 'request', type: event > 0 ? 'invoke' : 'ok', value }
+  })
+  for (const id of events.filter(event => event > 0)) {
+    const body = JSON.stringify({ change: 1_000_000 + id, account: `a-${id < 4 ? 8_000_000 : 8_000_001}` })
+    const message = { method: 'POST', path: '/changes', headers: {}, body, host: 'client-1', response: undefined }
+    SENT_REQUESTS.of(outside).set(id, { id: 1_000_000 + id, route: ROUTE, ...message })
+  }
+  const position = { partition: 'out-0', offset: 0 }
+  TRACES.set(
+    outside,
+    written.map(id => ({ ...sent(id, 0), position, fields: { key: keyOf(id) } })),
+  )
+  const { findings, risks, pairs } = checkKeyOrder(definition, { outside, history })
+  return { failures: findings.length, risks: risks.length, pairs }
+}
+
+it.each<[string, number[], number[], number, number]>([
+  ['a request that was sent after a response', [1, -1, 2, -2], [2, 1], 1, 1],
+  ['an overtaking request without a response', [1, -1, 2], [2, 1], 1, 1],
+  ['overtaking behind a concurrent request', [1, 2, -1, 3, -2, -3], [3, 2, 1], 1, 1],
+  ['concurrent requests', [1, 2, -1, -2], [2, 1], 0, 0],
+  ['an earlier request without a 2xx', [1, 2, -2], [2, 1], 0, 0],
+  ['a late copy', [1, -1, 2, -2], [1, 2, 1], 0, 1],
+  ['another entity', [1, -1, 4, -4], [4, 1], 0, 0],
+])('judges the order of requests: %s', (_, events, written, risks, pairs) => {
+  expect(orderOfRequests(events, written)).toEqual({ failures: 0, risks, pairs })
+})
+
+it('compares requests only for one key of the output', () => {
+  expect(orderOfRequests([1, -1, 2, -2], [2, 1], ROUTES, String)).toEqual({ failures: 0, risks: 0, pairs: 0 })
+})
+
+it('fails only for a route that `ordered` names, and then needs no known entity', () => {
+  const overtaken = (more: Partial<WithFeeds>) => orderOfRequests([1, -1, 2, -2], [2, 1], { ...ROUTES, ...more })
+  const requests = [{ path: '/changes' }]
+  expect(overtaken({ ordered: [ROUTE] })).toMatchObject({ failures: 1, risks: 0 })
+  expect(overtaken({ ordered: true })).toMatchObject({ failures: 0, risks: 1 })
+  expect(overtaken({ requests })).toEqual({ failures: 0, risks: 0, pairs: 0 })
+  expect(overtaken({ requests, ordered: [ROUTE] })).toMatchObject({ failures: 1 })
 })
