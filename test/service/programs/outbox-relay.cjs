@@ -24,7 +24,7 @@ async function relayOne() {
   const messages = [{ key: row.account, value: JSON.stringify(row.body) }]
   const change = await producer.send({ topic: 'account-changes', messages }).then(
     () => 'sent = true',
-    () => "due = now() + interval '5 seconds'",
+    () => "due = now() + interval '4 seconds'",
   )
   await pool.query(`UPDATE outbox SET ${change} WHERE id = $1`, [row.id])
   return true
