@@ -9,7 +9,7 @@ import { serviceIn } from '../service/workload/define-service.ts'
 import type { SurveyOptions } from '../subjects/process/survey-command.ts'
 import { evaluateConfig } from '../trial/input/load-config.ts'
 import { definitionText } from './config-text.ts'
-import type { DraftFeed, Run } from './draft.ts'
+import type { Draft, DraftFeed, Run } from './draft.ts'
 import { observeCommand } from './observe.ts'
 import { checked, type ConfigPlace } from './try-draft.ts'
 

@@ -1,5 +1,5 @@
 /** Judges a finished trial of services: by the user's check, the default check, or both. */
-import type { CheckContext, CheckResult } from '../../../checkers/contract.ts'
+import type { CheckContext, CheckResult, Note } from '../../../checkers/contract.ts'
 import type { History } from '../../history/operation.ts'
 import { judgeFindings, type Judging, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
@@ -9,7 +9,7 @@ import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { metConditions } from './met-conditions.ts'
-import { checkKeyOrder, OUT_OF_ORDER } from './key-order.ts'
+import { checkKeyOrder, type KeyOrder, OUT_OF_ORDER } from './key-order.ts'
 import { userJudgement } from '../../../workloads/user/scripts/user-check.ts'
 import { hasSingleRecords } from '../input/generate-entity.ts'
 import { REAL_TIME_END, type RunObservation } from '../observation/observation.ts'
@@ -78,14 +78,7 @@ function checkService(
   const { baseline } = comparison
   const order = checkKeyOrder(definition, { history, outside }, isResultOf(run, new Sinks(definition, baseline)))
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
-  const notes = [...limits.notes, ...verdict.warnings]
-  const hasOrder = orderedFeedsOf(definition).length > 0 || (verdict.counts.requests ?? 0) > 0
-  const risks = [...verdict.risks, ...(definition.allowed.includes(OUT_OF_ORDER) ? [] : order.risks)]
-  const observed = {
-    sideEffects: { ...verdict.counts, ...(hasOrder && { orderedPairs: order.pairs }) },
-    ...(notes.length > 0 && { notes }),
-    ...(risks.length > 0 && { risks }),
-  }
+  const observed = observedBy(definition, verdict, order, [...limits.notes, ...verdict.warnings])
   const refused = whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, !isFaultFree)
   const notRun = whyNotRun(run, baseline, { traffic, activity }, whyNoInput(definition, refused, verdict))
   const unchecked = neverStarted(run, baseline, outside) ? undefined : whyUnchecked(verdict, notRun, activity)
@@ -119,6 +112,17 @@ function checkService(
   const result = { ...markBuiltIn(judgeFindings(judging, context, outside), builtIn), ...observed }
   const reason = unfinished ?? refused ?? (tooEarly && `${stalls[0]!.title} They may still recover: ${tooEarly}`)
   return unlessIncomplete(result, reason === undefined ? verdict.incomplete : { reason }, judging.allowed)
+}
+
+/** What a result says beside its verdict. */
+function observedBy(definition: ResolvedService, verdict: DefaultVerdict, order: KeyOrder, notes: readonly Note[]) {
+  const hasOrder = orderedFeedsOf(definition).length > 0 || (verdict.counts.requests ?? 0) > 0
+  const risks = [...verdict.risks, ...(definition.allowed.includes(OUT_OF_ORDER) ? [] : order.risks)]
+  return {
+    sideEffects: { ...verdict.counts, ...(hasOrder && { orderedPairs: order.pairs }) },
+    ...(notes.length > 0 && { notes }),
+    ...(risks.length > 0 && { risks }),
+  }
 }
 
 /** Only for a service without records: why none of its requests or calls was accepted. */

@@ -75,9 +75,6 @@ export function requestSequences(definition: WithFeeds, outside: ReadonlyOutside
 /** Matches a number of seven digits, with the rest of the word in which it stands. */
 const NUMBERED_WORD = /(?<![a-z\d-])(?:[a-z\d-]{0,60}?[a-z-])?(?<!\d\.)(\d{7})(?!\d)[a-z\d-]*/gi
 
-/** No trial has more entities. */
-const MAX_ENTITIES = 100_000
-
 /**
  * Input variants and `shared` of samples put the number of an entity into the fields that its requests share. A number
  * that the user has written, such as a large amount in a sample, names no entity.
@@ -86,9 +83,7 @@ function entityNumbers({ requests = [] }: WithFeeds): (number: number) => boolea
   const samples = requests.flatMap(request => loadedSamplesOf(request)?.samples ?? [])
   const written = samples.flatMap(sample => [...fieldsOfSample(sample).values()]).join(' ')
   const mayShare = samples.length > 0 || requests.some(({ vary }) => vary)
-  const isOfVariant = (number: number): boolean => number >= FIRST_ENTITY && number < FIRST_ENTITY + MAX_ENTITIES
-  return number =>
-    mayShare && (isOfVariant(number) || SHARED_NUMBERS.some(one => one === number)) && !hasNumber(written, number)
+  return number => mayShare && number >= FIRST_ENTITY && number <= SHARED_NUMBERS[2] && !hasNumber(written, number)
 }
 
 function entityOf({ key, path, headers, body }: SentRequest, isEntity: (number: number) => boolean) {
