@@ -3,14 +3,11 @@
  * failure, and passes each finished trial to the reporters and to the file with which `--resume` continues.
  */
 import { UNSTEADY_HINT } from '../replay/compare-run.ts'
-import {
-  type FailureReport,
-  reportFailure,
-  type ReportedFailure,
-  withoutReport,
-} from '../replay/run-store/report-failure.ts'
-import { homeOf } from '../replay/reproduce-lines.ts'
+import { earlyCommand, earlyLines } from '../replay/early-lines.ts'
+import { reportFailure, type ReportedFailure, withoutReport } from '../replay/run-store/report-failure.ts'
+import { type Home, homeOf } from '../replay/reproduce-lines.ts'
 import { trialSeedHint } from '../replay/run-store/find-seed.ts'
+import type { Workload } from '../../workloads/contract.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import type { Sweep } from '../plan/sweep/sweep.ts'
 import { TrialError } from '../base/trial-error.ts'
@@ -28,7 +25,7 @@ import { CampaignProgress } from './campaign-progress.ts'
 import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
 import { without } from '../base/without.ts'
 import { count } from '../base/words.ts'
-import { type CampaignOutput, printStep } from '../subjects/core/output.ts'
+import type { CampaignOutput } from '../subjects/core/output.ts'
 import { unknownPrinter } from './print-unknown.ts'
 import { hasSweep } from '../subjects/simulation/sweep-trials.ts'
 import { supports } from '../config/service-runtimes.ts'
@@ -74,10 +71,7 @@ export class CampaignRecord {
   /** Those that have not worked even without faults. */
   readonly hopelessWorkloads = new Set<string>()
   private hopeless: string | undefined
-  /** The highest index of a finished trial. */
-  private reached = 0
   private readonly toldEarly: ReportedFailure[] = []
-  private untold: { readonly failure: ReportedFailure; readonly countsFrom: number }[] = []
 
   /** `fleet`: keeps the trials of a campaign on a fleet, in place of a file. */
   constructor(
@@ -120,7 +114,25 @@ export class CampaignRecord {
         : undefined)
   }
 
-  add(summary: TrialSummary): void {
+  /** Announces a new failure before it is shrunk. The lines go to standard error, whichever reporters there are. */
+  found({ failure, workload: name }: TrialSummary): void {
+    if (failure === undefined) return
+    const { workload, home } = this.named(name)
+    this.output.warn(earlyLines(failure, workload, earlyCommand(failure, home)))
+  }
+
+  /** Prints what is known of a failure whose trial has not ended yet. */
+  shrunk({ failure, reported, workload, seed }: TrialSummary, isInterrupted: boolean): void {
+    if (reported !== undefined) return this.tellEarly(reported)
+    // The story needs further runs, for which a user who has interrupted the campaign may not wait.
+    if (!isInterrupted || failure === undefined || failure.remaining.length === 0) return
+    const { token, finding } = failure
+    const command = earlyCommand({ token, finding }, this.named(workload).home)
+    if (command !== undefined) this.output.warn(`the smallest plan so far of seed ${seed}: ${command}`)
+  }
+
+  /** @param skipsWhatIf a report of this trial gets no what-if runs */
+  add(summary: TrialSummary, skipsWhatIf = false): void {
     const { seed, workload, nondeterminism, failure, clusterBug, isRepeated = false, reported, isHopeless } = summary
     if (isHopeless === true) this.hopelessWorkloads.add(workload)
     if (isHopeless === true)
@@ -128,15 +140,13 @@ export class CampaignRecord {
     const record = without(summary, ['failure', 'clusterBug', 'isRepeated', 'reported', 'isHopeless'])
     if (summary.verdict === 'unknown') this.tellUnknown(withOrigin(record, this.request))
     if (nondeterminism !== undefined) this.output.line(describeDifference(workload, seed, nondeterminism))
-    if (failure !== undefined)
-      this.pendingReports.push(this.keepFailing(record, 'failure', failure, isRepeated, reported))
+    const how = { isRepeated, skipsWhatIf }
+    if (failure !== undefined) this.pendingReports.push(this.keepFailing(record, 'failure', failure, how, reported))
     else if (clusterBug === undefined) this.keep(record)
-    else this.pendingReports.push(this.keepFailing(record, 'clusterBug', clusterBug, isRepeated))
-    this.reached = Math.max(this.reached, summary.index)
-    this.tellUntil(this.reached)
+    else this.pendingReports.push(this.keepFailing(record, 'clusterBug', clusterBug, how))
   }
 
-  /** Prints a failure of a sweep that is still running. `add` gets the same failure later, and only counts it. */
+  /** Prints a failure of a trial or sweep that is still running. `add` gets it later, and only counts it. */
   tellEarly(failure: ReportedFailure): void {
     this.toldEarly.push(failure)
     for (const reporter of this.reporters) reporter.onFailure?.(failure)
@@ -159,7 +169,6 @@ export class CampaignRecord {
   /** Waits for the reports that are still being made. */
   async finish(isInterrupted: boolean, subjects: readonly SubjectResult[]): Promise<CampaignOutcome> {
     await Promise.all(this.pendingReports)
-    this.tellUntil(Infinity)
     this.state?.close(!isInterrupted)
     const { tally, request, campaign } = this
     tally.sortFailures()
@@ -244,32 +253,26 @@ export class CampaignRecord {
     trial: TrialRecord,
     field: 'failure' | 'clusterBug',
     failed: ShrunkFailure,
-    isRepeated: boolean,
+    { isRepeated, skipsWhatIf }: { readonly isRepeated: boolean; readonly skipsWhatIf: boolean },
     reported?: ReportedFailure,
   ): Promise<void> {
     // Later trials in which only the same monitor fails are not followed, and belong to this failure.
     const reason = reasonOf(trial.workload, failed.followed ?? failed.finding, trial.cause)
-    for (const one of reported === undefined ? [] : [reported, ...(trial.furtherFailures ?? [])]) this.tell(one, trial)
-    const found = reported ?? (isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial))
+    for (const one of reported === undefined ? [] : [reported, ...(trial.furtherFailures ?? [])]) this.tell(one)
+    const found =
+      reported ??
+      (isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial.workload, skipsWhatIf))
     this.keep({ ...trial, [field]: { ...found, reason, isRepeated } })
   }
 
-  /** A duplicate is held back until the first tier is over, so that a loss is printed before it. */
-  private tell(failure: ReportedFailure, { countsFrom = 0, workload }: TrialRecord): void {
+  private tell(failure: ReportedFailure): void {
     if (this.toldEarly.some(({ digest, anomaly }) => digest === failure.digest && anomaly === failure.anomaly)) return
-    this.untold.push({ failure, countsFrom })
-    if (countsFrom > this.reached)
-      printStep(
-        `${workload}: ${failure.anomaly} was seen; the sweep goes on, since it may still find a loss`,
-        this.output,
-      )
-    this.tellUntil(this.reached)
+    for (const reporter of this.reporters) reporter.onFailure?.(failure)
   }
 
-  private tellUntil(index: number): void {
-    const due = this.untold.filter(({ countsFrom }) => countsFrom <= index)
-    this.untold = this.untold.filter(one => !due.includes(one))
-    for (const { failure } of due) for (const reporter of this.reporters) reporter.onFailure?.(failure)
+  private named(name: string): { readonly workload: Workload; readonly home: Home } {
+    const workload = this.request.workloads.find(one => one.name === name)!
+    return { workload, home: homeOf(workload, this.request.configFile) }
   }
 
   /**
@@ -277,35 +280,39 @@ export class CampaignRecord {
    * made.
    */
   private brief(failed: ShrunkFailure, workloadName: string): ReportedFailure {
-    const { workloads, configFile } = this.request
-    const workload = workloads.find(({ name }) => name === workloadName)!
-    return withoutReport(failed, workload, homeOf(workload, configFile))
+    const { workload, home } = this.named(workloadName)
+    return withoutReport(failed, workload, home)
   }
 
   /** Runs a failing plan once more for its report. The text goes to the reporters before the files are written. */
   private async report(
     failed: ShrunkFailure,
-    trial: TrialRecord,
+    workloadName: string,
+    skipsWhatIf: boolean,
   ): Promise<Omit<FoundFailure, 'reason' | 'isRepeated'>> {
-    const { workload: workloadName } = trial
     if (this.request.configFile === undefined && this.request.findConfig !== undefined)
       this.request = { ...this.request, configFile: await this.request.findConfig() }
-    const { out, configFile, workloads, checkers, writesReports, keepsTraces } = this.request
-    const workload = workloads.find(({ name }) => name === workloadName)!
+    const { out, checkers, writesReports, keepsTraces } = this.request
+    const { workload, home } = this.named(workloadName)
     let error: ExitCode | undefined
-    const { failure, write }: FailureReport = await reportFailure(failed, workload, {
+    const printError = (reason: unknown): undefined => {
+      this.output.error(reason, this.isVerbose)
+      error = exitCodeOf(reason)
+    }
+    const { failure, write, whatIf } = await reportFailure(failed, workload, {
       out,
       write: writesReports,
       trace: keepsTraces,
-      home: homeOf(workload, configFile),
+      home,
       checkers,
     }).catch((reason: unknown) => {
-      this.output.error(reason, this.isVerbose)
-      error = exitCodeOf(reason)
-      return { failure: this.brief(failed, workloadName), write: () => undefined }
+      printError(reason)
+      return { failure: this.brief(failed, workloadName), write: () => undefined, whatIf: undefined }
     })
-    this.tell(failure, trial)
+    this.tell(failure)
     const isWritten = this.output.attempt(write)
+    const addWhatIf = isWritten && !skipsWhatIf ? await whatIf?.().catch(printError) : undefined
+    if (addWhatIf !== undefined) this.output.attempt(addWhatIf)
     return { ...failure, ...(isWritten ? {} : { report: null }), ...(error === undefined ? {} : { error }) }
   }
 

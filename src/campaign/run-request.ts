@@ -27,6 +27,8 @@ import type { CommandRun } from '../subjects/process/campaign/run-command.ts'
 interface Execution extends Partial<SimulatedOptions>, Pick<CommandRun, 'onFailedBaseline'> {
   /** True: a failure gets no report after the signal, because a report runs the user's code several more times. */
   readonly stopsAtOnce?: boolean
+  /** True: reports get no what-if runs, because the caller prints failures only at the end and would wait for them. */
+  readonly skipsWhatIf?: boolean
 }
 
 const hasPlans = (workload: Workload): boolean => supports(workload, 'random-trials')
@@ -113,7 +115,7 @@ async function processSubjects(
 function simulatedSubject(
   request: CampaignRequest,
   record: CampaignRecord,
-  { stopsAtOnce = false, onFailedBaseline: _, ...more }: Execution,
+  { stopsAtOnce = false, skipsWhatIf = false, onFailedBaseline: _, ...more }: Execution,
 ): Subject {
   const { workloads, stored } = request
   const reports = {
@@ -121,7 +123,9 @@ function simulatedSubject(
     write: request.writesReports,
     trace: request.keepsTraces,
     startedAs: process.argv[1] ?? '',
+    ...(skipsWhatIf && { skipsWhatIf }),
   }
+  const isInterrupted = (): boolean => more.signal?.aborted === true
   return new SimulatedSubject({
     ...request,
     // Workers may run on other machines, so they get no switch that decides what a process can reach.
@@ -146,8 +150,13 @@ function simulatedSubject(
       more.onShrinking?.(job, executions)
       record.shrinks(job, executions)
     },
+    onFound: summary => record.found(summary),
+    onShrunk: summary => record.shrunk(summary, isInterrupted()),
     onResult: summary =>
-      record.add(stopsAtOnce && more.signal?.aborted === true ? unreported(summary, request) : summary),
+      record.add(
+        stopsAtOnce && isInterrupted() ? unreported(summary, request) : summary,
+        skipsWhatIf || isInterrupted(),
+      ),
     sumsMarks: false,
     // A campaign that accepts unknown trials would pass after them, with nothing checked.
     ...(request.unknown === 'fail' ? { onHopeless: (sentence: string) => record.givesUp(sentence) } : {}),

@@ -2,12 +2,13 @@
 import { readFileSync } from 'node:fs'
 import type { Finding } from '../../checkers/contract.ts'
 import { codeExcerpts } from '../../reports/code-excerpts.ts'
-import { hostLabels } from '../../reports/host-labels.ts'
+import { hostLabels, labelled } from '../../reports/host-labels.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { userTexts } from '../../reports/user-texts.ts'
 import type { UserCode } from '../../workloads/contract.ts'
 import { pathNamed } from '../../workloads/user/scripts/user-place.ts'
 import { decodeLeniently } from '../base/file-text.ts'
+import type { Plan } from '../plan/plan.ts'
 import type { TracedRun } from './failure-report.ts'
 
 type Run = Pick<TracedRun, 'plan' | 'timeline' | 'trace' | 'story'> & { readonly findings: readonly Finding[] }
@@ -19,7 +20,7 @@ export function userCodeOf(run: Run, { folder, hosts }: UserCode): Pick<ReportMo
   const wanted = Object.entries(hosts).filter(
     ([id, { program }]) => !plan.clients.some(({ host }) => host === id) || programs.get(id) === program,
   )
-  const texts = [...userTexts(timeline, trace), ...findings.flatMap(finding => wordsOfUser(finding, run))]
+  const texts = [...userTexts(timeline, trace), ...findings.flatMap(finding => wordsOfUser(finding, plan))]
   const taken = new Set([...timeline.hosts.map(({ name }) => name), ...Object.keys(timeline.partitions)])
   const sources = [...story, ...timeline.events].flatMap(({ source }) => source ?? [])
   return {
@@ -28,8 +29,17 @@ export function userCodeOf(run: Run, { folder, hosts }: UserCode): Pick<ReportMo
   }
 }
 
+/** The title with the labels of the user's hosts, for a run that has no trace yet. */
+export function labelledTitle(finding: Finding, plan: Plan, userCode: UserCode | undefined): string {
+  const partitions = plan.topics.flatMap(({ name, partitions: length }) =>
+    Array.from({ length }, (_, index) => `${name}-${index}`),
+  )
+  const taken = new Set([...plan.cluster.servers.map(({ host }) => host), ...partitions])
+  return labelled(finding.title, userCode && hostLabels(userCode.hosts, wordsOfUser(finding, plan), taken))
+}
+
 /** The user's check writes these sentences. Ours name a host with its program: `client-3 (billing)`. */
-function wordsOfUser({ checker, anomaly, title, contradiction }: Finding, { plan }: Run): string[] {
+function wordsOfUser({ checker, anomaly, title, contradiction }: Finding, plan: Plan): string[] {
   if (checker !== plan.workload && anomaly !== 'client-error') return []
   return [title, contradiction].map(text => text.replaceAll(/client-\d+ \(/g, '('))
 }

@@ -23,6 +23,8 @@ export interface WhatIfBudget {
   readonly runs: number
   /** Kernel events of all runs together: the same on every machine, unlike seconds. */
   readonly events: number
+  /** True: no further run begins. */
+  readonly isInterrupted?: (() => boolean) | undefined
 }
 
 /** Events of some five seconds of one processor. */
@@ -49,8 +51,8 @@ export async function runWhatIf(
   let spent = 0
   for (const candidate of switchables(run)) {
     // The failing run tells how long the next run may take.
-    if (variants.length >= budget.runs || spent + result.digests.eventCount > budget.events)
-      untried.push(candidate.text)
+    const isOver = variants.length >= budget.runs || spent + result.digests.eventCount > budget.events
+    if (isOver || budget.isInterrupted?.() === true) untried.push(candidate.text)
     else variants.push(await runWithout(candidate, run, { workload, finding, onRun: count => void (spent += count) }))
   }
   return variants.length + untried.length === 0 ? undefined : { variants, nearest: nearestPassing(variants), untried }

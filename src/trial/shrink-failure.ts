@@ -131,6 +131,7 @@ export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureO
     executions += attempt.executions
     if (failure !== undefined)
       return { ...failure, ...(followed === undefined ? {} : { followed }), before, executions }
+    if (options.isInterrupted?.() === true) break
   }
   return unshrunk(failed, executions, options.shrinkBudget > 0)
 }

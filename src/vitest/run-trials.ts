@@ -47,6 +47,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   const outcome = await runRequest(request, record, output, {
     ...AT_LEAST_ONE_TRIAL,
     stopsAtOnce: true,
+    skipsWhatIf: true,
     ...(signal && { signal }),
     ...(typeof workload !== 'string' && !isShipped(workload) && { ownWorkloads: [workload] }),
   })

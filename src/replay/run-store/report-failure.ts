@@ -17,7 +17,7 @@ import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
 import { type ReportRequest, traceRun } from '../failure-report.ts'
 import { homeOf, reproduceLines } from '../reproduce-lines.ts'
 import type { SeedOrigin } from '../seed-origin.ts'
-import { runWhatIf } from '../what-if.ts'
+import { runWhatIf, WHAT_IF_BUDGET } from '../what-if.ts'
 import { prepareReport } from './write-artifacts.ts'
 
 /** The failure of a campaign knows how its trial was generated. */
@@ -84,6 +84,11 @@ export interface FailureReport {
   readonly failure: ReportedFailure
   /** As `PreparedReport#write`. */
   readonly write: () => string | undefined
+  /**
+   * Makes the what-if runs. They come after `write`, because the printed text names the report and must not wait.
+   * @returns a function that adds them to the report; undefined if there are none
+   */
+  readonly whatIf: (isInterrupted?: () => boolean) => Promise<(() => void) | undefined>
 }
 
 /** Runs the reduced plan once more with the trace on. @throws TrialError('determinism' | 'usage') */
@@ -95,7 +100,6 @@ export async function reportFailure(
   const { out, write, trace, isRenewed = false, ...request } = options
   const traced = await traceRun({ ...failure, ...request, expected: failure.result.digests }, workload)
   const prepared = prepareReport(traced, out, { trace, isRenewed })
-  const whatIf = write && !prepared.isKept ? await runWhatIf(traced, workload) : undefined
   const [model, report] = write ? [prepared.model, prepared.report] : [traced.model, null]
   return {
     failure: {
@@ -104,7 +108,13 @@ export async function reportFailure(
       ...(model.verdict.program && { program: model.verdict.program.name }),
       ...(model.verdict.causes === undefined ? {} : { causes: model.verdict.causes }),
     },
-    write: () => (write ? prepared.write(whatIf) : undefined),
+    write: () => (write ? prepared.write() : undefined),
+    async whatIf(isInterrupted) {
+      if (!write || prepared.isKept) return undefined
+      const whatIf = await runWhatIf(traced, workload, { ...WHAT_IF_BUDGET, isInterrupted })
+      if (whatIf === undefined || isInterrupted?.() === true) return undefined
+      return () => void prepareReport(traced, out, { trace, isRenewed: true }).write(whatIf)
+    },
   }
 }
 
@@ -136,7 +146,7 @@ export const causeCodeOf = async (
 ): Promise<string | undefined> => (await explainFailure({ ...failure, references: [] }, ...rest)).causes?.[0]?.code
 
 /** A campaign may store thousands of unshrunk repeats of a failure, and their seeds replay the same plans. */
-const LONGEST_UNSHRUNK_TOKEN = 800
+export const LONGEST_UNSHRUNK_TOKEN = 800
 
 /** The output for a failure without a report. */
 export function withoutReport(

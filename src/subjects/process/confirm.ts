@@ -50,8 +50,19 @@ export interface Confirming {
   readonly isRisk?: boolean
   /** @param comparison an earlier state comparison, which replaces new reference runs */
   run(candidate: Candidate, comparison?: ServiceComparison): Promise<ProcessRun>
+  /** The result of an earlier `recur`, with which the confirmation goes on. */
+  readonly begun?: Confirmed | undefined
+  /** Receives the failure as soon as it has recurred, before its conditions and its input are shrunk. */
+  onRecurred?(failure: Confirmed): void
   /** Receives the smallest failure once it has recurred, if further runs follow. Those runs change only its counts. */
   onConfirmed?(failure: Confirmed): Promise<void>
+}
+
+/** Makes only the first step of `confirm`, which looks for a smaller run that fails again. */
+export async function recur(found: ProcessRun, finding: Finding, how: Confirming): Promise<Confirmed> {
+  const confirmation = new Confirmation(found, finding, how)
+  await confirmation.recur()
+  return confirmation.smallest
 }
 
 /** Shrinks and repeats a failure. After an interrupt, the result is the smallest failure so far. */
@@ -75,6 +86,7 @@ class Confirmation {
   private readonly found: ProcessRun
   private readonly candidates: readonly Candidate[]
   private readonly how: Confirming
+  private readonly isShared: boolean
   /** Each repetition of a stall takes more than a minute, so a stall is repeated only once. */
   private readonly isStall: boolean
 
@@ -82,17 +94,23 @@ class Confirmation {
     this.how = how
     this.found = run
     this.candidates = candidatesOf(run, finding, how.shrinks)
-    this.smallest = { ...this.candidates.at(-1)!, run, finding, failed: 0, runs: 0 }
+    this.smallest = how.begun ?? { ...this.candidates.at(-1)!, run, finding, failed: 0, runs: 0 }
+    this.isShared = isSharedRow(finding)
     this.isStall = finding.anomaly === 'not-converged' || (finding.anomaly === 'no-progress' && hasStalled(run))
+  }
+
+  async recur(): Promise<void> {
+    if (await this.failsWithOneOf(this.candidates)) this.how.onRecurred?.(this.smallest)
+    else this.count(0, 1)
   }
 
   async shrink(): Promise<void> {
     const { shrinks, input, shrinkBudget = Infinity } = this.how
-    const isShared = isSharedRow(this.smallest.finding)
-    if (!(await this.failsWithOneOf(this.candidates))) return this.count(0, 1)
+    if (this.smallest.runs === 0) await this.recur()
+    if (this.smallest.failed === 0) return
     if (shrinks) await this.reduceConditions()
     if (!shrinks || this.isEnough) return
-    if (isShared) while (!this.isEnough && (await this.failsWithOneOf(halvesOf(this.smallest))));
+    if (this.isShared) while (!this.isEnough && (await this.failsWithOneOf(halvesOf(this.smallest))));
     if (input !== undefined && this.smallest.input !== undefined && hasStoredInput(sendsOf(this.smallest.input)))
       await shrinkBatches(this.smallest.input, input, shrinkBudget, smaller => this.failsWithInput(smaller))
   }

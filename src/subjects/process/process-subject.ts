@@ -74,7 +74,7 @@ export class ProcessSubject implements Subject<Experiment> {
   private network!: NetworkChoice
   private readonly connections: Connections[] = []
   private readonly vain = { lacking: 0, repeated: 0 }
-  /** Duplicates are confirmed last, so that they cannot keep the sweep from finding a loss. */
+  /** Duplicates are shrunk and repeated last, so that they cannot keep the sweep from finding a loss. */
   private readonly duplicates: Suspect[] = []
   private withdrawDuplicate: (() => void) | undefined = undefined
   private whyAlone: string | undefined = undefined
@@ -308,8 +308,12 @@ export class ProcessSubject implements Subject<Experiment> {
     // The other threads would show the duplicate too, so none of their runs could pass.
     if (isFirst) await this.helpers.stop()
     if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
-    if (isFirst && !scheduler.isStopped)
+    if (isFirst && !scheduler.isStopped) {
+      // Under a time limit, these runs could take the time in which the first tier would find a loss.
+      if (scheduler.deadline === Infinity)
+        await this.failures.begin(this.duplicates[0]!, own => this.start(own), scheduler)
       this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
+    }
     const names = Object.keys(run.plan.conditions ?? {}).join(', ')
     if (verdict === 'unknown') return scheduler.unknown(names ? `with \`${names}\`, ${reason}` : reason)
     if (isAdded) return

@@ -13,7 +13,7 @@ import { experimentText } from '../../plan/sweep/experiment.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
 import { sendsOf } from './batches.ts'
-import { confirm, type Confirmed } from './confirm.ts'
+import { confirm, type Confirmed, type Confirming, recur } from './confirm.ts'
 import { experimentOf, kindOf, withConfirmation } from './run-findings.ts'
 import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
 import type { SweepOptions } from './sweep-options.ts'
@@ -31,6 +31,8 @@ export interface Suspect {
 /** The options that differ between the runs of one sweep. */
 export type RunRequest = Pick<ProcessRunOptions, 'maxExperiments' | 'next'> & Partial<ProcessRunOptions>
 
+type Start = (request: RunRequest) => Promise<ProcessRun>
+
 /** Builds the request for a run with exactly these experiments. */
 export const requestFor = ({ experiments, instances, conditions, input }: Candidate): RunRequest => ({
   instances,
@@ -47,6 +49,8 @@ export class SweepFailures {
   readonly confirmed: Confirmed[] = []
   private readonly workload: Workload
   private readonly options: SweepOptions
+  /** The confirmations that `begin` has begun, by the finding of their suspect. */
+  private readonly begun = new Map<Finding, Confirmed>()
 
   constructor(workload: Workload, options: SweepOptions) {
     this.workload = workload
@@ -64,34 +68,30 @@ export class SweepFailures {
     return found
   }
 
+  /** Announces a failure if it recurs, and leaves its other runs to `confirm`. */
+  async begin({ run, finding }: Suspect, start: Start, scheduler: Scheduler<unknown>): Promise<void> {
+    const how = this.confirming(finding, start, scheduler, () => `confirming ${finding.anomaly}`)
+    this.begun.set(finding, await recur(run, finding, how))
+  }
+
   /** @param tried the results of the sweep's experiments, which are updated with the outcome of the confirmation */
   async confirm(
     { run, finding, firstTried }: Suspect,
     tried: ExperimentResult[],
-    start: (request: RunRequest) => Promise<ProcessRun>,
+    start: Start,
     scheduler: Scheduler<unknown>,
   ): Promise<void> {
-    const { shrinks = true, shrinkBudget, note, onExperiment, onConfirmed, causeOf } = this.options
+    const { onConfirmed, causeOf } = this.options
     let phase = `confirming ${finding.anomaly}`
     let cause: Promise<string | undefined> | undefined
     const causeIn = (one: Confirmed) =>
       (cause ??= scheduler.maxFailures > 1 ? causeOf?.(one.run, one.finding) : undefined)
     const confirmed = await confirm(run, finding, {
-      isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
-      shrinks,
-      input: this.workload.input,
-      shrinkBudget,
-      deadline: scheduler.deadline,
+      ...this.confirming(finding, start, scheduler, () => phase),
       onConfirmed: async smallest => {
         phase = `repeating ${finding.anomaly}`
         if (!takesOtherPath(smallest) && scheduler.isNew(reasonFor(smallest, await causeIn(smallest))))
           await onConfirmed?.(smallest)
-      },
-      run: (candidate, comparison) => {
-        const { experiments } = candidate
-        const others = experiments.length > 1 ? `, and ${count(experiments.length - 1, 'more experiment')}` : ''
-        onExperiment?.(`${phase}: ${experimentText(experiments[0] ?? [])}${others}`)
-        return start({ ...requestFor(candidate), comparison, note: sentence => note?.(`${phase}: ${sentence}`) })
       },
     })
     const { failed, runs, isInterrupted = false } = confirmed
@@ -118,6 +118,28 @@ export class SweepFailures {
     this.confirmed.push(confirmed)
     scheduler.fail({ reason })
   }
+
+  private confirming(finding: Finding, start: Start, scheduler: Scheduler<unknown>, phase: () => string): Confirming {
+    const { shrinks = true, shrinkBudget, note, onExperiment, onRecurred } = this.options
+    return {
+      isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
+      shrinks,
+      input: this.workload.input,
+      shrinkBudget,
+      deadline: scheduler.deadline,
+      begun: this.begun.get(finding),
+      onRecurred: failure => {
+        // Only the smallest run tells whether a known anomaly has a new cause, and whether a record takes another path.
+        if (scheduler.isNew(kindOf(failure.finding)) && !mayTakeOtherPath(failure)) onRecurred?.(failure)
+      },
+      run: (candidate, comparison) => {
+        const { experiments } = candidate
+        const others = experiments.length > 1 ? `, and ${count(experiments.length - 1, 'more experiment')}` : ''
+        onExperiment?.(`${phase()}: ${experimentText(experiments[0] ?? [])}${others}`)
+        return start({ ...requestFor(candidate), comparison, note: sentence => note?.(`${phase()}: ${sentence}`) })
+      },
+    }
+  }
 }
 
 const reasonFor = ({ finding }: Confirmed, cause = 'an unknown cause'): string => `${kindOf(finding)} by ${cause}`
@@ -125,9 +147,9 @@ const reasonFor = ({ finding }: Confirmed, cause = 'an unknown cause'): string =
 /**
  * Whether the failure may only mean that a generated record takes a path that the few baseline records did not take.
  */
-const takesOtherPath = ({ input, experiments, run, finding }: Confirmed): boolean =>
-  run.plan.conditions === undefined &&
-  hasStoredInput(sendsOf(input ?? [])) &&
-  experiments.flat().length === 0 &&
-  finding.anomaly === 'never-handled' &&
-  'missed' in serviceEvidence(finding)
+const takesOtherPath = (failure: Confirmed): boolean =>
+  mayTakeOtherPath(failure) && failure.run.plan.conditions === undefined && 'missed' in serviceEvidence(failure.finding)
+
+/** The part of `takesOtherPath` that shrinking the conditions and the input does not change. */
+const mayTakeOtherPath = ({ input, experiments, finding }: Confirmed): boolean =>
+  hasStoredInput(sendsOf(input ?? [])) && experiments.flat().length === 0 && finding.anomaly === 'never-handled'

@@ -42,6 +42,8 @@ export interface SweepOptions {
   readonly note?: (sentence: string) => void
   /** Receives the warnings that the user must see even in a quiet run. */
   readonly warn?: (sentence: string) => void
+  /** Receives the first failure of an anomaly as soon as it has recurred. */
+  readonly onRecurred?: ((failure: Confirmed) => void) | undefined
   /** Receives a new failure once it has recurred and is shrunk. Further repetitions change only its counts. */
   readonly onConfirmed?: ((failure: Confirmed) => Promise<void>) | undefined
   readonly onExperiment?: (text: string) => void

@@ -52,7 +52,10 @@ export interface WorkerOptions {
   /** True: the campaign ends at its first failure, so failures need not be told apart by their causes. */
   readonly hasOneFailure?: boolean
   /** Lets workers write the reports of services. `startedAs`: `process.argv[1]` of the main thread. */
-  readonly reports?: Pick<ReportOptions, 'out' | 'write' | 'trace'> & { readonly startedAs: string }
+  readonly reports?: Pick<ReportOptions, 'out' | 'write' | 'trace'> & {
+    readonly startedAs: string
+    readonly skipsWhatIf?: true
+  }
 }
 
 export type CampaignOptions = SimulatedOptions & CampaignLimits
@@ -90,6 +93,10 @@ export interface SimulatedOptions extends WorkerOptions {
     readonly best: readonly Recipe[]
     readonly totals: Readonly<Record<string, CampaignTotals>>
   }
+  /** Called with a failing trial that equals no earlier one, before it is shrunk. */
+  readonly onFound?: (summary: TrialSummary) => void
+  /** Called with that trial once it is shrunk, and again if a worker has written its report. */
+  readonly onShrunk?: (summary: TrialSummary) => void
   /** Called before each execution of a smaller plan, with the number of executions including this one. */
   readonly onShrinking?: (job: CampaignJob, executions: number) => void
   readonly onResult: (summary: TrialSummary, totals: CampaignTotals) => void

@@ -72,6 +72,7 @@ export class SimulatedSubject implements Subject<number> {
       isTimeUp: () => scheduler.isTimeUp,
       onFailure: summary => new Promise(resolve => this.settle(summary, resolve)),
       onShrinking: (job, executions) => options.onShrinking?.(job, executions),
+      onShrunk: summary => options.onShrunk?.(summary),
       onResult: summary => {
         if (summary.isAbandoned === true) return
         if (!this.unfinished.has(summary.index)) return this.settle(summary)
@@ -139,6 +140,7 @@ export class SimulatedSubject implements Subject<number> {
     this.scheduler.settle(index, isWanted => {
       this.unfinished.get(index)!.isWanted = isWanted
       const isNew = isWanted && this.count(summary)
+      if (isNew && mayShrink !== undefined) this.options.onFound?.(summary)
       mayShrink?.(isNew)
       this.deliver(index)
     })

@@ -39,6 +39,8 @@ export interface TrialHost {
   readonly onFailure: (summary: TrialSummary) => Promise<boolean>
   /** Called before each execution of a smaller plan, with the number of executions including this one. */
   readonly onExecution: (executions: number) => void
+  /** Called with a failure once it is shrunk, and again if the worker has written its report. */
+  readonly onShrunk?: (summary: TrialSummary) => void
   /** Called before each run of a probe, with the result of the trial in case that run hangs. */
   readonly onProbe?: (summary: TrialSummary) => void
   /** True stops shrinking. */
@@ -100,12 +102,8 @@ export class SimulatedTrial {
     const summary = summaryOf(result, performance.now() - this.started)
     const failed = failure === undefined ? {} : this.failing(result, failure)
     const { isRepeated, turn } = this
-    const reported =
-      failed.failure === undefined || isRepeated
-        ? undefined
-        : await reportInWorker(failed.failure, workload, options, host.onProgress)
     const reason = result.verdict === 'valid' ? await this.whyUntested(plan, result) : undefined
-    return {
+    const trial: TrialSummary = {
       ...job,
       ...summary,
       ...(Object.keys(scheduled.choice).length > 0 && { choice: scheduled.choice }),
@@ -115,10 +113,10 @@ export class SimulatedTrial {
       ...failed,
       ...(turn?.experiment && { experiment: { ...turn.experiment, isInjected: wasInjected(plan, result) } }),
       ...(reason !== undefined && { verdict: 'unknown', reason }),
-      ...(reported && { reported }),
       ...(isRepeated && { isRepeated }),
       ...(nondeterminism && { nondeterminism }),
     }
+    return failure === undefined || isRepeated ? trial : reportInWorker(trial, workload, options, host)
   }
 
   private get turn(): SweepTurn | undefined {

@@ -3,34 +3,39 @@
  * would first have to load the service and start a database of its own.
  */
 import type { Workload } from '../../../workloads/contract.ts'
-import { reportFailure, type ReportedFailure } from '../../replay/run-store/report-failure.ts'
+import { reportFailure } from '../../replay/run-store/report-failure.ts'
 import { homeOf } from '../../replay/reproduce-lines.ts'
-import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
+import type { TrialSummary } from '../trial-summary.ts'
 import type { WorkerOptions } from './options.ts'
+import type { TrialHost } from './simulated-trial.ts'
 
 const PROGRESS_EVERY_MS = 1_000
 
-/** @returns undefined if the campaign has to make the report */
+/** @returns the trial with `reported`, or without it if the campaign has to make the report */
 export async function reportInWorker(
-  failed: ShrunkFailure,
+  shrunk: TrialSummary,
   workload: Workload,
   { reports, configFile, checkers }: WorkerOptions,
-  onProgress = (): void => {},
-): Promise<ReportedFailure | undefined> {
-  if (reports === undefined || workload.isService !== true) return undefined
-  const { startedAs, ...options } = reports
+  { onShrunk, isInterrupted, onProgress = () => {} }: TrialHost,
+): Promise<TrialSummary> {
+  onShrunk?.(shrunk)
+  if (shrunk.failure === undefined || reports === undefined || workload.isService !== true) return shrunk
+  const { startedAs, skipsWhatIf, ...options } = reports
   // Commands in the report begin as the user's did.
   process.argv[1] = startedAs
   const alive = setInterval(onProgress, PROGRESS_EVERY_MS)
+  let summary = shrunk
   try {
     const home = homeOf(workload, configFile)
-    const { failure, write } = await reportFailure(failed, workload, { ...options, home, checkers })
+    const { failure, write, whatIf } = await reportFailure(shrunk.failure, workload, { ...options, home, checkers })
     write()
-    return failure
+    summary = { ...shrunk, reported: failure }
+    onShrunk?.(summary)
+    if (skipsWhatIf !== true) (await whatIf(isInterrupted))?.()
   } catch {
-    // The campaign meets the same error, prints it and sets the exit code.
-    return undefined
+    // If the report is missing, the campaign meets the same error, prints it and sets the exit code.
   } finally {
     clearInterval(alive)
   }
+  return summary
 }

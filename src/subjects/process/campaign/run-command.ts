@@ -23,7 +23,7 @@ import { addPlaceCounts } from '../../../trial/users/place-counts.ts'
 import { type TrialSummary, summaryOf } from '../../trial-summary.ts'
 import { type CampaignOutput, printStep } from '../../core/output.ts'
 import { unshrunk } from '../../../trial/shrink-failure.ts'
-import { replayOf, reportConfirmed, reportRisk, reportStall, type SweepReports } from './sweep-reports.ts'
+import { earlyLinesOf, replayOf, reportConfirmed, reportRisk, reportStall, type SweepReports } from './sweep-reports.ts'
 import { SweepThreads } from './sweep-threads.ts'
 import type { CommandSurvey } from '../command-survey.ts'
 import { surveyOf } from '../survey-command.ts'
@@ -31,7 +31,9 @@ import { damageIn, worstDamage } from '../../../trial/users/damage-risks.ts'
 import { wholeRun } from '../candidates.ts'
 
 export interface CommandRun
-  extends Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'onConfirmed' | 'helpers' | 'causeOf'>, SweepReports {
+  extends
+    Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'onRecurred' | 'onConfirmed' | 'helpers' | 'causeOf'>,
+    SweepReports {
   /** Receives a failure early, before it is repeated further. The summary has it again, with the final counts. */
   readonly onFailure?: (failure: ReportedFailure) => void
   /** Receives the survey of a service that fails without faults. If it is set, the service's output is not printed. */
@@ -60,6 +62,7 @@ export function processSubject(
     ...run,
     helpers: threads.runners,
     causeOf: ({ plan, result }, finding) => causeCodeOf(unshrunk({ plan, result, finding, workload }), workload, {}),
+    onRecurred: run.onFailure && (failure => output.warn(earlyLinesOf(failure, workload, run))),
     onConfirmed: async failure => {
       if (run.onFailure === undefined) return
       run.onFailure((await reportConfirmed(failure, workload, run, output, 'early')).reported)

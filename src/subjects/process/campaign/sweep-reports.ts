@@ -4,6 +4,7 @@
  */
 import { resolve } from 'node:path'
 import type { Workload } from '../../../../workloads/contract.ts'
+import { earlyLines } from '../../../replay/early-lines.ts'
 import { type ReportRequest, traceRun } from '../../../replay/failure-report.ts'
 import { reportFailure, type ReportedFailure, type ReportOptions } from '../../../replay/run-store/report-failure.ts'
 import { homeOf, reproduceLines } from '../../../replay/reproduce-lines.ts'
@@ -52,6 +53,12 @@ export async function writeReport(
   const { failure, write } = await reportFailure(failed, workload, options)
   // The user needs no warning that a campaign has replaced its own report.
   return output.attempt(isRenewed ? () => void write() : write) ? failure : { ...failure, report: null }
+}
+
+export function earlyLinesOf(recurred: Confirmed, workload: Workload, options: SweepReports): string {
+  const { run, finding } = recurred
+  const { command } = repetitionOf(recurred, finding.anomaly, '', workload, options)
+  return earlyLines({ finding, plan: run.plan }, workload, command)
 }
 
 /**

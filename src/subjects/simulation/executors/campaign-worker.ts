@@ -25,6 +25,8 @@ export type FromWorker =
   | { readonly failed: TrialSummary }
   /** Number of executions of smaller plans so far, while the failure is being shrunk. */
   | { readonly executions: number }
+  /** The failure after shrinking, and again once its report is written. */
+  | { readonly shrunk: TrialSummary }
   /** The result of the trial if its probe hangs. */
   | { readonly beforeProbe: TrialSummary }
   | { readonly result: TrialSummary }
@@ -43,6 +45,7 @@ const host: TrialHost = {
       send({ failed })
     }),
   onExecution: executions => send({ executions }),
+  onShrunk: shrunk => send({ shrunk }),
   onProbe: beforeProbe => send({ beforeProbe }),
 }
 

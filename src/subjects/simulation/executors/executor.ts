@@ -11,6 +11,8 @@ export interface CampaignHost {
   /** Called with a failing trial before it is shrunk. Waits for all earlier trials. False: it need not be shrunk. */
   readonly onFailure: (summary: TrialSummary) => Promise<boolean>
   readonly onShrinking: (job: CampaignJob, executions: number) => void
+  /** As in `TrialHost`. `onResult` gets the trial later. */
+  readonly onShrunk?: (summary: TrialSummary) => void
   readonly onResult: (summary: TrialSummary) => void
   /** Hands out the trials with these indices first. Only for the random search, whose trials are independent. */
   readonly runFirst?: (indices: ReadonlySet<number>) => void

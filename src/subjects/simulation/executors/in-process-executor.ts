@@ -9,6 +9,7 @@ export function inProcessExecutor(ownWorkloads?: readonly Workload[]): Executor 
     const run = await createTrialRunner(options, ownWorkloads, {
       onFailure: host.onFailure,
       onExecution: executions => host.onShrinking(job!, executions),
+      onShrunk: summary => host.onShrunk?.(summary),
       isInterrupted: () => signal?.aborted === true,
     })
     for (; job !== undefined; job = await host.nextJob()) {

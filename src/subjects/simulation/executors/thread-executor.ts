@@ -1,6 +1,6 @@
 /**
  * Keeps worker threads busy with the trials of a campaign. When a worker dies or hangs, its trial is given up and the
- * worker replaced; a failure that it was shrinking is kept as it was found.
+ * worker replaced; a failure is kept as the worker has last sent it.
  */
 import { readFileSync } from 'node:fs'
 import type { Worker } from 'node:worker_threads'
@@ -89,14 +89,14 @@ class WorkerLoop {
   private readonly reject: (error: unknown) => void
   private worker!: Worker
   private job: CampaignJob | undefined
-  /** The failure of the current job, while it is being shrunk. */
+  /** The failure of the current job, while it is being shrunk and reported. */
   private failed: TrialSummary | undefined
   /** The result of the current job, while its probe runs. */
   private beforeProbe: TrialSummary | undefined
   private progress = new Progress()
   private watchdog: NodeJS.Timeout | undefined
   private interruptedAt: number | undefined
-  /** Wall time of the slowest trial without a failure; others include the time for shrinking. */
+  /** Wall time of the slowest trial, without the time for shrinking. */
   private slowestMs = 0
 
   constructor(loop: JobLoop, resolve: () => void, reject: (error: unknown) => void) {
@@ -121,8 +121,13 @@ class WorkerLoop {
     if (message === 'ready') return this.sendNextJob()
     if ('executions' in message) host.onShrinking(this.job!, message.executions)
     else if ('beforeProbe' in message) this.beforeProbe = message.beforeProbe
-    else if ('failed' in message) {
+    else if ('shrunk' in message) {
+      this.failed = message.shrunk
+      host.onShrunk?.(message.shrunk)
+    } else if ('failed' in message) {
       this.failed = message.failed
+      // After an interrupt, the shrinker needs a few more runs to confirm the smallest plan so far.
+      this.slowestMs = Math.max(this.slowestMs, message.failed.wallMs)
       this.beforeProbe = undefined
       // The worker may be replaced before the response comes.
       const { worker, progress } = this
@@ -166,7 +171,7 @@ class WorkerLoop {
     const isSoonOver =
       stillMs < INTERRUPTED_MS + extraMs && Date.now() - this.interruptedAt < MAX_INTERRUPTED_MS + extraMs
     if (isSoonOver) return
-    // The trial gets no result. If it has failed and was being shrunk, its failure is reported unshrunk.
+    // The trial gets no result, unless it has failed.
     this.leave()
     if (this.failed !== undefined) this.loop.host.onResult(this.beforeProbe ?? this.failed)
     void this.discard().then(this.resolve, this.reject)

@@ -1,0 +1,38 @@
+/**
+ * The lines that announce a failure as soon as it is confirmed. Shrinking it and telling its story may take minutes,
+ * and a user or a CI job that ends the campaign meanwhile must be left with a command that reproduces it.
+ */
+import { closingLines } from '../../reports/text/cause-lines.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import { masked } from '../base/secrets/secrets.ts'
+import type { ShrunkFailure } from '../trial/shrink-failure.ts'
+import { type Home, reproduceLines, seedCommand } from './reproduce-lines.ts'
+import { LONGEST_UNSHRUNK_TOKEN, type SeededFailure } from './run-store/report-failure.ts'
+import { labelledTitle } from './user-code.ts'
+
+/** A user's check may put whole rows into a title. The story has all of it. */
+const LONGEST_TITLE = 300
+
+/** @param command undefined if only the report will be able to reproduce the failure */
+export function earlyLines(
+  { finding, plan }: Pick<ShrunkFailure, 'finding' | 'plan'>,
+  workload: Workload,
+  command: string | undefined,
+): string {
+  const title = masked(labelledTitle(finding, plan, workload.userCode)).replace(/\s+/g, ' ')
+  const shown = title.length > LONGEST_TITLE ? `${title.slice(0, LONGEST_TITLE)}…` : title
+  return [
+    `found ${finding.anomaly} in ${workload.name}, seed ${plan.seed}: ${shown}`,
+    ...(command === undefined ? [] : closingLines(null, command)),
+  ].join('\n')
+}
+
+/** A command that needs no report. With an `origin`, the seed stands for a long token. */
+export function earlyCommand(
+  { token, origin, finding }: Pick<SeededFailure, 'token' | 'origin' | 'finding'>,
+  home: Home,
+): string | undefined {
+  const bySeed = origin && seedCommand(origin, home)
+  if (token === undefined || (bySeed !== undefined && token.length > LONGEST_UNSHRUNK_TOKEN)) return bySeed
+  return reproduceLines({ home, target: token, anomaly: finding.anomaly, expect: finding.anomaly }).command
+}
