@@ -213,8 +213,12 @@ describe('trial run', LONG, () => {
   it('goes on after a duplicate, reports the loss first, and prints a command for its seed', async () => {
     const folder = projectWith(fieldsOf('repeats gives-up'))
     const flags = ['--faults', 'kill,refuse', '--max-failures', '1', '--reporter', 'json', '--report', 'never']
-    const { code, stdout } = await trial(folder, 'run', ...FLAGS, ...flags)
+    const { code, stdout, stderr } = await trial(folder, 'run', ...FLAGS, ...flags, '--add-reporter', 'line')
     const { failures, passes } = JSON.parse(stdout) as Outcome
+    // Each failure is printed when it is found, whatever the order of the final list is.
+    expect(stderr.match(/^(?:found|FAIL) \S+/gm)).toEqual(
+      ['handled-twice', 'never-handled'].flatMap(anomaly => [`found ${anomaly}`, `FAIL ${anomaly}`]),
+    )
     expect({ code, anomalies: failures.map(one => one.anomaly) }).toEqual({
       code: 1,
       anomalies: ['never-handled', 'handled-twice'],

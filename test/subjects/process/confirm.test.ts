@@ -1,7 +1,7 @@
 /** How many runs the confirmation of a failure takes. Each run starts real processes, which may take a minute. */
 import { describe, expect, it } from 'vitest'
 import { KEPT_INSTANCES } from '../../../checkers/finding-collector.ts'
-import { confirm } from '../../../src/subjects/process/confirm.ts'
+import { confirm, type Confirming, recur } from '../../../src/subjects/process/confirm.ts'
 import { failuresOf } from '../../../src/subjects/process/sweep-results.ts'
 import type { ProcessRun } from '../../../src/subjects/process/run-processes.ts'
 
@@ -37,6 +37,21 @@ describe('the confirmation of a loss', () => {
     })
     expect(started).toEqual(sizes)
     expect(confirmed).toMatchObject({ failed, runs: 5 })
+  })
+
+  it('announces the failure when it first recurs, and goes on from there without a further run', async () => {
+    const found = runLosing([5])
+    const events: string[] = []
+    const how: Confirming = {
+      isDefaultCheck: true,
+      shrinks: false,
+      onRecurred: () => void events.push('announced'),
+      run: async () => runLosing([events.push('run') && 5]),
+    }
+    const begun = await recur(found, failuresOf(found)[0]!, how)
+    expect(events).toEqual(['run', 'announced'])
+    expect(await confirm(found, failuresOf(found)[0]!, { ...how, begun })).toMatchObject({ failed: 5, runs: 5 })
+    expect(events.slice(2)).toEqual(['run', 'run', 'run', 'run'])
   })
 
   it('tells the failure once, before its further repetitions', async () => {

@@ -72,8 +72,12 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
 
   it('fails if it gives up, and that loss is reported before the duplicate that was seen first', async () => {
     const env = { ON_ERROR: 'gives-up', REPEATS: '1' }
-    const { code, failures, folder, passes } = await run(env, {}, '--faults', 'kill,refuse', '--max-failures', '1')
+    const flags = ['--faults', 'kill,refuse', '--max-failures', '1']
+    const { code, stderr, failures, folder, passes } = await run(env, {}, ...flags)
     expect(code).toBe(1)
+    // The duplicate is announced at once all the same.
+    expect(stderr.match(/(?<=^found )\S+/gm)).toEqual(['handled-twice', 'never-handled'])
+    expect(stderr.match(/(?<= replay )r\d-\S+/g)).toEqual(failures.map(({ token }) => token).toReversed())
     expect(passes[0].tried.at(-1)).toMatchObject({ round: REFUSAL, verdict: 'invalid' })
     expect(failures).toMatchObject([
       { anomaly: 'never-handled', repetition: { round: REFUSAL }, causes: [{ code: 'swallowed-error' }] },
