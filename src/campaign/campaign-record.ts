@@ -3,7 +3,6 @@
  * failure, and passes each finished trial to the reporters and to the file with which `--resume` continues.
  */
 import { UNSTEADY_HINT } from '../replay/compare-run.ts'
-import { earlyCommand, earlyLines } from '../replay/early-lines.ts'
 import { reportFailure, type ReportedFailure, withoutReport } from '../replay/run-store/report-failure.ts'
 import { type Home, homeOf } from '../replay/reproduce-lines.ts'
 import { trialSeedHint } from '../replay/run-store/find-seed.ts'
@@ -112,23 +111,6 @@ export class CampaignRecord {
       request.workloads.every(one => supports(one, 'deterministic'))
         ? new CampaignState(out, toResume, stored, text => output.warn(text))
         : undefined)
-  }
-
-  /** Announces a new failure before it is shrunk. The lines go to standard error, whichever reporters there are. */
-  found({ failure, workload: name }: TrialSummary): void {
-    if (failure === undefined) return
-    const { workload, home } = this.named(name)
-    this.output.warn(earlyLines(failure, workload, earlyCommand(failure, home)))
-  }
-
-  /** Prints what is known of a failure whose trial has not ended yet. */
-  shrunk({ failure, reported, workload, seed }: TrialSummary, isInterrupted: boolean): void {
-    if (reported !== undefined) return this.tellEarly(reported)
-    // The story needs further runs, for which a user who has interrupted the campaign may not wait.
-    if (!isInterrupted || failure === undefined || failure.remaining.length === 0) return
-    const { token, finding } = failure
-    const command = earlyCommand({ token, finding }, this.named(workload).home)
-    if (command !== undefined) this.output.warn(`the smallest plan so far of seed ${seed}: ${command}`)
   }
 
   /** @param skipsWhatIf a report of this trial gets no what-if runs */

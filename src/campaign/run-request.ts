@@ -9,6 +9,7 @@ import { trialSeed } from '../plan/seed-random.ts'
 import type { SimulatedOptions } from '../subjects/simulation/options.ts'
 import { SimulatedSubject } from '../subjects/simulation/simulated-subject.ts'
 import type { TrialSummary } from '../subjects/trial-summary.ts'
+import { Announcer } from './announcer.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 import type { CampaignRecord } from './campaign-record.ts'
 import type { CampaignOutput } from '../subjects/core/output.ts'
@@ -71,9 +72,11 @@ export async function runRequest(
   const onCorpus = (learned: readonly Recipe[]): void => void (corpus = learned)
   // A shard that gets no trial has nothing that a limit could keep from running.
   const hasTrials = planned.length > 0 && trialsOfShard(request.trials, request.search, shard ?? WHOLE) > 0
+  const announcer = new Announcer(request, output, signal)
   if (hasTrials || swept.length === 0)
-    subjects.push(simulatedSubject({ ...request, workloads: planned }, record, { onCorpus, ...execution }))
+    subjects.push(simulatedSubject({ ...request, workloads: planned }, record, announcer, { onCorpus, ...execution }))
   if (swept.length === 0) record.printProgress()
+  signal?.addEventListener('abort', announcer.printTokens)
   const results = await runSubjects(subjects, {
     // A resumed campaign has only the rest of its time.
     timeMs: timeMs === 0 ? 0 : Math.max(1, timeMs - (stored?.elapsedMs ?? 0)),
@@ -81,7 +84,7 @@ export async function runRequest(
     shard,
     signal,
     onProgress: line => output.progress(line, true),
-  })
+  }).finally(() => signal?.removeEventListener('abort', announcer.printTokens))
   for (const { name, ended } of subjects.length > 1 ? results.slice(0, swept.length) : [])
     if (ended === 'time')
       output.warn(`warning: ${name}: its sweep is incomplete, because it shares --time with the other workloads`)
@@ -115,6 +118,7 @@ async function processSubjects(
 function simulatedSubject(
   request: CampaignRequest,
   record: CampaignRecord,
+  announcer: Announcer,
   { stopsAtOnce = false, skipsWhatIf = false, onFailedBaseline: _, ...more }: Execution,
 ): Subject {
   const { workloads, stored } = request
@@ -150,13 +154,16 @@ function simulatedSubject(
       more.onShrinking?.(job, executions)
       record.shrinks(job, executions)
     },
-    onFound: summary => record.found(summary),
-    onShrunk: summary => record.shrunk(summary, isInterrupted()),
-    onResult: summary =>
-      record.add(
-        stopsAtOnce && isInterrupted() ? unreported(summary, request) : summary,
-        skipsWhatIf || isInterrupted(),
-      ),
+    onFound: summary => announcer.found(summary),
+    onShrunk: summary => {
+      announcer.update(summary)
+      if (summary.reported !== undefined) record.tellEarly(summary.reported)
+    },
+    onResult: summary => {
+      announcer.forget(summary.index)
+      const kept = stopsAtOnce && isInterrupted() ? unreported(summary, request) : summary
+      record.add(kept, skipsWhatIf || isInterrupted())
+    },
     sumsMarks: false,
     // A campaign that accepts unknown trials would pass after them, with nothing checked.
     ...(request.unknown === 'fail' ? { onHopeless: (sentence: string) => record.givesUp(sentence) } : {}),

@@ -6,8 +6,6 @@ import { closingLines } from '../../reports/text/cause-lines.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { masked } from '../base/secrets/secrets.ts'
 import type { ShrunkFailure } from '../trial/shrink-failure.ts'
-import { type Home, reproduceLines, seedCommand } from './reproduce-lines.ts'
-import { LONGEST_UNSHRUNK_TOKEN, type SeededFailure } from './run-store/report-failure.ts'
 import { labelledTitle } from './user-code.ts'
 
 /** A user's check may put whole rows into a title. The story has all of it. */
@@ -25,14 +23,4 @@ export function earlyLines(
     `found ${finding.anomaly} in ${workload.name}, seed ${plan.seed}: ${shown}`,
     ...(command === undefined ? [] : closingLines(null, command)),
   ].join('\n')
-}
-
-/** A command that needs no report. With an `origin`, the seed stands for a long token. */
-export function earlyCommand(
-  { token, origin, finding }: Pick<SeededFailure, 'token' | 'origin' | 'finding'>,
-  home: Home,
-): string | undefined {
-  const bySeed = origin && seedCommand(origin, home)
-  if (token === undefined || (bySeed !== undefined && token.length > LONGEST_UNSHRUNK_TOKEN)) return bySeed
-  return reproduceLines({ home, target: token, anomaly: finding.anomaly, expect: finding.anomaly }).command
 }

@@ -70,6 +70,7 @@ describe('a simulated service that gives up a call', LONG, () => {
     env: { MISTAKE: 'gives-up', MAIL_URL: 'http://mail.example.com' },
     feeds: [{ name: 'orders' }],
     instances: 1,
+    records: [60, 60] as const,
   }
 
   /** @param source runs first in the main thread, where `interrupt()` sends a Ctrl-C */
@@ -91,16 +92,23 @@ describe('a simulated service that gives up a call', LONG, () => {
     // The clock moves on, or else the second signal would count as the same key.
     const { cwd, code, stdout, stderr } = await run(`const [write, now] = [process.stderr.write, Date.now]
       process.stderr.write = text => {
-        if (text.startsWith('interrupted')) Date.now = () => now() + 1000
-        if (/^(found|interrupted)/.test(text)) interrupt()
+        if (text.startsWith('found')) {
+          process.once('SIGINT', () => interrupt(Date.now = () => now() + 1000))
+          interrupt()
+        }
         return write.call(process.stderr, text)
       }`)
     expect([code, stdout.includes('FAIL')], stderr).toEqual([130, false])
-    const [command = ''] = /(?<=^ {2}replay {2}).*/m.exec(stderr) ?? []
-    console.log(stderr, command.length)
-    expect(tokensIn(command)).toHaveLength(1)
-    const replayed = await paste(cwd, `${command} --no-report`)
-    expect(replayed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^FAIL never-handled/m) })
+    // The token of so many records is long, so the announcement has the seed, and the interrupt prints the token.
+    const commands = stderr.match(/node \S+ replay .*/g) ?? []
+    expect(
+      commands.map(command => tokensIn(command).length),
+      stderr,
+    ).toEqual([0, 1])
+    for (const command of commands) {
+      const replayed = await paste(cwd, `${command} --no-report`)
+      expect(replayed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^FAIL never-handled/m) })
+    }
   })
 
   it.skipIf(process.platform === 'win32')('keeps the smallest plan so far after one interrupt', async () => {
@@ -111,7 +119,6 @@ describe('a simulated service that gives up a call', LONG, () => {
       }`
     const { cwd, code, stdout, stderr } = await run(source, '--reporter', 'json')
     const { failures } = JSON.parse(stdout) as { failures: { token: string; report: string }[] }
-    console.log(stderr)
     const [found, smallest] = tokensIn(stderr)
     expect({ code, failures }, stderr).toMatchObject({ code: 130, failures: [{ token: smallest }] })
     expect(smallest!.length).toBeLessThan(found!.length)

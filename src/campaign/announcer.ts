@@ -1,0 +1,74 @@
+/**
+ * Announces the failures of simulated trials while they wait for their stories. The lines go to standard error,
+ * whichever reporters there are, so that every log has them and no format gets them.
+ */
+import type { Workload } from '../../workloads/contract.ts'
+import { earlyLines } from '../replay/early-lines.ts'
+import { type Home, homeOf, reproduceLines, seedCommand } from '../replay/reproduce-lines.ts'
+import { LONGEST_UNSHRUNK_TOKEN, type SeededFailure } from '../replay/run-store/report-failure.ts'
+import type { CampaignOutput } from '../subjects/core/output.ts'
+import type { TrialSummary } from '../subjects/trial-summary.ts'
+import { firstBad } from '../trial/trial-result.ts'
+import type { CampaignRequest } from './campaign-request.ts'
+
+export class Announcer {
+  private readonly request: CampaignRequest
+  private readonly output: CampaignOutput
+  private readonly signal: AbortSignal | undefined
+  /** The smallest plan of each announced failure that has no story yet, by the index of its trial. */
+  private readonly waiting = new Map<number, SeededFailure>()
+  private readonly printed = new Set<string | undefined>()
+
+  constructor(request: CampaignRequest, output: CampaignOutput, signal: AbortSignal | undefined) {
+    this.request = request
+    this.output = output
+    this.signal = signal
+  }
+
+  found(summary: TrialSummary): void {
+    const { failure } = summary
+    if (failure === undefined) return
+    const { workload, home } = this.definitionOf(failure)
+    const command = shortCommand(failure, home)
+    this.printed.add(command)
+    this.output.warn(earlyLines(failure, workload, command))
+    this.update(summary)
+  }
+
+  update({ index, failure, reported }: TrialSummary): void {
+    if (failure === undefined || reported !== undefined) return this.forget(index)
+    this.waiting.set(index, failure)
+    if (this.signal?.aborted === true) this.printTokens()
+  }
+
+  forget(index: number): void {
+    this.waiting.delete(index)
+  }
+
+  /** A story needs further runs, for which a user who has interrupted the campaign may not wait. */
+  readonly printTokens = (): void => {
+    for (const failure of this.waiting.values()) {
+      const command = tokenCommand(failure, this.definitionOf(failure).home)
+      if (command === undefined || this.printed.has(command)) continue
+      this.printed.add(command)
+      this.output.warn(`the smallest plan so far of seed ${failure.plan.seed}: ${command}`)
+    }
+  }
+
+  private definitionOf({ plan }: SeededFailure): { readonly workload: Workload; readonly home: Home } {
+    const workload = this.request.workloads.find(({ name }) => name === plan.workload)!
+    return { workload, home: homeOf(workload, this.request.configFile) }
+  }
+}
+
+function tokenCommand({ token: target, finding: { anomaly } }: SeededFailure, home: Home): string | undefined {
+  return target && reproduceLines({ home, target, anomaly, expect: anomaly }).command
+}
+
+/** The seed stands for a long token, unless its replay would report another finding of the trial. */
+function shortCommand(failure: SeededFailure, home: Home): string | undefined {
+  const { token = '', origin, result, finding } = failure
+  const [byToken, bySeed] = [tokenCommand(failure, home), origin && seedCommand(origin, home)]
+  const prefersSeed = token.length > LONGEST_UNSHRUNK_TOKEN && firstBad(result)?.anomaly === finding.anomaly
+  return prefersSeed ? (bySeed ?? byToken) : (byToken ?? bySeed)
+}
