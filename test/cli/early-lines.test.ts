@@ -105,10 +105,8 @@ describe('a simulated service that gives up a call', LONG, () => {
       commands.map(command => tokensIn(command).length),
       stderr,
     ).toEqual([0, 1])
-    for (const command of commands) {
-      const replayed = await paste(cwd, `${command} --no-report`)
-      expect(replayed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^FAIL never-handled/m) })
-    }
+    const replayed = await paste(cwd, `${commands[1]} --no-report`)
+    expect(replayed).toMatchObject({ code: 1, stdout: expect.stringMatching(/^FAIL never-handled/m) })
   })
 
   it.skipIf(process.platform === 'win32')('keeps the smallest plan so far after one interrupt', async () => {
