@@ -137,9 +137,10 @@ it('a merged failure has at most 5 further lines', async () => {
   expectBriefFailure(await trial(emptyFolder(), 'merge', join(RELEASED, 'shard.jsonl')))
 })
 
-/** The lines around the failure repeat neither its report nor its command. */
+/** The lines around the failure and its announcement repeat neither its report nor its command. */
 function expectBriefFailure(outcome: Outcome): void {
-  const around = screenOf({ ...outcome, stdout: outcome.stdout.replace(/^FAIL .*\n(?: .*\n)+/m, '') })
+  const stderr = outcome.stderr.replace(/^found .*\n .*\n/m, '')
+  const around = screenOf({ ...outcome, stderr, stdout: outcome.stdout.replace(/^FAIL .*\n(?: .*\n)+/m, '') })
   expect(outcome.code).toBe(1)
   expect(around.length, outcome.stdout).toBeLessThanOrEqual(5)
   expect(around.join()).not.toMatch(/\.html|replay/)
