@@ -80,7 +80,7 @@ export interface ReportOptions extends Pick<ReportRequest, 'checkers' | 'home' |
 }
 
 /** The failure, ready to be printed, and a function that then writes its report. */
-export interface FailureReport {
+interface FailureReport {
   readonly failure: ReportedFailure
   /** As `PreparedReport#write`. */
   readonly write: () => string | undefined
