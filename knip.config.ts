@@ -15,6 +15,7 @@ export default {
     'scripts/mutate/{trial-worker,switches}.ts',
     'test/released/**/{program,trial.config}.ts',
     'test/e2e/state/trial.config.ts',
+    'bench/detect/services/*/trial.config.ts',
     'test/service/programs/{database-logins.ts,key-value.ts,lease.ts,log-reader.mjs,notices.mjs,stores-positions.mjs}',
     'test/**/*.{test,e2e}.ts',
     'test/setup/{build.ts,progress.ts,runner.ts,*.mjs}',

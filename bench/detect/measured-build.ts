@@ -7,18 +7,10 @@ import { programFile } from '../../src/base/package-folder.ts'
 import { ExitCode } from '../../src/base/exit-code.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import type { TrialSummary } from '../../src/subjects/trial-summary.ts'
-import { sumOf } from './processor-time.ts'
+import { REPORTING_TIME, sumOf } from './processor-time.ts'
 import type { Batch, ColdBatch, Tallies, TimedTrial, TrialRequest } from './trial-process.ts'
 
 const WARM_UP_TRIALS = 100
-/** Makes a process write its processor seconds to descriptor 3 when it ends. */
-const REPORT_TIME = `import { writeSync } from 'node:fs'
-import { isMainThread } from 'node:worker_threads'
-if (isMainThread)
-  process.on('exit', () => {
-    const { user, system } = process.cpuUsage()
-    writeSync(3, String((user + system) / 1e6))
-  })`
 
 export class MeasuredBuild {
   readonly name: string
@@ -55,10 +47,9 @@ export class MeasuredBuild {
     ].join(' ')
     const cwd = mkdtempSync(join(tmpdir(), 'trial-detect-'))
     try {
-      const preload = `--import=data:text/javascript,${encodeURIComponent(REPORT_TIME)}`
       const { status, stderr, output } = spawnSync(
         process.execPath,
-        [preload, join(this.folder, 'dist/src/cli/main.js'), ...command.split(' ')],
+        [REPORTING_TIME, join(this.folder, 'dist/src/cli/main.js'), ...command.split(' ')],
         { cwd, encoding: 'utf8', stdio: ['ignore', 'ignore', 'pipe', 'pipe'] },
       )
       const seconds = Number(output[3])
