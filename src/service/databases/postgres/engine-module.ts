@@ -12,7 +12,7 @@ export interface FileNode {
   /** The bytes of a file, or the entries of a folder. */
   contents: Uint8Array | Record<string, FileNode>
   usedBytes: number
-  node_ops: object
+  node_ops: Record<string, (...given: unknown[]) => unknown>
   stream_ops: StreamOperations
 }
 

@@ -4,15 +4,22 @@
  */
 import type { FileNode, FileStream, FileSystem } from './engine-module.ts'
 
+type SavedFile = readonly [node: FileNode, bytes: Uint8Array, length: number]
+
 export interface FileImage {
   readonly folders: readonly (readonly [FileNode, Record<string, FileNode>])[]
-  readonly files: readonly (readonly [FileNode, Uint8Array, number])[]
+  readonly files: readonly SavedFile[]
 }
+
+/** The operations that change the entries of a folder. */
+const FOLDER_CHANGES = ['mknod', 'rename', 'unlink', 'rmdir', 'symlink']
 
 export class FileImages {
   private readonly files: FileSystem
   readonly root: FileNode
   private readonly noted = new WeakSet<Uint8Array>()
+  /** The latest snapshot, as long as no folder has changed. Listing a thousand files takes longer than a statement. */
+  private latest: FileImage | undefined = undefined
 
   /** `path` is the folder to take snapshots of. It must contain a file. */
   constructor(files: FileSystem, path: string) {
@@ -27,37 +34,56 @@ export class FileImages {
       if (this.noted.has(node.contents as Uint8Array)) node.contents = (node.contents as Uint8Array).slice()
       return write(stream, ...given)
     }
+    const ofFolders = this.root.node_ops
+    for (const name of FOLDER_CHANGES) {
+      const change = ofFolders[name]!
+      ofFolders[name] = (...given) => {
+        this.latest = undefined
+        return change(...given)
+      }
+    }
   }
 
   take(): FileImage {
+    const { folders, files } = this.latest ?? this.list()
+    const isUnchanged = ([node, bytes, length]: SavedFile): boolean =>
+      node.contents === bytes && node.usedBytes === length
+    return (this.latest = { folders, files: files.map(file => (isUnchanged(file) ? file : this.save(file[0]))) })
+  }
+
+  private list(): FileImage {
     const folders: [FileNode, Record<string, FileNode>][] = []
-    const files: [FileNode, Uint8Array, number][] = []
+    const files: SavedFile[] = []
     const add = (folder: FileNode): void => {
       const entries = folder.contents as Record<string, FileNode>
       folders.push([folder, { ...entries }])
-      for (const name in entries) {
-        const node = entries[name]!
+      for (const node of Object.values(entries)) {
         if (this.files.isDir(node.mode)) add(node)
-        else {
-          const bytes = node.contents as Uint8Array
-          this.noted.add(bytes)
-          files.push([node, bytes, node.usedBytes])
-        }
+        else files.push(this.save(node))
       }
     }
     add(this.root)
     return { folders, files }
   }
 
+  private save(node: FileNode): SavedFile {
+    const bytes = node.contents as Uint8Array
+    this.noted.add(bytes)
+    return [node, bytes, node.usedBytes]
+  }
+
   /** Restores a snapshot. @returns a function that points the open files of a process to the restored files */
-  restore({ folders, files }: FileImage): (opened: FileSystem) => void {
-    for (const [folder, entries] of folders) {
-      folder.contents = { ...entries }
-      for (const name in entries) {
-        entries[name]!.parent = folder
-        entries[name]!.name = name
+  restore(image: FileImage): (opened: FileSystem) => void {
+    const { folders, files } = image
+    if (folders !== this.latest?.folders)
+      for (const [folder, entries] of folders) {
+        folder.contents = { ...entries }
+        for (const name in entries) {
+          entries[name]!.parent = folder
+          entries[name]!.name = name
+        }
       }
-    }
+    this.latest = image
     for (const [node, bytes, length] of files) {
       node.contents = bytes
       node.usedBytes = length

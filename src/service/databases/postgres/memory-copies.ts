@@ -72,12 +72,12 @@ export function carry(from: Memory, to: Memory, ranges: readonly Range[]): void 
   for (const [at, length] of ranges) new Uint8Array(to.buffer, at, length).set(new Uint8Array(from.buffer, at, length))
 }
 
-/** Returns the gaps between the sorted `ranges`, from address 0 to `end`. */
-export function others(ranges: readonly Range[], end: number): Range[] {
+/** Returns the gaps between the sorted `ranges`, from address `from` to `end`. */
+export function others(ranges: readonly Range[], end: number, from = 0): Range[] {
   const result: Range[] = []
-  let at = 0
+  let at = from
   for (const [start, length] of ranges) {
-    result.push([at, start - at])
+    if (start > at) result.push([at, start - at])
     at = start + length
   }
   result.push([at, end - at])

@@ -11,7 +11,7 @@ export interface OwnState<C extends Copy = Copy> {
 
 export function takeOwn<C extends Copy>(process: PostgresProcess, copy: C, shared: readonly Range[]): OwnState<C> {
   const end = process.memoryEnd
-  const own = others([process.freeStack, ...shared], end)
+  const own = others([process.constants, process.freeStack, ...shared], end)
   return { memory: copy.take(process.memory, own), end, streams: takeStreams(process.files) }
 }
 

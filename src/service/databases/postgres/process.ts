@@ -67,6 +67,11 @@ export class PostgresProcess {
     return this.read(pointer)
   }
 
+  /** Read-only data, which snapshots can leave out. The linker puts them first; a table of zlib is among the last. */
+  get constants(): Range {
+    return [DATA_START, this.addressOf('_length_code') - DATA_START]
+  }
+
   /** The unused part of the stack, which snapshots can leave out. */
   get freeStack(): Range {
     const start = this.addressOf('__heap_base') - STACK_SIZE
@@ -179,6 +184,7 @@ export class PostgresProcess {
   }
 }
 
+const DATA_START = 4_096
 const STACK_SIZE = 8 * 1024 * 1024
 const PGC_USERSET = 6
 const PGC_S_SESSION = 13

@@ -19,7 +19,7 @@ import { type Outside, PostgresProcess } from './process.ts'
 import { SIGNAL_FUNCTIONS } from './session-signals.ts'
 import { SharedMemory } from './shared-memory.ts'
 import { signalHandlersOf, withWaitHook } from './wait-hook.ts'
-import { webAssembly } from './web-assembly.ts'
+import { type Memory, webAssembly } from './web-assembly.ts'
 
 const SETTINGS = [
   'shared_buffers=1MB',
@@ -267,12 +267,23 @@ export class Processes {
     return this.current.read(process.latch) !== 0
   }
 
-  /** Copies shared memory into the process that is about to run. */
-  use(process: PostgresProcess): void {
-    if (this.current === process) return
+  /**
+   * Like `takeShared`, but memory is copied only by a call of the returned function, which must come before another
+   * process runs. `equal` is the memory of another engine that has the present content of shared memory.
+   */
+  takeSharedLater(copy: MemoryCopy, equal: Memory): readonly [SharedState<MemoryCopy>, () => void] {
+    const ranges = this.shared.used(this.current)
+    return [{ memory: copy, files: this.files.take() }, () => void copy.take(equal, ranges)]
+  }
+
+  /** Copies shared memory into the process that is about to run. @returns the memory from which it was copied, if any */
+  use(process: PostgresProcess): Memory | undefined {
+    if (this.current === process) return undefined
     // Read the current process first. The other order costs two more swaps if both processes share an engine.
     const used = this.shared.used(this.current)
-    carry(this.current.memory, process.memory, used)
+    const [from, to] = [this.current.memory, process.memory]
+    carry(from, to, used)
     this.current = process
+    return from === to ? undefined : from
   }
 }

@@ -3,7 +3,7 @@
  * every switch between processes, so leaving out the unwritten parts saves time.
  */
 import { invariant } from '../../../base/assert.ts'
-import type { Range } from './memory-copies.ts'
+import { others, type Range } from './memory-copies.ts'
 import type { PostgresProcess } from './process.ts'
 import { queryMessage } from './protocol.ts'
 import { rowsOf } from './rows.ts'
@@ -23,6 +23,22 @@ const PAGE_SIZE = 4_096
 /** PostgreSQL's free page manager keeps its lists in the first free pages, so this many more are copied. */
 const MANAGER_PAGES = 16
 
+/** The names of PostgreSQL's SLRU caches. They take a fifth of shared memory, and most of their pages are empty. */
+const CACHES =
+  'transaction commit_timestamp subtransaction multixact_offset multixact_member serializable notify'.split(' ')
+/** An entry of the index of shared memory has a name of this size, and then an address. */
+const NAME_SIZE = 48
+/** Offsets in `SlruSharedData`, which begins with the number of pages. */
+const CACHE_PAGES = 4
+const CACHE_STATUSES = 8
+const CACHE_PAGE_SIZE = 8_192
+const EMPTY = 0
+
+interface CachePage {
+  readonly range: Range
+  readonly statusAt: number
+}
+
 const ROOM_FOR_SEGMENTS = "select off, allocated_size as size from pg_shmem_allocations where name = 'Preallocated DSM'"
 
 export class SharedMemory {
@@ -34,6 +50,8 @@ export class SharedMemory {
   private readonly room: Range
   /** This is a high-water mark, because a freed page may still hold a list of the free page manager. */
   private usedPages = 0
+  /** In the order of their addresses, which lie after `room`. */
+  private readonly cachePages: readonly CachePage[]
 
   constructor(process: PostgresProcess) {
     const numbers = new Uint32Array(process.memory.buffer, 0, process.memoryEnd >>> 2)
@@ -46,6 +64,19 @@ export class SharedMemory {
     const [room] = rowsOf(process.handle(queryMessage(ROOM_FOR_SEGMENTS)))
     invariant(room !== undefined, 'PostgreSQL has no room for dynamic shared memory')
     this.room = [this.segment[0] + Number(room['off']), Number(room['size'])]
+    this.cachePages = CACHES.flatMap(name => this.pagesOf(process, name)).sort((a, b) => a.range[0] - b.range[0])
+  }
+
+  private pagesOf(process: PostgresProcess, cache: string): CachePage[] {
+    const [start, length] = this.segment
+    const entry = Buffer.from(process.memory.buffer, start, length).indexOf(cache.padEnd(NAME_SIZE, '\0'))
+    invariant(entry >= 0, `PostgreSQL has no cache called ${cache}`)
+    const header = process.read(start + entry + NAME_SIZE)
+    const [pages, statuses] = [process.read(header + CACHE_PAGES), process.read(header + CACHE_STATUSES)]
+    return Array.from({ length: process.read(header) }, (_, slot) => ({
+      range: [process.read(pages + 4 * slot), CACHE_PAGE_SIZE],
+      statusAt: statuses + 4 * slot,
+    }))
   }
 
   /** Returns the ranges in use. `process` must hold the current content of shared memory. */
@@ -58,6 +89,9 @@ export class SharedMemory {
     const [start, length] = this.segment
     const [room, size] = this.room
     const usedEnd = room + Math.min(size, (this.usedPages + MANAGER_PAGES) * PAGE_SIZE)
-    return [[start, usedEnd - start], [room + size, start + length - room - size], this.control]
+    // PostgreSQL overwrites the whole of an empty page when it takes the page into use.
+    const numbers = new Uint32Array(process.memory.buffer)
+    const empty = this.cachePages.filter(({ statusAt }) => numbers[statusAt >>> 2] === EMPTY).map(({ range }) => range)
+    return [...others([[usedEnd, room + size - usedEnd], ...empty], start + length, start), this.control]
   }
 }

@@ -47,13 +47,20 @@ export class Statements {
    */
   begin(process: PostgresProcess, messages: Uint8Array, outside: Outside, mayWait: boolean): Uint8Array | undefined {
     const { processes } = this
-    processes.use(process)
+    const previous = processes.use(process)
+    const isSignalled = this.alarmed.has(process) || this.told.has(process)
     process.outside = outside
     if (this.alarmed.delete(process)) process.signalAlarm()
     if (this.told.delete(process)) process.signalMessage()
     if (!mayWait) return process.handleAtOnce(messages)
     const own = processes.takeOwn(process, this.copy())
-    return this.run(process, { messages, own, phases: [this.phase()] }, outside)
+    if (previous === undefined || isSignalled)
+      return this.run(process, { messages, own, phases: [this.phase()] }, outside)
+    // Few statements wait, and the previous process still has shared memory as it was before this one.
+    const [shared, complete] = processes.takeSharedLater(this.copy(), previous)
+    const response = this.run(process, { messages, own, phases: [{ shared, signal: undefined, answers: [] }] }, outside)
+    if (response === undefined) complete()
+    return response
   }
 
   /**
