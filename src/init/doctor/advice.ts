@@ -1,4 +1,7 @@
-/** Names the config lines and flags that are likely to get a service through the stage at which it has failed. */
+/**
+ * Produces the advice of `trial doctor`. When a service fails at some stage of a run without faults (set-up, start,
+ * reading, writing), this file suggests the config lines and flags that are likely to get it further.
+ */
 import { posix, relative, resolve, sep } from 'node:path'
 import { shellWord } from '../../base/shell-word.ts'
 import { shortened } from '../../base/shortened.ts'
@@ -32,21 +35,21 @@ import { loadedSamplesOf } from '../../service/feeds/samples/sampled-input.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 
 export interface Advice {
-  /** The field of the definition that it is about. */
+  /** The field of the service definition that the advice is about. */
   readonly field: string
   readonly text: string
-  /** To add to the definition. Capitals stand for what only the user knows. */
+  /** The line to add to the definition. Words in capitals are placeholders for the user to fill in. */
   readonly line?: string | undefined
   /** The definition has this field already, and `line` is an entry for it. */
   readonly into?: string
-  /** Of `trial init`, with the same effect. */
+  /** The flag of `trial init` that has the same effect as `line`. */
   readonly flag?: string | undefined
 }
 
 export interface Symptoms {
   readonly observed: Observed & { readonly service: NonNullable<Observed['service']> }
   readonly checkout: Checkout
-  /** Undefined: all were passed, but the verdict is not valid. */
+  /** The stage at which the service failed. Undefined if it passed all stages, but the verdict is not valid. */
   readonly stage: Stage | undefined
   /** What the service or its setup has written about its failure. */
   readonly error: string
@@ -57,7 +60,7 @@ export interface Symptoms {
 const MAX_VARIABLES = 3
 const MAX_STATEMENT = 200
 
-/** The likeliest first: what an error has named, and then what the stage usually lacks. */
+/** Returns the likeliest advice first: what an error has named, or else what is usually missing at the failed stage. */
 export function adviceFor(symptoms: Symptoms): readonly Advice[] {
   const { stage } = symptoms
   const named = [...servers(symptoms), ...tables(symptoms), ...namedVariables(symptoms)]
@@ -67,13 +70,13 @@ export function adviceFor(symptoms: Symptoms): readonly Advice[] {
     return [...seeds, ...unsetVariables(symptoms), ...responses(symptoms), ...(seeds.length > 0 ? [] : input(symptoms))]
   }
   if (stage === 'set up') return unsetVariables(symptoms)
-  // A switch that is off does not make a program crash.
+  // A feature flag that is off does not make a program crash, so flags are suggested only if there was no crash.
   const hasCrashed = symptoms.observed.ends.some(end => end !== CLEAN_EXIT)
   const likely = [...topics(symptoms), ...(hasCrashed ? [] : switches(symptoms))]
   return likely.length > 0 ? likely : [...environment(symptoms), ...(hasCrashed ? [] : start(symptoms))]
 }
 
-/** A path of the project, as the definition names it. */
+/** Converts a path in the project to the form that the definition uses, which is relative to the config file. */
 const pathIn = ({ observed, checkout }: Symptoms, file: string): string =>
   relative(observed.service.folder, resolve(checkout.root, file))
     .replaceAll(sep, '/')
@@ -112,7 +115,7 @@ function tables(symptoms: Symptoms): readonly Advice[] {
   return names.length === 0 ? [] : [setupAdvice(`The database lacks ${shortList(names)}.`, 'creates', names, symptoms)]
 }
 
-/** The files that name a table show the user which command is meant. */
+/** Suggests a `setup` command. It lists the files that mention the tables, to help the user find the right command. */
 export function setupAdvice(what: string, does: string, names: readonly string[], symptoms: Symptoms): Advice {
   const { project } = symptoms.checkout
   const { service } = symptoms.observed
@@ -151,15 +154,15 @@ const namesOf = (variables: readonly ServiceVariable[]): string => listed(variab
 const withExamples = (variables: readonly ServiceVariable[]) =>
   variables.map(({ name, example }) => [name, example || 'VALUE'] as const)
 
-/** A variable with a default of its own may be unset on purpose. */
+/** A variable that has a default in the source may be unset on purpose, unless an example `.env` file lists it. */
 export const isUnset = ({ value, fallback, documentedIn }: ServiceVariable): boolean =>
   value === undefined && (fallback === undefined || documentedIn !== undefined)
 
 function namedVariables({ variables, error, stage }: Symptoms): readonly Advice[] {
-  // The mask of a secret is the name of its variable in brackets.
+  // A masked secret appears as its variable's name in brackets, which does not mean that the error names the variable.
   const text = variables.reduce((rest, { name, value }) => (value ? rest.replaceAll(`[${name}]`, '') : rest), error)
   const words = new Set(text.match(/[\w.-]+/g)?.map(word => word.replace(/\.$/, '').replace(/\W/g, '_').toUpperCase()))
-  // A name of one word, such as HOST, stands in many errors that are not about it.
+  // A one-word name such as HOST occurs in many unrelated errors, so its case must match exactly.
   const named = variables.filter(({ name }) => (name.includes('_') ? words.has(name) : text.includes(name)))
   // A service that has started has accepted the values that it got.
   const chosen = named.some(isUnset) || stage !== 'started' ? named.filter(isUnset) : named.slice(0, MAX_VARIABLES)
@@ -171,7 +174,7 @@ function unsetVariables({ variables }: Symptoms): readonly Advice[] {
   return unset.length > MAX_VARIABLES ? [] : envAdvice(`It may need ${namesOf(unset)}.`, withExamples(unset))
 }
 
-/** A consumer may be optional. Of several switches, those are shown that are named after Kafka or a consumer. */
+/** Suggests turning on feature flags, since one may enable the consumer. Flags named after Kafka are preferred. */
 function switches({ variables }: Symptoms): readonly Advice[] {
   const off = variables.filter(({ value, fallback, example }) => /^false$/i.test(value || fallback || example || ''))
   const likely = off.filter(({ name }) => /KAFKA|CONSUMER|WORKER/.test(name) && !/SSL|TLS|SASL|AUTO/.test(name))
@@ -237,7 +240,10 @@ const missingTopics = (names: readonly string[]): readonly Advice[] => [
   },
 ]
 
-/** The last lookup counts: an earlier one may only have checked that the record is no duplicate. */
+/**
+ * Suggests seeding a row that the service looked up and did not find. The last such lookup is used, because an earlier
+ * one may only have checked that the record is no duplicate.
+ */
 function rows(symptoms: Symptoms): readonly Advice[] {
   const { observed, readWhileEmpty } = symptoms
   const { id } = observed.records.find(record => !hasSideEffects(record)) ?? {}
@@ -261,7 +267,7 @@ function rows(symptoms: Symptoms): readonly Advice[] {
   return ofSetup
 }
 
-/** A handler may need a field of a response, and hosts outside respond with `{}`. */
+/** Suggests `responses`: stubs of external hosts respond with `{}`, but a handler may need a field of the response. */
 function responses({ observed }: Symptoms): readonly Advice[] {
   const given = Object.keys(observed.service.definition.responses ?? {}).join()
   const hosts = [...new Set(observed.calls.map(({ url }) => new URL(url).host))].filter(host => !given.includes(host))

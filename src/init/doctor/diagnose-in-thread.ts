@@ -1,4 +1,7 @@
-/** Diagnoses a simulated service in a thread of its own, which can be ended if the service never yields. */
+/**
+ * Runs the diagnosis of `trial doctor` for a simulated service in a worker thread. If the service never yields to the
+ * event loop, the main thread ends the worker and reports where the service was looping.
+ */
 import { Session } from 'node:inspector'
 import { relative } from 'node:path'
 import { SHARE_ENV, Worker } from 'node:worker_threads'
@@ -12,7 +15,10 @@ import type { DoctorRequest, FromDoctorWorker } from './doctor-worker.ts'
 const MAX_BUSY_SECONDS = 15
 const ASK_EVERY_MS = 500
 
-/** A busy thread reads no messages, but the inspector interrupts it. @returns a function that stops asking */
+/**
+ * Asks the worker periodically which code it is running. A busy thread reads no messages, so this uses the inspector.
+ * @returns a function that stops asking
+ */
 function askForRunningCode(): () => void {
   const session = new Session()
   const threads = new Set<string>()

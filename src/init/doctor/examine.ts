@@ -1,4 +1,4 @@
-/** Runs the service of a config once without faults, for `trial doctor`. */
+/** Runs a configured service without faults for `trial doctor`, and returns what it did together with a verdict. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import type { Observed, ObservedRecord } from '../draft.ts'
@@ -11,7 +11,9 @@ import { baselinePlan } from '../../trial/users/control-runs.ts'
 import { missesTable } from '../command/failed-statements.ts'
 import { hasSideEffects } from '../progress.ts'
 
-/** A plan chooses the feed of each record at random, and each feed should get one. */
+/**
+ * Each record goes to a random input topic (feed), so this many are sent per feed to make it likely that all get one.
+ */
 const RECORDS_PER_FEED = 8
 
 export interface Examination {
@@ -21,7 +23,9 @@ export interface Examination {
   readonly reason?: string | undefined
 }
 
-/** A real process gets its verdict in the same run. A simulated service needs a whole trial for it. */
+/**
+ * Real processes get their verdict in the observed run. A simulated service is `unknown` until a whole trial has run.
+ */
 export const asExamination = (observed: Observed): Examination => ({
   observed,
   verdict: observed.process?.verdict ?? 'unknown',
@@ -43,7 +47,8 @@ export async function examine(workload: Workload, options: SurveyOptions): Promi
 }
 
 /**
- * The check passes a service that swallows the error about a table, or whose only sink is an undeclared dead letter.
+ * Detects two broken services that the default check would pass: a service that swallows the error about a missing
+ * table, and a service that sends every record to a dead-letter sink which the definition does not declare.
  */
 function isHalfWorking(observed: Observed): boolean {
   const { records, failedStatements, service } = observed

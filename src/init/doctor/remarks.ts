@@ -1,4 +1,7 @@
-/** What a service has done without faults that suggests a part of its work was not reached. */
+/**
+ * Finds signs that a run without faults did not reach all of a service's work: tables that stayed empty, and errors
+ * that were logged for every record. `trial doctor` prints them as remarks.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import type { Observed } from '../draft.ts'
 import { ROW_WRITES, tableOf } from '../../service/row-writes.ts'
@@ -19,7 +22,7 @@ export function emptyTables({ tables, state, records, readTables, outside }: Obs
   }
 }
 
-/** The errors that were logged at least as often as a feed or route has had input. */
+/** Returns the errors that were logged at least once for each input of some topic or HTTP route, and at least twice. */
 export function errorsOfEveryRecord({ records, history, outside }: Observed): readonly string[] {
   const least = Math.max(2, Math.min(...[...groupBy(records, ({ topic }) => topic).values()].map(own => own.length)))
   const from = history.find(({ f }) => f === 'send' || f === 'request')?.time ?? Infinity

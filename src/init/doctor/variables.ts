@@ -1,4 +1,7 @@
-/** Finds the variables that a service reads or that its project documents, and the values that a try gave them. */
+/**
+ * Lists the environment variables that a service reads or that its project documents, with the values that they had in
+ * the run. `trial doctor` uses the list to point out variables that may be missing.
+ */
 import { posix, relative, resolve, sep } from 'node:path'
 import { readEnvFile } from '../../formats/env-file.ts'
 import { commandOfService, findCommands } from '../command/find-commands.ts'
@@ -22,13 +25,13 @@ const ANY_BROKER = ['broker']
 
 export interface ServiceVariable {
   readonly name: string
-  /** Undefined: it was not set. Never shown, since it may be secret. */
+  /** Undefined if the variable was not set. The value is never shown, since it may be secret. */
   readonly value: string | undefined
-  /** What the source takes instead. Empty if that is computed. */
+  /** The default that the source code uses when the variable is unset. Empty if that default is computed. */
   readonly fallback?: string | undefined
-  /** The example of a `.env` file that has it, relative to the project. */
+  /** The example file, such as `.env.example`, that lists the variable. The path is relative to the project. */
   readonly documentedIn?: string
-  /** Its value there, unless that may be secret. */
+  /** The value in that example file, unless it may be secret. */
   readonly example?: string | undefined
 }
 
@@ -36,7 +39,7 @@ export interface ServiceVariable {
 export const startFolder = ({ definition, folder }: NonNullable<Observed['service']>, { root }: Checkout): string =>
   relative(root, resolve(folder, definition.cwd ?? '.')).replaceAll(sep, '/')
 
-/** The `.env` files and their examples in that folder and above it, the nearest first. */
+/** Lists the `.env` files and their examples in `cwd` and the folders above it, the nearest first. */
 export const envFilesOf = ({ project }: Checkout, cwd: string): readonly string[] =>
   project.files
     .filter(file => isEnvFile(file) && isBelow(posix.dirname(file).replace(/^\.$/, ''), cwd))
@@ -54,7 +57,8 @@ export function variablesOf(observed: Observed, checkout: Checkout): readonly Se
   const all = new Map<string, ServiceVariable>()
   const read = new Set<string>()
   const add = (name: string, parts: Partial<ServiceVariable>): void => {
-    // A simulated service may have loaded a file itself.
+    // A simulated service may have set the variable by loading a file itself. Its value is then unknown, and left
+    // empty.
     const value = values[name] || (values[name] !== '' && observed.variables.get(name) === true ? '' : undefined)
     if (parts.documentedIn === undefined) read.add(name)
     all.set(name, { name, value, ...parts, ...all.get(name) })
@@ -77,7 +81,7 @@ export function variablesOf(observed: Observed, checkout: Checkout): readonly Se
   return [...all.values()].filter(isOwn)
 }
 
-/** Libraries ask for many variables that nobody sets, so only those count that the project's source names. */
+/** Lists the variables that the service read and that its source names. Libraries read many others that nobody sets. */
 function ownReads({ variables }: Observed, { project }: Checkout) {
   const names = (file: string): boolean => (project.text(file)?.match(/\w+/g) ?? []).some(word => variables.has(word))
   const files = project.files.filter(file => /(?<!trial\.config)\.[cm]?[jt]s$/.test(file) && names(file))

@@ -1,4 +1,4 @@
-/** Finds in the output of a service the error that has stopped it, with all its causes. */
+/** Extracts from a service's output the error that stopped it, with all its causes, for `trial doctor` to print. */
 import { stripVTControlCharacters } from 'node:util'
 import { isLoggedError, messageOf } from '../../base/log-message.ts'
 import { shortened } from '../../base/shortened.ts'
@@ -7,22 +7,22 @@ import type { WatchedProcess } from '../../service/watch.ts'
 
 const FIRST_LINES = 8
 const LAST_LINES = 22
-/** Of a process that runs, and has logged no error. */
+/** How many lines are shown of a process that is still running and has logged no error. */
 const QUIET_LINES = 5
 const LONGEST_LINE = 600
-/** A call in a stack of Node or the JVM. */
+/** Matches a stack frame of Node or the JVM. */
 const CALL = /^\s+(?:at |\.{3} \d+ )/
-/** Of an error that Node prints as an object. */
+/** Matches a field without a value in an error that Node prints as an object. */
 const EMPTY_FIELD = /^\s+\w+: undefined,?$/
 /** A frame of a Python traceback outside the project. */
 const LIBRARY_FRAME = /^ +File "(?:<frozen|.*[/\\]lib[/\\]python|.*-packages[/\\])/
 
-/** Lines that differ only in times, ids and counts say the same. */
+/** Masks the numbers in a line, so that lines which differ only in times, ids and counts compare as equal. */
 export const shapeOfLine = (line: string): string => line.replace(/[\da-f-]*\d[\da-f-]*/gi, '#')
 
-/** Each line once. Of a stack the innermost call stays, and of a traceback the frames of the project. */
+/** Drops repeated lines, all but the innermost frame of a stack, and the library frames of a Python traceback. */
 function withoutNoise(output: readonly string[]): readonly string[] {
-  // Masked before they are cut.
+  // Secrets are masked before lines are shortened, because a truncated secret might not be recognized.
   const lines = masked(stripVTControlCharacters(output.join('\n'))).split('\n')
   const seen = new Set<string>()
   let isInLibrary = false
@@ -48,6 +48,6 @@ export function errorLines({ output, end }: Pick<WatchedProcess, 'output' | 'end
   return left > 1 ? [...error.slice(0, FIRST_LINES), `… ${left} more lines`, ...error.slice(-LAST_LINES)] : error
 }
 
-/** The first process that has crashed, or else the one that has written most. */
+/** Picks the process whose output is shown: the first that ended by itself, or else the one with the most output. */
 export const processInQuestion = (processes: readonly WatchedProcess[]): WatchedProcess | undefined =>
   processes.find(({ end }) => end !== undefined) ?? processes.toSorted((a, b) => b.output.length - a.output.length)[0]
