@@ -1,4 +1,4 @@
-/** When consumers and processes of services have crashed by themselves. */
+/** Records when a service's consumers and processes crash by themselves, as opposed to being killed by a fault. */
 import { CLEAN_EXIT } from '../base/exit-reason.ts'
 import { type Micros, msToUs } from '../base/time.ts'
 import { shortened } from '../base/shortened.ts'
@@ -19,7 +19,7 @@ export interface Crash {
 
 export class Crashes {
   readonly all: Crash[] = []
-  /** From then on the processes are told to end. */
+  /** When the trial told the processes to stop. Exits after this time are expected. */
   concludedAt: Micros | undefined = undefined
 
   logs(host: string, program: string, line: string, time: Micros): void {

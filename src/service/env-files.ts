@@ -1,4 +1,4 @@
-/** Finds the variables that a service gets from env files, and has output mask the confidential ones. */
+/** Reads the variables that a service gets from `.env` files, and registers their secrets for masking in all output. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { LimitError } from '../base/input-limits.ts'
@@ -19,10 +19,10 @@ type Pair = readonly [name: string, value: string]
 /** The files that services have read, which may be `.env` files. Most are data, so they are parsed on demand. */
 const read = new Map<string, { readonly bytes: Buffer; names?: ReadonlySet<string>; isMasked?: true }>()
 
-/** A service or its scripts may load the file with any tool, so the reading of each tool must be masked. */
+/** Returns each value as each known `.env` parser would read it. A service may use any of them, so all are masked. */
 function readingsIn(file: string, text: string, earlier?: VariableLookup): readonly Pair[] {
   const readings = readingsOfEnvFile(file, text, earlier).flatMap(({ name, value }): Pair[] => {
-    // A shell puts values of its own between these parts, such as its process id for `$$`.
+    // A shell expands `$$` and the like to unknown values, so the parts between them are masked separately.
     const parts = value.split(/\$(?:[$\d]|\{[^{}]{0,200}\})/).filter(isRandom)
     return [value, ...(value.includes('://') ? [] : parts)].map(one => [name, one])
   })
@@ -35,24 +35,28 @@ function addSecrets(readings: readonly Pair[]): void {
   for (const [name, value] of readings) if (!isHarmless(name, value)) addSecret(name, value)
 }
 
-/** Reads a real file for a service. @param setsVariables it is a `.env` file, whatever its name */
+/**
+ * Reads a real file on behalf of a service.
+ * @param setsVariables true if it is a `.env` file, whatever its name
+ */
 export function readForService(path: string, setsVariables = isEnvFile(path)): Buffer {
   const bytes = setsVariables ? readWithin('file-size', path) : readFileSync(path)
   const maySet = setsVariables || !/[/\\]node_modules[/\\]|\.[cm]?[jt]s(?:on)?$/.test(path)
   if (!maySet || isExampleFile(path) || (read.has(path) && !setsVariables)) return bytes
-  // The service may change its buffer.
+  // The bytes are copied, because the service may change its buffer.
   read.set(path, { bytes: Buffer.from(bytes) })
   if (setsVariables) addSecrets(readingsIn(path, decodeLeniently(bytes)))
   return bytes
 }
 
 /**
- * The service has assigned to `process.env`. That shows a `.env` file with an unusual name, and values that a library
- * has expanded or decrypted.
+ * Call this when the service assigns to `process.env`. If a file that it has read sets the variable, that file's
+ * secrets are masked. This catches `.env` files with unusual names, and values that a library has expanded or
+ * decrypted.
  */
 export function noteVariable(name: string, value: string): void {
   for (const [path, file] of read) {
-    // The second form is UTF-16.
+    // The second search finds the name in a UTF-16 file.
     if (!file.bytes.includes(name) && !file.bytes.includes(Buffer.from([...name].join('\0')))) continue
     file.names ??= new Set(assignmentsIn(decodeLeniently(file.bytes)).map(one => one.name))
     if (!file.names.has(name)) continue
@@ -61,13 +65,15 @@ export function noteVariable(name: string, value: string): void {
   }
 }
 
-/** A definition may pass on what the harness has read from such a file: `env: { KEY: process.env.KEY }`. */
+/** Masks the secrets of `.env` files that a definition passes on, as in `env: { KEY: process.env.KEY }`. */
 export function noteGiven(values: readonly string[], folder: string): void {
   const readings = filesFor(folder).flatMap(readingsAt)
   addSecrets(readings.filter(([, value]) => values.some(given => given.includes(value))))
 }
 
-/** What the `.env` files of a folder set, for a process whose reads cannot be seen. Their secrets are masked. */
+/**
+ * Returns the variables of a folder's `.env` files and masks their secrets, for a process whose reads are invisible.
+ */
 export function variablesOfFolder(folder: string): Variables {
   const names = namesIn(folder).filter(name => isEnvFile(name) && !isExampleFile(name))
   // The plain `.env` comes last, and wins.
@@ -78,7 +84,7 @@ export function variablesOfFolder(folder: string): Variables {
 
 /**
  * Reads the `envFile` of a program. Its secrets are masked, also those that a later line or file overrides.
- * @param folder that of the file with the definition
+ * @param folder the folder of the file that holds the definition
  */
 export function envFilesOfProgram({ envFile = [] }: Pick<ProgramDefinition, 'envFile'>, folder: string) {
   const variables = new Map<string, string>()
@@ -97,7 +103,7 @@ export function envFilesOfProgram({ envFile = [] }: Pick<ProgramDefinition, 'env
 export const variablesOfProgram = (program: Pick<ProgramDefinition, 'envFile'>, folder: string): Variables =>
   envFilesOfProgram(program, folder).variables
 
-/** The files of `node --env-file`. */
+/** Lists the files that this process was given with `node --env-file`. */
 export const flaggedEnvFiles = (): string[] =>
   [...process.execArgv.join('\0').matchAll(/--env-file(?:-if-exists)?[=\0]([^\0]+)/g)].map(([, path]) => path!)
 
@@ -132,7 +138,7 @@ export function envTextAt(path: string): string | undefined {
   } catch (error) {
     // Skipping the file would leave its secrets unmasked.
     if (error instanceof LimitError) throw error
-    // Python's environments are folders with such names.
+    // The path may be a folder: Python's virtual environments are often named `.env`.
     return undefined
   }
 }

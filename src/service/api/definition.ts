@@ -1,4 +1,7 @@
-/** What a user writes for a model-based test of a service's HTTP API. */
+/**
+ * Declares the types in which a user describes a service's HTTP API. A trial calls these operations concurrently, and
+ * checks the results against a model, such as a register or a set.
+ */
 import type { Consistency } from '../../../checkers/consistency/check-calls.ts'
 import type { Model } from '../../../checkers/linearizability/model.ts'
 import type { ArbitraryOf, RecordData } from '../../../workloads/user/input/record-parts.ts'

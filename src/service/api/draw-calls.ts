@@ -1,4 +1,7 @@
-/** Generates the calls of an API as requests of a plan. */
+/**
+ * Generates the calls of a model-based API test. Each call gets a time, a caller, a key and an argument, and is added
+ * to the trial's plan as an HTTP request.
+ */
 import fc, { type Arbitrary } from 'fast-check'
 import { canonicalText } from '../../../checkers/linearizability/model.ts'
 import { consumerSpec, operationCount } from '../../../workloads/draft-parts.ts'
@@ -22,9 +25,9 @@ import { apiOf, asJson, type CallOperation, type StoredCall } from './service-ap
 
 /** Calls come in bursts on one key, because a stale read needs a write shortly before it. */
 const BURST = { least: 3, most: 9 }
-/** The longest pauses between the calls of a burst. Without a pause, all callers are always at work. */
+/** Each burst picks one of these as the longest pause between its calls. With 0, all callers are busy at once. */
 const PAUSES_US = [0, 2, 20, 200].map(msToUs)
-/** Divisible by each usual number of instances. */
+/** This number is divisible by 1 to 7, so calls spread evenly over any usual number of instances. */
 const INSTANCE_CHOICES = 420
 
 export const storedCall = (operation: CallOperation): StoredCall => storedParts(operation) as StoredCall
@@ -63,7 +66,9 @@ export class CallGenerator {
     this.seed = seed
   }
 
-  /** The calls are sorted by time, and their ids ascend. Every operation has its turn. */
+  /**
+   * Returns the calls sorted by time, with ascending ids. Each operation is used once before any is chosen at random.
+   */
   calls(count: number, firstId: number, withinUs: Micros): readonly CallOperation[] {
     const { keys, functions, definition } = apiOf(this.service.definition)!
     const { callers = 3, sticky = false } = definition
@@ -107,7 +112,7 @@ export class CallGenerator {
   }
 }
 
-/** The call with a value of its `argument`, and the smaller values. */
+/** Generates a value for the call's `argument`. The result also offers smaller values, for shrinking a failure. */
 export function generateCall(service: InputDefinition, operation: CallOperation, seed: number) {
   const { definition } = service
   const id = FIRST_ID + operation.id

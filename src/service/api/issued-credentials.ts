@@ -1,4 +1,7 @@
-/** Keeps the credentials that a service hands out, such as the token of a login, out of the history. */
+/**
+ * Masks the credentials that a service returns in API responses, such as the token of a login, so that they do not
+ * reach the history of calls that is checked and reported.
+ */
 import type { Json } from '../../history/operation.ts'
 import { declaredCredentialsIn } from '../../base/secrets/credentials.ts'
 
@@ -7,12 +10,12 @@ export class IssuedCredentials {
   private readonly masks = new Map<string, string>()
   private written = ''
 
-  /** A generated value is no secret, and a read must return it as it was written. */
+  /** Exempts a generated argument from masking: it is no secret, and a read must return it as it was written. */
   keep(argument: Json): void {
     this.written += JSON.stringify(argument)
   }
 
-  /** @param body the names of its fields show what is a credential */
+  /** @param body the response body, whose field names show which values are credentials */
   hide(result: Json, body: string): Json {
     for (const credential of declaredCredentialsIn('', body))
       if (!this.written.includes(credential) && !this.masks.has(credential))

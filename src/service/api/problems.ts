@@ -1,4 +1,7 @@
-/** Rejects an `api` that cannot be called or checked. */
+/**
+ * Validates the `api` field of a service definition before any trial runs. An API that cannot be called or checked is
+ * refused with a message and a hint.
+ */
 import { dataTypeOf } from '../../../checkers/consistency/check-calls.ts'
 import { WEAK_ANOMALIES } from '../../../checkers/consistency/weak-consistency.ts'
 import { MODELS } from '../../../checkers/linearizability/models.ts'

@@ -1,4 +1,7 @@
-/** The API of a definition with its defaults, and the conversions between its calls and HTTP. */
+/**
+ * Wraps the `api` field of a service definition for model-based tests. `ServiceApi` fills in the defaults, turns each
+ * call into an HTTP request, and turns each response into an outcome in the history.
+ */
 import type { ApiCall } from '../../../checkers/consistency/calls.ts'
 import { isItemRead, replacesItems } from '../../../checkers/consistency/created-items.ts'
 import { type ApiPromise, dataTypeOf } from '../../../checkers/consistency/check-calls.ts'
@@ -24,14 +27,14 @@ import { MASKED } from '../input/response-references.ts'
 export interface StoredCall {
   readonly caller: number
   readonly key: string
-  /** Chooses among the instances that are up, so that the removal of another call does not move this one. */
+  /** Selects one of the running instances. It is stored, so that removing another call does not redirect this call. */
   readonly instance: number
   readonly value: Json
 }
 
 export type CallOperation = Extract<PlanOperation, { f: 'request' }>
 
-/** Other routes begin with a method and a blank, so no name of an operation is one of them. */
+/** Tells API calls from other requests, whose routes (such as `POST /orders`) cannot be the name of an operation. */
 export const isCall = ({ api }: Pick<ServiceDefinition, 'api'>, operation: PlanOperation): boolean =>
   operation.f === 'request' && api !== undefined && Object.hasOwn(api.operations, operation.route)
 
@@ -68,7 +71,7 @@ export class ServiceApi implements ApiPromise {
     this.consistency = [consistency].flat()
     this.convergesWithinMs = convergesWithinMs
     const samples = this.functions.map(f => [this.sample(f, 'a'), this.sample(f, 'b')])
-    // A call that is skipped at first depends on earlier responses, which may be kept by key.
+    // An operation that makes no request yet depends on earlier responses, which the user may store by key.
     const usesKeys = samples.some(([first, second]) => first === undefined || first !== second)
     this.keys = definition.keys ?? (usesKeys ? ['a', 'b', 'c'] : ['a'])
     if (!usesKeys && this.keys.length > 1)
@@ -78,7 +81,7 @@ export class ServiceApi implements ApiPromise {
       )
   }
 
-  /** The operations that change nothing and need no argument. */
+  /** The operations that are called after the faults have ended: those that change nothing and need no argument. */
   get finalReads(): readonly string[] {
     return this.functions.filter(f => this.definition.operations[f]!.argument === undefined && this.isRead(f))
   }
@@ -91,7 +94,7 @@ export class ServiceApi implements ApiPromise {
     return this.model === MODELS['register'] || this.model === MODELS['cas-register']
   }
 
-  /** The promises of a session ask nothing of a final read. */
+  /** Whether the final reads also check older items. Session guarantees alone demand nothing of a final read. */
   get readsItems(): boolean {
     const isPromised = this.consistency.some(one => one === 'linearizable' || one === 'convergent')
     return this.isRegister && isPromised && this.definition.keepsItems !== false && this.finalReads.includes('read')
@@ -99,7 +102,7 @@ export class ServiceApi implements ApiPromise {
 
   /** Leaves out the reads of older items if the service never keeps one. */
   checkedCalls(calls: readonly ApiCall[], baseline: readonly ApiCall[] = []): readonly ApiCall[] {
-    // A crash may leave one older item behind, so the run without faults decides if it has read any.
+    // A crash may leave an older item behind, so the run without faults (the baseline) decides, if it read any items.
     const keepsItems = this.definition.keepsItems ?? !replacesItems(baseline.some(isItemRead) ? baseline : calls)
     return keepsItems ? calls : calls.filter(call => !isItemRead(call))
   }
@@ -138,7 +141,7 @@ export class ServiceApi implements ApiPromise {
     return message
   }
 
-  /** How the history completes a call. */
+  /** Converts a response to its entry in the history. As in Jepsen, `info` means that the outcome is unknown. */
   completionOf(f: string, call: ApiInvocation, got: Outcome): { type: 'ok'; result: Json } | { type: 'fail' | 'info' } {
     const { outcome: outcomeOf, result = defaultResult } = this.definition.operations[f]!
     const response = typeof got === 'string' || isCutOff(got) ? undefined : { ...got, json: parsed(got.body) }
@@ -159,7 +162,10 @@ export class ServiceApi implements ApiPromise {
     return { type: 'ok', result: this.ofUser(`the \`result\` of ${f}, for status ${response!.status},`, read) }
   }
 
-  /** @throws TrialError('config') for any error of the user's function */
+  /**
+   * Runs a function that the user wrote.
+   * @throws TrialError('config') for any error of that function
+   */
   ofUser<T>(what: string, work: () => T): T {
     try {
       return work()
@@ -178,7 +184,7 @@ export class ServiceApi implements ApiPromise {
     throw new TrialError('config', `service '${this.name}' ${what}`, hint)
   }
 
-  /** In these models, null is the state of a key that was never written. */
+  /** Whether this is the read of a register or a set, for which null is the state of a key that was never written. */
   readsNull(f: string): boolean {
     return f === 'read' && ['write', 'add'].some(write => dataTypeOf({ ...this, functions: [f, write] }) !== undefined)
   }

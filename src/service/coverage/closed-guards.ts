@@ -1,4 +1,7 @@
-/** Finds the comparisons that have kept a write from running in the baseline, with their operands. */
+/**
+ * Finds the comparisons in a service's code, such as `amount > 100`, that kept a write from ever running in the run
+ * without faults (the baseline). Each is returned with the values of its operands, which show what input is missing.
+ */
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import { isInSpan, type Span } from '../../base/insertions.ts'
 import type { Guard, Operand, OperandValue } from '../../config/injection-point.ts'
@@ -14,7 +17,7 @@ const DECIMAL = /^-?\d+(?:\.\d+)?$/
 export function closedGuards(baseline: RunCoverage, folder: string, hide: (text: string) => string): readonly Guard[] {
   const { files } = baseline
   const hasMissedWrite = missedWrites(baseline)
-  // A text that is not in the source has come from the input, a file or the environment.
+  // A string that is not a literal in the source came from the input, a file or the environment, and may be secret.
   const isPublic = (value: OperandValue, names: readonly string[]): boolean =>
     (typeof value !== 'string' || (files.some(({ outline }) => outline.texts.has(value)) && !looksGenerated(value))) &&
     hide(String(value)) === String(value) &&
@@ -44,7 +47,7 @@ function isClosed(file: FileCoverage, { id, wanted, left, right, branch }: Guard
   return file.counts[file.outline.counters.findIndex(({ start }) => isInSpan(start, branch))] === 0
 }
 
-/** @returns whether a part of a file has a write that never ran, or calls a function that has one */
+/** Returns a test of whether a span of code has a write that never ran, directly or in a function that it calls. */
 function missedWrites(baseline: RunCoverage): (file: FileCoverage, span: Span) => boolean {
   const known = new KnownWrites(baseline)
   const writing = new Set<string | undefined>()

@@ -1,27 +1,29 @@
-/** What the parser has found in one file of a service. Positions are offsets in the compiled code. */
+/**
+ * Declares the outline that the parser makes of one source file of a service: its statement counters, calls and
+ * comparisons. Coverage uses it to find writes that never ran. Positions are offsets in the compiled code.
+ */
 import type { Span } from '../../base/insertions.ts'
 import type { Guard } from '../../config/injection-point.ts'
 
 export interface CallInCode {
   readonly start: number
   readonly line: number
-  /** The index of the counter that shows whether it has run. */
+  /** The index of the counter that shows whether the call has run. */
   readonly counter: number
   /** `prisma`, `order` and `create` for `this.prisma.order.create(…)`. */
   readonly names: readonly string[]
-  /** The names that it calls, such as `where.update` for `orders.where(…).update(…)`. */
+  /** The chain of called methods, such as `where.update` for `orders.where(…).update(…)`. */
   readonly method: string
-  /** What happens to its result. */
   readonly result: 'awaited' | 'used' | 'discarded'
-  /** What its arguments say that it writes. Null: they show that it is no write. Undefined: they do not tell. */
+  /** What the call writes, according to its arguments. Null if they show that it is no write; undefined if unclear. */
   readonly writes: string | null | undefined
-  /** `writes` comes from a text of SQL, which the call might only log. */
+  /** True if `writes` was taken from an SQL string, which the call might only log. */
   readonly takesSql: boolean
   readonly isInCatch: boolean
 }
 
 export interface OperandInCode {
-  /** Identifies the values that the expression had. */
+  /** The key under which a run records the values of this expression. */
   readonly id: number
   readonly name: string | undefined
 }
@@ -32,7 +34,7 @@ export interface GuardInCode {
   readonly operator: Guard['operator']
   readonly left: OperandInCode
   readonly right: OperandInCode
-  /** Identifies its outcomes. Undefined for a `case`. */
+  /** The key under which a run records the outcomes of the comparison. Undefined for a `case`. */
   readonly id: number | undefined
   readonly wanted: boolean
   readonly branch: Span
@@ -40,11 +42,11 @@ export interface GuardInCode {
 
 export interface CodeOutline {
   readonly file: string
-  /** In the order of the code. */
+  /** The statement counters, in the order of the code. */
   readonly counters: readonly { readonly start: number; readonly line: number }[]
   readonly calls: readonly CallInCode[]
   readonly guards: readonly GuardInCode[]
   readonly functions: readonly (Span & { readonly name: string })[]
-  /** Its string literals. */
+  /** The string literals in the file. */
   readonly texts: ReadonlySet<string>
 }

@@ -1,6 +1,6 @@
 /**
- * What the code of a simulated service does in one run. A trial only counts statements. The baseline is surveyed: it
- * also shows which calls write, and the values in comparisons.
+ * Collects the code coverage of a simulated service during one run. An ordinary trial only counts statements. The run
+ * without faults (the baseline) is "surveyed": it also records which calls write, and the values in comparisons.
  */
 import { types } from 'node:util'
 import { OutsideKey } from '../../../workloads/outside.ts'
@@ -9,7 +9,7 @@ import type { CallInCode, CodeOutline } from './code-outline.ts'
 
 export const RUN_COVERAGE = new OutsideKey('service-run-coverage', () => new RunCoverage(false))
 
-/** Of one expression, beside its smallest and its largest number. */
+/** How many values are kept for one expression, in addition to its smallest and largest number. */
 const MAX_VALUES = 62
 
 interface BegunCall {
@@ -38,20 +38,20 @@ export class RunCoverage {
     return [...this.byPath.keys()].sort().map(path => this.byPath.get(path)!)
   }
 
-  /** All processes of the run share it. */
+  /** Returns the coverage of one file, which all processes of the run share. */
   of(outline: CodeOutline): FileCoverage {
     if (this.byPath.get(outline.file)?.outline !== outline)
       this.byPath.set(outline.file, new FileCoverage(outline, this))
     return this.byPath.get(outline.file)!
   }
 
-  /** A write leaves a process. Only the next `begins` or `returns` shows whether that was during a call. */
+  /** Notes that a process has sent a write. The next `begins` or `returns` attributes it to a call. */
   wrote(): void {
     this.writes++
   }
 
   begins(call: CallInCode): BegunCall {
-    // The baseline works on one step at a time, so a write between calls comes from the latest asynchronous one.
+    // The baseline handles one input at a time, so a write between calls comes from the latest asynchronous call.
     if (this.writes > this.attributedWrites) for (const one of this.working) this.attribute(one)
     this.attributedWrites = this.writes
     return { call, number: ++this.begun, writesBefore: this.writes, hasWritten: false }
@@ -63,7 +63,7 @@ export class RunCoverage {
     this.calls.get(call)!.runs++
     if (this.writes > writesBefore) this.attribute(begun)
     this.attributedWrites = this.writes
-    // Query builders are no promises, and reading their `then` could run code.
+    // Query builders are not promises, and reading their `then` could run code, so any awaited object counts.
     if (types.isPromise(result) || (call.result === 'awaited' && typeof result === 'object'))
       this.working = [...this.working.filter(inner => inner.number > number), begun]
   }
@@ -74,7 +74,9 @@ export class RunCoverage {
   }
 }
 
-/** The compiled code of the file increments `counts`, and calls `begins`, `returns` and `saw`. */
+/**
+ * Holds the coverage of one file. Its instrumented code increments `counts`, and calls `begins`, `returns` and `saw`.
+ */
 export class FileCoverage {
   readonly outline: CodeOutline
   readonly counts: Float64Array
@@ -96,7 +98,7 @@ export class FileCoverage {
     return result
   }
 
-  /** Objects are left out, because converting them could run code of the service. */
+  /** Records a value of an expression. Objects are left out, because converting them could run code of the service. */
   saw<T>(id: number, given: T): T {
     const value: unknown = typeof given === 'bigint' ? Number(given) : given
     const seen = (this.seen[id] ??= { values: new Set(), least: Infinity, most: -Infinity })
@@ -109,7 +111,7 @@ export class FileCoverage {
     return given
   }
 
-  /** Undefined: the expression was never evaluated. */
+  /** Returns the recorded values of an expression, or undefined if it was never evaluated. */
   valuesOf(id: number): readonly OperandValue[] | undefined {
     const seen = this.seen[id]
     return seen && [...new Set([...seen.values, ...[seen.least, seen.most].filter(Number.isFinite)])]

@@ -1,6 +1,6 @@
 /**
- * The HTTP calls whose response a fault delays or withholds. A trial waits for such a call as long as `fetch` does. A
- * service that still waits after that has no timeout at all, so its stall is its own.
+ * Tracks the outgoing HTTP calls of a service whose response a fault delays or withholds. A trial waits for such a call
+ * as long as `fetch` does. A service that still waits after that has no timeout at all, and is to blame for the stall.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { Env } from '../../sim-api/env.ts'
@@ -8,12 +8,12 @@ import { OutsideKey } from '../../../workloads/outside.ts'
 
 /** A little more than `headersTimeout` of undici. */
 export const MAX_CALL_US = msToUs(305_000)
-/** After a long wait the trial would end at once, because nothing has happened. The service may need to retry. */
+/** How long a trial goes on, at most, after a delayed call has ended, so that the service has time to retry. */
 const AFTERWARDS_US = msToUs(35_000)
 
 interface DelayedCall {
   readonly env: Env
-  /** Method and URL. */
+  /** The method and URL of the call. */
   readonly subject: string
   readonly ids: readonly number[]
   readonly since: Micros
@@ -25,14 +25,14 @@ export const DELAYED_CALLS = new OutsideKey('service-delayed-calls', () => new D
 class DelayedCalls {
   private readonly calls: DelayedCall[] = []
 
-  /** @returns what is called when the service has its response, or gives up */
+  /** @returns a function to call when the service gets its response or gives up */
   add(env: Env, subject: string, ids: readonly number[]): () => void {
     const call: DelayedCall = { env, subject, ids, since: env.now() }
     this.calls.push(call)
     return () => void (call.endedAt ??= env.now())
   }
 
-  /** The call for a record that a process has waited for longest, and has then given up or had a response to. */
+  /** The longest wait among the calls that carried a record's id and have ended. */
   get longest(): { readonly subject: string; readonly id: number; readonly us: Micros } | undefined {
     const waits = this.calls.flatMap(({ subject, ids: [id], since, endedAt }) =>
       id === undefined || endedAt === undefined ? [] : [{ subject, id, us: endedAt - since }],

@@ -1,6 +1,7 @@
 /**
- * Decides which operations of the services belong to work on a record, lets faults hit those, and keeps what was hit.
- * An error at a service's start or in its idle time would use up a fault and test nothing.
+ * Injects errors into a service's operations on its dependencies (databases, brokers and HTTP hosts), and records the
+ * failures. It also reports which operations are part of processing a record, so that faults can be aimed at those. An
+ * error at a service's start or in its idle time would use up a fault and test nothing.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { Env } from '../../sim-api/env.ts'
@@ -9,11 +10,11 @@ import type { DependencyFailure } from '../../sim-api/observations/dependency.ts
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 
-/** An operation that shows no id counts as work for so long after its process has got records. */
+/** An operation without a record's id counts as processing if its process fetched records within this time. */
 const AT_WORK_US = msToUs(1_000)
 
 export interface Use {
-  /** Host of the service. */
+  /** The host on which the service runs. */
   readonly client: string
   readonly operations: readonly DependencyOperation[]
   readonly subject: string
@@ -27,11 +28,11 @@ export const DEPENDENCIES = new OutsideKey('service-dependencies', () => new Dep
 
 export class Dependencies {
   readonly failures: DependencyFailure[] = []
-  /** What the services have done at work on records, and so what faults could hit. */
+  /** The kinds of operations that the services used while processing records, which faults could therefore hit. */
   readonly used = new Set<DependencyOperation>()
   private readonly reads = new Map<string, { readonly env: Env; readonly time: Micros }>()
 
-  /** Follows a connection of this process to a broker. */
+  /** Watches a connection to a broker, to note when this process last fetched records. */
   follow(env: Env): Subscriber {
     return {
       read: ({ onResponse }) =>
@@ -42,7 +43,7 @@ export class Dependencies {
     }
   }
 
-  /** Call before the operation has any effect. @returns the error that it must get */
+  /** Call this before the operation has any effect. It returns the error to inject, if there is one. */
   use(env: Env, { client, operations, subject, scope = '', ...use }: Use): InjectedError | undefined {
     if (operations.length === 0) return undefined
     const ids = [...use.ids]

@@ -1,10 +1,10 @@
-/** Reads the HTTP/1.1 requests in the bytes that a client sends over one connection. */
+/** Parses HTTP/1.1 requests incrementally from the bytes that a service sends over one connection. */
 
 export interface ReadRequest {
   readonly method: string
-  /** With the query. */
+  /** The path includes the query. */
   readonly path: string
-  /** Names in lower case. */
+  /** Header names are in lower case. */
   readonly headers: Readonly<Record<string, string>>
   readonly bytes: Buffer
 }
@@ -14,21 +14,21 @@ const FIRST_LINE = /^([A-Z-]+) (\/\S*) HTTP\/1\.[01]$/
 const STATUS = /^(?:HTTP\/1\.[01] 10[023].*?\r\n\r\n)*HTTP\/1\.[01] ([2-5]\d\d)/s
 const MAX_HEAD = 2 ** 16
 
-/** The final status, if these bytes begin a response. */
+/** Returns the final status, after any 1xx responses, if these bytes begin a response. */
 export function statusIn(bytes: Uint8Array): number | undefined {
   const [, status] = STATUS.exec(Buffer.from(bytes.subarray(0, 256)).toString('latin1')) ?? []
   return status === undefined ? undefined : Number(status)
 }
 
 export class RequestReader {
-  /** False: another protocol is spoken, from the start or after an upgrade. */
+  /** False once the connection uses another protocol, from the start or after an upgrade. */
   private isHttp = true
   private rest: Buffer = Buffer.alloc(0)
   private head: Omit<ReadRequest, 'bytes'> | undefined = undefined
   private pieces: Buffer[] = []
-  /** Bytes of the body or of the chunk that are still to come. */
+  /** How many bytes of the body or of the current chunk are still to come. */
   private missing = 0
-  /** What the next line of a body in chunks is. */
+  /** The line that is expected next in a chunked body. Undefined if the body is not chunked. */
   private line: 'size' | 'end of chunk' | 'trailer' | undefined = undefined
 
   /** @returns the requests that these bytes complete */

@@ -1,9 +1,12 @@
-/** Accepted calls that still do not show that a record was handled, or that it was handled twice. */
+/**
+ * Filters a service's side effects (`Trace`) before they are counted. An accepted HTTP call does not always show that a
+ * record was handled, and a repeated call does not always show that it was handled twice.
+ */
 import { idsIn, type Trace } from '../traces.ts'
 
 /**
- * A program of the trial may accept a call, and then lose the record. Where such calls lead to other side effects, one
- * that has led to none is no result.
+ * Drops the calls between programs under test that led to nothing, because the receiver may accept a call and then lose
+ * the record. This applies only to endpoints at which some other call did lead to a further side effect.
  */
 export function withoutFruitlessCalls(traces: readonly Trace[]): readonly Trace[] {
   const elsewhere = new Set(traces.flatMap(({ isInternal, text }) => (isInternal === true ? [] : [...idsIn(text)])))
@@ -13,11 +16,11 @@ export function withoutFruitlessCalls(traces: readonly Trace[]): readonly Trace[
 }
 
 /**
- * The side effects of one record in one place, without the repetitions that have no effect of their own.
- * @param all those of the record in all places
+ * Drops the harmless repetitions, such as calls with one idempotency key, from a record's side effects in one sink.
+ * @param all the side effects of that record in every sink
  */
 export function withoutHarmlessRepeats(same: readonly Trace[], all: Iterable<readonly Trace[]>): readonly Trace[] {
-  // The program that gets a call may know it again. Its rows, records and calls show whether it does.
+  // A program under test may deduplicate the calls that it gets. Its other side effects show whether it does.
   if (same[0]?.isInternal === true && [...all].some(([first]) => first?.isInternal !== true)) return same.slice(0, 1)
   return same.filter(
     ({ idempotencyKey: key }, index) =>

@@ -1,4 +1,7 @@
-/** Finds the sinks that have the id of each step. */
+/**
+ * Matches the side effects of a finished run to its inputs, for the checks of lost and duplicated work. Each input
+ * record or request (a step) carries a unique id, which is looked for in the sinks: tables, topics and HTTP endpoints.
+ */
 import { parseSink } from '../../base/sink-name.ts'
 import { suggestsAttempts } from '../definition/released-roles.ts'
 import type { Sinks } from '../definition/sinks.ts'
@@ -7,15 +10,15 @@ import { withoutFruitlessCalls } from './call-effects.ts'
 import type { ObservedStep, RunObservation } from './observation.ts'
 
 export interface LocatedStep extends ObservedStep {
-  /** Its side effects in result sinks. Each changed column of a seeded row counts as a sink of its own. */
+  /** The step's side effects, by result sink. Each changed column of a seeded row counts as a separate sink. */
   readonly results: ReadonlyMap<string, readonly Trace[]>
-  /** Its records in topics that a service reads. They may be required, but never replace a result. */
+  /** The step's records in topics that a service reads. They may be required, but never replace a result. */
   readonly intermediate: ReadonlyMap<string, readonly Trace[]>
   readonly deadLetters: readonly string[]
   readonly deadLetterEffects: ReadonlyMap<string, readonly Trace[]>
-  /** All sinks with its id, with intermediate topics and without bookkeeping. */
+  /** All sinks that hold the step's id, including intermediate topics but not bookkeeping sinks. */
   readonly reached: readonly string[]
-  /** The services had to process it. */
+  /** Whether the services were required to process the step. */
   readonly isRequired: boolean
 }
 
@@ -66,12 +69,15 @@ function isRequired(step: ObservedStep, reached: readonly string[], sinks: Sinks
   return isAcknowledged || (request.response === undefined && hasBegun)
 }
 
-/** No run without faults shows a dead-letter topic, so `writes` often lacks it and the drain has not read it. */
+/**
+ * Recovers dead letters from the observed Produce requests. A run without faults writes none, so the definition often
+ * omits their topic, and the final read of all topics (the drain) then skips it.
+ */
 function unreadDeadLetters({ writes, undeclared }: RunObservation, sinks: Sinks): readonly Trace[] {
   return writes.flatMap(({ sink, ids, stored, records = [] }) => {
     if (stored?.isTransactional !== false || !undeclared.includes(sink) || sinks.of(sink).role !== 'dead-letter')
       return []
-    // An id that is encoded in bytes stands in no text.
+    // An id in a binary encoding does not appear in the text of its record, so it is added separately.
     const encoded = [...ids].filter(id => !records.some(({ text }) => idsIn(text).has(id)))
     return [...records, { place: sink, text: encoded.join(' ') }]
   })

@@ -1,6 +1,7 @@
 /**
- * What a service does badly although no fault has been injected: a record waits long, or a consumer crashes. Each is a
- * note, and a finding beyond the user's `limits`. So is a call without a timeout, which only a fault can show.
+ * Reports weaknesses of a service that need no fault to appear: a record that waits long, or a consumer that crashes.
+ * It also reports an HTTP call without a timeout, which only a fault can show. Each is a mere note by default. If the
+ * user has set `limits`, exceeding them is a finding, which fails the trial.
  */
 import type { Note } from '../../../checkers/contract.ts'
 import type { ServiceFinding } from '../service-finding.ts'
@@ -17,9 +18,9 @@ import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { FIRST_ID } from '../traces.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 
-/** Longer than a rebalance, or than the retries of a client. */
+/** This is longer than a rebalance, or than the retries of a client. */
 const LONG_WAIT_US = msToUs(20_000)
-/** Longer than any late response, and than timeouts that a service sets. `fetch` gives up after 300 s. */
+/** This is longer than any delayed response, and than usual timeouts. `fetch` gives up after 300 s. */
 const NO_TIMEOUT_US = msToUs(150_000)
 
 interface Run {
@@ -39,7 +40,11 @@ interface Wait {
 export const baselineNotes = (run: Run): readonly Note[] =>
   withoutFaults(run, Infinity).notes.map(note => ({ ...note, isOfBaseline: true }))
 
-/** @param faultAt when the first fault was injected */
+/**
+ * Returns the notes and findings of a run. Waits for records and crashes count only before the first fault.
+ * @param faultAt when the first fault was injected
+ * @param ofBaseline the notes of the run without faults, which are kept if this run has none of their kind
+ */
 export function withoutFaults(
   run: Run,
   faultAt: Micros,
@@ -105,7 +110,7 @@ export function withoutFaults(
   return { notes: [...own, ...others], findings }
 }
 
-/** Programs that wait for each other may end a few times before the first record, and all are stopped at the end. */
+/** Counts crashes only from the first fetch to the shutdown, since programs that await each other may exit at first. */
 function crashesIn(outside: ReadonlyOutside, untilUs: Micros): readonly Crash[] {
   const from = TRAFFIC.in(outside)?.lateWork?.firstFetchAt ?? Infinity
   const { all, concludedAt = Infinity } = SERVICE_ACTIVITY.in(outside).crashes
@@ -113,8 +118,8 @@ function crashesIn(outside: ReadonlyOutside, untilUs: Micros): readonly Crash[] 
 }
 
 /**
- * A record waits from when it is the next in its partition, so the length of a backlog does not count. It is done when
- * it has reached the last of its places.
+ * Finds the record that waited longest. A record waits from when it is the next in its partition, so the length of a
+ * backlog does not count. It is done when it has reached the last of its sinks.
  */
 function longestWait({ history, outside }: Run, untilUs: Micros): Wait | undefined {
   const lateWork = TRAFFIC.in(outside)?.lateWork
@@ -139,7 +144,7 @@ function longestWait({ history, outside }: Run, untilUs: Micros): Wait | undefin
   return longest
 }
 
-/** By offset. */
+/** Lists the input records that Kafka acknowledged, sorted by offset. */
 function acknowledged(history: History) {
   return history
     .flatMap(({ type, f, value, time }) =>

@@ -1,4 +1,8 @@
-/** What a finished run of services did. The baseline and the verdict read this, whichever runtime made the run. */
+/**
+ * Declares the observation of a finished run: the inputs that the services got, and their side effects (`Trace`) in
+ * tables, topics and HTTP endpoints (sinks). The checks read only this form, for simulated and real processes alike. A
+ * "step" is one input record or request. A "serial run" sends one step at a time.
+ */
 import { optionalKey, OutsideKey } from '../../../workloads/outside.ts'
 import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
 import type { Note } from '../../../checkers/contract.ts'
@@ -14,7 +18,7 @@ import type { ExpiredSegment } from '../../../workloads/user/expired-records.ts'
 import type { Repeater } from '../../../checkers/evidence/of-services.ts'
 import type { ApiCall } from '../../../checkers/consistency/calls.ts'
 
-/** A record of the input, as the final drain found it. */
+/** An input record, as the final read of all partitions (the drain) found it. */
 export interface LoggedInput {
   readonly topic: string
   readonly partition: number
@@ -25,7 +29,7 @@ export interface LoggedInput {
 /** A record or a request that the run has sent. */
 export interface ObservedStep {
   readonly id: number
-  /** Its topic or route. */
+  /** The topic of the record, or the route of the request. */
   readonly source: string
   /** The entity and the name of the step, if it has one. */
   readonly kind?: string | undefined
@@ -33,23 +37,23 @@ export interface ObservedStep {
   readonly request?: SentRequest | undefined
   /** Kafka has acknowledged the record, or the request got a 2xx. */
   readonly isAcknowledged: boolean
-  /** `repeats`: it needs no side effect, but must not have one twice. */
+  /** What is checked. With `repeats`, the step needs no side effect, but must not have one twice. */
   readonly checks: 'all' | 'repeats' | 'none'
-  /** By sink, how many side effects it has there, if not one. */
+  /** The expected number of side effects in each sink where that number is not 1. */
   readonly times: Readonly<Record<string, number>>
-  /** When a service got it. */
+  /** The times at which a service received the step. */
   readonly deliveries: readonly Micros[]
-  /** Upstream has aborted the transaction of the record. */
+  /** The upstream producer aborted the transaction of the record. */
   readonly isAborted?: boolean
-  /** Who has made the service get it a second time, under a condition. */
+  /** Who deliberately delivered the step a second time: the upstream producer, an HTTP caller or an operator. */
   readonly repeatedBy?: Repeater | undefined
-  /** Which programs began to read after it, as new groups do by default. They need not process it. */
+  /** Whether all or some programs began to read after this record, as new groups do. They need not process it. */
   readonly missedBy?: 'all' | 'some' | undefined
-  /** The offset after it at which a group without a committed offset began to read. */
+  /** The later offset at which a group without a committed offset began to read, skipping this record. */
   readonly resetTo?: number | undefined
-  /** The services are stuck before it, so it is consumer lag and not lost. */
+  /** The services are stuck at or before this record, so it is consumer lag and not lost. */
   readonly isWaiting?: boolean
-  /** The condition `recordSize` has made its value. */
+  /** The record's value was enlarged by the condition `recordSize`. */
   readonly isLarge?: true
 }
 
@@ -72,21 +76,23 @@ export interface RealTimeEnd {
 }
 
 export interface RunObservation {
-  /** Only for a definition with `api`. */
+  /** The calls of a model-based test. They are present only if the definition has `api`. */
   readonly calls?: readonly ApiCall[]
   readonly steps: readonly ObservedStep[]
-  /** The side effects in which ids are looked for. A seeded row is none, but each change of it is. */
+  /**
+   * The side effects in which ids are looked for. A row that the trial seeded is not among them, but its changes are.
+   */
   readonly effects: readonly Trace[]
   /** How far the numbers in seeded rows have moved. */
   readonly increments: readonly Increment[]
   /** The final state: all rows, written records and accepted calls. */
   readonly state: readonly Trace[]
-  /** In the order in which they took effect. */
+  /** The writes to all sinks, in the order in which they took effect. */
   readonly writes: readonly SinkWrite[]
   readonly errors: readonly SinkError[]
-  /** The topics, as sinks, from which a service has to take a record further. */
+  /** The sink names of the topics that a service reads, so that a record in them is not a final result yet. */
   readonly intermediate: ReadonlySet<string>
-  /** The records of the services in intermediate topics that are not in `writes`. `effects` has the others. */
+  /** The records that services wrote to intermediate topics which the definition does not list in `writes`. */
   readonly forwarded?: readonly Trace[]
   /**
    * Topics in which a missing record proves nothing: those that the drain has not read, those that Kafka Streams caches
@@ -104,7 +110,7 @@ export interface RunObservation {
   /** The most bytes that a fetch has asked for from one partition. */
   readonly fetchBytes?: number | undefined
   readonly hasConditions?: boolean
-  /** A condition lets records arrive together. */
+  /** A condition of the run, such as a backlog, makes records arrive together. */
   readonly hasAddedBatches?: boolean
   /** The services had not finished their work when their time was over. */
   readonly isStuck: boolean
@@ -116,16 +122,16 @@ export interface RunObservation {
   readonly lastOutput: string
   readonly loggedErrors: readonly LoggedError[]
   readonly notes: readonly Note[]
-  /** Only for a serial run. */
+  /** When each step was processed. Empty unless the run was serial. */
   readonly intervals: readonly StepInterval[]
-  /** Only for a serial run that has read the databases after each step. */
+  /** Present only for a serial run that has read the databases after each step. */
   readonly rowHistory?: RowHistory | undefined
   readonly realTime?: RealTimeEnd | undefined
 }
 
 type FinalState = Pick<RunObservation, 'state' | 'undeclared' | 'forwarded' | 'uncheckable'>
 
-/** The drain leaves this, because later runs reset the databases. */
+/** The drain stores the final state here, because later runs reset the databases. */
 export const FINAL_STATE = new OutsideKey<FinalState>('service-final-state', () => ({
   state: [],
   undeclared: [],
@@ -135,7 +141,7 @@ export const STEP_INTERVALS = new OutsideKey<StepInterval[]>('service-step-inter
 export const ROW_HISTORY = optionalKey<RowHistory>('service-row-history')
 export const REAL_TIME_END = optionalKey<RealTimeEnd>('service-real-time-end')
 
-/** By the id of each step of a serial run, the events that happened during it. Both lists are sorted by time. */
+/** Groups events by the id of the step during which they happened. Both arguments must be sorted by time. */
 export function byStep<T extends { readonly time: Micros }>(
   intervals: readonly StepInterval[],
   events: readonly T[],

@@ -1,4 +1,7 @@
-/** Collects the observation of a finished run. */
+/**
+ * Builds the `RunObservation` that the checks read. It gathers what was recorded during a run of services: the history
+ * of inputs, the traffic to the brokers, the writes to databases, and the final state.
+ */
 import { CONDITIONS, CLOCK_RANGES, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { isSameSink, sinkName } from '../../base/sink-name.ts'
 import type { History } from '../../history/operation.ts'
@@ -61,7 +64,8 @@ export function observeRun(definition: ResolvedService, run: EndedRun): RunObser
 }
 
 function positionsOf(traffic: ServiceTraffic, isStuck: boolean): ReadPositions {
-  // All records of a partition that appears later are younger than the service.
+  // A partition that is created during the trial has no records from before the service started, so none may be
+  // skipped.
   const inOldTopics = (offsets: ReadonlyMap<string, number>) =>
     new Map([...offsets].filter(([name]) => !traffic.groups?.isNew(name)))
   return {
@@ -75,7 +79,7 @@ function positionsOf(traffic: ServiceTraffic, isStuck: boolean): ReadPositions {
 
 function operationsIn({ sinks }: ResolvedService, outside: ReadonlyOutside): Pick<RunObservation, 'writes' | 'errors'> {
   const [{ writes, errors }, { committed, failed }] = [OPERATIONS.in(outside), ROW_WRITES.in(outside)]
-  // A statement names its table without schema and file.
+  // A statement names its table without schema or database file, so the full name is looked up among these sinks.
   const known = [...new Set(FINAL_STATE.in(outside).state.map(({ place }) => place)), ...Object.keys(sinks)]
   const names = new Map<string, string>()
   const sinkOf = (table: string): string => {
@@ -83,7 +87,7 @@ function operationsIn({ sinks }: ResolvedService, outside: ReadonlyOutside): Pic
     if (!names.has(plain)) names.set(plain, known.find(sink => isSameSink(sink, plain)) ?? plain)
     return names.get(plain)!
   }
-  // A claim in Redis is no result. A counter there stays among the writes, because it may decide an order.
+  // A lock or deduplication key in Redis is no result. A counter there is kept, because it may decide an order.
   const rows = committed
     .filter(({ isUndeclared, ids }) => !isUndeclared || ids.size === 0)
     .map(write => ({ ...write, sink: sinkOf(write.table) }))
@@ -95,8 +99,8 @@ function operationsIn({ sinks }: ResolvedService, outside: ReadonlyOutside): Pic
 }
 
 /**
- * A topic that a service reads is no result yet, unless `sinks` lists it. Without `sinks`, a record may end in a
- * dead-letter topic whose reader needs no side effect.
+ * Lists the topics whose records are not final results, because a service reads them and `sinks` does not list them. If
+ * the definition has no `sinks`, a dead-letter topic is final too, provided that its reader needs no side effect.
  */
 export function intermediateTopics(
   { feeds, sinks, roles }: Pick<ResolvedService, 'feeds' | 'sinks' | 'roles'>,

@@ -1,4 +1,7 @@
-/** The steps of a finished run: where Kafka has each record, and what each request got as its response. */
+/**
+ * Lists the inputs (steps) of a finished run for the checks. For each record it finds the offset in Kafka and the times
+ * of delivery, and for each HTTP request the response. It also marks the inputs that a service need not process.
+ */
 import { CONDITIONS, type ReadonlyOutside, USES_TRANSACTIONS } from '../../../workloads/outside.ts'
 import { DRAINED_LOG, type FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../base/partition-name.ts'
@@ -15,7 +18,7 @@ import { EXPIRED_INPUT } from '../../../workloads/user/expired-records.ts'
 import { REPEATED_EVENTS } from '../../../workloads/clients/repeated-events.ts'
 import { FIRST_FINAL_ID } from '../api/service-api.ts'
 
-/** By `topic-partition`. */
+/** Offsets by `topic-partition`. */
 type Offsets = ReadonlyMap<string, number>
 type Log = FinishedTrial['log']
 
@@ -23,7 +26,7 @@ type Log = FinishedTrial['log']
 export interface ReadPositions {
   /** The first offsets that any program asked for. */
   readonly beginnings: Offsets
-  /** The same for the program that began last. */
+  /** The first offsets of the program that began furthest into each partition. */
   readonly latestBeginnings: Offsets
   /** Where groups without a committed offset began. */
   readonly resets: Offsets
@@ -80,7 +83,7 @@ function recordSteps(
       else if (type === 'ok') acknowledged.add(FIRST_ID + id[1])
     }
   }
-  // A fault may abort a transaction. Only `abortedRecords` asks the service to skip its records.
+  // A fault may abort an input transaction, but a service must skip aborted records only under `abortedRecords`.
   const mayReadAborted = USES_TRANSACTIONS.in(outside) && CONDITIONS.in(outside).abortedRecords === undefined
   const logged = loggedInput(log, new Set(feeds.map(({ name }) => name)))
   return [...new Set([...logged.keys(), ...sent.keys()])].map((id): ObservedStep => {
@@ -112,7 +115,7 @@ function recordSteps(
   })
 }
 
-/** @param resets by the ids in records that the services wrote for each other */
+/** @param resets by id, the offset to which a group was reset past a record that one service wrote for another */
 function requestSteps(
   { requests = [], api }: ResolvedService,
   history: History,
@@ -151,7 +154,7 @@ function loggedInput(log: Log, fed: ReadonlySet<string>): ReadonlyMap<number, Lo
   return records
 }
 
-/** The ids in the records before these offsets, each with the offset. One service may have written them for another. */
+/** Maps each id in a record before these offsets to the offset. The record may be input, or written by a service. */
 function idsBefore(offsets: Offsets, log: Log): ReadonlyMap<number, number> {
   const ids = new Map<number, number>()
   for (const [partition, first] of offsets)

@@ -1,4 +1,7 @@
-/** Follows the rows of the databases through a serial run. A change belongs to the step during which it happened. */
+/**
+ * Tracks how database rows change in a run that sends one input (a step) at a time. It compares the snapshots taken
+ * after each step, and attributes each change to the step during which it happened.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { idsIn, type Trace } from '../traces.ts'
 import { cellsOf } from './rows.ts'
@@ -9,27 +12,29 @@ interface Version {
 }
 
 export interface SinkChanges {
-  /** By each updated column, the directions in which it has moved: 1, -1, or 0 for a change that has none. */
+  /** For each updated column, the directions in which its values moved: 1, -1, or 0 if a change has no direction. */
   readonly updates: Map<string, Set<number>>
-  /** By each column of a new row, the signs of its numbers. */
+  /** For each column of inserted rows, the signs of its numbers. */
   readonly inserts: Map<string, Set<number>>
-  /** It also changed between steps, so its changes belong to the whole input. */
+  /** The sink also changed between steps, so its changes cannot be attributed to single steps. */
   hasLateChanges: boolean
   /** Two steps have written the same row. */
   hasSharedRows: boolean
-  /** A new row has got a key that no counter of the database would have given it. */
+  /** A new row has a key that the database's auto-increment counter would not have generated. */
   hasChosenKeys: boolean
 }
 
 const identityOf = ({ key = [], row = {}, text }: Trace): string =>
   key.length === 0 ? text : JSON.stringify(key.map(column => row[column]))
 
-/** The text of a row has what may be an id, which the score of a sorted set is not. */
+/**
+ * Compares the columns too, because `text` omits values that cannot be ids, such as the score in a Redis sorted set.
+ */
 const isUnchanged = (old: Trace, { text, row = {} }: Trace): boolean =>
   old.text === text &&
   Object.entries(row).every(([column, value]) => typeof value === 'object' || old.row?.[column] === value)
 
-/** A counter leaves gaps for rows that were refused or deleted, but few within one step. */
+/** An auto-increment counter leaves gaps for rows that were refused or deleted, but few within one step. */
 const MAX_GAP = 1_000
 
 const keyOf = ({ key = [], row = {} }: Trace): number => Number(row[key[0] ?? ''])
@@ -45,7 +50,7 @@ function isCounted(row: Trace, largest: () => number): boolean {
 export class RowHistory {
   /** The sinks that have changed since the first step was sent. */
   readonly changes = new Map<string, SinkChanges>()
-  /** By sink and identity. Equal rows of a table without a primary key share their identity. */
+  /** The latest rows, by sink and identity. Equal rows of a table without a primary key share their identity. */
   private readonly versions = new Map<string, ReadonlyMap<string, readonly Version[]>>()
 
   constructor(initial: readonly Trace[]) {
@@ -53,7 +58,7 @@ export class RowHistory {
     this.changes.clear()
   }
 
-  /** @param step undefined: no step has been at work since the last call */
+  /** Takes the next snapshot of all rows. `step` is undefined if no step was processed since the last call. */
   update(rows: readonly Trace[], step: number | undefined): void {
     const bySink = groupBy(rows, ({ place }) => place)
     for (const sink of new Set([...this.versions.keys(), ...bySink.keys()]))
@@ -76,13 +81,13 @@ export class RowHistory {
     let largest: number | undefined
     const next = (row: Trace, same: Version | undefined): Version => {
       if (same !== undefined && isUnchanged(same.row, row)) return same
-      // Without a primary key, an update looks like a row that goes and another one that comes.
+      // Without a primary key, an update looks like the deletion of one row and the insertion of another.
       const old = same ?? (row.key?.length ? undefined : gone.shift())
       noteDirections(this.changesOf(sink, step), old?.row, row)
       if (old === undefined && !isCounted(row, () => (largest ??= largestKey(before))))
         this.changesOf(sink, step).hasChosenKeys = true
       const [oldIds, ids] = [old?.row, row].map(one => [...idsIn(one?.text ?? '')].join())
-      // A relay may finish the row of one step while the next step is at work.
+      // An outbox relay may update the row of one step during the next step. A row that keeps its ids is not shared.
       this.changesOf(sink, step).hasSharedRows ||= (old?.writers.length ?? 0) > 0 && (ids === '' || ids !== oldIds)
       return { row, writers: (old?.writers ?? []).concat(step ?? []) }
     }

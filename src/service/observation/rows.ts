@@ -1,16 +1,19 @@
-/** The final state as rows of text, so that tables, documents, keys, records and calls are compared in one way. */
+/**
+ * Converts the final state of a run to rows of text, so that the comparison with a run without faults can treat tables,
+ * documents, Redis keys, records and HTTP calls in one way.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { parseSink } from '../../base/sink-name.ts'
 import { isWithin, type Sink, type Sinks } from '../definition/sinks.ts'
 import { idsIn, type Trace } from '../traces.ts'
 import type { RunObservation } from './observation.ts'
 
-/** By column. A field of JSON is a column such as `payload.cents`, and null is left out. */
+/** The values of a row by column. A JSON field becomes a column such as `payload.cents`, and nulls are left out. */
 export type Cells = ReadonlyMap<string, string>
 
 export interface StateRow {
   readonly cells: Cells
-  /** The steps whose ids it has. */
+  /** The ids of the input records and requests (steps) that occur in the row. */
   readonly ids: readonly number[]
   readonly source: Trace
   /** In a topic with at-least-once delivery, the later records that equal this one. */
@@ -45,14 +48,14 @@ export function cellsOf({ row, fields }: Trace): Cells {
 export const cellsWithout = (effect: Trace, ignore: readonly string[]): Cells =>
   new Map([...cellsOf(effect)].filter(([column]) => !ignore.some(name => isWithin(column, name))))
 
-/** A record and its copies have the same text. It includes the fields that vary from run to run, such as UUIDs. */
+/** Returns a text that is equal for a record and its duplicates. It includes fields that vary by run, such as UUIDs. */
 export const contentOf = (effect: Trace, ignore: readonly string[]): string =>
   JSON.stringify([...cellsWithout(effect, ignore)].sort(([a], [b]) => (a < b ? -1 : 1)))
 
 const rounded = (text: string): string =>
   LONG_FRACTION.test(text) ? String(Number(Number(text).toPrecision(SIGNIFICANT_DIGITS))) : text
 
-/** An integer of JSON may have more digits than a number of JavaScript. */
+/** Quotes long integers before parsing, because a JavaScript number would round them. */
 const withExactIntegers = (json: string): string =>
   json.replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, token => (/^-?\d{16,}$/.test(token) ? `"${token}"` : token))
 
@@ -65,7 +68,7 @@ function parsed(text: string): unknown {
   }
 }
 
-/** A row for each item of a list that has the id of a step and further fields. Empty: the row has no such list. */
+/** Splits the lists in a row into one row per item. Only items with the id of a step and further fields count. */
 export function itemsOf({ source, ids }: StateRow): readonly StateRow[] {
   const search = (column: string, given: unknown, isItem: boolean): readonly StateRow[] => {
     const value = typeof given === 'string' ? parsed(given) : given
@@ -98,14 +101,14 @@ export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'
   )
 }
 
-/** Equal records without the id of a step may be different events, such as two deposits of the same amount. */
+/** Merges duplicates in an at-least-once sink. Equal records without an id stay, since they may be different events. */
 function withoutCopies(rows: readonly StateRow[], { delivery, ignore }: Sink): readonly StateRow[] {
   if (delivery !== 'at-least-once') return rows
   const same = groupBy(rows, row => (row.ids.length === 0 ? row : `${row.ids} ${contentOf(row.source, ignore)}`))
   return [...same.values()].map(([first, ...copies]) => ({ ...first!, copies }))
 }
 
-/** The last write that replaces a resource stays, and the first call with an idempotency key. */
+/** Keeps only the last of the writes that replace one resource, and the first of the calls with one idempotency key. */
 function lasting(effects: readonly Trace[]): readonly Trace[] {
   const same = groupBy(effects, effect => effect.replaces ?? effect.idempotencyKey ?? effect)
   return [...same.values()].map(all => all.at(all[0]!.replaces === undefined ? 0 : -1)!)
