@@ -1,12 +1,12 @@
-/** Whether a trial has a schema registry, and at which addresses. */
+/** Decides from a service definition whether a trial simulates a schema registry, and which addresses lead to it. */
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { optionsOf } from './topic-schemas.ts'
 
-/** Stands for `{registry}`. */
+/** This URL replaces the placeholder `{registry}` in a definition's environment variables. */
 export const REGISTRY_URL = 'http://schema-registry:8081'
 /** Confluent's port, and that of Redpanda's compose file. */
 const PORTS = [8081, 18_081]
-/** Also the hosts of Confluent Cloud. */
+/** Matches the usual host names of registries, including those of Confluent Cloud. */
 const HOSTS = /schema[-_.]?registry|^registry$|^psrc-/
 
 export function hasRegistry(definition: ServiceDefinition): boolean {
@@ -22,10 +22,10 @@ export function hasRegistry(definition: ServiceDefinition): boolean {
 
 export const portOf = ({ port, protocol }: URL): number => Number(port || (protocol === 'https:' ? 443 : 80))
 
-/** Clients may have resolved the name before they connect. */
+/** Maps loopback addresses to `localhost`, because clients may resolve the name before they connect. */
 export const plainName = (host: string): string => host.replace(/^(?:127\.0\.0\.1|\[?::1\]?|0\.0\.0\.0)$/, 'localhost')
 
-/** A program of the trial keeps its name, also at the port of the registry. */
+/** Returns a test for the registry's addresses. A program under test is not mistaken for it because of its port. */
 export function registryAddresses(definition: ServiceDefinition): (host: string, port: number) => boolean {
   if (!hasRegistry(definition)) return () => false
   const { name, registry, services = {} } = definition

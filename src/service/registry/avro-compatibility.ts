@@ -1,4 +1,7 @@
-/** Whether one Avro schema can read all data of another. Follows `SchemaCompatibility` of Apache Avro for Java. */
+/**
+ * Checks whether one Avro schema can read all data written with another, so that the simulated schema registry can
+ * enforce compatibility levels. It follows `SchemaCompatibility` of Apache Avro for Java.
+ */
 import type { AvroField, AvroSchema } from './avro-schema.ts'
 
 /** By the reader's type, the other types that it can read. */
@@ -14,7 +17,7 @@ const simpleName = (name = ''): string => name.slice(name.lastIndexOf('.') + 1)
 const hasDefaultSymbol = (schema: AvroSchema): boolean =>
   schema.type === 'enum' && schema.symbols.some(symbol => symbol === schema.default)
 
-/** @returns the reasons why it cannot, each after Avro's name for it */
+/** Lists the incompatibilities under Avro's names for them. The list is empty if the reader can read all data. */
 export function incompatibilities(readerRoot: AvroSchema, writerRoot: AvroSchema): readonly string[] {
   const results = new Map<AvroSchema, Map<AvroSchema, readonly string[]>>()
 

@@ -10,7 +10,7 @@ const PRIMITIVES = ['null', 'boolean', 'int', 'long', 'float', 'double', 'bytes'
 type Json = Readonly<Record<string, unknown>>
 
 interface Named {
-  /** With its namespace. Only avsc allows a type without a name. */
+  /** The full name, with its namespace. Only avsc allows a type without a name. */
   readonly name: string | undefined
   readonly aliases: readonly string[]
 }
@@ -19,7 +19,7 @@ export interface AvroField {
   readonly name: string
   readonly aliases: readonly string[]
   readonly type: AvroSchema
-  /** Undefined: it has none. It need not fit the type. */
+  /** Undefined if the field has no default. A default need not fit the field's type. */
   readonly default: unknown
   readonly properties: Json
 }
@@ -51,7 +51,7 @@ function namesIn(list: unknown, key: string): string[] {
 const aliasesOf = (json: Json, namespace: string): string[] =>
   [...new Set(namesIn(json['aliases'] ?? [], 'aliases').map(alias => qualified(alias, namespace)))].sort()
 
-/** Remembers named types, so parse the schemas that another refers to first. */
+/** A parser remembers named types, so parse referenced schemas before the schema that uses them. */
 export class AvroParser {
   hasUnnamedType = false
   /** An entry is empty between the first use of its name and its definition. */
@@ -127,7 +127,9 @@ export class AvroParser {
   }
 }
 
-/** Equal for schemas that differ only in layout, order of keys, and how they spell or import names. */
+/**
+ * Returns a text that is equal for schemas that differ only in layout, key order, or how they spell or import names.
+ */
 export function avroIdentity(root: AvroSchema): string {
   const seen = new Set<AvroSchema>()
   const tree = (schema: AvroSchema): unknown => {

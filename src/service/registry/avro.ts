@@ -1,4 +1,7 @@
-/** Avro: schemas follow the rules of Apache Avro for Java, and avsc encodes the records. */
+/**
+ * Implements the Avro format for the simulated schema registry. Schemas are parsed and compared by the rules of Apache
+ * Avro for Java, and the library avsc encodes and decodes the records.
+ */
 import type avsc from 'avsc'
 import { shownValue } from '../../base/shown-value.ts'
 import { incompatibilities } from './avro-compatibility.ts'
@@ -42,7 +45,7 @@ function attempt(make: () => unknown): unknown {
   }
 }
 
-/** Errors of avsc do not name the field. */
+/** Throws an error that names the invalid field, which the errors of avsc do not. */
 function refuseField(path: readonly string[], value: unknown, type: avsc.Type): void {
   const isLeftOut = value === undefined && type.isValid(null)
   if (!isLeftOut) throw new Error(`${path.join('.') || 'it'} is ${shownValue(value)}, not ${shownValue(type.schema())}`)

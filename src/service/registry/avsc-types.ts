@@ -6,7 +6,9 @@ import { isJsonObject } from './schema-text.ts'
 const isLong = (value: unknown): boolean =>
   typeof value === 'bigint' ? BigInt.asIntN(64, value) === value : Number.isSafeInteger(value)
 
-/** The `long` of avsc ends at 2^53. Beyond that, this one takes bigints, and decodes to text as protobuf does. */
+/**
+ * Makes a `long` with all 64 bits; that of avsc ends at 2^53. Larger values are given as bigints and decoded to text.
+ */
 const wholeLong = ({ types }: typeof avsc): avsc.Type =>
   types.LongType['__with']({
     isValid: isLong,
@@ -19,7 +21,7 @@ const wholeLong = ({ types }: typeof avsc): avsc.Type =>
       bytes.writeBigInt64LE(BigInt(value))
       return bytes
     },
-    // avsc clones through this, and tries the next branch of a union when it throws.
+    // avsc calls this when it clones a value, and tries the next branch of a union if it throws.
     fromJSON(value: unknown) {
       if (!isLong(value)) throw new Error('not a long')
       return value
@@ -28,7 +30,9 @@ const wholeLong = ({ types }: typeof avsc): avsc.Type =>
     compare: (a: number, b: number) => Number(a > b) - Number(a < b),
   })
 
-/** avsc wraps the values of such a union, as in `{ long: 1 }`, only if it has avsc's own `long`. */
+/**
+ * In a union with another number type, avsc wraps values, as in `{ long: 1 }`, only if the `long` is its built-in one.
+ */
 const hasOtherNumber = (branches: readonly AvroSchema[]): boolean =>
   branches.some(({ type }) => type === 'int' || type === 'float' || type === 'double')
 
@@ -74,7 +78,7 @@ function fits(schema: AvroSchema, value: unknown): boolean {
   }
 }
 
-/** avsc demands that a default fit the first branch of a union, so this reorders. Drops a default that fits nothing. */
+/** Reorders a union so that its first branch fits the default, as avsc demands. Drops a default that fits nothing. */
 function withUsableDefault(field: AvroField): AvroField {
   let { type, default: value } = field
   // JSON has no NaN, so Java reads the default of such a field from text, too.
@@ -87,8 +91,8 @@ function withUsableDefault(field: AvroField): AvroField {
 }
 
 /**
- * @param purpose the type for the `wire` has no defaults. The type that fills in `defaults` takes the same values, but
- * its unions may have another order, so it must not encode.
+ * @param purpose `wire` makes the type that encodes and decodes, which has no defaults. `defaults` makes a type that
+ * only fills in defaults: its unions may be reordered, so it must not encode.
  */
 export function avscType(library: typeof avsc, root: AvroSchema, purpose: 'wire' | 'defaults'): avsc.Type {
   const long = wholeLong(library)

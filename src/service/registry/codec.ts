@@ -1,4 +1,7 @@
-/** What the three formats of schemas have in common, and how their optional packages are found. */
+/**
+ * Declares the interface that Avro, Protobuf and JSON Schema implement for the simulated schema registry, and loads the
+ * optional npm packages that these formats need.
+ */
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { PACKAGE } from '../../base/package-folder.ts'
@@ -6,7 +9,7 @@ import { TrialError } from '../../base/trial-error.ts'
 
 export type SchemaType = 'AVRO' | 'PROTOBUF' | 'JSON'
 
-/** A schema that another refers to by this name. */
+/** A schema that another schema refers to by `name`. */
 export interface Dependency {
   readonly name: string
   readonly text: string
@@ -15,9 +18,9 @@ export interface Dependency {
 /** Two schemas are the same if each of these texts that both have is equal. */
 export interface Identity {
   readonly structure: string
-  /** Of JSON Schema. A request with `normalize` ignores it. */
+  /** Set only for JSON Schema. A request with `normalize` ignores it. */
   readonly keyOrder?: string
-  /** Protobuf has one of these two, by the form in which it was given. */
+  /** A Protobuf schema has one of these two, depending on whether it was given as text or as a descriptor. */
   readonly textDetails?: string
   readonly descriptorDetails?: string
 }
@@ -27,22 +30,22 @@ export interface Codec {
   readonly identity: Identity
   /** Why a registry refuses this schema, although a definition may use it. */
   readonly whyRefused?: string | undefined
-  /** As the registry returns it. @param isSerialized the client has asked for a descriptor of protobuf */
+  /** Returns the schema as the registry serves it. With `isSerialized`, a Protobuf schema is a base64 descriptor. */
   text(isSerialized: boolean): string
-  /** @param isFramed with what follows the schema id in the wire format of the registry */
+  /** @param isFramed also write what follows the schema id in the registry's wire format: Protobuf's message indexes */
   encode(data: unknown, isFramed: boolean, message?: string): Uint8Array
   decode(bytes: Uint8Array, isFramed: boolean, message?: string): unknown
-  /** Why this schema cannot read data of the other; undefined: it can, or the format has no rules here. */
+  /** Says why this schema cannot read the writer's data, or returns undefined if it can. Only Avro implements this. */
   whyUnreadable?(writer: Codec): string | undefined
 }
 
 /** Loads a module by its name. @throws TrialError('config') when its package is missing */
 export type Libraries = <T>(name: string) => T
 
-/** With strict package managers, the project reaches the libraries only through these. */
+/** With strict package managers such as pnpm, the libraries can be resolved only from these registry clients. */
 const CLIENTS = ['@kafkajs/confluent-schema-registry', '@confluentinc/schemaregistry']
 
-/** @param folders those of the user's project */
+/** @param folders the folders of the user's project from which packages are resolved first */
 export function librariesOf(folders: readonly string[]): Libraries {
   const loaded = new Map<string, unknown>()
   return <T>(name: string): T => {

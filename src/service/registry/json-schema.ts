@@ -1,11 +1,11 @@
-/** JSON Schema, through ajv. Only encoding needs the package. */
+/** Implements the JSON Schema format for the simulated schema registry. Only encoding needs the validator ajv. */
 import type { Ajv, ValidateFunction } from 'ajv'
 import { writtenJsonOf } from '../../base/exact-json.ts'
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts'
 import type { Codec, Dependency, Libraries } from './codec.ts'
 import { compactJson, identityOf, parseSchemaJson } from './schema-text.ts'
 
-/** For versions 6 to 8, and schemas of any draft. Formats need a further package, so they are not checked. */
+/** These options suit ajv 6 to 8 and any draft. Formats need a further package, so they are not checked. */
 const OPTIONS = { strict: false, validateSchema: false, validateFormats: false, format: false, logger: false } as const
 
 export function jsonCodec(text: string, dependencies: readonly Dependency[], libraries: Libraries): Codec {

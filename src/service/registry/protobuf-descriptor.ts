@@ -40,7 +40,7 @@ export interface FileDescriptor {
   readonly enumType?: readonly EnumDescriptor[]
 }
 
-/** By their numbers in descriptor.proto. */
+/** The index of each field type is its number in descriptor.proto. */
 const TYPES =
   '- double float int64 uint64 int32 fixed64 fixed32 bool string group message bytes uint32 enum sfixed32 sfixed64 sint32 sint64'.split(
     ' ',
@@ -65,7 +65,7 @@ export function declarationsOf(declared: readonly protobuf.ReflectionObject[]) {
 function messageDescriptor(message: protobuf.Type): MessageDescriptor {
   const { messageType, enumType } = declarationsOf(message.nestedArray)
   const isOptional = (field: protobuf.Field): boolean => field.options?.['proto3_optional'] === true
-  // Those that only stand for `optional` must come last.
+  // The synthetic oneofs that represent proto3's `optional` must come last.
   const oneofs = message.oneofsArray.toSorted((a, b) => +isOptional(a.fieldsArray[0]!) - +isOptional(b.fieldsArray[0]!))
   const entries: MessageDescriptor[] = []
   const field = message.fieldsArray.map((one): FieldDescriptor => {
@@ -93,7 +93,7 @@ function messageDescriptor(message: protobuf.Type): MessageDescriptor {
   return { name: message.name, field, nestedType: [...messageType, ...entries], enumType, oneofDecl }
 }
 
-/** The options that change what a reader gets. */
+/** Returns only the options that affect how a message is decoded. */
 function fieldOptions({ name, type, options = {} }: protobuf.Field): Partial<FieldDescriptor> {
   const { json_name: jsonName = camelCase(name), packed, default: value } = options
   // protobufjs rounds large integers and drops the escapes of bytes.
@@ -116,7 +116,7 @@ function optionsText({ name, type = 0, jsonName, defaultValue, options }: FieldD
   return all.length === 0 ? '' : ` [${all.join(', ')}]`
 }
 
-/** Without services and comments, and with only those options that change what a reader gets. */
+/** Prints a descriptor as `.proto` text, without services, comments, and options that do not affect decoding. */
 export function protoText(file: FileDescriptor): string {
   const isProto3 = file.syntax === 'proto3'
   return [

@@ -1,4 +1,7 @@
-/** Protocol Buffers, through protobufjs. */
+/**
+ * Implements the Protobuf format for the simulated schema registry, with the library protobufjs. It parses schemas, and
+ * encodes and decodes records, including the message indexes of Confluent's wire format.
+ */
 import type protobuf from 'protobufjs'
 import { shownValue } from '../../base/shown-value.ts'
 import type { Codec, Dependency, Libraries } from './codec.ts'
@@ -11,12 +14,12 @@ const KEEP_CASE = { keepCase: true }
 /** The smallest byte with which a message can begin. A list of message indexes begins with a smaller one. */
 const FIRST_TAG = 8
 
-/** Files that registries and clients have themselves. */
+/** Whether an imported file is built into registries and clients, so that the user need not provide it. */
 export const isBuiltIn = (name: string): boolean => /^(?:google\/(?:protobuf|type)|confluent)\//.test(name)
 
 /**
- * protobufjs cannot parse a list of messages in an option, which Confluent's decimals have. It gets `[{ a: 1 }]` as
- * `{ item { a: 1 } }`.
+ * Rewrites `[{ a: 1 }]` to `{ item { a: 1 } }`, because protobufjs cannot parse a list of messages in an option.
+ * Confluent's decimals have such an option.
  */
 function parsable(text: string): string {
   /** For each open bracket or brace, whether it is such a list. */
@@ -61,7 +64,7 @@ function parse(given: string, dependencies: readonly Dependency[], libraries: Li
   const scopeOf = ({ root: all, package: name }: protobuf.IParserResult): protobuf.Namespace =>
     name === undefined ? all : all.define(name)
   const parsed = add(text)
-  // Dependencies may have the same package.
+  // The file is parsed again by itself to find its declarations, because dependencies may share its package.
   const declared = scopeOf(library.parse(parsable(text), KEEP_CASE)).nestedArray.map(({ name }) =>
     scopeOf(parsed).get(name)!,
   )
@@ -125,7 +128,9 @@ export function protobufCodec(given: string, dependencies: readonly Dependency[]
   }
 }
 
-/** Accepts the names of the file and those of generated code. protobufjs would drop what does not fit. */
+/**
+ * Accepts field names as in the `.proto` file or in camel case. Throws for data that protobufjs would silently drop.
+ */
 function withNamesOf(type: protobuf.Type, data: unknown, path: string): Record<string, unknown> {
   if (typeof data !== 'object' || data === null)
     throw new Error(`${path.slice(0, -1) || 'it'} is ${shownValue(data)}, not a message ${type.name}`)

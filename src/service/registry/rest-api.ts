@@ -1,4 +1,4 @@
-/** The REST API of Confluent's Schema Registry, over a store. */
+/** Serves the REST API of Confluent's Schema Registry from a `SchemaStore`, for the services in a trial. */
 import { unescape } from 'node:querystring'
 import type { OutsideAnswer } from '../runtime/runtime.ts'
 import { type GivenSchema, RegistryError, type SchemaStore, type StoredSchema, type Version } from './schema-store.ts'
@@ -15,7 +15,7 @@ interface Request {
   flag(name: string): boolean
 }
 
-/** Gets the parts of the path that stand at `*`. */
+/** A handler receives the parts of the path that match the `*`s of its route. */
 type Handler = (request: Request, first: string, second: string) => unknown
 
 const ROUTES: Readonly<Record<string, Handler>> = {
@@ -69,7 +69,7 @@ const ROUTES: Readonly<Record<string, Handler>> = {
   },
 }
 
-/** A body that is not sent as a string of JSON. */
+/** Marks a response body that is sent as it is, without being encoded as JSON. */
 class Raw {
   readonly text: string
 
@@ -160,7 +160,11 @@ function usesOf(request: Request, id: string): readonly Version[] {
 
 const subjectsOf = (versions: readonly Version[]): string[] => [...new Set(versions.map(one => one.subject))].sort()
 
-/** A permanent deletion must follow a soft one. */
+/**
+ * Deletes versions. A permanent deletion must follow a soft deletion.
+ * @param again the error code for a repeated soft deletion
+ * @param tooEarly the error code for a permanent deletion without a soft one
+ */
 function remove({ store, flag }: Request, versions: readonly Version[], again: number, tooEarly: number): number[] {
   const live = versions.filter(({ isDeleted }) => !isDeleted)
   const { subject } = versions[0]!

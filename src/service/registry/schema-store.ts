@@ -1,4 +1,6 @@
-/** The state of a schema registry: schemas by id, the versions of subjects, and their compatibility levels. */
+/**
+ * Holds the state of the simulated schema registry: schemas by id, the versions of subjects, and compatibility levels.
+ */
 import { TrialError } from '../../base/trial-error.ts'
 import { avroCodec } from './avro.ts'
 import { type Codec, type Dependency, type Identity, type Libraries, messageOf, type SchemaType } from './codec.ts'
@@ -11,7 +13,7 @@ export interface Reference {
   readonly version: number
 }
 
-/** As clients send it. */
+/** A schema in the form in which clients send it. */
 export interface GivenSchema {
   readonly schemaType: SchemaType
   readonly schema: string
@@ -29,11 +31,11 @@ export interface Version {
   readonly subject: string
   readonly version: number
   readonly stored: StoredSchema
-  /** Soft: its schema stays, and so does its number. */
+  /** The version was soft-deleted: its schema and its number are kept. */
   readonly isDeleted: boolean
 }
 
-/** With one of Confluent's error codes, whose first three digits are the status of the response. */
+/** Carries one of Confluent's error codes, whose first three digits are the HTTP status of the response. */
 export class RegistryError extends Error {
   readonly code: number
 
@@ -58,7 +60,7 @@ export function parserOf(libraries: Libraries): Parser {
 }
 
 export class SchemaStore {
-  /** By subject; under undefined the level of all others. */
+  /** The compatibility level of each subject. The key `undefined` holds the global level. */
   readonly levels = new Map<string | undefined, string>([[undefined, 'BACKWARD']])
   private readonly parser: Parser
   private schemas: readonly StoredSchema[] = []
@@ -68,7 +70,7 @@ export class SchemaStore {
     this.parser = parser
   }
 
-  /** With the same schemas and versions. */
+  /** Returns a store with the same schemas and versions. Compatibility levels are not copied. */
   copy(): SchemaStore {
     return Object.assign(new SchemaStore(this.parser), { schemas: this.schemas, all: this.all })
   }
@@ -128,7 +130,7 @@ export class SchemaStore {
     return this.all.at(-1)!
   }
 
-  /** What the level of the subject has against this schema. @param only the version to compare it with */
+  /** Lists why a schema violates the subject's compatibility level. With `only`, just that version is compared. */
   conflicts(subject: string, given: GivenSchema, only?: Version): readonly string[] {
     const codec = this.parse(given)
     const level = this.levels.get(subject) ?? this.levels.get(undefined)!
@@ -180,7 +182,7 @@ export class SchemaStore {
       (ignoresReferences || textOf(references) === wanted)
   }
 
-  /** Its references, with the number of the latest version in place of -1. */
+  /** Returns the schema's references, with the number of the latest version in place of -1. */
   private pinned({ references }: GivenSchema): Reference[] {
     return references.map(({ name, subject, version }) => ({
       name,
@@ -189,7 +191,7 @@ export class SchemaStore {
     }))
   }
 
-  /** Each after those that it needs. */
+  /** Collects the referenced schemas recursively. Each comes after the schemas that it refers to. */
   private dependencies(references: readonly Reference[], found: Map<number, Dependency>): Map<number, Dependency> {
     for (const { name, subject, version } of references) {
       const { stored } = this.version(subject, String(version), true)

@@ -8,7 +8,7 @@ const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|[\w.+-]+|\S/g
 /** Before Node 21 a reviver does not see the digits of a number, so they pass through an object with this key. */
 const DIGITS = '\0digits'
 
-/** For JSON and protobuf. Comments become spaces, so that errors still name the right line. */
+/** Removes comments from JSON or Protobuf text. They become spaces, so that errors still name the right line. */
 export const withoutComments = (text: string): string =>
   text.replace(STRING_OR_COMMENT, (all, string?: string) => string ?? all.replace(/./g, ' '))
 

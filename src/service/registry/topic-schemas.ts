@@ -1,4 +1,7 @@
-/** The schemas of a definition: reads their files, registers them, and encodes and decodes the records of topics. */
+/**
+ * Loads and registers the schemas that a service definition names. A trial uses them to encode the input records, and
+ * to decode the records that the service writes.
+ */
 import { existsSync } from 'node:fs'
 import { basename, dirname, extname, join, resolve } from 'node:path'
 import { TrialError } from '../../base/trial-error.ts'
@@ -16,12 +19,12 @@ export const SCHEMA_FILES: Readonly<Record<string, SchemaType>> = {
   '.proto': 'PROTOBUF',
   '.json': 'JSON',
 }
-/** A zero and the id of the schema. */
+/** Confluent's wire format begins with a zero byte and the four bytes of the schema id. */
 const FRAME_BYTES = 5
 
 interface TopicSchema {
   readonly codec: Codec
-  /** Undefined: records do not name it. */
+  /** Undefined if the schema is used without a registry, so that records carry no schema id. */
   readonly id: number | undefined
   readonly message: string | undefined
 }
@@ -30,7 +33,7 @@ export const optionsOf = (schema: SchemaDefinition): SchemaOptions =>
   typeof schema === 'string' ? { file: schema } : schema
 
 export class TopicSchemas {
-  /** With which each trial begins. */
+  /** The contents of the registry at the start of each trial. */
   readonly initial: SchemaStore
   private readonly byPart = new Map<string, TopicSchema>()
   private readonly libraries: Libraries
@@ -109,7 +112,7 @@ export class TopicSchemas {
     return { schemaType, schema: quotedIfName(text), references }
   }
 
-  /** @param importers the files that led to this one */
+  /** Registers the imports of a `.proto` file as references. `importers` led to this file, and reveal a cycle. */
   private withImports(schema: string, folder: string, importers: readonly string[]): GivenSchema {
     const references = importsOf(schema, this.libraries).flatMap(name => {
       const path = name.startsWith('google/protobuf/') ? undefined : findAbove(folder, name)
@@ -126,7 +129,7 @@ export class TopicSchemas {
   }
 }
 
-/** Avro is kept in `.json` files, too. */
+/** A `.json` file may hold an Avro schema instead of a JSON Schema. */
 const typeOfFile = (path: string, text: string): SchemaType =>
   extname(path) === '.json' && JSON.parse(text)?.type === 'record' ? 'AVRO' : SCHEMA_FILES[extname(path)]!
 
