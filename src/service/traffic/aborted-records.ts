@@ -1,4 +1,7 @@
-/** Finds the records of aborted transactions in the response to a fetch, as a consumer with read_committed must. */
+/**
+ * Finds the records of aborted transactions in a Fetch response, as a `read_committed` consumer must. It also
+ * recognizes the responses that trigger known bugs of client libraries.
+ */
 import {
   baseOffsetOf,
   batchPositions,
@@ -13,14 +16,14 @@ export interface AbortedTransaction {
   readonly firstOffset: number
 }
 
-/** The ids of fed records that stand in aborted records. */
+/** Returns the ids of input records that occur in the aborted batches. */
 export function abortedIds(records: Uint8Array, aborted: readonly AbortedTransaction[]): readonly number[] {
   return abortedBatches(records, aborted).flatMap(at =>
     readRecords(records, at).flatMap(one => [...possibleIdsOf(one)]),
   )
 }
 
-/** The positions of the aborted batches. */
+/** Returns the byte positions of the aborted batches. */
 export function abortedBatches(records: Uint8Array, aborted: readonly AbortedTransaction[]): readonly number[] {
   let ahead = aborted
   /** Producers whose transaction at the present offset is aborted. */
@@ -40,7 +43,7 @@ export function lacksAbortMarker(records: Uint8Array, aborted: readonly AbortedT
   return abortedBatches(records, aborted).some(at => lastBatches.get(producerIdOf(records, at)) === at)
 }
 
-/** Two of them are open at the first record of the fetch, or one has begun later and ended earlier than another. */
+/** Whether two aborted transactions are open at the first fetched record, or one is nested within another. */
 export const haveOverlap = (records: Uint8Array, aborted: readonly AbortedTransaction[]): boolean =>
   batchPositions(records).length > 0 &&
   aborted.slice(1).some((one, at) => one.firstOffset <= Math.max(aborted[at]!.firstOffset, baseOffsetOf(records, 0)))

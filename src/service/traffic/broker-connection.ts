@@ -1,5 +1,6 @@
 /**
- * Follows one connection of a service to a broker: what it reads, commits and writes, and whether its group rebalances.
+ * Watches one connection from a service to a broker, and tells `ServiceTraffic` what the service fetches, commits and
+ * produces, and whether its group is rebalancing. A "log" is a partition whose name includes the topic id.
  */
 import type { SilentConnection } from '../../../checkers/contract.ts'
 import type { Micros } from '../../base/time.ts'
@@ -25,7 +26,7 @@ import { suggestsDeadLetters } from '../definition/released-roles.ts'
 
 const REBALANCES: ReadonlySet<number> = new Set([ApiKey.JoinGroup, ApiKey.SyncGroup])
 
-/** `topic-partition` of a log, whose name also has the id of its topic. */
+/** Converts the name of a log to `topic-partition`, by removing the topic id. */
 const keyOf = (log: string): string => log.replace(/@.*(?=-\d+$)/, '')
 
 const idsInBatches = (records: Uint8Array): ReadonlySet<number> =>
@@ -34,21 +35,21 @@ const idsInBatches = (records: Uint8Array): ReadonlySet<number> =>
 export class BrokerConnection implements Subscriber {
   readonly program: string
   readonly env: Env
-  /** From where this connection fetches now. */
+  /** The offsets of the latest fetch on this connection. */
   offsets: FetchOffsets = new Map()
-  /** Requests with which a member takes part in a rebalance, and that have no response yet. */
+  /** The number of JoinGroup and SyncGroup requests that have no response yet. */
   rebalances = 0
   private readonly traffic: ServiceTraffic
   private readonly broker: string
   private readonly sessions: FetchSessions
-  /** Fetches without a response. */
+  /** The Fetch requests that have no response yet. */
   private readonly fetching = new Set<{ readonly offsets: FetchOffsets }>()
-  /** Writes without a response. */
+  /** The number of Produce requests that have no response yet. */
   private writing = 0
-  /** Since when a response to a write is missing. */
+  /** Since when the connection has been waiting for the next Produce response. */
   waitsSince: Micros | undefined = undefined
 
-  /** When each request was sent that should have its response soon. */
+  /** When each pending request was sent, except for those of a rebalance, which may take long. */
   private readonly unanswered = new Map<TappedExchange, Micros>()
   /** All requests without a response, in order. */
   private readonly pending = new Set<TappedExchange>()
@@ -65,15 +66,15 @@ export class BrokerConnection implements Subscriber {
   }
 
   /**
-   * When the oldest request without a response was sent. Those of a rebalance may wait, and do not count; nor do those
-   * behind them, because a broker responds to the requests of a connection in order.
+   * When the oldest request without a response was sent. Undefined if it belongs to a rebalance: such a request may
+   * wait long, and so may those after it, because a broker responds to the requests of a connection in order.
    */
   get silentSince(): Micros | undefined {
     const [oldest] = this.pending
     return oldest && this.unanswered.get(oldest)
   }
 
-  /** The logs whose fetches have no response; undefined: other requests have none either. */
+  /** The logs whose fetches have no response. Undefined if other kinds of requests are waiting too. */
   get waitingLogs(): ReadonlySet<string> | undefined {
     if (this.unanswered.size > this.fetching.size) return undefined
     return new Set([...this.fetching].flatMap(({ offsets }) => [...offsets.keys()]))
@@ -233,7 +234,7 @@ export class BrokerConnection implements Subscriber {
   }
 }
 
-/** By program and log, from where its running consumers fetch. */
+/** Returns the offsets from which the running consumers fetch, by program and log. */
 export function positionsOf(open: readonly BrokerConnection[]): ReadonlyMap<string, ReadonlyMap<string, number>> {
   const positions = new Map<string, Map<string, number>>()
   for (const { program, offsets } of open) {

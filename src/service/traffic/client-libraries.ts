@@ -1,8 +1,8 @@
 /**
- * The Kafka clients that a project has installed: which codecs they read, and their known faults. A finding about the
- * very partitions or records that such a fault touched is reported as known, with the client's version and a link,
- * because no change of the service fixes it.
- * Findings of users' own checks may have any cause: they stay failures, and name the fault.
+ * Describes the Kafka client libraries that a project has installed: which compression codecs they read, and their
+ * known bugs. A finding about exactly the partitions or records that such a bug affected gets the status `known`, with
+ * the client's version and a link, because no change of the service fixes it. Findings of users' own checks may have
+ * any cause, so they stay failures and only mention the bug.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -12,7 +12,7 @@ import type { CompressionType } from '../../base/compression-type.ts'
 import { type Blockage, blockagesBehind, type StuckServices } from './client-stalls.ts'
 import { decodeLeniently } from '../../base/file-text.ts'
 
-/** What was seen of a client. */
+/** A symptom, seen in a client's traffic or log, that shows that a known bug may have been triggered. */
 export type Sight =
   | 'silent connection'
   | 'two aborted transactions'
@@ -27,12 +27,12 @@ interface KnownFault {
   /** What the client does. */
   readonly text: string
   readonly link: string
-  /** Anomalies of the default check that the fault can cause: their reports name it. */
+  /** The anomalies of the default check that this bug can cause. Their reports mention the bug. */
   readonly mayCause: readonly string[]
 }
 
 interface Library {
-  /** The codecs that the client reads in the project with this entry. */
+  /** Returns the codecs that the client can read, given the entry file of the program that loads it. */
   readonly codecs: (entry: string) => readonly CompressionType[]
   readonly faults: readonly KnownFault[]
 }
@@ -133,7 +133,7 @@ function versionOf(name: string, entry: string): string | undefined {
   return text === undefined ? undefined : ((JSON.parse(text) as { readonly version?: string }).version ?? '')
 }
 
-/** @param path below `node_modules` */
+/** @param path a path relative to `node_modules` */
 function readInstalled(path: string, entry: string): string | undefined {
   for (let folder = dirname(entry); ; folder = dirname(folder)) {
     const file = join(folder, 'node_modules', path)
@@ -142,7 +142,9 @@ function readInstalled(path: string, entry: string): string | undefined {
   }
 }
 
-/** Java's producers and brokers write snappy in the frames of xerial, on which older versions fail (issue 282). */
+/**
+ * Java's producers and brokers write snappy with xerial framing, which older versions cannot read (their issue 282).
+ */
 function codecsOfPlatformatic(entry: string): readonly CompressionType[] {
   if (versionOf('@platformatic/wasm-utils', entry) === undefined) return ['none', 'gzip']
   const source = readInstalled('@platformatic/kafka/dist/protocol/compression.js', entry) ?? ''
@@ -156,7 +158,7 @@ export function readableCodecs(entries: readonly string[]): readonly Compression
   return first === undefined ? ['none', 'gzip'] : first.filter(codec => others.every(one => one.includes(codec)))
 }
 
-/** What was seen of the clients of one trial. The maps are by program. */
+/** The symptoms of client bugs that one trial has seen. The keys of the maps are programs. */
 export interface SeenOfClients {
   /** The files that the programs start with. */
   readonly entries: ReadonlyMap<string, string>
@@ -168,7 +170,7 @@ export interface SeenOfClients {
 
 interface SeenFault extends KnownFault {
   readonly program: string
-  /** Name and version. */
+  /** The name and version of the library. */
   readonly client: string
 }
 
@@ -188,7 +190,10 @@ export class ClientBugs {
     )
   }
 
-  /** With a silent connection the finding stays bad until a run without its cause confirms `suspected`. */
+  /**
+   * Attributes a lack of progress to client bugs. A silent connection is only `suspected`: the finding stays a failure
+   * until another run without that cause confirms the suspicion.
+   */
   ofStall(finding: Finding, stall: StuckServices): Finding {
     const behind = blockagesBehind(
       stall,
@@ -205,7 +210,7 @@ export class ClientBugs {
     return { ...naming(finding, fault), suspected }
   }
 
-  /** For the default check's finding that the record with this id was handled twice. */
+  /** Attributes the finding that the record with this id was handled twice. */
   ofRepetition(finding: Finding, id: number): Finding {
     const fault = this.faults.find(
       ({ program, sight }) => sight === 'two aborted transactions' && this.seen.abortedIds.get(program)?.has(id),
@@ -213,7 +218,7 @@ export class ClientBugs {
     return fault === undefined ? this.mention(finding) : asKnown(finding, fault)
   }
 
-  /** For other findings of the default check: names a bug that may have caused it. */
+  /** Adds to any other finding of the default check the client bug that may have caused it. */
   mention(finding: Finding): Finding {
     return naming(
       finding,

@@ -1,6 +1,6 @@
 /**
  * Decides whether bugs of client libraries explain why services have made no progress. They do only if every partition
- * with unread records, and every program that is down, waits behind such a bug.
+ * with unread records, and every program that is down, is blocked by such a bug.
  */
 import type { SilentConnection } from '../../../checkers/contract.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
@@ -8,25 +8,25 @@ import { type Micros, msToUs } from '../../base/time.ts'
 /** A consumer that works fetches each of its partitions more often than this. */
 const FETCH_WITHIN_US = msToUs(5_000)
 
-/** A bug of a client that holds up a program. */
+/** A client bug that blocks a program. `sight` is its symptom, and a "log" is a partition. */
 export type Blockage =
   | {
       readonly sight: 'silent connection'
       readonly program: string
-      /** The logs whose fetches wait on it. Undefined: other requests wait, too, which all partitions depend on. */
+      /** The logs whose fetches wait on the connection. Undefined if other requests wait too, which blocks all logs. */
       readonly logs: ReadonlySet<string> | undefined
       readonly connection: SilentConnection
     }
-  /** `logs`: those that the program was fetching when its client failed. */
+  /** Here `logs` are the logs that the program was fetching when its client failed. */
   | { readonly sight: 'abort marker'; readonly program: string; readonly logs: ReadonlySet<string> }
 
 export interface UnreadPartition {
   readonly log: string
-  /** Programs that have read a part of it; empty: none has ever asked for it. */
+  /** The programs that have read only a part of the partition. Empty if no program has ever fetched it. */
   readonly programs: readonly string[]
   /** The offset from which they have fetched last. */
   readonly at?: { readonly partition: string; readonly offset: number }
-  /** Such as `orders-0 (3 of 7 records)`. */
+  /** Describes the partition for the user, as in `orders-0 (3 of 7 records)`. */
   readonly text: string
 }
 
@@ -39,13 +39,13 @@ export interface StuckServices {
 interface Reading {
   offset: number
   askedAt: Micros
-  /** When the client last failed at an abort marker while it read here; undefined: it has read on since. */
+  /** When the client last failed at an abort marker while reading this log. Undefined if it has advanced since. */
   failedAt: Micros | undefined
 }
 
 export class Blockages {
   private readonly silent: Blockage[] = []
-  /** By program and log. */
+  /** The progress of fetching, by program and log. */
   private readonly readings = new Map<string, Map<string, Reading>>()
 
   get all(): readonly Blockage[] {
@@ -64,11 +64,11 @@ export class Blockages {
     reading.askedAt = now
     if (offset <= reading.offset) return
     reading.offset = offset
-    // Fetches that were on their way when the client failed still end.
+    // Fetches that were in flight when the client failed still complete, so only later progress shows a recovery.
     if (now - (reading.failedAt ?? now) > FETCH_WITHIN_US) reading.failedAt = undefined
   }
 
-  /** A partition that the program had stopped to fetch before has stalled for another reason. */
+  /** Marks only the logs that the program was still fetching. The others have stalled for another reason. */
   failsAtAbortMarker(program: string, now: Micros): void {
     for (const reading of this.readings.get(program)?.values() ?? [])
       if (now - reading.askedAt <= FETCH_WITHIN_US) reading.failedAt = now
@@ -79,7 +79,7 @@ export class Blockages {
   }
 }
 
-/** @returns the blockages that explain all of the stall; undefined: a part of it has another cause */
+/** Returns the blockages that together explain the whole stall, or undefined if a part of it has another cause. */
 export function blockagesBehind<B extends Blockage>(
   stall: StuckServices,
   blockages: readonly B[],

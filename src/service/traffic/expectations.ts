@@ -1,4 +1,4 @@
-/** What a run expects of its services, which decides how long it waits for them. */
+/** Declares the settings from which `ServiceTraffic` decides how long a trial waits for its services to finish. */
 import { OutsideKey } from '../../../workloads/outside.ts'
 import type { Deployment } from '../../config/workload.ts'
 import type { LateWorkOptions } from './late-work.ts'
@@ -8,7 +8,10 @@ export const WAITS_LONG = new OutsideKey('service-waits-long', () => false)
 
 /** What the plan and the definition say about the services. */
 export interface Expectations extends LateWorkOptions {
-  /** Undefined in older plans, which run as they did: with new groups, and without a wait for late work. */
+  /**
+   * Whether the consumer groups ran before the trial. Older plans lack this, and keep their behaviour: their groups are
+   * new, and `LateWork` is not used.
+   */
   readonly deployment: Deployment | undefined
   readonly lateTopics?: readonly string[]
   /** The partitions that an operator adds, as `topic-partition`. */

@@ -1,4 +1,7 @@
-/** Remembers the smallest offset from which each program has fetched each log. */
+/**
+ * Remembers the smallest offset from which each program has fetched each partition (log). The checks need it, because a
+ * new consumer group may begin at the end of a log, and then need not process the earlier records.
+ */
 
 export class FirstOffsets {
   private readonly byLog = new Map<string, Map<string, number>>()
@@ -8,7 +11,7 @@ export class FirstOffsets {
     if (offset >= 0 && offset < (first.get(program) ?? Infinity)) this.byLog.set(log, first.set(program, offset))
   }
 
-  /** By the name of each log that was fetched, the offset that `choose` picks among its programs. */
+  /** Maps the name of each fetched log to the first offset that `choose` picks from those of all programs. */
   chosen(
     logs: readonly { readonly log: string; readonly name: string }[],
     choose: (...offsets: number[]) => number,

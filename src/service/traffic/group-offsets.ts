@@ -1,9 +1,9 @@
 /**
- * Gives the groups of a running service their past. Their names are not known before the service asks for its offsets,
- * so nobody can commit any beforehand. Instead, where the coordinator has no offset for a partition, the service is
- * told the log start offset: as if the group had committed the end of the log just before the trial's first record.
- *
- * Where a group gets no offset, this notes where it then begins to read.
+ * Makes a service's consumer groups look as if they had run before the trial. Group names are unknown until the service
+ * asks for its offsets, so nothing can be committed beforehand. Instead, this file amends OffsetFetch responses: where
+ * the coordinator has no offset, the service gets the log start offset, as if the group had committed the end of the
+ * log just before the trial's first record.
+ * If a group is left without an offset, this file records where it then begins to read.
  */
 import { partitionName } from '../../base/partition-name.ts'
 import type { Deployment } from '../../config/workload.ts'
@@ -20,16 +20,16 @@ interface AskedTopic {
 export class GroupOffsets {
   /** By `topic-partition`, the largest offset at which a group without a committed offset has begun to read. */
   readonly resets = new Map<string, number>()
-  /** Whether a `topic-partition` is created during the trial, so that no group has a past in it. */
+  /** Whether a `topic-partition` is created during the trial, so that no group can have an earlier offset for it. */
   readonly isNew: (partition: string) => boolean
   /** Records have expired in these partitions. kafkajs then commits a negative offset, which it must get back. */
   readonly truncated = new Set<string>()
   private readonly deployment: Deployment
   private readonly nameOf: (topicId: string) => string | undefined
   private readonly startOf: (partition: string) => number
-  /** By group: it has run before the trial. */
+  /** For each group, whether it counts as having run before the trial. */
   private readonly hasPast = new Map<string, boolean>()
-  /** By host and topic, the first incarnation that has asked for offsets. */
+  /** By host and topic, the first process (incarnation) that asked for offsets. */
   private readonly firstAskers = new Map<string, number>()
   /** By process, the partitions for which it has got no offset, and which it has not fetched since. */
   private readonly resetting = new WeakMap<Env, Set<string>>()
@@ -67,7 +67,7 @@ export class GroupOffsets {
     return [...(this.readers.get(topic) ?? [])]
   }
 
-  /** The offsets from before the trial expire together with the real ones. */
+  /** Stops supplying the offsets from before the trial, which expire together with the real offsets. */
   expire(): void {
     for (const group of this.hasPast.keys()) this.hasPast.set(group, false)
   }
@@ -94,7 +94,10 @@ export class GroupOffsets {
     return { ...topic, partitions }
   }
 
-  /** A service that reads a topic under another name after its restart makes a new group at each start. */
+  /**
+   * Whether the group ran before the trial. If a restarted service reads a topic under a new group name, it makes a new
+   * group at each start, and that group has no earlier offsets.
+   */
   private isRunning({ node, incarnation }: Env, group: string, topic: string): boolean {
     const asker = `${node} ${topic}`
     if (!this.firstAskers.has(asker)) this.firstAskers.set(asker, incarnation)

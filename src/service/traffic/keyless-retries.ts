@@ -14,7 +14,7 @@ export class KeylessRetries {
     this.onMoved = onMoved
   }
 
-  /** @returns the names of the records without a key, for `stored` */
+  /** Notes a produced batch. Pass the result, which identifies its records without a key, to `stored` on success. */
   sent(program: string, topic: string, partition: number, records: Uint8Array): readonly string[] {
     const producerId = producerIdOf(records, 0)
     if (producerId < 0) return []
@@ -31,7 +31,7 @@ export class KeylessRetries {
   }
 }
 
-/** Empty for bytes that are no records: the broker refuses them. */
+/** Returns nothing for a malformed batch, which the broker refuses anyway. */
 function keylessValues(records: Uint8Array): readonly string[] {
   try {
     return batchPositions(records)

@@ -1,18 +1,18 @@
 /**
  * Decides how long a trial waits for work that comes after the offsets are committed: a timer, the relay of an outbox,
- * a batch that is flushed later. Progress is the id of a record that leaves the services on a new way, so a heartbeat
- * or a retry that never ends is none.
+ * or a batch that is flushed later. A record makes progress when its id first reaches a destination (a "way": a topic,
+ * the database or an HTTP endpoint). A heartbeat or an endless retry is therefore no progress.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { ByteTap } from '../runtime/runtime.ts'
 import { idsIn } from '../traces.ts'
 import type { RowWrite } from '../row-writes.ts'
 
-/** Longer than clients wait between two attempts. */
+/** This period without activity is longer than clients wait between two attempts. */
 export const QUIET_US = msToUs(8_000)
-/** Longer than the period of a job that runs every minute. */
+/** This period without activity is longer than the interval of a job that runs every minute. */
 export const LONG_QUIET_US = msToUs(65_000)
-/** Writes that show no id may be work on records, too. After so long without progress they are the service's own. */
+/** Writes without an id may be work on records too. After this time without progress they count as background work. */
 const OWN_WRITES_US = 2 * LONG_QUIET_US
 /** The part of a plan's time for recovery that is meant for late work. */
 export const LATE_WORK_MS = 600_000
@@ -29,17 +29,17 @@ export interface LateWorkOptions {
 export class LateWork {
   private readonly now: () => Micros
   private readonly options: LateWorkOptions
-  /** By the id of each record that was fetched, the ways on which it has left. */
+  /** For the id of each fetched record, the destinations to which the services have sent it. */
   private readonly ways = new Map<number, Set<string>>()
   private readonly onWrite: ((id: number) => void) | undefined
-  /** When an id last came or left on a new way. */
+  /** When an id was last fetched for the first time, or reached a new destination. */
   progressAt: Micros = 0
-  /** The trial has ended after `QUIET_US`, so more work may have been on its way. */
+  /** The trial ended after only `QUIET_US`, so more work may have been pending. */
   wasShort = false
   /** True while a store holds work on records that is still to be done. */
   isQueued: () => boolean = () => false
   firstFetchAt: Micros | undefined = undefined
-  /** Each time that an id has left on a new way. */
+  /** Has an entry for each time that an id reached a new destination. */
   readonly arrivals: (readonly [id: number, time: Micros])[] = []
 
   constructor(now: () => Micros, options: LateWorkOptions, onWrite?: (id: number) => void) {
@@ -57,12 +57,12 @@ export class LateWork {
     }
   }
 
-  /** A request that was not accepted is only waited for if it has begun to leave. */
+  /** Stops waiting for an HTTP request that the service did not accept, unless it has had a side effect already. */
   mayNeverLeave(id: number): void {
     if (this.ways.get(id)?.size === 0) this.ways.delete(id)
   }
 
-  /** @param way `topic NAME`, `database` or the place of a call */
+  /** Notes that a service has sent these ids to a destination: `topic NAME`, `database` or an HTTP endpoint. */
   left(way: string, ids: Iterable<number>): void {
     for (const id of ids) {
       this.onWrite?.(id)

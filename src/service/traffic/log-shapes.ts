@@ -1,6 +1,6 @@
 /**
- * Knows where each log begins, and which of its fetched offsets give a consumer no record: markers, aborted records and
- * gaps. A consumer that has committed the offset before them has nothing left to do.
+ * Tracks where each partition begins, and which of its fetched offsets give a consumer no record: transaction markers,
+ * aborted records and gaps. A trial needs this to see that a consumer has caught up although such offsets remain.
  */
 import { CONDITIONS, LOG_STARTS, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { batchPositions, batchSizeOf, nextOffsetOf } from '../../kafka/protocol/records/record-batch.ts'
@@ -9,7 +9,7 @@ import { dataIn } from './seen-records.ts'
 
 /** All methods name a partition as `topic-partition`. */
 export class LogShapes {
-  /** Plans without these conditions wait for their services as long as they did, and so keep their digests. */
+  /** Gaps are tracked only if the plan asks for them, so that other stored plans still replay exactly as before. */
   readonly hasGaps: boolean
   private readonly starts: ReadonlyMap<string, number>
   private readonly gaps = new Map<string, Set<number>>()

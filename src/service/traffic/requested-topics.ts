@@ -1,20 +1,21 @@
 /**
- * Notes which topics and groups the requests of a service name. `trial init` learns from them what the source hides.
+ * Notes which topics and groups a service names in its requests to Kafka. `trial init` learns from them the names that
+ * it cannot find in the source code.
  */
 import { decodeSubscription } from '../../kafka/protocol/consumer-protocol.ts'
 import { unlessMalformed } from '../../kafka/wire/tap/decode.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { optionalKey } from '../../../workloads/outside.ts'
 
-/** A run that is given these fills them. */
+/** If the caller of a run sets this key, the run fills in the sets. */
 export const REQUESTED_TOPICS = optionalKey<RequestedTopics>('service-requested-topics')
 
-/** Plain data, because the config file may have loaded this package a second time. */
+/** This is plain data and not a class, because the config file may have loaded this package a second time. */
 export interface RequestedTopics {
-  /** Subscribed to, or fetched. */
+  /** The topics that the service subscribed to or fetched. */
   readonly reads: Set<string>
   readonly writes: Set<string>
-  /** Named in a Metadata request. A client that creates no topics gets no further while they do not exist. */
+  /** The topics in Metadata requests. If they do not exist and are not auto-created, a client gets no further. */
   readonly lookedUp: Set<string>
   readonly groups: Set<string>
 }
@@ -26,7 +27,7 @@ export const noRequestedTopics = (): RequestedTopics => ({
   groups: new Set(),
 })
 
-/** @param topicOf finds the name for the id that newer requests have instead */
+/** @param topicOf returns the name for a topic id, which newer requests carry instead of the name */
 export function noteTopics(
   { reads, writes, lookedUp, groups }: RequestedTopics,
   topicOf: (id: string) => string | undefined,

@@ -1,16 +1,17 @@
 /**
- * Notices when services read records again. A process that goes round in a loop without a pause would make its trial
- * take minutes, and a group that begins anew at each start does more than at-least-once delivery explains.
+ * Detects two ways in which services read records again. In a livelock, a process fetches the same records without a
+ * pause, which would make its trial take minutes. In a rewind, a process returns to the start of a partition, which may
+ * repeat more work than at-least-once delivery explains. A "round" is one more fetch of the same records.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { Env } from '../../sim-api/env.ts'
 
-/** No fault makes a process read what it has committed itself so often in a row. */
+/** No fault makes a process fetch records that it has itself committed this many times in a row. */
 const MAX_ROUNDS_BEHIND_COMMIT = 50
-/** Other loops may be retries, so they count only when the faults are over, and must last. */
+/** Other loops may be retries, so they count only after the faults have ended, and must reach both of these limits. */
 const MAX_ROUNDS = 200
 const MAX_LOOP_US = msToUs(10_000)
-/** A service that keeps its offsets itself has stored one by then. */
+/** A service that stores its offsets outside Kafka is expected to have stored a position within this time. */
 const STORED_US = msToUs(10_000)
 
 /** One process reads the same records again and again. */
@@ -20,13 +21,16 @@ export interface Livelock {
   readonly partition: string
   readonly offset: number
   readonly rounds: number
-  /** What the process has committed, if that is behind `offset`. */
+  /** The offset that the process has committed, if it is greater than `offset`. */
   readonly committed: number | null
 }
 
 /** A process has gone back to the first record of a partition. */
 export interface Rewind {
-  /** Until here the records had been fetched and left behind; the same, long before their process stopped reading. */
+  /**
+   * `passed` is the furthest offset that a process had reached before the rewind. `passedLongAgo` is the furthest that
+   * it had reached at least `STORED_US` before its last fetch.
+   */
   readonly passed: number
   readonly passedLongAgo: number
 }
@@ -36,23 +40,25 @@ interface Reading {
   readonly positions: { readonly offset: number; readonly at: Micros }[]
   fetchedAt: Micros
   committed: number
-  /** Of the first record at the latest position. */
+  /** The id in the first record at the latest position. */
   id: number | undefined
-  /** Responses with records at the latest position, all and those after a commit behind it. */
+  /**
+   * `rounds` counts responses with records at the latest position, `roundsBehindCommit` those after a commit past it.
+   */
   rounds: number
   roundsBehindCommit: number
-  /** Since the faults are over: rounds that have written the record again. */
+  /** Counts the rounds since the end of the faults in which the service wrote the record's id again. */
   loop: { rounds: number; readonly since: Micros } | undefined
 }
 
 export class Rereads {
   livelock: Livelock | undefined = undefined
-  /** By `topic-partition`, the furthest. */
+  /** The rewind from the furthest offset, by `topic-partition`. */
   readonly rewinds = new Map<string, Rewind>()
-  /** A process has asked to commit, or has begun in the middle of a partition: the services remember their place. */
+  /** True if the services remember their position: a process has sent a commit, or has begun in mid-partition. */
   keepsOffsets = false
   areFaultsOver = false
-  /** A heartbeat came after its session had ended. */
+  /** A heartbeat got UNKNOWN_MEMBER_ID, so the member's session had ended. */
   wasExpelled = false
   /** When a process last got the same records for the third time or more. */
   retriedAt: Micros = 0
@@ -82,14 +88,14 @@ export class Rereads {
     })
   }
 
-  /** @param ids of the records in a response */
+  /** @param ids the ids in the records of a Fetch response */
   got(env: Env, partition: string, ids: readonly number[]): void {
     const reading = this.readings.get(partition)?.get(env)
     if (reading === undefined || ids.length === 0) return
     const { offset } = reading.positions.at(-1)!
     const now = env.now()
     if (++reading.rounds >= 3) this.retriedAt = now
-    // Each such round needs a commit of its own: a consumer may also seek back once, and wait there.
+    // Each such round needs a new commit, because a correct consumer may seek back once and wait there.
     if (reading.committed > offset) reading.roundsBehindCommit++
     const wasWritten = this.written.delete((reading.id ??= ids[0]!))
     if (wasWritten && this.areFaultsOver) (reading.loop ??= { rounds: 0, since: now }).rounds++

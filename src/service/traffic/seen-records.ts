@@ -1,6 +1,7 @@
 /**
- * Remembers at which offsets services have fetched and stored the ids of fed records. After Kafka has lost records, the
- * final log no longer shows this.
+ * Remembers at which offsets services have fetched and produced the ids of input records. The checks use this to blame
+ * Kafka rather than the service when the cluster has lost or duplicated a record (a "breach" of a guarantee), because
+ * the final log no longer shows lost records.
  */
 import type { Breach, RecordPlace } from '../../../checkers/contract.ts'
 import {
@@ -15,7 +16,7 @@ import { breachAt } from '../../../workloads/user/scripts/cause-of-finding.ts'
 import type { FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
 import { idsIn, possibleIdsOf } from '../traces.ts'
 
-/** By id its places, each under its name. */
+/** For each id, the partitions and offsets that held it, keyed by `nameOf`. */
 type Places = Map<number, Map<string, RecordPlace>>
 
 const nameOf = ({ key, offset }: RecordPlace): string => `${key}/${offset}`
@@ -44,7 +45,7 @@ export class SeenRecords {
     )
   }
 
-  /** The breach by which a service got this id more often than the final log has it, or the log has it twice. */
+  /** Finds the breach that explains duplicated work: a fetched copy of this id was lost, or Kafka stored it twice. */
   causeOfSurplus(id: number, breaches: readonly Breach[], log: FinishedTrial['log']): Breach | undefined {
     const fetched = [...(this.fetches.get(id)?.values() ?? [])]
     const duplicates = breaches.filter(({ guarantee }) => guarantee === 'no-duplicate')
@@ -52,8 +53,8 @@ export class SeenRecords {
   }
 
   /**
-   * The breach by which the work for this id is missing: Kafka lost what a service had written for it, or gave it an
-   * offset that the service had already passed with a record that was lost.
+   * Finds the breach that explains missing work for this id. Either Kafka lost what a service had written for it, or
+   * Kafka reused for it the offset of a lost record, which the service had already passed.
    */
   causeOfLack(id: number, breaches: readonly Breach[], log: FinishedTrial['log']): Breach | undefined {
     const losses = breaches.filter(({ guarantee }) => guarantee === 'read-stays' || guarantee === 'no-loss')
@@ -85,7 +86,7 @@ function add(places: Places, record: LogRecord, partition: string, offset: numbe
   return ids
 }
 
-/** A response may end with a part of a batch, and a damaged disk may have changed one. */
+/** Returns the data records. It skips batches that cannot be decoded, such as a truncated or a corrupted batch. */
 export function dataIn(records: Uint8Array): readonly LogRecord[] {
   return batchPositions(records).flatMap(at => {
     try {

@@ -1,9 +1,9 @@
 /**
- * Follows what services exchange with brokers, to know when they have nothing left to do: some consumer waits at the
- * end of each partition that they read, no group rebalances, and for a while no service has got or changed anything.
- *
- * Committed offsets alone do not tell this, because clients do not repeat a commit that failed. They only tell how long
- * a silence must be: a handler that still works on a record has not committed it yet.
+ * Watches the traffic between services and brokers, to decide when the services have finished and a trial can be
+ * checked. They have finished when a consumer waits at the end of each partition (log) that they read, no group is
+ * rebalancing, and for a while no service has fetched or changed anything.
+ * Committed offsets alone do not show this, because clients do not repeat a failed commit. They only decide how long
+ * the quiet period must be: a handler that still works on a record has not committed it yet.
  */
 import { OwnOffsetCommits } from '../../../checkers/groups/own-offset-commits.ts'
 import { partitionName } from '../../base/partition-name.ts'
@@ -32,11 +32,11 @@ import { FirstOffsets } from './first-offsets.ts'
 import { LogShapes } from './log-shapes.ts'
 import { ROW_WRITES } from '../row-writes.ts'
 
-/** As `QUIET_US`, while something that was read is not committed: its handler may wait for a timeout of 30 s. */
+/** Replaces `QUIET_US` while a fetched record is uncommitted, because its handler may be waiting for a 30 s timeout. */
 const UNCOMMITTED_QUIET_US = msToUs(32_000)
-/** Brokers answer a request within the 30 s that clients allow by default. */
+/** A connection is silent after this time, since brokers respond within the 30 s that clients allow by default. */
 const SILENT_US = msToUs(35_000)
-/** A service that goes on writing for so long after the last record does so by itself. */
+/** Writes that go on for this long after the last fetched record count as background work. */
 const OWN_WORK_US = msToUs(45_000)
 /** A slow handler makes progress within this time, even if a rebalance makes it begin its record again. */
 const SLOW_WORK_US = msToUs(130_000)
@@ -45,11 +45,11 @@ const EXTENSION_US = msToUs(5_000)
 /** Undefined when no service has started. */
 export const TRAFFIC = optionalKey<ServiceTraffic>('service-traffic')
 
-/** All connections of the services of one trial. */
+/** Combines what is seen on all connections of the services of one trial. */
 export class ServiceTraffic {
   /** Number of fetches that returned records. */
   reads = 0
-  /** Producers of the services; -1: one without idempotence. */
+  /** The producer ids of the services. -1 stands for a producer without idempotence. */
   readonly producerIds = new Set<number>()
   readonly names: LogNames
   /** When a service last got a record. */
@@ -58,7 +58,7 @@ export class ServiceTraffic {
   private latestWork: Micros = 0
   readonly ends: () => Iterable<LogEnd>
   readonly now: () => Micros
-  /** What points to known faults of the clients, by program. */
+  /** The symptoms of known client bugs, by program. */
   readonly sights = new Map<string, Set<Sight>>()
   /** By program, ids in aborted records of the fetches that held two aborted transactions of one producer. */
   readonly abortedIds = new Map<string, Set<number>>()
@@ -72,16 +72,14 @@ export class ServiceTraffic {
   readonly deployment: Deployment | undefined
   readonly groups: GroupOffsets | undefined
   readonly lateWork: LateWork | undefined
-  /** Late work still came when the time of the trial was over. */
+  /** The services were still working when the time of the trial ran out. */
   wasCutShort = false
   readonly retries = new KeylessRetries(program => this.saw(program, 'retry to another partition'))
   private readonly connections = new Set<BrokerConnection>()
   /** By program and log, the largest offset from which it has fetched. */
   private readonly reached = new Map<string, Map<string, number>>()
   private readonly firstOffsets = new FirstOffsets()
-  /**
-   * Only in older plans: until when late work is awaited, counted from the moment at which the services seemed done.
-   */
+  /** Older plans have no `lateWork`, and wait until this time, which is set when the services first seem done. */
   private lateWorkUntil: Micros | undefined = undefined
   private readonly waitsLong: boolean
   private readonly checksOnlyCalls: boolean
@@ -91,13 +89,13 @@ export class ServiceTraffic {
   private hasFinished = false
   /** Late work is no longer awaited. */
   private isOver = false
-  /** What no consumer has read. Undefined: the services still run. */
+  /** The partitions that were left unread. Undefined while the services still run. */
   neverRead: readonly UnreadPartition[] | undefined = undefined
   /** A group was in a rebalance when the services had to stop. */
   wasRebalancing = false
-  /** When they must stop, unless their clients have longer timeouts than usual. */
+  /** When the services must stop. Clients with unusually long timeouts get `settings.waitedUs` in addition. */
   private deadline: Micros | undefined = undefined
-  /** By group and log. */
+  /** The committed offsets, by group and log. */
   private readonly committed = new Map<string, Map<string, number>>()
 
   constructor(ends: () => Iterable<LogEnd>, now: () => Micros, expected: Expectations, outside: Outside) {
@@ -113,12 +111,15 @@ export class ServiceTraffic {
     this.waitsLong = expected.waitsLong
     this.checksOnlyCalls = expected.checksOnlyCalls === true
     this.groups = deployment && new GroupOffsets(deployment, topics.nameOf, this.shapes.startOf, expected)
-    // A plan without conditions must end when it did in the releases.
+    // Rows count as progress only under conditions such as a backlog, so that plans of earlier releases replay
+    // unchanged.
     const rows = Object.keys(CONDITIONS.in(outside)).length > 0 ? ROW_WRITES.of(outside) : undefined
     this.lateWork = deployment && new LateWork(now, { ...expected, rows }, id => this.rereads.wrote(id))
   }
 
-  /** The traffic that all services of a trial share. It outlives their processes in `outside`. */
+  /**
+   * Returns the instance that all services of a trial share. It is kept in `outside`, which outlives their processes.
+   */
   static of(outside: Outside, ends: () => Iterable<LogEnd>, now: () => Micros, expected: Expectations): ServiceTraffic {
     const known = TRAFFIC.in(outside)
     if (known !== undefined) return known
@@ -155,7 +156,7 @@ export class ServiceTraffic {
     this.blockages.failsAtAbortMarker(program, this.now())
   }
 
-  /** A service has changed something, such as a row, a record or a system outside. */
+  /** Notes that a service has changed something, such as a row, a topic or an external system. */
   works(): void {
     this.latestWork = this.now()
   }
@@ -176,7 +177,7 @@ export class ServiceTraffic {
     }
   }
 
-  /** @param log undefined: of a topic that does not exist */
+  /** @param log undefined if the topic does not exist */
   writes(log: string | undefined): void {
     if (log !== undefined) this.written.add(log)
   }
@@ -190,15 +191,15 @@ export class ServiceTraffic {
   }
 
   /**
-   * True when the services have nothing left to do, permanently: all must stop together, because the one that goes on
-   * would take over the partitions of the others.
-   *
-   * @param topics those that the trial fills
+   * Returns true once the services have nothing left to do or are out of time. It then stays true: all instances must
+   * stop together, because an instance that went on would take over the partitions of the others.
+   * @param topics the input topics of the trial
    * @param settleUs the services have most of this time to finish, from the first call on
    * @param isRecovering a program that has failed may still come back
    */
   isDone(topics: ReadonlySet<string>, settleUs: Micros, isRecovering: boolean): boolean {
-    // Before the settling time is over, so that a service that never gets ready still ends in order.
+    // The deadline comes before the end of `settleUs`, so that a service that never gets ready is still stopped
+    // cleanly.
     const lateUs = this.lateWork === undefined ? 0 : msToUs(LATE_WORK_MS)
     this.deadline ??= this.now() + 0.8 * (settleUs > lateUs ? settleUs - lateUs : settleUs)
     this.rereads.areFaultsOver = true
@@ -246,12 +247,12 @@ export class ServiceTraffic {
     return [...this.reached.keys()]
   }
 
-  /** Ends the wait of `isDone`: somebody else has seen that the services are done. */
+  /** Makes `isDone` return true, for a caller that knows by other means that the services are done. */
   finishes(): void {
     this.hasFinished = this.isOver = true
   }
 
-  /** The services were done, but have got new input. */
+  /** Starts the wait again, because the services have got new input after they were done. */
   resumes(): void {
     this.noteSilentConnections()
     this.hasFinished = this.isOver = false
@@ -259,14 +260,14 @@ export class ServiceTraffic {
     this.latestRead = this.latestWork = this.now()
   }
 
-  /** Records have made progress lately, and none has been tried again and again since. */
+  /** True if records have made progress recently, and no record has been fetched repeatedly since then. */
   private get isAtSlowWork(): boolean {
     if (this.lateWork?.firstFetchAt === undefined || this.neverRead !== undefined) return false
     const { progressAt } = this.lateWork
     return this.now() - progressAt < SLOW_WORK_US && this.rereads.retriedAt <= progressAt
   }
 
-  /** It ends the work of the services at once. Older plans run as they did. */
+  /** A livelock ends the wait for the services at once. Older plans ignore it, so that they replay unchanged. */
   get livelock(): Livelock | undefined {
     return this.deployment === undefined ? undefined : this.rereads.livelock
   }
@@ -279,7 +280,7 @@ export class ServiceTraffic {
   concludes(topics: ReadonlySet<string>): void {
     if (this.neverRead !== undefined) return
     if (this.livelock !== undefined) {
-      // The other partitions have not had their time.
+      // Only the looping partition is reported, because the service had no time to finish the others.
       const { partition, offset, rounds } = this.livelock
       const text = `${partition} (${rounds} times from offset ${offset})`
       this.neverRead = [{ log: partition, programs: [], at: { partition, offset }, text }]
@@ -316,7 +317,7 @@ export class ServiceTraffic {
     return this.firstOffsets.chosen(this.logs(), Math.min)
   }
 
-  /** The same for the program that began last. */
+  /** Like `beginnings`, but for the program that began furthest into each partition. */
   get latestBeginnings(): ReadonlyMap<string, number> {
     return this.firstOffsets.chosen(this.logs(), Math.max)
   }
@@ -342,7 +343,7 @@ export class ServiceTraffic {
     return this.open.some(({ env, rebalances }) => env === process && rebalances > 0)
   }
 
-  /** Connections of processes that run. Those of a process that has died do not tell that they are closed. */
+  /** The connections of live processes. A process that has died does not report that its connections are closed. */
   private get open(): readonly BrokerConnection[] {
     return [...this.connections].filter(({ env }) => env.isAlive)
   }
@@ -354,7 +355,7 @@ export class ServiceTraffic {
     return quiet >= UNCOMMITTED_QUIET_US || unread >= OWN_WORK_US || (quiet >= QUIET_US && this.isCommitted)
   }
 
-  /** A topic may have several programs as readers: each must have passed its records. */
+  /** Lists the partitions with unread records. If several programs read a topic, each must have reached its end. */
   private unread(
     topics: ReadonlySet<string>,
     positions: ReadonlyMap<string, ReadonlyMap<string, number>>,

@@ -1,6 +1,7 @@
 /**
- * A fault may abort a transaction of the input. Only `abortedRecords` asks a service to skip its records, so without
- * that condition such a run proves nothing about a service that reads uncommitted records.
+ * Keeps a trial from blaming a service for aborted input that the user did not ask for. A fault may abort a transaction
+ * of the input, but only the condition `abortedRecords` requires a service to skip such records. Without that
+ * condition, the run proves nothing about a service that reads uncommitted records.
  */
 import {
   CONDITIONS,

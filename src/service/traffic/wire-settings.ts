@@ -1,9 +1,12 @@
-/** Reads the settings of a service's clients from their requests. */
+/**
+ * Reads the timeouts, static group membership and fetch size of a service's Kafka clients from their requests. A trial
+ * needs the timeouts to give clients with unusually long ones more time to recover.
+ */
 import type { Env } from '../../sim-api/env.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import type { ClientSettings } from '../../../workloads/user/scripts/client-settings.ts'
 
-/** What the time for recovery in plans of services covers: the defaults of kafkajs. */
+/** These are the defaults of kafkajs. A trial's normal recovery time already allows for them. */
 const USUAL_MS = { session: 30_000, rebalance: 60_000, transaction: 60_000, request: 30_000 }
 
 export function noteSettings(settings: ClientSettings, process: Env): Subscriber {
@@ -20,7 +23,7 @@ export function noteSettings(settings: ClientSettings, process: Env): Subscriber
       if (memberEpoch === 0) joins(groupId, instanceId, rebalanceTimeoutMs)
     },
     initProducerId({ request: { transactionalId, transactionTimeoutMs } }) {
-      // Without an id there are no transactions, and clients send any number.
+      // A producer without a transactional id has no transactions, and sends an arbitrary timeout.
       if (transactionalId !== null)
         settings.setsTimeout('transaction.timeout.ms', transactionTimeoutMs, USUAL_MS.transaction)
     },

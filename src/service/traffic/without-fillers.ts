@@ -1,4 +1,7 @@
-/** Turns fillers into gaps between offsets before a user's client gets them. */
+/**
+ * Removes filler records from Fetch responses before a user's client gets them. A trial writes fillers only to use up
+ * offsets, so the client sees gaps between offsets, as it would in a compacted topic.
+ */
 import { CONDITIONS, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { removeFillers } from '../../kafka/protocol/records/filler.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
@@ -16,7 +19,8 @@ const cleaned = <T extends Fetched>(response: T): T => ({
 })
 
 export function withoutFillers(outside: ReadonlyOutside): Subscriber {
-  // Deleted fillers come back if a broker crashes before it has stored its log start offset.
+  // `logStartOffset` deletes its fillers, but they return if a broker crashes before it has stored the new start
+  // offset.
   const { offsetGaps, logStartOffset } = CONDITIONS.in(outside)
   if ((offsetGaps ?? logStartOffset) === undefined) return {}
   return {
