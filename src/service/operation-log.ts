@@ -1,4 +1,7 @@
-/** When the services got their input, and what they wrote to topics and HTTP hosts. `RowWrites` has the databases. */
+/**
+ * Records, for the checks after a run, when the services fetched and committed their input, and what they wrote to
+ * topics and HTTP hosts. Writes to databases are recorded by `RowWrites`.
+ */
 import { OutsideKey } from '../../workloads/outside.ts'
 import type { Micros } from '../base/time.ts'
 import type { Trace } from './traces.ts'
@@ -6,7 +9,7 @@ import type { Trace } from './traces.ts'
 export const OPERATIONS = new OutsideKey('service-operations', () => new OperationLog())
 
 export interface SinkWrite {
-  /** A statement names its table without schema and file: compare with `isSameSink`. */
+  /** The table, topic or endpoint. A statement names its table without schema or file, so compare with `isSameSink`. */
   readonly sink: string
   readonly ids: ReadonlySet<number>
   /** The ids in all writes of its database transaction. */
@@ -15,18 +18,18 @@ export interface SinkWrite {
   readonly hasChanged: boolean
   /** The database has not counted the rows of this write, so `hasChanged` may be wrong. */
   readonly isUncounted?: boolean | undefined
-  /** Only for databases: it may replace a row, as an UPDATE does. */
+  /** Set only for databases: the write may replace a row, as an UPDATE does. */
   readonly overwrites?: boolean
   readonly time: Micros
-  /** Only for records: where the broker put the first one. A transaction may still be aborted. */
+  /** Set only for records: where the broker stored the first record. Its transaction may still be aborted. */
   readonly stored?: { readonly partition: string; readonly offset: number; readonly isTransactional: boolean }
-  /** Only for a topic that is named like one for dead letters, which the drain may not read. */
+  /** The records are kept only for a topic named like a dead-letter topic, which the final read may not cover. */
   readonly records?: readonly Trace[]
 }
 
 /** An operation that a database, a broker or a host has refused. */
 export interface SinkError {
-  /** Undefined: it was no write. */
+  /** Undefined if the operation was not a write. */
   readonly sink: string | undefined
   readonly ids: ReadonlySet<number>
   readonly code: string
@@ -50,10 +53,10 @@ export class OperationLog {
   readonly backwardCommits: BackwardCommit[] = []
   /** By `topic-partition`, when an operator reset its committed offsets. */
   readonly rewoundAt = new Map<string, Micros>()
-  /** By `topic-partition` and offset, when a service fetched the record. */
+  /** The times at which services fetched each record, by `topic-partition` and offset. */
   private readonly fetches = new Map<string, Micros[][]>()
   private readonly commits = new Map<string, number>()
-  /** By group and `topic-partition`. */
+  /** The highest acknowledged commit, by group and `topic-partition`. */
   private readonly highestCommits = new Map<string, ReadonlyMap<string, number>>()
 
   asksFor(partition: string): void {
@@ -71,8 +74,9 @@ export class OperationLog {
   }
 
   /**
-   * Call it when a group sends a commit. Responses may overtake each other, so only what is acknowledged by now counts.
-   * @returns a function for each offset that the broker then stores
+   * Detects commits that move backwards. Call this when a group sends a commit: responses may overtake each other, so
+   * the commit is compared only with those that were acknowledged by then.
+   * @returns a function to call for each offset that the broker then stores
    */
   beginCommit(group: string): (partition: string, to: number) => void {
     const before = this.highestCommits.get(group)

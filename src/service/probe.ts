@@ -1,6 +1,6 @@
 /**
- * What `trial init` puts into a run to learn the shape of records: it calls the service's handlers itself and sees what
- * they do. No trial has a probe.
+ * Declares the probe that `trial init` puts into a simulated service to learn the shape of its input records. The probe
+ * calls the service's message handlers directly and observes what they do. Ordinary trials have no probe.
  */
 import type { Task } from '../base/task.ts'
 import { msToUs } from '../base/time.ts'
@@ -10,10 +10,10 @@ import type { Trace } from './traces.ts'
 
 export const SERVICE_PROBE = optionalKey<ServiceProbe>('service-probe')
 
-/** The machine of the main program, which starts first. */
+/** Remembers the machine of the main program, which is the first to start. */
 const PROBED = optionalKey<{ readonly node: string; isDone: boolean }>('service-probed')
 
-/** Runs the probe, if there is one, in the main program. The others must stay for as long. */
+/** Runs the probe, if there is one, in the main program. The other programs wait here until it has finished. */
 export function* runProbe(process: ProbedProcess): Task<void> {
   const { env, outside } = process
   const probe = SERVICE_PROBE.in(outside)
@@ -26,19 +26,19 @@ export function* runProbe(process: ProbedProcess): Task<void> {
   while (!probed.isDone) yield* env.sleep(msToUs(1_000)).wait()
 }
 
-/** What changes the text of a module before it is compiled; undefined: it stays as it is. */
+/** Returns the function that rewrites a module's source before it is compiled, or undefined to leave it unchanged. */
 export type RewriterOf = (file: string) => ((source: string) => string) | undefined
 
 export interface EndedStatement {
-  /** With its parameters put in. */
+  /** The statement, with its parameters filled in. */
   readonly sql: string
   /** How many rows it has returned or changed. */
   readonly rows: number
   /** The fields of PostgreSQL's ErrorResponse by their letters. SQLite only has the message, `M`. */
   readonly error: ReadonlyMap<string, string> | undefined
-  /** Only if it is no SQL: what it writes; null: nothing. */
+  /** Set only for commands that are not SQL: the sink that the command writes, or null if it writes nothing. */
   readonly place?: string | null
-  /** It takes a lock or marks a record as seen. */
+  /** The statement takes a lock or marks a record as seen. */
   readonly isClaim?: boolean
 }
 
@@ -51,7 +51,7 @@ export interface ProbedProcess {
 
 export interface ServiceProbe {
   readonly rewriterOf: RewriterOf
-  /** Runs beside each incarnation of the service, until the probe has nothing left to try. */
+  /** Runs beside each process of the service, until the probe has nothing left to try. */
   run(process: ProbedProcess): Task<void>
   queried(statement: EndedStatement): void
   produced(record: Trace): void

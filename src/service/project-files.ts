@@ -7,9 +7,9 @@ import { readWithin } from '../base/read-file.ts'
 import { isEnvFile } from '../base/secrets/env-file.ts'
 import { decodeLeniently } from '../base/file-text.ts'
 
-/** Folders that hold what others wrote, or what was built. */
+/** Folders with these names hold dependencies or build results. */
 const SKIPPED = new Set(['node_modules', 'dist', 'build', 'out', 'coverage', 'reports', 'vendor', 'tmp'])
-/** Below `src`, a folder with one of these names is a module of the project. */
+/** Below `src`, a folder with a name in `SKIPPED` is a module of the project, and is listed. */
 const OF_SOURCES = /(?:^|\/)src(?:\/|$)/
 const MAX_FILES = 20_000
 
@@ -19,7 +19,7 @@ export const SOURCE = /\.(?:xml|py|go|java|kt|scala|clj|[cm]?[jt]s|rb|rs|cs|php|
 const MAX_LEVELS = 4
 const ROOT_FILES = /^(?:\.git|pnpm-workspace\.yaml|nx\.json|lerna\.json|turbo\.json|(?:docker-)?compose[\w.-]*\.ya?ml)$/
 
-/** The repository or workspace of a package: it may hold its libraries, variables and tables. */
+/** Finds the root of the repository or workspace around a package. It may hold shared code, `.env` files and SQL. */
 export function repositoryOf(start: string): string {
   let found = resolve(start)
   let folder = found
@@ -32,7 +32,10 @@ export function repositoryOf(start: string): string {
   return found
 }
 
-/** Relative paths, in order. @param first a folder in it whose files a limit cuts off last */
+/**
+ * Lists the files as sorted relative paths.
+ * @param first a subfolder that is listed first, so that `MAX_FILES` cuts off its files last
+ */
 export function listFiles(folder: string, first = ''): readonly string[] {
   const files: string[] = []
   const list = (start: string): void => {
@@ -68,8 +71,8 @@ export function entriesOf(folder: string) {
 }
 
 /**
- * Undefined: the file is missing or unreadable, or it is too large, which causes a warning.
- * @param consequence of skipping it, for that warning
+ * Returns undefined if the file is missing, unreadable or too large. A file that is too large also causes a warning.
+ * @param consequence what skipping the file means for the user, to be included in that warning
  */
 export function readText(path: string, consequence?: string): string | undefined {
   try {

@@ -1,6 +1,6 @@
 /**
- * What the databases have committed and refused, in order. The final rows show neither that order nor the values that
- * were overwritten.
+ * Records, in order, the writes of services that the databases committed or refused. The checks need this log, because
+ * the final rows show neither the order of writes nor the values that were overwritten.
  */
 import type { SqlStatement } from '../base/sql/classify.ts'
 import type { Micros } from '../base/time.ts'
@@ -10,24 +10,27 @@ export const ROW_WRITES = new OutsideKey('service-row-writes', () => new RowWrit
 
 /** What one statement has written to one table. */
 export interface PendingWrite {
-  /** As `tableOf` gives it; of Redis the place, such as `key bill:*`. Empty: a routine has written to any table. */
+  /**
+   * The name that `tableOf` returns, or a Redis key pattern such as `key bill:*`. Empty if a stored routine wrote to an
+   * unknown table.
+   */
   readonly table: string
   readonly ids: ReadonlySet<number>
-  /** False: it has changed no row. */
+  /** False if the statement changed no row. */
   readonly hasChanged: boolean
   /** The count of rows belongs to another part of the statement, so `hasChanged` may be wrong. */
   readonly isUncounted?: boolean
-  /** It may replace a row. */
+  /** The write may replace a row, as an UPDATE does. */
   readonly overwrites: boolean
   readonly isDelete?: boolean
-  /** It went to a key of Redis that is not among the `results`. */
+  /** The write went to a Redis key that the definition does not list in `results`. */
   readonly isUndeclared?: boolean
 }
 
 export interface RowWrite extends PendingWrite {
   /** The ids in all writes of its transaction. These writes share one set. */
   readonly transactionIds: ReadonlySet<number>
-  /** Of its commit. */
+  /** The time of the commit. */
   readonly time: Micros
 }
 
@@ -35,12 +38,12 @@ export interface RowWrite extends PendingWrite {
 export interface DatabaseError {
   readonly code: string
   readonly message: string
-  /** A duplicate key. */
+  /** The error is about a duplicate key. */
   readonly isConflict: boolean
 }
 
 export interface FailedStatement extends DatabaseError {
-  /** Undefined: it is no write. */
+  /** Undefined if the statement is not a write. */
   readonly table: string | undefined
   /** Empty if the database refused to prepare it, because its values had not been sent yet. */
   readonly ids: ReadonlySet<number>
@@ -49,17 +52,17 @@ export interface FailedStatement extends DatabaseError {
 
 export interface RanStatement {
   readonly statement: Pick<SqlStatement, 'verb' | 'writes' | 'reads' | 'savepoint'>
-  /** The ids in its text and values; only asked for if it names a table or fails. */
+  /** Returns the record ids in the statement's text and values. It is called only if it names a table or fails. */
   ids(): ReadonlySet<number>
   readonly error: DatabaseError | 'injected' | undefined
   readonly hasChanged: boolean
-  /** So many of its first writes are within WITH. The database counts only the rows of the main statement. */
+  /** The number of leading writes that are inside a WITH clause, whose rows the database does not count. */
   readonly uncountedWrites?: number
 }
 
 const plainTable = (name: string): string => name.replace(/["`[\]]/g, '').toLowerCase()
 
-/** `bills` of `table shop.Bills in a.db`; undefined for a place that is no table. */
+/** Extracts the table from a sink's name: `bills` from `table shop.Bills in a.db`. A Redis key is returned as it is. */
 export function tableOf(place: string): string | undefined {
   if (place.startsWith('key ')) return place
   const name = /^(?:table|collection) (?:\S+\.)?("[^"]+"|\S+)/.exec(place)?.[1]
@@ -79,9 +82,9 @@ export class RowWrites {
   /** In commit order. */
   readonly committed: RowWrite[] = []
   readonly failed: FailedStatement[] = []
-  /** By table, when a statement without the id of a step has looked for rows, as the relay of an outbox does. */
+  /** For each table, the times of the queries that named no record's id, such as the polls of an outbox relay. */
   readonly searches = new Map<string, Micros[]>()
-  /** When a statement last ran, also one that only reads. */
+  /** When the latest statement ran, including statements that only read. */
   lastStatementAt: Micros = 0
   private readonly open = new WeakMap<object, Transaction>()
 
@@ -103,7 +106,7 @@ export class RowWrites {
     this.searches.get(table)!.push(time)
   }
 
-  /** @param tables those that the statement would have written */
+  /** @param tables the tables that the statement would have written */
   fail(tables: readonly string[], ids: ReadonlySet<number>, error: DatabaseError, time: Micros): void {
     for (const table of tables.length === 0 ? [undefined] : new Set(tables))
       this.failed.push({ table, ids, ...error, time })
@@ -114,7 +117,7 @@ export class RowWrites {
     this.fail(tables, idsOfAll(writes), error, time)
   }
 
-  /** Notes a statement of SQL. Its writes are pending until `end`. */
+  /** Records an SQL statement. Its writes stay pending until `end` is called. */
   ran(connection: object, ran: RanStatement, time: Micros): void {
     const { statement, ids, error, hasChanged, uncountedWrites = 0 } = ran
     this.lastStatementAt = time
@@ -128,7 +131,7 @@ export class RowWrites {
     const searched = [...statement.reads, ...statement.writes.filter(({ operation }) => operation !== 'insert')]
     if (searched.length > 0 && ids().size === 0) for (const { name } of searched) this.search(plainTable(name), time)
     if (savepoint !== undefined && verb === 'SAVEPOINT') savepoints.set(savepoint, writes.length)
-    // Another transaction may follow at once, as with AND CHAIN.
+    // COMMIT and ROLLBACK are handled here, because another transaction may follow at once, as with AND CHAIN.
     if (verb === 'ROLLBACK') writes.splice(savepoints.get(savepoint ?? '') ?? 0)
     if (verb === 'COMMIT') this.end(connection, true, time)
     for (const table of new Set(tables)) {
@@ -139,7 +142,7 @@ export class RowWrites {
     }
   }
 
-  /** The connection is in no transaction any more. */
+  /** Ends the connection's transaction, and keeps its writes if it was committed. */
   end(connection: object, isCommitted: boolean, time: Micros): void {
     const transaction = this.open.get(connection)
     this.open.delete(connection)

@@ -1,4 +1,7 @@
-/** What the processes of services logged last, and why they ended: the likely cause when a trial finds nothing done. */
+/**
+ * Tracks what each process of the services logged last, and why it ended. A trial uses this to wait for programs that
+ * are restarting, and to name the likely cause when the services have processed nothing.
+ */
 
 import { CLEAN_EXIT } from '../base/exit-reason.ts'
 import { isLoggedError, messageOf } from '../base/log-message.ts'
@@ -13,10 +16,12 @@ export const SERVICE_ACTIVITY = new OutsideKey('service-activity', () => new Ser
 const RECOVERED_US = msToUs(10_000)
 /** Longer than a supervisor waits before it starts a process again: after this time it has given up. */
 const GIVEN_UP_US = msToUs(5_000)
-/** Lines of a stack or of a printed object, which follow the line that says what happened; not JSON or `[Nest]`. */
+/**
+ * Matches the continuation lines of a stack or a printed object, but not a line of JSON or one that begins `[Nest]`.
+ */
 const CONTINUES = /^(?:\s|[{}[\]](?![\w"])|$)/
 const LONGEST_LINE = 300
-/** More than a baseline has records. */
+/** This limit is higher than the number of records in a run without faults. */
 const MAX_LOGGED_ERRORS = 2_000
 /** A line of a stack, also inside the JSON of a logger. */
 const FRAME = /\bat (?:[^()\n]*? \()?(?:async )?(?:file:\/\/)?((?:[A-Z]:)?[/\\][^():\n]+):(\d+):\d+/g
@@ -24,16 +29,16 @@ const FRAME = /\bat (?:[^()\n]*? \()?(?:async )?(?:file:\/\/)?((?:[A-Z]:)?[/\\][
 interface Process {
   readonly program: string
   latestLine: string | undefined
-  /** All its lines so far look like the continuation of another one, so `latestLine` is just the last of them. */
+  /** All lines so far look like continuation lines, so `latestLine` is simply the last of them. */
   isIndented: boolean
   /** The latest line that came with a stack, and the first place of the user's code in that stack. */
   latestError: { readonly line: string; readonly place: string } | undefined
-  /** How often it has ended by itself. */
+  /** How often the process has ended by itself. */
   ends: number
   /** Why it ended the last time, and what it had logged last. */
   end: string | undefined
   startedAt: Micros
-  /** When it last ended with an error, although it should run. */
+  /** When the process last ended with an error, although it was expected to run. */
   failedAt: Micros | undefined
   isDown: boolean
 }
@@ -44,22 +49,24 @@ export interface LoggedError {
 }
 
 interface EndOfProcess {
-  /** Such as `exit code 1`. */
+  /** The reason reads like `exit code 1`. */
   readonly reason: string
   readonly time: Micros
-  /** False: it may stay down. */
+  /** True if the process is expected to run, and false if it may stay down. */
   readonly isMissed: boolean
 }
 
 export class ServiceActivity {
-  /** The first call of a native add-on. From then on the services did not do what they really would. */
+  /**
+   * Describes the first refused call of a native add-on. From then on, the run differs from what would really happen.
+   */
   refusal: string | undefined = undefined
-  /** The first request in a version that the cluster does not serve. A client may only have tried whether it does. */
+  /** The first request in an API version that the cluster does not serve. The client may only have been probing. */
   unsupported: string | undefined = undefined
   readonly crashes = new Crashes()
-  /** The first ones. */
+  /** Holds the first `MAX_LOGGED_ERRORS` errors. */
   readonly loggedErrors: LoggedError[] = []
-  /** By machine. */
+  /** The processes by host. */
   private readonly processes = new Map<string, Process>()
   /** Programs that did not run when the services had to stop, because each of their processes had failed. */
   private failed: readonly string[] | undefined = undefined
@@ -80,7 +87,7 @@ export class ServiceActivity {
     })
   }
 
-  /** @param root files are named relative to this folder */
+  /** Records output of a process. Files in stack traces are named relative to `root`. */
   writes(host: string, text: string, root = '', time: Micros = 0): void {
     const process = this.processes.get(host)
     if (process === undefined) return
@@ -103,7 +110,7 @@ export class ServiceActivity {
     process.ends++
     process.isDown = true
     process.failedAt = isMissed && reason !== CLEAN_EXIT ? time : undefined
-    // An uncaught error is a part of the reason.
+    // After an uncaught error, the reason has that error behind its first comma.
     const [what, uncaught] = reason.split(/, (.*)/s)
     const { latestLine = 'it logged nothing', latestError } = process
     const isLocated = latestError?.line === latestLine
@@ -111,32 +118,32 @@ export class ServiceActivity {
     process.end = `${what}: ${uncaught ?? latestLine}${isLocated ? ` (${latestError.place})` : earlier}`
   }
 
-  /** The machine has no instance any more, so it says nothing about the health of its program. */
+  /** Forgets a host whose instance was removed, so that it does not count towards the health of its program. */
   leaves(host: string): void {
     this.processes.delete(host)
   }
 
-  /** Counts a start that has failed although no fault was active. @returns their number on this machine */
+  /** Counts a start that failed although no fault was active, and returns the number of such starts on this host. */
   failsToStart(host: string): number {
     const count = (this.failedStarts.get(host) ?? 0) + 1
     this.failedStarts.set(host, count)
     return count
   }
 
-  /** True while a program that has failed is started again, or has not run for long since. */
+  /** True while a failed program is about to be restarted, or has been restarted only recently. */
   isRecovering(now: Micros): boolean {
     return this.failing(now).some(processes =>
       processes.some(({ isDown, failedAt }) => !isDown || now - failedAt! < GIVEN_UP_US),
     )
   }
 
-  /** Notes which programs have failed. Later all of them end, because they are told to. */
+  /** Notes which programs have failed. Call this before the processes are told to stop, since all of them end then. */
   concludes(now: Micros): void {
     this.crashes.concludedAt ??= now
     this.failed ??= this.failing(now).map(([process]) => process!.program)
   }
 
-  /** As `concludes`, for services of which it is known that they have done their work. */
+  /** Replaces `concludes` if the services are known to have done their work, so that no program counts as failed. */
   finishes(now: Micros): void {
     this.failed = []
     this.concludes(now)
@@ -146,7 +153,7 @@ export class ServiceActivity {
     return this.failed ?? []
   }
 
-  /** The processes of each program that has no other ones than those that have failed lately. */
+  /** Lists the programs whose processes have all failed recently. Each is given as the list of its processes. */
   private failing(now: Micros): readonly (readonly Process[])[] {
     const hasFailed = ({ isDown, failedAt, startedAt }: Process): boolean =>
       failedAt !== undefined && (isDown || now - startedAt < RECOVERED_US)

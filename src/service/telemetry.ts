@@ -1,7 +1,10 @@
-/** Recognizes reports of errors and exports of traces. They may name a record whose processing has failed. */
+/**
+ * Recognizes the HTTP calls with which a service reports errors to Sentry or exports tracing spans. They may name a
+ * record whose processing has failed, so they must not count as a result of that record.
+ */
 import type { HttpRequest } from './runtime/runtime.ts'
 
-/** The span APIs of OTLP, Zipkin and Jaeger. A user's own API may have the same path, so readable content must fit. */
+/** These are the span APIs of OTLP, Zipkin and Jaeger. A user's API may share a path, so the body is checked too. */
 const SPAN_APIS = [
   { path: '/v1/traces', field: '"resourceSpans"' },
   { path: '/api/v2/spans', field: '"traceId"' },

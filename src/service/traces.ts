@@ -1,6 +1,7 @@
 /**
- * What services leave outside themselves: records, rows of databases and calls to other systems. The default check
- * looks for the ids of the fed records in it.
+ * Represents the side effects of services (records, database rows and HTTP calls) in one form, called `Trace`. Each
+ * input record carries a unique id, and the default check looks for these ids in the side effects to find lost and
+ * duplicated work.
  */
 import { parse, unescape } from 'node:querystring'
 import { partitionName } from '../base/partition-name.ts'
@@ -12,8 +13,8 @@ import type { Micros } from '../base/time.ts'
 import { IDEMPOTENCY_HEADER } from '../base/idempotency-header.ts'
 
 /**
- * The id in the value of a record is this plus the id of its send: seven digits, which rarely stand there by
- * coincidence.
+ * The id in an input record is this number plus the id of its send operation. Seven digits that begin with 1 rarely
+ * occur in data by coincidence.
  */
 export const FIRST_ID = 1_000_000
 const IDS = /(?<!\d)1\d{6}(?!\d)/g
@@ -24,32 +25,34 @@ export const idsIn = (text: string): ReadonlySet<number> => new Set((text.match(
 export const withoutIds = (text: string): string => text.replaceAll(IDS, '{id}')
 
 export interface Trace {
-  /** Where it is: `topic copies`, `table bills` or `POST https://example.com/bills`. */
+  /** The sink that holds the side effect: `topic copies`, `table bills` or `POST https://example.com/bills`. */
   readonly place: string
-  /** All that it holds, as text: a record's key, value and headers, a row's columns, or a call's address and body. */
+  /** The contents as text: a record's key, value and headers, a row's columns, or a call's URL, headers and body. */
   readonly text: string
-  /** Which one of its place it is, such as `copies-0 at offset 3`. */
+  /** Identifies the side effect within its sink, such as `copies-0 at offset 3`. */
   readonly name?: string
-  /** Its parts that are not text, for `withEncodedIds`. */
+  /** The binary parts, in which `withEncodedIds` looks for ids. */
   readonly bytes?: readonly Uint8Array[]
-  /** Of a call: another one with this key has no effect of its own. */
+  /** Set only for calls. A second call with the same key has no further effect. */
   readonly idempotencyKey?: string
-  /** It is a call that a program of the trial has got. */
+  /** True for a call whose receiver is another program under test. */
   readonly isInternal?: boolean
-  /** Of a row its columns, with bytes in hexadecimal. */
+  /** The columns of a row, with bytes in hexadecimal. */
   readonly row?: Readonly<Record<string, unknown>>
   /** The columns of the row's primary key. */
   readonly key?: readonly string[]
   /**
-   * Columns that the database may number itself, in a way that `skipGeneratedKeys` cannot vary. Each has the table
-   * whose key it is, or to whose key it refers.
+   * The auto-increment columns whose numbering `skipGeneratedKeys` cannot vary. Each maps to the table whose key it is,
+   * or to whose key it refers.
    */
   readonly generated?: Readonly<Record<string, string>>
-  /** The machine that has the row in a file of its own. */
+  /** The machine that stores the row in a local database file. */
   readonly host?: string
   /** The contents of a record or a call, as the state comparison reads them. */
   readonly fields?: Readonly<Record<string, unknown>>
-  /** It replaces earlier side effects with this value: the URL of a PUT, or a key in a compacted topic. */
+  /**
+   * A later side effect with the same value replaces this one. It is the URL of a PUT, or a key in a compacted topic.
+   */
   readonly replaces?: string
   /** The `topic-partition` and offset of a record. */
   readonly position?: { readonly partition: string; readonly offset: number }
@@ -59,10 +62,12 @@ export interface Trace {
   readonly seeded?: { readonly sink: string; readonly column?: string }
 }
 
-/** Of a row, a document or a key. Their order among the side effects says nothing. */
+/** Whether a sink is in a database. The order of its rows, documents or keys among the side effects means nothing. */
 export const isStored = (place: string): boolean => /^(?:table|collection|key) /.test(place)
 
-/** All that the services of a trial have left. Each part that keeps something adds it, at the latest in the drain. */
+/**
+ * All side effects of a trial. Each database, topic reader and HTTP stub adds its part by the end of the final read.
+ */
 export const TRACES = new OutsideKey<Trace[]>('service-traces', () => [])
 
 type RecordParts = Pick<ConsumerRecord, 'key' | 'value' | 'headers'>
@@ -84,14 +89,14 @@ function binary(parts: readonly Uint8Array[]): Pick<Trace, 'bytes'> {
   return bytes.length === 0 ? {} : { bytes }
 }
 
-/** @param decoded key and value as their schemas read them */
+/** @param decoded the key and the value, as decoded with their schemas */
 export function traceOf(record: ConsumerRecord, decoded: readonly (string | undefined)[] = []): Trace {
   const [partition, { offset }] = [partitionName(record.topic, record.partition), record]
   const name = `${partition} at offset ${offset}`
   return { ...traceOfSent(`topic ${record.topic}`, record, decoded), name, position: { partition, offset } }
 }
 
-/** Of a record whose offset is not known. */
+/** Makes the side effect for a record whose offset is not known. */
 export function traceOfSent(place: string, record: RecordParts, decoded: readonly (string | undefined)[] = []): Trace {
   const parts = partsOf(record)
   const [key, value] = [record.key, record.value].map((bytes, at) => decoded[at] ?? contentOf(bytes))
@@ -104,7 +109,7 @@ export function traceOfSent(place: string, record: RecordParts, decoded: readonl
   }
 }
 
-/** In `%221000001%22` or `%201000001` the digits of the escape would hide the id. */
+/** Decodes a percent escape just before an id, as in `%201000001`, where the digits of the escape would hide the id. */
 export const withIdsUnescaped = (text: string): string =>
   text.replace(/%[\da-f]\d(?=1\d{6}(?!\d))/gi, code => unescape(code))
 
@@ -126,7 +131,7 @@ function fieldsOfCall({ url, headers, body, bytes }: HttpRequest): NonNullable<T
   }
 }
 
-/** The path without its ids and the query, so that calls for several records have the same place. */
+/** The sink of a call is its method and URL without ids and query, so that the calls for all records share one sink. */
 export function traceOfCall(call: HttpRequest): Trace {
   const { method, url, headers, body, bytes } = call
   const path = withoutIds(withIdsUnescaped(url.replace(/\?.*/s, '')))
@@ -153,7 +158,7 @@ export function traceOfRow(place: string, columns: Readonly<Record<string, unkno
   }
 }
 
-/** Adds the ids that stand in bytes, such as varints, to the texts that show none of the `known` ones. */
+/** Finds ids in binary encodings, such as varints, and adds them to each `text` that shows none of the `known` ids. */
 export function withEncodedIds(traces: readonly Trace[], known: ReadonlySet<number>): readonly Trace[] {
   const opaque = traces.filter(({ bytes, text }) => bytes !== undefined && ![...idsIn(text)].some(id => known.has(id)))
   const found = new Map<Trace, readonly number[]>()

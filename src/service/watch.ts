@@ -1,51 +1,54 @@
-/** What is watched while a service is tried without faults. Plain data: a config may have loaded this package anew. */
+/**
+ * Declares the details that `trial init` and `trial doctor` collect while a simulated service runs without faults. They
+ * are plain data and not classes, because a config file may have loaded this package a second time.
+ */
 import { optionalKey } from '../../workloads/outside.ts'
 import type { EndedStatement } from './probe.ts'
 import type { OutsideCall } from './runtime/runtime.ts'
 import type { Trace } from './traces.ts'
 
-/** A run that is given a watch fills it. */
+/** If the caller of a run sets this key, the run fills in the watch. */
 export const SERVICE_WATCH = optionalKey<ServiceWatch>('service-watch')
 
 interface FailedStatement {
-  /** With its parameters put in. */
+  /** The statement, with its parameters filled in. */
   readonly sql: string
-  /** Of PostgreSQL's ErrorResponse, by their letters: C code, M message, D detail, t table, c column, n constraint. */
+  /** The fields of PostgreSQL's ErrorResponse: C code, M message, D detail, t table, c column, n constraint. */
   readonly fields: ReadonlyMap<string, string>
 }
 
 export interface WatchedConnection {
-  /** As the service gave them. */
+  /** The host and port are recorded as the service gave them. */
   readonly host: string
   readonly port: number
-  /** The first bytes that it sent; undefined: none. */
+  /** The first bytes that the service sent, if any. */
   greeting: Uint8Array | undefined
 }
 
 export interface WatchedProcess {
   readonly host: string
   readonly output: string[]
-  /** Why it ended by itself. */
+  /** The reason, if the process ended by itself. */
   end?: string
 }
 
 export interface ServiceWatch {
-  /** In the order of their starts. */
+  /** The processes, in the order in which they started. */
   readonly processes: WatchedProcess[]
   /** The tables that statements have read, in lower case. */
   readonly readTables: Set<string>
   readonly log: string[]
   readonly ends: string[]
   readonly failedStatements: FailedStatement[]
-  /** Those that have neither returned nor changed a row, also the failed ones. */
+  /** The statements that neither returned nor changed a row, including those that failed. */
   readonly emptyStatements: EndedStatement[]
   readonly connections: WatchedConnection[]
   readonly calls: OutsideCall[]
   /** All that Redis holds at the end. */
   readonly keys: Trace[]
-  /** Places that statements have used as locks or marks. */
+  /** The sinks that statements used as locks, or to mark records as seen. */
   readonly claims: Set<string>
-  /** In the order of their latest reads; false: it was not set. */
+  /** Whether each environment variable that the service read was set, in the order of the latest reads. */
   readonly variables: Map<string, boolean>
 }
 
