@@ -1,5 +1,5 @@
 /**
- * Declares the details that `trial init` and `trial doctor` collect while a simulated service runs without faults. They
+ * Declares the details that `trial init` and `trial doctor` collect while a service is running without faults. They
  * are plain data and not classes, because a config file may have loaded this package a second time.
  */
 import { optionalKey } from '../../workloads/outside.ts'
