@@ -111,12 +111,22 @@ export interface ReproduceSection {
   readonly build: string
   readonly eventDigest: string
   readonly historyDigest: string
-  /** Source of a test that replays the run. */
+  /** Source of a regression test for the run. */
   readonly vitest: string
   /** Verdict that the test expects; absent in older reports. */
   readonly expect?: string
   /** Config file that defines the workload, relative to the report's folder; absent when no config file is needed. */
   readonly config?: string
+  /** Set if the test names a request of the service instead of the token. */
+  readonly point?: RegressionPoint
+}
+
+/** The options of `runTrials` with which a fault of the sweep has shown the failure again. */
+export interface RegressionPoint {
+  readonly workload: string
+  readonly at: string
+  readonly conditions?: string
+  readonly variant?: string
 }
 
 /** The conditions and the input variant of a failure. Shrinking leaves only the ones that it needs. */

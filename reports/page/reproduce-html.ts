@@ -18,7 +18,7 @@ export function reproduceHtml(model: ReportModel): string {
 <pre id="command" tabindex="0">${escapeHtml(command)}</pre>
 <div class="row">${buttons.join('')}</div>
 ${token === null ? '<p class="dim">Without a token: the plan is in the file <code>repro.trial.json</code> beside this report.</p>' : `<span hidden id="token">${escapeHtml(token)}</span>`}
-${vitest === '' ? '' : `<details><summary>As a test that pins it</summary><pre id="vitest">${escapeHtml(vitest)}</pre></details>`}
+${vitest === '' ? '' : `<details><summary>As a regression test</summary><pre id="vitest">${escapeHtml(vitest)}</pre></details>`}
 <span hidden id="summary">${escapeHtml(summaryText(model))}</span>
 </div>`
 }

@@ -294,6 +294,7 @@ export function reportIn(folder: string, { model, token, home, file, origin, rep
     file: join(folder, PLAN_FILE),
     anomaly,
     expect: reproduce.expect ?? anomaly,
+    point: reproduce.point,
   })
   return {
     ...model,

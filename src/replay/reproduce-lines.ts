@@ -1,10 +1,10 @@
 /**
- * Makes the lines with which a user reproduces a run: a shell command, and a test that pins the run. Their paths may be
+ * Makes the lines with which a user reproduces a run: a shell command, and a regression test. Their paths may be
  * relative to the current folder, so both must be used there.
  */
 import { join, resolve, sep } from 'node:path'
 import type { Finding } from '../../checkers/contract.ts'
-import type { ReproduceSection } from '../../reports/report-model.ts'
+import type { RegressionPoint, ReproduceSection } from '../../reports/report-model.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -34,6 +34,8 @@ export interface Reproducible {
   readonly expect: string
   /** The real processes of the run were isolated by a setting, which the test must repeat. */
   readonly isolate?: boolean | undefined
+  /** The test names this request of the service, and not the target. */
+  readonly point?: RegressionPoint | undefined
 }
 
 /** @param config the config file that was loaded, if any */
@@ -61,7 +63,7 @@ export function pinned(finding: Finding | undefined, plan: Plan, home: Home): st
 }
 
 export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'command' | 'vitest'> {
-  const { home, target, origin, file } = run
+  const { home, target, origin, file, point } = run
   const isPortable = target !== undefined && isToken(target) && target.length <= FITS_ANYWHERE
   // Unlike a path, the seed also works on another machine. On this one it leads to the plan file.
   const bySeed = origin === undefined || isPortable ? undefined : seedCommand(origin, home)
@@ -72,7 +74,10 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
     const option = `regressions: [${inCode(name)}]`
     return {
       command: `${option} among the options of runTrials`,
-      vitest: `// Among the options of the runTrials that found it:\n${option},`,
+      vitest:
+        point === undefined
+          ? `// Among the options of the runTrials that found it:\n${option},`
+          : `// In a further test, with the workload that has failed:\nawait runTrials({ workload, ${optionsOf(point)} })`,
     }
   }
   const argument = name.length > FITS_HERE && file !== undefined ? pathHere(file) : name
@@ -97,19 +102,34 @@ const configFlags = (home: Home): string[] =>
     ? []
     : ['--config', pathHere(home.config)]
 
-function testOf({ home, anomaly, expect, isolate }: Reproducible, target: string): string {
+function testOf({ home, anomaly, expect, isolate, point }: Reproducible, target: string): string {
   const title =
     anomaly === 'valid' ? 'stays valid' : expect === 'valid' ? `${anomaly} does not come back` : `${anomaly} is seen`
   const config = typeof home === 'string' ? '' : `, config: ${inCode(pathHere(home.config))}`
+  const [name, args, timeoutMs] =
+    point === undefined
+      ? [
+          'replayToken',
+          `${inCode(target)}, { expect: ${inCode(expect)}${config}${isolate ? ', isolate: true' : ''} }`,
+          '60_000',
+        ]
+      : ['runTrials', `{ workload: ${quoted(point.workload)}${config}, ${optionsOf(point)} }`, '300_000']
   return [
     "import { test } from 'vitest'",
-    "import { replayToken } from 'kafka-trial/vitest'",
+    `import { ${name} } from 'kafka-trial/vitest'`,
     '',
     `test(${inCode(title)}, async () => {`,
-    `  await replayToken(${inCode(target)}, { expect: ${inCode(expect)}${config}${isolate ? ', isolate: true' : ''} })`,
-    '}, 60_000)',
+    `  await ${name}(${args})`,
+    `}, ${timeoutMs})`,
   ].join('\n')
 }
 
+const optionsOf = ({ workload: _, ...options }: RegressionPoint): string =>
+  Object.entries(options)
+    .map(([name, value]) => `${name}: ${quoted(value)}`)
+    .join(', ')
+
+const quoted = (text: string): string => `'${text.replace(/['\\]/g, '\\$&')}'`
+
 /** Text or path as a TypeScript string literal. */
-const inCode = (text: string): string => `'${text.replaceAll(sep, '/').replace(/['\\]/g, '\\$&')}'`
+const inCode = (text: string): string => quoted(text.replaceAll(sep, '/'))

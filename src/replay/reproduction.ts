@@ -14,6 +14,7 @@ import type { Plan } from '../plan/plan.ts'
 import { witnessBitsOf } from '../plan/token/token.ts'
 import { isExperimentToken, isLibraryToken, isShortId, isToken } from '../base/token-form.ts'
 import { buildId } from '../trial/build-id.ts'
+import { bindFeeds } from '../trial/input/bind-feeds.ts'
 import { type PlanFile, readPlanFile } from '../trial/input/plan-file.ts'
 import { type Release, releaseOfBuild } from '../trial/released/releases.ts'
 import { resolveToken } from '../trial/input/resolve-token.ts'
@@ -73,13 +74,14 @@ export function workloadNamed(name: string, workloads: readonly Workload[]): Wor
 export async function findReproduction(input: string, workloads: readonly Workload[]): Promise<Reproduction> {
   const named = ({ workload, variant }: Plan): Workload =>
     inVariant(workloadNamed(workload, [...workloads, ...REPLAYED_WORKLOADS]), variant)
+  const bound = (plan: Plan) => ({ plan: bindFeeds(plan, named(plan)), workload: named(plan) })
   if (isToken(input.replace(/\s+/g, '')) && !existsSync(input)) {
     const { isOfThisBuild, ...resolved } = await resolveToken(input, workloads)
     const { token, plan } = resolved
     return {
       ...resolved,
       name: token,
-      workload: named(plan),
+      ...bound(plan),
       sameBuild: isOfThisBuild,
     }
   }
@@ -116,7 +118,6 @@ export async function findReproduction(input: string, workloads: readonly Worklo
   return {
     name: input,
     file: path,
-    plan,
     release,
     realKafka,
     unfired,
@@ -124,7 +125,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     ...(anomaly !== undefined && { isReported: other => other === anomaly, anomalyBits: witnessBitsOf(anomaly) }),
     ...(anomalyBits !== undefined && { isReported: other => witnessBitsOf(other) === anomalyBits, anomalyBits }),
     recordedAnomalies: release === undefined ? undefined : recordedAnomalies(path, expect),
-    workload: named(plan),
+    ...bound(plan),
     ...(digests === undefined ? {} : { sameBuild: build === buildId(), expectedEvents: digests.events }),
     ...(checkpoints === undefined ? {} : { checkpoints }),
     matchesEvents: other => digests === undefined || other.events === digests.events,

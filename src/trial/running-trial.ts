@@ -65,6 +65,8 @@ export interface RunOptions extends Pick<WorldOptions, 'trace' | 'flip'> {
   readonly guides?: boolean
   /** With `trace`: a run in which a service fails adds two reference runs to this list. */
   readonly references?: TracedReference[]
+  /** True: observers get the injection points of a service, even if no fault waits for one. */
+  readonly namesPoints?: boolean
   /** Absent: `full`. */
   readonly stateCheck?: StateCheck
   /** Fixes that are switched on in the middle of this run. */
@@ -116,7 +118,7 @@ export class RunningTrial {
     this.workload = workload
     this.backend = backendOf(plan, options)
     if (!this.backend.isDeterministic) IS_ONLY_RUN.set(this.outside, true)
-    if (plan.faults.flatMap(eventsOf).some(({ kind }) => kind === 'injection-point'))
+    if (options.namesPoints === true || plan.faults.flatMap(eventsOf).some(({ kind }) => kind === 'injection-point'))
       AWAITS_POINTS.set(this.outside, true)
     const servers = plan.cluster.servers.map(({ host }) => host)
     this.situations = options.situations === true ? new SituationRecorder(servers) : undefined

@@ -73,6 +73,7 @@ const OPTIONS: Readonly<Record<keyof RunTrialsOptions, readonly [ValueType, (key
       value => value,
     ),
   ],
+  at: [type("a request such as 'postgres INSERT awards'", isText)],
   conditions: [CONDITIONS],
   variant: [TEXT],
   faultRate: [TEXT],

@@ -8,10 +8,12 @@ import type { CampaignRequest } from '../campaign/campaign-request.ts'
 import { riskLines, unreachedBoundLines } from '../campaign/campaign-risks.ts'
 import { campaignWarnings, NOT_STRICT, warningLines } from '../campaign/campaign-warnings.ts'
 import { checkRequest, runRequest } from '../campaign/run-request.ts'
+import type { Experiment } from '../plan/sweep/experiment.ts'
 import { isMinor } from '../subjects/simulation/simulated-subject.ts'
 import { missedThresholds } from '../trial/coverage/coverage.ts'
 import { withRealTimers } from './real-timers.ts'
 import { replayToken } from './replay-token.ts'
+import { scenariosAt } from './sweep-at.ts'
 import { TestOutput } from './test-output.ts'
 import { testRequestOf } from './test-request.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
@@ -36,13 +38,15 @@ export function runTrials(options: RunTrialsOptions): Promise<CampaignTotals> {
 
 async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotals> {
   const output = new TestOutput()
-  const request = await testRequestOf(options, output)
+  const asked = await testRequestOf(options, output)
   const { workload, signal, regressions = [] } = options
   signal?.throwIfAborted()
-  checkRequest(request, output)
-  if (request.checkers?.length === 0) output.warn('warning: `checkers` is empty, so no check runs, not even your own')
-  for (const token of regressions) await replayRegression(token, request, options)
-  if (options.seeds === 0) return withoutTrials(request, regressions.length > 0, output)
+  checkRequest(asked, output)
+  if (asked.checkers?.length === 0) output.warn('warning: `checkers` is empty, so no check runs, not even your own')
+  for (const token of regressions) await replayRegression(token, asked, options)
+  if (options.seeds === 0) return withoutTrials(asked, regressions.length > 0, output)
+  const scenarios = typeof options.at === 'string' ? await scenariosAt(options.at, asked) : undefined
+  const request = scenarios === undefined ? asked : withScenarios(asked, scenarios, options)
   const record = new CampaignRecord(request, [], output, true)
   const outcome = await runRequest(request, record, output, {
     ...AT_LEAST_ONE_TRIAL,
@@ -50,19 +54,30 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
     skipsWhatIf: true,
     ...(signal && { signal }),
     ...(typeof workload !== 'string' && !isShipped(workload) && { ownWorkloads: [workload] }),
+    // This thread has run the baseline already, and another would have to start the service again.
+    ...(scenarios && { scenarios, ownWorkloads: request.workloads }),
   })
   for (const text of [...campaignWarnings(outcome.totals), ...outcome.clusterBugs.map(failureText)]) output.warn(text)
   for (const line of [...warningLines(outcome), ...riskLines(outcome)]) output.warn(line)
-  const isAimed = (options.scenario ?? options.conditions ?? options.variant) !== undefined
+  const isAimed = (request.generate.scenario ?? options.conditions ?? options.variant) !== undefined
   for (const line of isAimed ? [] : unreachedBoundLines(outcome)) output.warn(line)
   if (outcome.failures.length === 0) signal?.throwIfAborted()
   // `unknown` may accept single trials, but a scenario that never fires has tested nothing.
-  const hasNeverFired = options.scenario !== undefined && outcome.totals.unknown === outcome.totals.trials
+  const hasNeverFired = request.generate.scenario !== undefined && outcome.totals.unknown === outcome.totals.trials
   record.printMistake()
   if (record.exitCode() !== ExitCode.Valid || hasNeverFired) throw new Error(errorText(outcome, output))
   if (outcome.totals.sideEffects?.isStrict === false) output.warn(`not strict: ${NOT_STRICT}`)
   for (const text of [...output.errors, ...(request.unknown === 'warn' ? unknownLines(outcome) : [])]) output.warn(text)
   return outcome.totals
+}
+
+function withScenarios(
+  request: CampaignRequest,
+  scenarios: readonly Experiment[],
+  { seeds }: RunTrialsOptions,
+): CampaignRequest {
+  const each = seeds === undefined && Number.isFinite(request.trials) ? 1 : request.trials
+  return { ...request, trials: each * scenarios.length, generate: { ...request.generate, scenario: scenarios[0]! } }
 }
 
 async function replayRegression(

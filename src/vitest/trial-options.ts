@@ -3,7 +3,7 @@ import type { Workload } from '../../workloads/contract.ts'
 import type { ConditionOptions } from '../config/conditions.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
 import type { ExperimentFault } from '../plan/sweep/fault-catalogue.ts'
-import type { ScenarioStep } from '../plan/sweep/scenario.ts'
+import type { RequestName, ScenarioStep } from '../plan/sweep/scenario.ts'
 
 /** The argument of `runTrials`. */
 export interface RunTrialsOptions extends Partial<
@@ -65,6 +65,12 @@ export interface RunTrialsOptions extends Partial<
    * @example [{ after: 'OffsetCommit', nth: 2, fault: 'broker-crash', leaderOf: 'orders' }]
    */
   readonly scenario?: readonly ScenarioStep[] | string
+  /**
+   * For a regression test of a service with an `entry`: each fault of the sweep at this request gets one trial, or
+   * `seeds` trials. The test fails if the service no longer makes the request.
+   * @example 'postgres INSERT awards'
+   */
+  readonly at?: RequestName
   /**
    * The only conditions of each trial of a service, or `'none'`. A violation under them is a failure.
    * A string is read as `--conditions` is. An object that switches no condition on means `'none'`.

@@ -9,6 +9,7 @@ import { notesOf, warningsOn } from '../../trial/users/notes.ts'
 import { compareRun, type Likeness, whereToLook } from '../../replay/compare-run.ts'
 import { correctedRule } from '../../replay/corrected-rule.ts'
 import type { TracedRun } from '../../replay/failure-report.ts'
+import { findRegressionPoint } from '../../replay/regression-point.ts'
 import { replayPin } from '../../replay/replay-pin.ts'
 import { homeOf, homeOutsideTests } from '../../replay/reproduce-lines.ts'
 import type { Reproduction } from '../../replay/reproduction.ts'
@@ -36,7 +37,8 @@ export async function simulate(
     // A number that the user gives is not cut short for long runs.
     const budget = runs === undefined ? undefined : { runs, events: Number.POSITIVE_INFINITY }
     const whatIf = prepared.isKept ? undefined : await runWhatIf(run, workload, budget)
-    output.attempt(() => prepared.write(whatIf))
+    const point = prepared.isKept ? undefined : await findRegressionPoint(run, workload)
+    output.attempt(() => prepared.write(whatIf, point))
   }
   const [shown, path] = [{ ...run, model: prepared.model }, prepared.report]
   return { ...replayed, run: shown, failures: failuresOf(shown, path), pendingReport: { path, write } }

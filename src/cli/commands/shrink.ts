@@ -5,6 +5,7 @@
 import type { Command } from 'commander'
 import { labelled } from '../../../reports/host-labels.ts'
 import { traceRun } from '../../replay/failure-report.ts'
+import { findRegressionPoint } from '../../replay/regression-point.ts'
 import { homeOf } from '../../replay/reproduce-lines.ts'
 import { runWhatIf } from '../../replay/what-if.ts'
 import { DEFAULT_OUT, planFileOf, prepareOut, prepareReport, toJson } from '../../replay/run-store/write-artifacts.ts'
@@ -118,7 +119,8 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: CliOutput):
   output.note(summaryOf(failure))
   if (file !== undefined) output.attempt(() => writeWhole(file, toJson(planFileOf(run))))
   const whatIf = isKept ? undefined : await runWhatIf(run, workload)
+  const point = isKept ? undefined : await findRegressionPoint(run, workload)
   // A terminal has shown only the id of the run, which names nothing without its folder.
-  if (!output.attempt(() => write(whatIf)) && output.columns !== undefined) output.row(model.reproduce.command)
+  if (!output.attempt(() => write(whatIf, point)) && output.columns !== undefined) output.row(model.reproduce.command)
   return finding.status === 'bad' ? ExitCode.Invalid : ExitCode.Valid
 }

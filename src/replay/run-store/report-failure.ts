@@ -15,6 +15,7 @@ import type { NeededClocks } from '../../config/wrong-clocks.ts'
 import { needsOf } from '../../plan/needs.ts'
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
 import { type ReportRequest, traceRun } from '../failure-report.ts'
+import { findRegressionPoint } from '../regression-point.ts'
 import { homeOf, reproduceLines } from '../reproduce-lines.ts'
 import type { SeedOrigin } from '../seed-origin.ts'
 import { runWhatIf, WHAT_IF_BUDGET } from '../what-if.ts'
@@ -100,6 +101,7 @@ export async function reportFailure(
   const { out, write, trace, isRenewed = false, ...request } = options
   const traced = await traceRun({ ...failure, ...request, expected: failure.result.digests }, workload)
   const prepared = prepareReport(traced, out, { trace, isRenewed })
+  const point = write && !prepared.isKept ? await findRegressionPoint(traced, workload) : undefined
   const [model, report] = write ? [prepared.model, prepared.report] : [traced.model, null]
   return {
     failure: {
@@ -108,12 +110,12 @@ export async function reportFailure(
       ...(model.verdict.program && { program: model.verdict.program.name }),
       ...(model.verdict.causes === undefined ? {} : { causes: model.verdict.causes }),
     },
-    write: () => (write ? prepared.write() : undefined),
+    write: () => (write ? prepared.write(undefined, point) : undefined),
     async whatIf(isInterrupted) {
       if (!write || prepared.isKept) return undefined
       const whatIf = await runWhatIf(traced, workload, { ...WHAT_IF_BUDGET, isInterrupted })
       if (whatIf === undefined || isInterrupted?.() === true) return undefined
-      return () => void prepareReport(traced, out, { trace, isRenewed: true }).write(whatIf)
+      return () => void prepareReport(traced, out, { trace, isRenewed: true }).write(whatIf, point)
     },
   }
 }

@@ -8,7 +8,7 @@ import { gzipSync } from 'node:zlib'
 import { junitXml, outcomeOfRun } from '../../../reports/ci/junit.ts'
 import { withWhatIf } from '../../../reports/fault-sentence.ts'
 import type { WhatIf } from '../../../reports/page/page-data.ts'
-import type { ReportModel } from '../../../reports/report-model.ts'
+import type { RegressionPoint, ReportModel } from '../../../reports/report-model.ts'
 import { summaryMarkdown, terminalDigest } from '../../../reports/text/terminal-digest.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { formatHistory } from '../../history/json-lines.ts'
@@ -119,7 +119,7 @@ export interface PreparedReport {
   /** The folder has this report already, so nothing will be written. */
   readonly isKept: boolean
   /** @returns a sentence if it replaced an earlier report. @throws TrialError('usage' | 'output') */
-  readonly write: (whatIf?: WhatIf) => string | undefined
+  readonly write: (whatIf?: WhatIf, point?: RegressionPoint) => string | undefined
 }
 
 export function prepareReport(run: TracedRun, out: string, options: ArtifactOptions): PreparedReport {
@@ -141,9 +141,11 @@ export function prepareReport(run: TracedRun, out: string, options: ArtifactOpti
     report,
     model,
     isKept: place.isKept === true,
-    write: whatIf => {
+    write: (whatIf, point) => {
       prepareOut(out)
-      const written = { ...run, model: whatIf === undefined ? model : withWhatIf(model, inBrief(whatIf)) }
+      const reproduce = { ...model.reproduce, ...(point && { point }) }
+      const withTest = reportIn(place.folder, { ...run, model: { ...model, reproduce } })
+      const written = { ...run, model: whatIf === undefined ? withTest : withWhatIf(withTest, inBrief(whatIf)) }
       writeAt(place, () => ({ run: sum, tested, files: filesOf(written, { report, withTrace: trace, whatIf }) }))
       return place.old === undefined ? undefined : `replaced the earlier report in ${place.folder}`
     },

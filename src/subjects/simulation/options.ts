@@ -4,6 +4,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import type { ReportOptions } from '../../replay/run-store/report-failure.ts'
 import type { GenerateOptions } from '../../plan/generate-options.ts'
 import type { Means } from '../../plan/leave-out.ts'
+import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { Pace } from '../../trial/follow/follow-pace.ts'
 import type { Search } from './search/blocks.ts'
 import type { Recipe } from './search/knowledge.ts'
@@ -26,6 +27,8 @@ interface RunningTarget {
 /** Options that a worker gets once, before its first job. Plain data. */
 export interface WorkerOptions {
   readonly generate: GenerateOptions
+  /** The trials take turns with these, in place of the scenario of `generate`. */
+  readonly scenarios?: readonly Experiment[]
   /** Absent: `random`. */
   readonly search?: Search
   readonly checkers?: readonly string[] | undefined
@@ -128,6 +131,7 @@ export function workerOptionsOf(options: SimulatedOptions, maxFailures: number):
     generate,
     shrinkBudget,
     verifyEvery,
+    ...(options.scenarios && { scenarios: options.scenarios }),
     ...(search === undefined ? {} : { search }),
     ...(checkers === undefined ? {} : { checkers }),
     ...(configFile === undefined ? {} : { configFile }),

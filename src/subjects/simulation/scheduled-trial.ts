@@ -15,10 +15,12 @@ import { sweepTurnOf } from './sweep-trials.ts'
 
 export async function runScheduled(
   job: CampaignJob,
-  options: WorkerOptions,
+  { scenarios, ...given }: WorkerOptions,
   workload: Workload,
   running: Running,
 ): Promise<TrialSummary> {
+  const scenario = scenarios?.[job.index % scenarios.length]
+  const options = scenario ? { ...given, generate: { ...given.generate, scenario } } : given
   const { judge, host } = running
   const { sweepsEvery: workloads = 1 } = options
   const progress = judge.progress === undefined ? {} : { progress: judge.progress }

@@ -17,6 +17,7 @@ import {
 } from '../../nemesis/fault.ts'
 import type { Occurrence, TriggerEvent } from '../../nemesis/trigger.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { killOf } from '../../plan/sweep/experiment-faults.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { type SeenEvent, type InjectionPoints, onAnyHost, WORK_STEPS } from './injection-points.ts'
 
@@ -53,6 +54,16 @@ export function plansWithMoved(fault: Fault, run: RunWithPoints): Plan[][] {
   const own = 'at' in fault.when ? undefined : fault.when.on
   if (own?.kind === 'injection-point') return [atOwnEvent(fault, run), atOtherPoints(fault, own.name ?? '', run)]
   return [atOwnEvent(fault, run), ...WORK_STEPS.map(step => atStep(fault, step, run))]
+}
+
+/** A retry hides a bug from an error of a dependency, but not from a kill of the instance at the same operation. */
+export function plansWithKill(fault: Fault, { plan, workload }: RunWithPoints): Plan[] {
+  const kind = 'at' in fault.when ? undefined : fault.when.on.kind
+  const role = kind === 'injection-point' ? 'subject' : kind === 'dependency-used' ? 'other-end' : undefined
+  const isError = definitionOf(fault.action.kind).family === 'dependency'
+  if (role === undefined || !isError || workload.facts?.restarts !== true) return []
+  const kill = { ...fault, action: killOf({ role, pick: 0 }) }
+  return [{ ...plan, faults: plan.faults.map(other => (other === fault ? kill : other)) }]
 }
 
 /** The first occurrence of each other injection point of a record, on the same side of its request. */

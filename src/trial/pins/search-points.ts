@@ -10,7 +10,7 @@ import type { Plan } from '../../plan/plan.ts'
 import { runAttributed } from '../attribution/attribute-findings.ts'
 import { besideClusterBugs } from '../attribution/cluster-bugs.ts'
 import { InjectionPoints } from './injection-points.ts'
-import { chainTo, plansWithMoved, type RunWithPoints } from './move-fault.ts'
+import { chainTo, plansWithKill, plansWithMoved, type RunWithPoints } from './move-fault.ts'
 import { unfiredFaults } from './unfired-faults.ts'
 
 /** Runs of a pin that passes. A fixed service pays for them in each run of its tests. */
@@ -80,5 +80,7 @@ function nextPlans(run: RunWithPoints, required: readonly number[]): Plan[] {
     missing.length > 0
       ? missing.flatMap(fault => chainTo(fault, plan))
       : plan.faults.filter(({ id }) => required.includes(id)).map(fault => chainTo(fault, plan).at(-1)!)
-  return inTurns([...new Set(faults)].map(fault => inTurns(plansWithMoved(fault, run))))
+  // A kill does not show that the pinned fault can fire, so it never stands in for one that has not.
+  const kills = (fault: Fault): Plan[] => (missing.length > 0 ? [] : plansWithKill(fault, run))
+  return inTurns([...new Set(faults)].map(fault => inTurns([...plansWithMoved(fault, run), kills(fault)])))
 }
