@@ -11,6 +11,7 @@ import { hasConditions } from '../config/conditions.ts'
 import { fitsPoint, type InjectionPoint } from '../config/injection-point.ts'
 import { conditionsText } from '../plan/conditions/named-conditions.ts'
 import { withConditions } from '../plan/conditions/with-conditions.ts'
+import type { TrialChoice } from '../plan/generate-options.ts'
 import type { Plan } from '../plan/plan.ts'
 import { trialSeed } from '../plan/seed-random.ts'
 import { experimentsAt, requestOf } from '../plan/sweep/at-request.ts'
@@ -52,13 +53,13 @@ export async function findRegressionPoint(run: TracedRun, workload: Workload): P
   return undefined
 }
 
-/** The plans that `runTrials` generates for `at`. Those with the kind of fault that has caused the failure come first. */
+/** The plans that `runTrials` generates for `at`. Those with a fault like that of the failure come first. */
 async function trialsNearFaults(plan: Plan, workload: Workload): Promise<{ at: string; trial: Plan }[]> {
   const { points } = await surveyPoints(inVariant(workload, plan.variant))
   const trialsAt = (at: string) =>
     Promise.all(
       experimentsAt(at, points, EXPERIMENT_FAULTS).map(async (scenario, index) => {
-        const options = withConditions({ scenario }, plan)
+        const options = withConditions<TrialChoice>({ scenario }, plan)
         const origin = { seed: trialSeed(workload.name, index), workload: workload.name, options }
         return { at, trial: await planOfOrigin(origin, workload) }
       }),
@@ -82,7 +83,7 @@ async function requestsNearFaults(plan: Plan, workload: Workload, points: readon
   return [...new Set(nearest.flat())]
 }
 
-/** A random fault waits for no injection point, so the plan runs again to show those before and after its first fault. */
+/** A random fault waits for no injection point, so the plan runs again to show the points around its first fault. */
 async function pointsAroundFault(plan: Plan, workload: Workload): Promise<readonly [string[], string[]]> {
   const passed: [string[], string[]] = [[], []]
   let hasFired = false

@@ -77,7 +77,7 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
       vitest:
         point === undefined
           ? `// Among the options of the runTrials that found it:\n${option},`
-          : `// In a further test, with the workload that has failed:\nawait runTrials({ workload, ${optionsOf(point)} })`,
+          : `// In a further test of that workload:\nawait runTrials({ workload, ${optionsOf(point)} })`,
     }
   }
   const argument = name.length > FITS_HERE && file !== undefined ? pathHere(file) : name

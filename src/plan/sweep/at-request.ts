@@ -4,7 +4,7 @@ import type { Experiment } from './experiment.ts'
 import type { ExperimentFault } from './fault-catalogue.ts'
 import { planSweep } from './plan-sweep.ts'
 
-/** The request of an injection point, without its side and its feed, so that the name outlasts a change of the feeds. */
+/** The request of an injection point, without its side and its feed, so that it outlasts a change of the feeds. */
 export const requestOf = (point: string): string => point.replace(/^(?:before|after) | for \S+$/g, '')
 
 /** @param request such as `postgres INSERT awards`, or `postgres INSERT awards for purchases` for only one feed */
