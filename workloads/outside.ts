@@ -81,6 +81,9 @@ export const IS_INPUT_SENT = optionalKey<boolean>('is-input-sent')
  */
 export const EXCEEDED_LIMIT = optionalKey<string>('exceeded-limit')
 
+/** Ends a comparison before the workload can learn from a control run that has exceeded a limit of the harness. */
+export class ExceededLimit extends Error {}
+
 export interface RecoverablePlan {
   readonly operations: readonly PlanOperation[]
   readonly topics: readonly TopicSpec[]

@@ -22,7 +22,13 @@ import { partitionForId } from '../base/java-hash.ts'
 import { partitionName } from '../base/partition-name.ts'
 import { Future } from '../base/task.ts'
 import { type Micros, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
-import { CLOCK_RANGES, EXCEEDED_LIMIT, IS_INPUT_SENT, RECOVERABLE_PLAN } from '../../workloads/outside.ts'
+import {
+  CLOCK_RANGES,
+  EXCEEDED_LIMIT,
+  ExceededLimit,
+  IS_INPUT_SENT,
+  RECOVERABLE_PLAN,
+} from '../../workloads/outside.ts'
 import { rejectDatabaseCrash } from '../base/database-failure.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { brokersOf } from '../config/cluster.ts'
@@ -109,9 +115,6 @@ async function runUserCheck(trial: RunningTrial, recovery: Recovery | undefined)
   if (recovery?.drain?.complete === true && checkers.names.size > 0 && EXCEEDED_LIMIT.in(outside) === undefined)
     await workload.runUserCheck?.(recorder.history.operations, outside)
 }
-
-/** Ends a comparison before the workload can learn from a control run that has exceeded a limit of the harness. */
-export class ExceededLimit extends Error {}
 
 async function compare(trial: RunningTrial, recovery: Recovery | undefined, options: RunOptions): Promise<void> {
   if (EXCEEDED_LIMIT.in(trial.outside) !== undefined) return

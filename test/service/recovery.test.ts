@@ -104,6 +104,15 @@ describe('a simulated service', () => {
     expect((await tried(input, env)).outcome).toMatchObject({ verdict: 'invalid', anomalies: ['no-progress'] })
   })
 
+  it.each([
+    // The outage hits three of the four tenants.
+    ['Infinity', [{ limit: 'lastingRefusals', amount: 12 }]],
+    ['120000', []],
+  ])('has a risk only if it never accepts some tenants again: %s ms', LONG, async (OPEN_MS, expected) => {
+    const { outcome, result } = await tried({ ...SERVER, instances: 1, records: [20, 20] }, { OPEN_MS, TENANTS: '4' })
+    expect([outcome.verdict, result.results.flatMap(({ risks = [] }) => risks)]).toMatchObject(['valid', expected])
+  })
+
   it('needs no further run if it has accepted its last steps', LONG, async () => {
     expect((await tried(SERVER, {})).outcome).toEqual({ verdict: 'valid', anomalies: [], continued: 0 })
   })

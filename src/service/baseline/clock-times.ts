@@ -44,6 +44,9 @@ export class ClockTimes {
   readonly areClose = (a: Millis, b: Millis): boolean =>
     this.isWithin(a, b, this.mayEnd(DAY) ? CALENDAR_MS : BACKOFF_MS) || this.areRounded(a, b)
 
+  /** Whether the clocks or the calendar explain the difference, so that it needs no margin for backoffs. */
+  readonly needNoBackoff = (a: Millis, b: Millis): boolean => this.followClock(a, b) || this.mayEnd(DAY)
+
   /** Whether both are the start or the end of an hour, a day, a week or a month, and one of these ended in the runs. */
   readonly areRounded = (a: Millis, b: Millis): boolean => {
     if (![a, b].every(time => (time + 1_000) % ZONE_STEP <= 1_000)) return false

@@ -29,10 +29,9 @@ import { checkFields } from './unknown-fields.ts'
 import { checkEntities } from '../input/entity-problems.ts'
 import { checkOwnDatabases, withOwnDatabase } from './own-databases.ts'
 import { checkSinks } from './sink-problems.ts'
-import { parseSink } from '../../base/sink-name.ts'
 import { checkApi } from '../api/problems.ts'
 import { resolveService, usesDefaultCheck } from './resolve-service.ts'
-import { USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
+import { ALWAYS_MEASURED, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 
 const PROGRAM_FIELDS = [
   'entry',
@@ -130,9 +129,6 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   for (const topic of writes) checkFields(topic, TOPIC_FIELDS, ' in `writes`', refuse)
   // A topic may be fed and written.
   const topics = [...feeds, ...writes.filter(({ name: one }) => !feeds.some(fed => fed.name === one))]
-  const hasSinkTopic = Object.keys(definition.sinks ?? {}).some(sink => parseSink(sink).kind === 'topic')
-  if (needsTopics && topics.length === 0 && !hasSinkTopic)
-    refuse('has neither feeds nor writes', "name the topics that it writes: writes: [{ name: 'orders' }]")
   if (topics.length > 0)
     checkTopics(topics, refuse, index => {
       const topic = topics[index]!
@@ -170,7 +166,9 @@ function checkVerdictOptions(definition: ServiceDefinition, refuse: Refuse): voi
   if (definition.strict === false && (definition.sinks ?? definition.conditions) !== undefined)
     refuse('has `strict: false`, but `sinks` and `conditions` each switch strict checks on', 'remove `strict: false`')
   if (typeof defaultCheck !== 'boolean') refuse(`has defaultCheck: ${shown(defaultCheck)}`, 'true or false')
-  const limit = Object.keys(definition.limits ?? {}).find(name => name in USUAL_DAMAGE && name !== 'rewoundOffsets')
+  const limit = Object.keys(definition.limits ?? {}).find(
+    name => name in USUAL_DAMAGE && !ALWAYS_MEASURED.includes(name),
+  )
   if (limit !== undefined && !usesDefaultCheck(definition))
     refuse(`has \`limits.${limit}\`, which only the default check measures`, 'set `defaultCheck: true`, or remove it')
   if (!defaultCheck && (check ?? definition.api) === undefined)

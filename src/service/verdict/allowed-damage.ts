@@ -1,22 +1,23 @@
 /** Measures the damage that exceptions allow. It is a risk, and a failure beyond the `limits` of a definition. */
 import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
-import { count } from '../../base/words.ts'
+import { count, timeSpan } from '../../base/words.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
 import { commitOrder } from '../baseline/commit-order.ts'
 import { missedSinks } from '../baseline/required-sinks.ts'
 import { baselineFor } from '../baseline/shared-steps.ts'
 import { type Sinks, withoutCredentials } from '../definition/sinks.ts'
 import type { ObservedStep, RunObservation } from '../observation/observation.ts'
 import { type AccountedStep, accountOfRepeat } from './account-for-steps.ts'
-import { checkIds } from './check-ids.ts'
-import type { ServiceComparison } from './comparison.ts'
+import { type CheckedStep, checkIds } from './check-ids.ts'
+import type { ServiceComparison, StateResult } from './comparison.ts'
 import type { CheckedRun } from './id-findings.ts'
 import type { TrialReferences } from './trial-references.ts'
 
-interface Damage extends AllowedDamage {
+export interface Damage extends AllowedDamage {
   readonly limit: keyof DamageLimits
   /** The step that a report follows. */
-  readonly step: ObservedStep | undefined
+  readonly step: Pick<ObservedStep, 'id' | 'record'> | undefined
 }
 
 /** The dead letters of a trial that are none without faults. */
@@ -34,6 +35,35 @@ export async function goodDeadLetters(
     baselineFor(dead, await runs.baseline()) ?? (await references.quick(commitOrder(selection.possible, trial.writes)))
   const rejected = new Set(deadIn(reference).map(({ id }) => id))
   return dead.flatMap(({ id }) => (rejected.has(id) ? [] : id))
+}
+
+const isRejected = ({ request, isAcknowledged }: ObservedStep): boolean =>
+  !isAcknowledged && (request?.response?.status ?? 500) < 500
+
+const hasBegun = ({ id, results, source }: CheckedStep, { required }: ServiceBaseline, state?: StateResult): boolean =>
+  state?.begun?.includes(id) === true || required.some(({ group, sink }) => group === source && results.has(sink))
+
+/**
+ * The requests that took effect although they got a 4xx. A service may note an invalid request, which it then also
+ * rejects without faults, and it may reject the repeat of a request that it has handled.
+ */
+export async function wrongRejections(
+  references: TrialReferences,
+  steps: readonly CheckedStep[],
+  baseline: ServiceBaseline,
+  state: StateResult,
+): Promise<readonly number[]> {
+  const { trial, selection, runs } = references
+  const rejected = steps.filter(
+    one => one.checks === 'all' && isRejected(one) && one.repeatedBy === undefined && hasBegun(one, baseline, state),
+  )
+  if (rejected.length === 0) return []
+  const ids = new Set([...selection.effective, ...rejected].map(({ id }) => id))
+  const sent = selection.possible.filter(({ id }) => ids.has(id))
+  const reference =
+    baselineFor(rejected, await runs.baseline()) ?? (await references.quick(commitOrder(sent, trial.writes)))
+  const accepted = new Set(reference.steps.flatMap(({ id, isAcknowledged }) => (isAcknowledged ? id : [])))
+  return rejected.flatMap(({ id }) => (accepted.has(id) ? id : []))
 }
 
 function ofSteps(
@@ -64,6 +94,20 @@ function lostSteps(steps: readonly AccountedStep[], { allowedLosses = [] }: Serv
   return [{ limit: 'lostRecords', amount, step, text }]
 }
 
+const inMinutes = (ms: number): string => timeSpan(Math.round(Math.abs(ms) / 60_000) * 60_000)
+
+function shiftedTimes(steps: readonly AccountedStep[], { state }: ServiceComparison): readonly Damage[] {
+  const all = state?.shiftedTimes ?? []
+  return all.slice(0, 1).map(({ sink, ids, laterMs }) => ({
+    limit: 'shiftedTimes',
+    amount: all.length,
+    step: steps.find(({ id }) => ids.includes(id)),
+    text:
+      `${count(all.length, 'time')} had moved: one in ${withoutCredentials(sink)} is ` +
+      `${inMinutes(laterMs)} ${laterMs > 0 ? 'later' : 'earlier'} than without faults`,
+  }))
+}
+
 function mostCopies(checked: CheckedRun): readonly Damage[] {
   const all = checked.steps.flatMap(step =>
     step.repeats
@@ -86,20 +130,28 @@ function largestRewind({ backwardCommits = [], steps }: RunObservation): readonl
   return all.sort((a, b) => b.amount - a.amount).slice(0, 1)
 }
 
-/** A service may note an invalid request and do nothing else with it, also without faults. */
-const isRejected = ({ request }: ObservedStep): boolean => (request?.response?.status ?? 500) < 500
-
 function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
   const lacks = (step: AccountedStep) => missedSinks(checked.baseline.required, step).map(withoutCredentials)
   const having = (...accounts: AccountedStep['account'][]) => steps.filter(({ account }) => accounts.includes(account))
-  const hasBegun = ({ id, results, source }: AccountedStep): boolean =>
-    comparison.state?.begun?.includes(id) === true ||
-    checked.baseline.required.some(({ group, sink }) => group === source && results.has(sink))
+  const isPartial = (step: AccountedStep): boolean =>
+    isRejected(step)
+      ? comparison.wrongRejections?.includes(step.id) === true
+      : ['refused', 'no-response'].includes(step.account) &&
+        hasBegun(step, checked.baseline, comparison.state) &&
+        lacks(step).length > 0
+  const dead = steps.filter(({ id, deadLetters }) => deadLetters.length > 0 && comparison.goodDeadLetters?.includes(id))
+  const mismatches = new Map(comparison.state?.mismatches?.map(({ id, columns }) => [id, columns]))
   return [
     ...ofSteps(
       'deadLetters',
-      steps.filter(({ id, deadLetters }) => deadLetters.length > 0 && comparison.goodDeadLetters?.includes(id)),
+      dead,
       ({ deadLetters }) => `ended in ${withoutCredentials(deadLetters[0]!)} only because of faults or conditions`,
+    ),
+    ...ofSteps(
+      'partialDeadLetters',
+      dead.filter(({ id }) => comparison.state?.begun?.includes(id)),
+      ({ deadLetters }) =>
+        `changed the state without leaving an id, and then ended in ${withoutCredentials(deadLetters[0]!)}`,
     ),
     ...lostSteps(steps, comparison),
     ...ofSteps(
@@ -107,18 +159,31 @@ function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, com
       having('before-first-fetch').filter(one => one.resetTo === undefined && one.deliveries.length === 0),
       ({ source }) => `stayed unread, because the service began to read ${source} at a later offset`,
     ),
-    ...ofSteps(
-      'partialRequests',
-      having('refused', 'no-response').filter(one => !isRejected(one) && hasBegun(one) && lacks(one).length > 0),
-      one => `got no 2xx, and took effect only in part: ${lacks(one)[0]} lacks it`,
+    ...ofSteps('partialRequests', steps.filter(isPartial), one =>
+      lacks(one).length > 0
+        ? `got no 2xx, and took effect only in part: ${lacks(one)[0]} lacks it`
+        : `got ${one.request!.response!.status}, but took effect`,
     ),
+    ...ofSteps(
+      'mismatchedValues',
+      steps.filter(({ id }) => mismatches.has(id)),
+      ({ id }) => {
+        const columns = mismatches.get(id)!.map(({ sink, column }) => `${column} of ${withoutCredentials(sink)}`)
+        return `had different values in ${columns.join(' and ')}, which are equal without faults`
+      },
+    ),
+    ...shiftedTimes(steps, comparison),
     ...mostCopies(checked),
   ]
 }
 
 export function findDamage(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
-  const { limits = {}, defaultCheck } = checked.definition
-  const all = [...(defaultCheck ? damageOfSteps(steps, checked, comparison) : []), ...largestRewind(checked.run)]
+  const { limits, defaultCheck } = checked.definition
+  const ofDefault = defaultCheck ? damageOfSteps(steps, checked, comparison) : []
+  return judgeDamage([...ofDefault, ...largestRewind(checked.run)], limits)
+}
+
+export function judgeDamage(all: readonly Damage[], limits: DamageLimits = {}) {
   const risks = all.filter(({ limit, amount }) => limits[limit] === undefined && amount > USUAL_DAMAGE[limit])
   const findings = all
     .filter(({ limit, amount }) => amount > (limits[limit] ?? Infinity))

@@ -17,7 +17,7 @@ import { repeatedUpdates } from './repeated-updates.ts'
 import { findShortfalls } from './topic-shortfalls.ts'
 import { topicsWithoutRole } from './topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
-import { goodDeadLetters } from './allowed-damage.ts'
+import { goodDeadLetters, wrongRejections } from './allowed-damage.ts'
 import { findLateRepeat } from './late-repeats.ts'
 
 /** @returns undefined if the verdict needs no comparison */
@@ -91,9 +91,11 @@ async function compare(
   const isPassing = stateCheck === 'full' && state.differences.length === 0
   const lateRepeat = isPassing ? await findLateRepeat(checked, references, byIds, sinks) : undefined
   const allowedLosses = isPassing && state.hasAllowedLoss ? await findAllowedLosses(references, sinks, definition) : []
+  const rejections = isPassing ? await wrongRejections(references, checked, baseline, state) : []
   return {
     ...byIds,
     state,
+    ...(rejections.length > 0 && { wrongRejections: rejections }),
     ...(lateRepeat && { lateRepeat }),
     ...(allowedLosses.length > 0 && { allowedLosses }),
     ...(shortfalls.length > 0 && { shortfalls }),

@@ -12,13 +12,14 @@ import type { RunObservation } from '../observation/observation.ts'
 import { isStored } from '../traces.ts'
 import { isAllowed, type SinkBehaviour } from './allowed-differences.ts'
 import { type BatchSuspicion, explainBatches } from './batches.ts'
-import type { StateResult } from './comparison.ts'
+import type { ShiftedTime, StateResult } from './comparison.ts'
 import { hasNoId, type RowDifference, rowsOf, signatureOf } from './row-differences.ts'
 import { SinkComparer } from './sink-comparer.ts'
 import { evidenceOf, writersOf } from './state-evidence.ts'
 import { unknownText, whyUncertain } from './state-uncertainty.ts'
 import { hasFailed, otherSelections, type TrialReferences } from './trial-references.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
+import { findMismatches } from './shared-values.ts'
 import { learnPositions } from './stored-positions.ts'
 
 /** For each sink. */
@@ -283,9 +284,13 @@ class StateComparison {
     const hasComparedValues = coverage.some(one => this.showsWork(one))
     const unused = [...suspects.keys()].filter(isUnused)
     const begun = this.begunSteps()
+    const shiftedTimes = written.flatMap(sink => this.shiftedTimesIn(sink))
+    const mismatches = findMismatches(comparer, this.sinks, [this.baseline, reference], trial)
     return {
       differences,
       ...(begun.length > 0 && { begun }),
+      ...(shiftedTimes.length > 0 && { shiftedTimes }),
+      ...(mismatches.length > 0 && { mismatches }),
       ...(times.length > 0 && { times }),
       ...(this.hasAllowedLoss && { hasAllowedLoss: true }),
       coverage,
@@ -293,6 +298,15 @@ class StateComparison {
       unused,
       unknown,
     }
+  }
+
+  private shiftedTimesIn(sink: string): readonly ShiftedTime[] {
+    const own = this.sinks.of(sink)
+    const shifted = own.role === 'result' ? this.comparer.shiftedTimes(sink, this.expected, this.actual) : []
+    return shifted
+      .filter(one => !isAllowed(one, this.behaviourOf(sink), own, this.allowed))
+      .map(({ actual, laterMs }) => ({ sink, ids: actual!.ids, laterMs: laterMs! }))
+      .filter(({ ids }) => !ids.some(id => this.excused.has(id)))
   }
 
   private begunSteps(): readonly number[] {

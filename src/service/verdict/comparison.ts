@@ -27,6 +27,8 @@ export interface StateResult {
   readonly times?: readonly StateEvidence[]
   /** Failed steps that have left their id nowhere, but without which no reference run explains some sink. */
   readonly begun?: readonly number[]
+  readonly shiftedTimes?: readonly ShiftedTime[]
+  readonly mismatches?: readonly Mismatch[]
   /** `never-handled` in `allowed` has accepted a difference, for which no harmless explanation was then sought. */
   readonly hasAllowedLoss?: true
   readonly coverage: readonly SinkCoverage[]
@@ -35,6 +37,19 @@ export interface StateResult {
   /** The result sinks that stay empty without faults. */
   readonly unused: readonly string[]
   readonly unknown?: { readonly code: StateUnknown; readonly text: string } | undefined
+}
+
+/** A step has different values in two columns that have the same one in runs without faults. */
+export interface Mismatch {
+  readonly id: number
+  readonly columns: readonly { readonly sink: string; readonly column: string }[]
+}
+
+/** A row has a time that only the margin for backoffs accepts. */
+export interface ShiftedTime {
+  readonly sink: string
+  readonly ids: readonly number[]
+  readonly laterMs: number
 }
 
 export type StateUnknown =
@@ -67,6 +82,8 @@ export interface ServiceComparison {
   readonly repeatedUpdates?: ByStep<Readonly<Record<string, number>>>
   /** The steps that are dead letters in this trial, but not without faults. */
   readonly goodDeadLetters?: readonly number[]
+  /** The requests that took effect and got a 4xx in this trial, but get a 2xx without faults. */
+  readonly wrongRejections?: readonly number[]
   /** Absent if the ids already show a failure, or the services did not finish. */
   readonly state?: StateResult
   readonly lateRepeat?: LateRepeat

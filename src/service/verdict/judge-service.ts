@@ -69,12 +69,12 @@ function checkService(
   if (traffic === undefined) return unknown(`no service ever got a record: ${activity.lastOutput}`)
   const run = observeRun(definition, { history, outside, isDrained: true })
   const comparison = COMPARISON.in(outside) ?? ownComparison(definition, run)
-  const isFaultFree = context.faultFreeUntil === Infinity
-  const waitsForLateWork = traffic.deployment !== undefined
+  const [isFaultFree, waitsForLateWork] = [context.faultFreeUntil === Infinity, traffic.deployment !== undefined]
   // The user must not be advised to accept a loss that a condition may have caused.
   const isPlain = isFaultFree && run.hasConditions !== true
   const ofSinks = defaultVerdict(definition, run, comparison, { waitsForLateWork, isFaultFree: isPlain })
-  const verdict = withRecovery(withApiVerdict(ofSinks, definition, run.calls, { context, outside }), outside)
+  const ofCalls = withApiVerdict(ofSinks, definition, run.calls, { context, outside })
+  const verdict = withRecovery(ofCalls, definition, outside)
   const { baseline } = comparison
   const order = checkKeyOrder(definition, { history, outside }, isResultOf(run, new Sinks(definition, baseline)))
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)

@@ -7,7 +7,7 @@ import { OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Micros, Millis } from '../../base/time.ts'
-import { timeSpan } from '../../base/words.ts'
+import { count, timeSpan } from '../../base/words.ts'
 import type { History } from '../../history/operation.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
@@ -16,6 +16,7 @@ import type { RunObservation } from '../observation/observation.ts'
 import { NO_LISTENER } from '../requests/exchange.ts'
 import type { ServiceFinding } from '../service-finding.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
+import { type Damage, judgeDamage } from './allowed-damage.ts'
 import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
 import type { DefaultVerdict } from './default-verdict.ts'
@@ -41,6 +42,7 @@ export interface RecoveryVerdict {
   readonly traffic?: ServiceTraffic | undefined
   readonly unknown?: { readonly reason: string }
   readonly warnings: readonly Note[]
+  readonly damage?: readonly Damage[]
 }
 
 export const NO_OBJECTION: RecoveryVerdict = { findings: [], warnings: [] }
@@ -48,11 +50,17 @@ export const NO_OBJECTION: RecoveryVerdict = { findings: [], warnings: [] }
 /** Only of a simulated trial. */
 export const RECOVERY_VERDICT = new OutsideKey('service-recovery-verdict', () => NO_OBJECTION)
 
-export function withRecovery(verdict: DefaultVerdict, outside: ReadonlyOutside): DefaultVerdict {
-  const { findings, warnings, unknown } = RECOVERY_VERDICT.in(outside)
+export function withRecovery(
+  verdict: DefaultVerdict,
+  { limits }: ResolvedService,
+  outside: ReadonlyOutside,
+): DefaultVerdict {
+  const { findings, warnings, unknown, damage = [] } = RECOVERY_VERDICT.in(outside)
+  const judged = judgeDamage(damage, limits)
   return {
     ...verdict,
-    findings: [...verdict.findings, ...findings],
+    findings: [...verdict.findings, ...findings, ...judged.findings],
+    risks: [...verdict.risks, ...judged.risks],
     warnings: [...verdict.warnings, ...warnings],
     incomplete: verdict.incomplete ?? unknown,
   }
@@ -131,6 +139,41 @@ export function lastingRefusals(attempts: readonly Attempt[], usual: readonly At
 /** The attempts of each instance or partition that has accepted none of that kind. */
 export const neverAccepted = (attempts: readonly Attempt[]): readonly (readonly Attempt[])[] =>
   byTarget(attempts).filter(([first]) => !attempts.some(one => clears(one, first!)))
+
+/** The refused attempts whose status or dead-letter sink no step of that kind has in `usual`. */
+export const unusualRefusals = (attempts: readonly Attempt[], usual: readonly Attempt[]): readonly Attempt[] =>
+  attempts.filter(
+    ({ kind, refusal }) => refusal !== undefined && !usual.some(one => one.kind === kind && one.refusal === refusal),
+  )
+
+/**
+ * The last refusal of each instance or partition that refuses steps between accepted ones, as if it had locked out one
+ * tenant. Its refusals have ended if more than twice as many steps follow them as lie between any two of them.
+ */
+export function recurringRefusals(attempts: readonly Attempt[], usual: readonly Attempt[] = []): readonly Attempt[] {
+  return byTarget(attempts).flatMap(own => {
+    const refused = unusualRefusals(own, usual).map(one => own.indexOf(one))
+    const longestGap = Math.max(0, ...refused.slice(1).map((at, index) => at - refused[index]! - 1))
+    return longestGap > 0 && own.length - 1 - refused.at(-1)! <= 2 * longestGap ? own[refused.at(-1)!]! : []
+  })
+}
+
+/**
+ * A service that refuses only some steps may have a reason that no run shows, so this is a risk and no failure.
+ * @param runs `refusals` are the recurring ones
+ */
+export function judgeRecurring({ refusals, attempts, reference, final, recoveryMs }: RecoveryRuns): RecoveryVerdict {
+  const accepted = new Set(reference.flatMap(({ id, isAccepted }) => (isAccepted ? id : [])))
+  const last = attempts.filter(({ id }) => final.has(id))
+  const refused = unusualRefusals(last, reference).filter(({ id }) => accepted.has(id))
+  if (refused.length === 0) return NO_OBJECTION
+  const { kind, isRequest, refusal } = refused[0]!
+  const text =
+    `${refused.length} of ${count(last.length, isRequest ? 'new request' : 'new record')} still ended with ` +
+    `${refusal} ${timeSpan(recoveryMs)} after the faults, although the service accepts them without faults`
+  const step = refusals.find(one => one.kind === kind) ?? refusals[0]
+  return { ...NO_OBJECTION, damage: [{ limit: 'lastingRefusals', amount: refused.length, text, step }] }
+}
 
 interface RecoveryRuns {
   /** The lasting refusals of the trial itself. */

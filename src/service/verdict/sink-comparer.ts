@@ -119,6 +119,13 @@ export class SinkComparer {
     ]
   }
 
+  /** The rows whose times are within the tolerance, but further apart than the clocks explain. */
+  shiftedTimes(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
+    return this.timed(sink, expected, actual).flatMap(pair =>
+      timeDifferences(this.modelOf(sink), pair, (a, b) => pair.clock.needNoBackoff(a, b) || !pair.clock.areClose(a, b)),
+    )
+  }
+
   coverageOf(sink: string, runs: readonly RunObservation[]): SinkCoverage {
     const { role } = this.sinks.of(sink)
     if (role !== 'result') return { sink, role, compared: [], uncompared: [] }

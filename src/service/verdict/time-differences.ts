@@ -61,14 +61,17 @@ export function roundedColumns(model: SinkModel, { rows: [expected, actual], clo
   })
 }
 
-export function timeDifferences(model: SinkModel, pair: TimedPair): readonly RowDifference[] {
+export function timeDifferences(
+  model: SinkModel,
+  pair: TimedPair,
+  areClose = pair.clock.areClose,
+): readonly RowDifference[] {
   return (model.times ?? []).flatMap(column => {
     // Most such columns only say when a row was written, and need no pairing.
     const times = [...valuesOf(pair.rows.flat(), column)].map(pair.clock.read)
     if (times.every(time => pair.clock.isNow(time))) return []
     const wrong = pairedRows(model, pair, column).filter(
-      ([a, b]) =>
-        !Number.isNaN(a.time - b.time) && !pair.clock.areClose(a.time, b.time) && !differInAttempts(model, a, b),
+      ([a, b]) => !Number.isNaN(a.time - b.time) && !areClose(a.time, b.time) && !differInAttempts(model, a, b),
     )
     if (wrong.length === 0) return []
     const key = keyColumns(comparedRows(model, pair.rows[0]), comparedRows(model, pair.rows[1]))

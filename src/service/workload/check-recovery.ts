@@ -3,9 +3,9 @@
  * with new steps, so that these change neither its own history nor what a user's check sees.
  */
 import type { ControlRuns, FinishedRun } from '../../../workloads/contract.ts'
-import { RECOVERABLE_PLAN } from '../../../workloads/outside.ts'
-import { msToUs } from '../../base/time.ts'
-import { learnBaseline } from '../baseline/baseline.ts'
+import { ExceededLimit, RECOVERABLE_PLAN, type RecoverablePlan } from '../../../workloads/outside.ts'
+import { type Millis, msToUs } from '../../base/time.ts'
+import { learnBaseline, type ServiceBaseline } from '../baseline/baseline.ts'
 import { learnEndpoints } from '../baseline/endpoints.ts'
 import { Sinks } from '../definition/sinks.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
@@ -19,13 +19,22 @@ import {
   type Attempt,
   attemptsIn,
   judgeRecovery,
+  judgeRecurring,
   lastingRefusals,
   neverAccepted,
   NO_OBJECTION,
   recoveryUnknown,
   type RecoveryVerdict,
+  recurringRefusals,
 } from '../verdict/recovery.ts'
-import { RECOVERY_INPUT, type RecoveryInput, recoverySeries, stepsOf } from './recovery-steps.ts'
+import {
+  MANY_ROUNDS_MS,
+  RECOVERY_INPUT,
+  type RecoveryInput,
+  recoverySeries,
+  roundsOver,
+  stepsOf,
+} from './recovery-steps.ts'
 import type { SimulatedReferences } from './simulated-references.ts'
 
 /** Several times as long as a circuit breaker usually stays open. */
@@ -46,28 +55,69 @@ export async function checkServiceRecovery(
   // Beside a user's own check, a trial without refusals needs no baseline.
   const { baseline: known, exceptions, goodDeadLetters } = COMPARISON.in(outside) ?? {}
   const assumed = known ?? ownComparison(definition, observed).baseline
-  if (lastingRefusals(attemptsIn(definition, observed, assumed, history, exceptions)).length === 0) return NO_OBJECTION
+  const seen = attemptsIn(definition, observed, assumed, history, exceptions)
+  if (lastingRefusals(seen).length + recurringRefusals(seen).length === 0) return NO_OBJECTION
   const usual = await references.baseline(runs)
+  if (!usual.gotInput) return NO_OBJECTION
   const baseline = known ?? learnBaseline(definition, [usual], learnEndpoints([usual, observed]))
   const ofTrial = attemptsIn(definition, observed, baseline, history, exceptions)
+  const ofBaseline = attemptsIn(definition, usual, baseline)
   // The dead letters of the baseline explain none that the same records do not get without faults.
-  const refusals = lastingRefusals(ofTrial, goodDeadLetters ? [] : attemptsIn(definition, usual, baseline))
-  if (refusals.length === 0 || !usual.gotInput) return NO_OBJECTION
+  const refusals = lastingRefusals(ofTrial, goodDeadLetters ? [] : ofBaseline)
   if (plan.obstacle !== undefined) {
+    if (refusals.length === 0) return NO_OBJECTION
     const text = `the service refused its last steps, and its recovery was not checked, because ${plan.obstacle}`
     return { findings: [], warnings: [{ kind: 'recovery', amount: refusals.length, text }] }
   }
+  const trial = { service, plan, runs, baseline, recoveryMs }
+  const verdict = refusals.length === 0 ? NO_OBJECTION : await checkLasting(trial, refusals)
+  const recurring = recurringRefusals(ofTrial, ofBaseline)
+  const isSettled = verdict.findings.length > 0 || verdict.unknown !== undefined || recurring.length === 0
+  if (isSettled) return verdict
+  return checkRecurring(trial, recurring).catch((error: unknown) => {
+    if (!(error instanceof ExceededLimit)) throw error
+    // These runs could only show a risk, so they must not leave the trial unknown.
+    const text = `the service refused some steps again and again, and its recovery was not checked: ${error.message}`
+    return { findings: [], warnings: [{ kind: 'recovery', amount: recurring.length, text }] }
+  })
+}
 
-  const series = recoverySeries(service, plan, recoveryMs)
+interface RefusingTrial {
+  readonly service: InputDefinition
+  readonly plan: RecoverablePlan
+  readonly runs: ControlRuns
+  readonly baseline: ServiceBaseline
+  readonly recoveryMs: Millis
+}
+
+/** The runs that go on with new steps at these times. */
+function continuation({ service, plan, runs, baseline, recoveryMs }: RefusingTrial, timesMs: readonly Millis[]) {
+  const { definition } = service
+  const series = recoverySeries(service, plan, timesMs)
   const times = new Map(stepsOf(series).map(({ id, at }) => [FIRST_ID + id, at]))
-  const final = new Set([...times].flatMap(([id, at]) => (at >= msToUs(recoveryMs) ? id : [])))
   const given = (extent: RecoveryInput['extent']) => RECOVERY_INPUT.given({ series, extent })
   const attemptsOf = (run: FinishedRun) => attemptsIn(definition, observeRun(definition, run), baseline, run.history)
   const isNew = ({ id }: Attempt): boolean => times.has(id)
+  return {
+    final: new Set([...times].flatMap(([id, at]) => (at >= msToUs(recoveryMs) ? id : []))),
+    attemptsOf,
+    isNew,
+    again: (extent: RecoveryInput['extent']) => runs.again(given(extent)),
+    async withoutFaults(attempts: readonly Attempt[]) {
+      const run = await runs.withoutFaults(given(attempts.map(({ id }) => id - FIRST_ID)), LASTING_CONDITIONS)
+      return attemptsOf(run).filter(isNew)
+    },
+  }
+}
+
+async function checkLasting(trial: RefusingTrial, refusals: readonly Attempt[]): Promise<RecoveryVerdict> {
+  const { service, baseline, recoveryMs } = trial
+  const { definition } = service
+  const { final, attemptsOf, isNew, again, withoutFaults } = continuation(trial, roundsOver(recoveryMs))
   const hadItsTime = (own: readonly Attempt[]): boolean => own.some(({ id }) => final.has(id))
 
-  let run = await runs.again(given('accepted'))
-  if (!neverAccepted(attemptsOf(run).filter(isNew)).every(hadItsTime)) run = await runs.again(given('all'))
+  let run = await again('accepted')
+  if (!neverAccepted(attemptsOf(run).filter(isNew)).every(hadItsTime)) run = await again('all')
   const all = attemptsOf(run)
   const attempts = all.filter(isNew)
   // By now the service may have processed a dead letter again, so only the write shows that it was one.
@@ -80,8 +130,20 @@ export async function checkServiceRecovery(
   if (!isRepeated || attempts.length === 0) return recoveryUnknown('the trial could not be continued with new steps')
   if (neverAccepted(attempts).length === 0) return NO_OBJECTION
 
-  const faultFree = await runs.withoutFaults(given(attempts.map(({ id }) => id - FIRST_ID)), LASTING_CONDITIONS)
-  const reference = attemptsOf(faultFree).filter(isNew)
+  const reference = await withoutFaults(attempts)
   if (reference.length === 0) return recoveryUnknown('the run without faults did not get to the new steps')
   return { ...judgeRecovery({ refusals, attempts, reference, final, recoveryMs }), traffic: TRAFFIC.in(run.outside) }
+}
+
+async function checkRecurring(trial: RefusingTrial, refusals: readonly Attempt[]): Promise<RecoveryVerdict> {
+  const { recoveryMs } = trial
+  const refusesAgain = (attempts: readonly Attempt[]): boolean =>
+    attempts.some(({ kind, refusal }) => refusals.some(one => one.kind === kind && one.refusal === refusal))
+  // Most such refusals come from several faults. A short run shows that, and saves the whole time for recovery.
+  const short = continuation(trial, MANY_ROUNDS_MS)
+  if (!refusesAgain(short.attemptsOf(await short.again('all')).filter(short.isNew))) return NO_OBJECTION
+  const { final, attemptsOf, isNew, again, withoutFaults } = continuation(trial, roundsOver(recoveryMs, MANY_ROUNDS_MS))
+  const attempts = attemptsOf(await again('all')).filter(isNew)
+  if (!refusesAgain(attempts.filter(({ id }) => final.has(id)))) return NO_OBJECTION
+  return judgeRecurring({ refusals, attempts, reference: await withoutFaults(attempts), final, recoveryMs })
 }

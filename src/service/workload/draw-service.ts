@@ -23,6 +23,8 @@ import { LATE_WORK_MS } from '../traffic/late-work.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 
 export const FEEDERS = 2
+/** The faults of a plan aim at a partition, so a simulated service without topics gets an unused one. */
+const UNUSED_TOPIC: UserTopic = { name: 'trial-unused', partitions: 1 }
 
 export function drawService(
   service: InputDefinition,
@@ -71,8 +73,10 @@ function draw(
     hosts.map((client): OperationDraft => ({ at: 0, client, f: 'run', script: name })),
   )
   const database = databases.map(one => one.draft(shape))
+  const topics = [...feeds, ...writtenTopics(definition)]
+  if (topics.length === 0 && definition.command === undefined) topics.push(UNUSED_TOPIC)
   const drafts = drawSends(shape, feeders, fed, records).map(sends => ({
-    topics: [...feeds, ...writtenTopics(definition)].map(topic => userTopicSpec(shape, withUsualSegments(topic))),
+    topics: topics.map(topic => userTopicSpec(shape, withUsualSegments(topic))),
     clients: [
       ...feeders.map(host => feederSpec(shape, host)),
       ...starts.map(({ client }) => consumerSpec(shape, client)),

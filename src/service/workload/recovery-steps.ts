@@ -18,6 +18,8 @@ export const RECOVERY_HOST = 'client-recovery'
 const EARLY_ROUNDS = [0, 1 / 128, 1 / 64, 1 / 32, ...Array.from({ length: 15 }, (_, at) => (at + 1) / 16)]
 /** These rounds follow that time. There are several, because a service may refuse a step for its content. */
 const FINAL_ROUNDS_MS = [0, 2_000, 4_000, 6_000]
+/** Enough rounds to meet a refusal that only a part of the steps get. */
+export const MANY_ROUNDS_MS = Array.from({ length: 16 }, (_, at) => at * 2_000)
 /** Above the numbers in the keys of a trial. */
 const FIRST_NEW_KEY = 1_000
 
@@ -44,11 +46,20 @@ export const RECOVERY_INPUT = optionalKey<RecoveryInput>('service-recovery-input
 export const stepsOf = (series: readonly RecoverySeries[] = []): readonly InputOperation[] =>
   series.flatMap(({ rounds }) => rounds.flat())
 
-export function recoverySeries(service: InputDefinition, plan: RecoverablePlan, recoveryMs: Millis): RecoverySeries[] {
+/** When each round begins. @param finalMs the rounds that follow the time for recovery */
+export const roundsOver = (recoveryMs: Millis, finalMs = FINAL_ROUNDS_MS): readonly Millis[] => [
+  ...EARLY_ROUNDS.map(share => share * recoveryMs),
+  ...finalMs.map(ms => recoveryMs + ms),
+]
+
+export function recoverySeries(
+  service: InputDefinition,
+  plan: RecoverablePlan,
+  timesMs: readonly Millis[],
+): RecoverySeries[] {
   const { definition } = service
   const { name, feeds, requests = [], entities = [] } = definition
   const { operations, topics, rootKey } = plan
-  const timesMs = [...EARLY_ROUNDS.map(share => share * recoveryMs), ...FINAL_ROUNDS_MS.map(ms => recoveryMs + ms)]
   const partitionsOf = (topic: string): number => topics.find(one => one.name === topic)?.partitions ?? 0
   const instancesOf = (program: string) => operations.filter(one => one.f === 'run' && one.script === program).length
   let id = freshId(operations)

@@ -2,6 +2,7 @@
 // makes a dead letter, and then refuses all steps for OPEN_MS, as a circuit breaker does.
 // With EVERY_MS it accepts only one step in that time. With LAST_ID it refuses all higher ids.
 // With INVALID_ID it refuses that id alone.
+// With TENANTS it refuses only the steps of the tenant whose step has failed.
 // With REDRIVE_MS it sends each dead letter to `shipped` after that time.
 const { createServer } = require('node:http')
 const { text } = require('node:stream/consumers')
@@ -11,19 +12,21 @@ const { CONSUMES, OPEN_MS = 0, EVERY_MS = 0, LAST_ID = Infinity, CLOSES, KAFKA_B
 const kafka = new Kafka({ brokers: KAFKA_BROKERS.split(','), logLevel: logLevel.NOTHING })
 const producer = kafka.producer({ retry: { retries: 0 } })
 const patient = kafka.producer({ retry: { retries: 100, maxRetryTime: 1000 } })
-let [openUntil, limitedUntil] = [0, 0]
+const openUntil = new Map()
+let limitedUntil = 0
 
 async function forward(value) {
   if (JSON.parse(value).id > Number(LAST_ID)) return 409
   if (JSON.parse(value).id === Number(process.env.INVALID_ID)) return 422
-  if (Date.now() < openUntil) return 503
+  const tenant = process.env.TENANTS && JSON.parse(value).id % Number(process.env.TENANTS)
+  if (Date.now() < openUntil.get(tenant)) return 503
   if (Date.now() < limitedUntil) return 429
   limitedUntil = Date.now() + Number(EVERY_MS)
   try {
     await producer.send({ topic: 'shipped', messages: [{ key: 'all', value }] })
     return 202
   } catch {
-    openUntil = Date.now() + Number(OPEN_MS)
+    openUntil.set(tenant, Date.now() + Number(OPEN_MS))
     if (CLOSES) server.close()
     return 503
   }

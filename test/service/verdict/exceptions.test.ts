@@ -7,7 +7,7 @@ import type { ObservedStep } from '../../../src/service/observation/observation.
 import { OperationLog } from '../../../src/service/operation-log.ts'
 import { traceOfRow } from '../../../src/service/traces.ts'
 import { addPlaceCounts, sentParts } from '../../../src/trial/users/place-counts.ts'
-import { type Delivery, type Handler, idOf, type Model, requestOf, upTo, verdictOf } from './model-service.ts'
+import { type Delivery, type Handler, idOf, type Model, requestOf, told, upTo, verdictOf } from './model-service.ts'
 
 type Trial = Parameters<typeof verdictOf>
 type Pair = readonly [within: Trial, beyond: Trial, told: string]
@@ -46,13 +46,6 @@ const forwarding = (handle: Handler): Model => ({
   handle: (one, world) => (one.fault === 'down' || world.send('work', one.id), handle(one, world)),
 })
 const claims: Handler = ({ id }, world) => world.claim('bills', id)
-
-/** The most severe thing that the user is told. */
-async function told(trial: Trial): Promise<string> {
-  const { outcome, risks, warnings, counts } = await verdictOf(...trial)
-  if (outcome !== 'valid') return outcome
-  return risks[0]?.limit ?? (warnings.length > 0 ? 'warning' : counts.unfed ? 'not checked' : 'nothing')
-}
 
 const STEPS: Record<StepException, Pair> = {
   unchecked: [
@@ -212,9 +205,9 @@ const GENERAL: Record<keyof typeof GENERAL_EXCEPTIONS, Pair> = {
       ...jobs(({ fault = 0 }, { now }) => ({ at: EPOCH_MS + Math.floor(now / 1000) + Number(fault) * HOUR_MS })),
       strict: true,
     },
-    at2('1'),
-    at2('720'),
-    'wrong-state',
+    at2('0.2'),
+    at2('4'),
+    'shiftedTimes',
   ),
   'not-strict': [[taxed, DOWN, false], [taxed, DROP, false], 'never-handled'],
   'unfed-topic': [
@@ -246,13 +239,32 @@ it('a record without an acknowledgement must take effect if it is in the log', a
 })
 
 it('a request that is rejected on purpose may leave a part of the usual results', async () => {
-  expect(await told([requests(422), DOWN])).toBe('nothing')
+  expect(await told([{ ...requests(422), invalid: 2 }, DOWN])).toBe('nothing')
 })
 
-it('a refused request that has changed a total without its id is a risk', async () => {
+it('a request with a 4xx that is accepted without faults must not take effect', async () => {
+  const outcomes = await Promise.all([DROP, DOWN, SIX].map(deliveries => told([requests(409), deliveries])))
+  expect(outcomes).toEqual(['nothing', 'partialRequests', 'partialRequests'])
+})
+
+it('the repeat of a request that took effect may get a 4xx', async () => {
+  const model = { ...billing({ ...requestOf(2, 409), repeatedBy: 'caller' }), hasRequests: true }
+  expect(await told([model, SIX])).toBe('nothing')
+})
+
+it.each([503, 409])('a request with %i that has changed a total without its id is a risk', async status => {
   const handle: Handler = (one, world) => (world.add('accounts', 'ada', -8), one.fault ?? bills(one, world))
-  const model = { ...requests(503), handle }
+  const model = { ...requests(status), handle }
   expect([await told([model, DROP]), await told([model, DOWN])]).toEqual(['nothing', 'partialRequests'])
+})
+
+it('a dead letter that has changed a total without its id is a risk of its own', async () => {
+  const handle: Handler = (one, world) => {
+    if (one.fault !== 'early') world.add('accounts', 'ada', -8)
+    rejects20(one, world)
+  }
+  const model = { ...DEAD, handle, limits: { deadLetters: 1 } }
+  expect([await told([model, at2('early')]), await told([model, DOWN])]).toEqual(['nothing', 'partialDeadLetters'])
 })
 
 it('a timer that repeats its late work after the end of the trial does not pass silently', async () => {

@@ -138,6 +138,8 @@ export interface Model extends Partial<ServiceDefinition> {
   /** The value of every record. */
   readonly value?: string
   readonly hasRequests?: boolean
+  /** The request that gets a 422 in every run. */
+  readonly invalid?: number
   /** The topics that the service reads. */
   readonly reads?: readonly string[]
   readonly stateCheck?: StateCheck
@@ -214,7 +216,7 @@ export const requestOf = (n: number, status: number | undefined): Partial<Observ
 })
 
 function stepOf(
-  { feeds = [], hasRequests, value = '' }: Model,
+  { feeds = [], hasRequests, invalid, value = '' }: Model,
   n: number,
   intervals: readonly StepInterval[],
 ): ObservedStep {
@@ -225,7 +227,9 @@ function stepOf(
     times,
     isAcknowledged: true,
     checks: checked ? 'all' : 'repeats',
-    ...(hasRequests ? requestOf(n, 200) : { record: { topic: source, partition: n % 2, offset: n >> 1, value } }),
+    ...(hasRequests
+      ? requestOf(n, n === invalid ? 422 : 200)
+      : { record: { topic: source, partition: n % 2, offset: n >> 1, value } }),
     deliveries: intervals.flatMap(({ id, from }) => (id === idOf(n) ? from : [])),
   }
 }
@@ -280,6 +284,13 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[], h
 }
 
 export const outcomeOf = async (...trial: Parameters<typeof verdictOf>) => (await verdictOf(...trial)).outcome
+
+/** The most severe thing that the user is told. */
+export async function told(trial: Parameters<typeof verdictOf>): Promise<string> {
+  const { outcome, risks, warnings, counts } = await verdictOf(...trial)
+  if (outcome !== 'valid') return outcome
+  return risks[0]?.limit ?? (warnings.length > 0 ? 'warning' : counts.unfed ? 'not checked' : 'nothing')
+}
 
 /** A step that has one side effect in each of these sinks. */
 export const stepIn = (sinks: readonly string[], source = 'orders', kind?: string) => ({

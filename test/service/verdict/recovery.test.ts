@@ -1,6 +1,12 @@
 /** Which refusals need a proof of recovery, and what the new steps prove. */
 import { expect, it } from 'vitest'
-import { type Attempt, judgeRecovery, lastingRefusals } from '../../../src/service/verdict/recovery.ts'
+import {
+  type Attempt,
+  judgeRecovery,
+  judgeRecurring,
+  lastingRefusals,
+  recurringRefusals,
+} from '../../../src/service/verdict/recovery.ts'
 
 /** Each word has an instance, or `_` for none, and then `+` if it accepts, `?` if it does nothing, or its refusal. */
 const attempts = (words: string, isRequest = true): Attempt[] =>
@@ -44,4 +50,31 @@ it.each([
     recoveryMs: 1_000,
   })
   expect(findings[0]?.anomaly ?? (unknown ? 'unknown' : 'valid')).toBe(expected)
+})
+
+it.each([
+  ['a5 a+ a5 a+ a+', '', [2]],
+  ['a5 a+ a5 a+ a+ a+', '', []],
+  ['a+ a5 a5 a+', '', []],
+  ['a5 b+ a5 a+', '', []],
+  ['a4 a+ a4 a+', 'a+ a4', []],
+  ['a5 a4 a+ a5', 'a+ a4', [3]],
+])('in %j, with the baseline %j, refusals recur until %j', (trial, baseline, ids) => {
+  expect(recurringRefusals(attempts(trial), attempts(baseline)).map(({ id }) => id)).toEqual(ids)
+})
+
+it.each([
+  ['some steps are refused to the end', 'a5 a5 a+ a5', 'a+ a+ a+ a+', [2]],
+  ['the refusals end within the time', 'a5 a+ a+ a+', 'a+ a+ a+ a+', []],
+  ['a rate limiter refuses other steps without faults', 'a+ a4 a+ a4', 'a4 a+ a4 a+', []],
+  ['the step is invalid anyway', 'a+ a5 a+ a+', 'a+ a4 a+ a+', []],
+])('measures the lasting refusals if %s', (_, trial, reference, amounts) => {
+  const { damage = [] } = judgeRecurring({
+    refusals: attempts('a5'),
+    attempts: attempts(trial),
+    reference: attempts(reference),
+    final: new Set([1, 2, 3]),
+    recoveryMs: 1_000,
+  })
+  expect(damage.map(({ amount }) => amount)).toEqual(amounts)
 })

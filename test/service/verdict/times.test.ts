@@ -51,6 +51,17 @@ it('is a warning without `conditions`, and the sink can accept it', async () => 
     expect(await outcomeOf({ handle, conditions: {}, sinks: { 'table plans': sink } }, [...SIX, 4])).toBe('valid')
 })
 
+it('a time that has moved within the tolerance is a risk, unless the sink accepts it', async () => {
+  const handle: Handler = ({ id, fault }, world) =>
+    world.put('parking', { key: id, until: iso(nowIn(world) + (fault ? 8 : 4) * HOUR) })
+  const model = { handle, conditions: {} }
+  const risks = [{ limit: 'shiftedTimes', amount: 1 }]
+  expect(await verdictOf(model, WITH_FAULT)).toMatchObject({ outcome: 'valid', risks })
+  expect(await outcomeOf({ ...model, limits: { shiftedTimes: 0 } }, WITH_FAULT)).toBe('limit-exceeded')
+  for (const sink of [{ ignore: ['until'] }, { allowed: ['handled-twice' as const] }])
+    expect((await verdictOf({ ...model, sinks: { 'table parking': sink } }, WITH_FAULT)).risks).toEqual([])
+})
+
 it('accepts a backoff, a time that follows ignored attempts, and a random expiry', async () => {
   const handle: Handler = ({ id, fault }, world) => {
     const [now, attempts] = [nowIn(world), fault ? 8 : 1]

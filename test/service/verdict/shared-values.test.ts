@@ -1,0 +1,50 @@
+/** Tests that two sinks must go on sharing a value that differs from run to run. */
+import { describe, expect, it } from 'vitest'
+import { type Delivery, type Handler, type Model, told, upTo, verdictOf } from './model-service.ts'
+
+const SIX = upTo(6)
+const DOWN = SIX.map((n): Delivery => (n === 2 ? [n, 'down'] : n))
+
+describe('a value that is not compared', () => {
+  const vouchers = (mailed: (stored: number, fresh: number, fault: string | undefined) => number): Model => ({
+    handle({ id, fault }, world) {
+      const code = world.random()
+      world.put('vouchers', { key: id, code })
+      world.send('mails', { id, code: mailed(code, world.random(), fault) })
+    },
+  })
+  const drawsAgain = vouchers((stored, fresh, fault) => (fault ? fresh : stored))
+
+  it('must be equal in two sinks that share it without faults', async () => {
+    expect(await told([vouchers(stored => stored), DOWN])).toBe('nothing')
+    expect((await verdictOf(drawsAgain, DOWN)).risks).toMatchObject([{ limit: 'mismatchedValues', amount: 1 }])
+    expect(await told([{ ...drawsAgain, limits: { mismatchedValues: 0 } }, DOWN])).toBe('limit-exceeded')
+  })
+
+  it('may differ if it does without faults, or if it is ignored', async () => {
+    expect(await told([vouchers((_, fresh) => fresh), DOWN])).toBe('nothing')
+    expect(await told([{ ...drawsAgain, sinks: { 'table vouchers': { ignore: ['code'] } } }, DOWN])).toBe('nothing')
+  })
+
+  it('may differ if it belongs to the instance', async () => {
+    const handle: Handler = ({ id, fault }, world) => {
+      const instance = (world.memory[0] ??= world.random())
+      world.put('vouchers', { key: id, instance })
+      world.send('mails', { id, instance: fault ? world.random() : instance })
+    }
+    expect(await told([{ handle }, DOWN])).toBe('nothing')
+  })
+
+  it.each([
+    ['is that of another order', 1, 'mismatchedValues'],
+    ['comes from a counter of its own', 99, 'nothing'],
+  ])('is a generated key that %s', async (_, other, expected) => {
+    const handle: Handler = ({ id, fault }, world) => {
+      const first = (world.memory[0] ??= world.random() % 1_000)
+      const key = first + world.memory.push(0) - 1
+      world.put('orders', { key, id })
+      world.put('lines', { key: id, order: fault ? first + other : key })
+    }
+    expect([await told([{ handle }, SIX]), await told([{ handle }, DOWN])]).toEqual(['nothing', expected])
+  })
+})
