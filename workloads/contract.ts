@@ -225,6 +225,11 @@ export interface InputVariants {
   workload(name: string | undefined): Workload | undefined
   /** How the service rejects this input without faults, if it does. */
   whyDropped(name: string, runsOf: (workload: Workload) => ControlRuns): Promise<string | undefined>
+  /**
+   * Tells whether a later record of this input can hide the loss of an earlier one. Both baselines must have run.
+   * @param single an input in which no two records share an entity
+   */
+  hidesLosses(name: string | undefined, single: string | undefined): boolean
 }
 
 export type ExpiryContext = Pick<DrainContext, 'env' | 'outside' | 'bootstrapServers' | 'topics'>

@@ -26,7 +26,7 @@ export function withGenerateFlags(command: Command): Command {
       "the only faults of a service's trials: 'kill before OffsetCommit, then cut after JoinGroup'",
     )
     .addOption(conditionsOption())
-    .option('--variant <NAME>', "the only input variant of a service's trials; default: the variants take turns")
+    .option('--variant <NAME>', "the only input variant of a service's trials; default: a mix of the variants")
     .option('--fault-rate <RATE>', FAULT_RATES.join(', '), 'normal')
     .option('--sim-time <TIME>', 'length of the fault phase in virtual time, such as 10s; default: random, 3 to 9 s')
     .option('--ops <N>', 'client operations of each trial; default: random')

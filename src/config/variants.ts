@@ -1,4 +1,5 @@
 /** The names of a service's input variants. A name and the definition together decide the input. */
+import { listed } from '../base/words.ts'
 
 export const VARIANT_KINDS = ['distinct', 'shared', 'entities', 'small-seeds', 'large-amounts', 'value'] as const
 
@@ -27,11 +28,27 @@ export function parseVariant(name: string): InputVariant | undefined {
   return kind && { kind }
 }
 
+const MIXED = 'mixed:'
+const AND = '+'
+
+/** The mixed input is written as `mixed:PART+PART`, and each part is the name of a variant. */
+export const mixedName = (parts: readonly string[]): string => MIXED + parts.join(AND)
+
+export const isMixed = (name: string): boolean => name.startsWith(MIXED)
+
+/** Any other variant is its own only part. */
+export const partsOfVariant = (name: string): readonly string[] =>
+  isMixed(name) ? name.slice(MIXED.length).split(AND) : [name]
+
+/** Small seeds and `distinct` change every record, so they leave no room for other parts. */
+export const canBeMixed = (name: string): boolean => !['small-seeds', 'distinct'].includes(name) && !name.includes(AND)
+
 export const sharesEntities = (name: string): boolean =>
   ['shared', 'entities', 'small-seeds'].includes(parseVariant(name)?.kind ?? '')
 
 /** A clause that follows "when", such as `records share accountId`. */
 export function describeVariant(name: string): string {
+  if (isMixed(name)) return listed(partsOfVariant(name).map(describeVariant))
   const { kind, field = '', value } = parseVariant(name) ?? {}
   const shown = field.replace(/^value\./, '')
   switch (kind) {
@@ -52,5 +69,8 @@ export function describeVariant(name: string): string {
   }
 }
 
-/** The line of a definition that switches the variant off. */
-export const variantOffLine = (name: string): string => `variants: { '${name.replace(/['\\]/g, '\\$&')}': false }`
+/** The line of a definition that switches the variant off, or each part of a mixed input. */
+export function variantOffLine(name: string): string {
+  const entries = partsOfVariant(name).map(part => `'${part.replace(/['\\]/g, '\\$&')}': false`)
+  return `variants: { ${entries.join(', ')} }`
+}

@@ -1,6 +1,7 @@
 /** Sums up what the trials of a service have shown about its conditions. The order of the trials does not matter. */
 import { groupBy } from '../../base/group-by.ts'
 import { conditionEntries, type ConditionName, type Conditions } from '../../config/conditions.ts'
+import { partsOfVariant } from '../../config/variants.ts'
 import type { ConditionResults, Risk } from './condition-results.ts'
 
 export interface ConditionTotals extends Omit<ConditionResults, 'runs'> {
@@ -16,7 +17,7 @@ const NONE: ConditionTotals = { largestPassed: {}, smallestFailed: {}, variants:
 export function conditionTotalsOf({ runs, ...rest }: ConditionResults): ConditionTotals {
   const ofRuns = runs.map(({ conditions, variant, isValid }) => ({
     ...NONE,
-    variants: variant === undefined ? [] : [variant],
+    variants: variant === undefined ? [] : partsOfVariant(variant),
     ...(isValid
       ? { largestPassed: conditions }
       : { smallestFailed: Object.fromEntries(namesOf(conditions).map(name => [name, conditions])) }),

@@ -1,5 +1,6 @@
 /** Finds the conditions that a violation needs, and their smallest values. */
 import { conditionEntries, type ConditionName } from '../../config/conditions.ts'
+import { isMixed, mixedName, partsOfVariant } from '../../config/variants.ts'
 import { conditionNamed } from './catalogue.ts'
 import { DAY, HOUR, MINUTE, SECOND, type Unit } from './units.ts'
 import { type ConditionsAndVariant, withConditions } from './with-conditions.ts'
@@ -21,15 +22,21 @@ export const ROUND_VALUES: Readonly<Record<Unit, readonly number[]>> = {
   ],
 }
 
-/** The variant and each condition, one by one. */
+/** The variant, or each part of a mixed input, and each condition, one by one. */
 export const partsOf = ({ conditions, variant }: ConditionsAndVariant): readonly ConditionsAndVariant[] => [
-  ...(variant === undefined ? [] : [{ variant }]),
+  ...(variant === undefined ? [] : alone(variant).map(one => ({ variant: one }))),
   ...conditionEntries(conditions).map(([name, value]) => ({ conditions: { [name]: value } })),
 ]
 
+const alone = (variant: string): readonly string[] =>
+  isMixed(variant) ? partsOfVariant(variant).map(part => mixedName([part])) : [variant]
+
+const joinVariants = (one: string | undefined, other: string | undefined): string | undefined =>
+  one === undefined || other === undefined ? (one ?? other) : mixedName([one, other].flatMap(partsOfVariant))
+
 export const joinParts = (parts: readonly ConditionsAndVariant[]): ConditionsAndVariant =>
   parts.reduce(
-    (all, part) => withConditions({}, { ...all, ...part, conditions: { ...all.conditions, ...part.conditions } }),
+    (all, part) => withConditions({}, { variant: joinVariants(all.variant, part.variant), conditions: { ...all.conditions, ...part.conditions } }),
     {},
   )
 

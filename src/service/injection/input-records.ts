@@ -1,19 +1,22 @@
 /** The checked records and requests of a simulated trial, and the offsets at which a service has met them. */
 import { isInputOperation } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { SeededDefinition } from '../feeds/seeds.ts'
 import { FIRST_ID } from '../traces.ts'
 import { isTarget, sourceOf } from './input-steps.ts'
 import type { RecordOffsets } from './kafka-steps.ts'
 
 export class InputRecords implements RecordOffsets {
   readonly hasApi: boolean
+  /** Tells whether the injection points of a record trigger no fault. */
+  readonly isSpared: (id: number) => boolean
   private readonly feeds: ReadonlyMap<number, string>
   /** By `topic-partition`, the offset of each record that no commit has passed. */
   private readonly uncommitted = new Map<string, Map<number, number>>()
 
-  constructor(definition: ServiceDefinition, operations: readonly PlanOperation[]) {
+  constructor(definition: SeededDefinition, operations: readonly PlanOperation[]) {
     this.hasApi = definition.api !== undefined
+    this.isSpared = id => definition.isSpared?.(this.feedOf(id), id) === true
     const steps = operations.filter(isInputOperation).filter(step => isTarget(definition, step))
     this.feeds = new Map(steps.map(step => [FIRST_ID + step.id, sourceOf(step)]))
   }

@@ -5,8 +5,8 @@ import { BROKER_PORT } from '../../config/cluster.ts'
 import { type InjectionPoint, isOfStart, MAX_OCCURRENCES, pointName } from '../../config/injection-point.ts'
 import type { Chunk, Frame } from '../../sim-api/network.ts'
 import { POSTGRES_HOST } from '../databases/postgres-host.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
 import { STORE_NAMES } from '../definition/stores.ts'
+import type { SeededDefinition } from '../feeds/seeds.ts'
 import type { Address, HttpRequest, MessageGate } from '../runtime/runtime.ts'
 import { noRequestedTopics } from '../traffic/requested-topics.ts'
 import { topicLookup } from '../traffic/topic-lookup.ts'
@@ -38,7 +38,7 @@ export class ProcessPoints {
   }
 
   /** Undefined in a run that does not ask for injection points. */
-  static of(context: ClientContext, definition: ServiceDefinition): ProcessPoints | undefined {
+  static of(context: ClientContext, definition: SeededDefinition): ProcessPoints | undefined {
     const { outside, allOperations } = context
     if (!AWAITS_POINTS.in(outside) && POINT_SURVEY.in(outside) === undefined) return undefined
     const records = RECORDS.in(outside) ?? new InputRecords(definition, allOperations)
@@ -103,6 +103,7 @@ export class ProcessPoints {
     if (places.length === 0) return
     // The requests with which a process leaves its group are no part of its work.
     if (!stop.isSettled) POINT_SURVEY.in(outside)?.add({ ...message, name }, places, env.now())
+    if (!isOfStart(message) && (message.ids.length > 0 ? message.ids : this.current).every(this.records.isSpared)) return
     const names = [
       ...places.map(({ occurrence }) => pointName(name, occurrence, undefined)),
       ...places.map(({ occurrence, feed }) => pointName(name, occurrence, feed)),

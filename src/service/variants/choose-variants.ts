@@ -1,12 +1,14 @@
 /** Derives a variant from its name, and chooses the few variants that are worth a baseline. */
 import { isSameSink } from '../../base/sink-name.ts'
 import type { Guard } from '../../config/injection-point.ts'
-import { type InputVariant, parseVariant, variantName } from '../../config/variants.ts'
+import { type InputVariant, isMixed, mixedName, parseVariant, partsOfVariant, variantName } from '../../config/variants.ts'
 import { isSwitchedOff } from '../feeds/variant-options.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { idsIn, type Trace } from '../traces.ts'
 import { entitySteps } from './entity-steps.ts'
+import { mixedInput } from './mixed-input.ts'
 import { guardedValues, largeAmounts, valueNear } from './other-values.ts'
+import { sampledSteps } from './sampled-entities.ts'
 import { selectorOf } from './seed-rows.ts'
 import { distinctEntities, sharedField, smallSeeds } from './shared-entities.ts'
 import { isOfKey, type Template } from './template.ts'
@@ -16,6 +18,7 @@ const MOST = { all: 6, shared: 3, values: 2 }
 
 /** @returns undefined if the variant would change nothing in this input */
 export function variationOf(input: VariableInput, name: string): Variation | undefined {
+  if (isMixed(name)) return mixedInput(input, partsOfVariant(name), part => variationOf(input, part))
   const { kind, field = '', value = '' } = parseVariant(name) ?? {}
   switch (kind) {
     case 'distinct':
@@ -37,15 +40,17 @@ export function variationOf(input: VariableInput, name: string): Variation | und
 
 /** @param baseline of the input as the definition gives it */
 export function chooseVariants(input: VariableInput, baseline: RunObservation, guards: readonly Guard[]) {
+  // Samples whose only identity is their entity can share it in the mixed input alone.
+  const exists = (name: string): boolean => [name, mixedName([name])].some(one => variationOf(input, one))
   const usable = (variants: readonly InputVariant[], most = Infinity): readonly string[] =>
     [...new Set(variants.map(variantName))]
-      .filter(name => !isSwitchedOff(input.definition, name) && variationOf(input, name) !== undefined)
+      .filter(name => !isSwitchedOff(input.definition, name) && exists(name))
       .slice(0, most)
   const fields = input.templates.flatMap(template => identifyingFields(template, baseline))
   const ranked = fields.toSorted((a, b) => b.rank - a.rank)
   const sharing = ranked.map(({ field }): InputVariant => ({ kind: 'shared', field }))
   const shared = usable(sharing, MOST.shared)
-  const early = ranked[0]?.rank === RANKS.updated ? 1 : 0
+  const early = (ranked[0]?.rank ?? 0) >= RANKS.updated ? 1 : 0
   return [
     ...usable([{ kind: 'small-seeds' }]),
     ...shared.slice(0, early),
@@ -58,8 +63,11 @@ export function chooseVariants(input: VariableInput, baseline: RunObservation, g
   ].slice(0, MOST.all)
 }
 
-/** A field selects a row that is updated, is the key of its record or of another row, or is in `ids` of samples. */
-const RANKS = { updated: 3, key: 2, declared: 1 }
+/**
+ * A field is the key that several samples share, selects a row that is updated, is the key of its record or of another
+ * row, or is in `ids` of samples.
+ */
+const RANKS = { sampledKey: 4, updated: 3, key: 2, declared: 1 }
 
 function identifyingFields(template: Template, { steps, state, writes }: RunObservation) {
   const updated = [...new Set(writes.flatMap(({ sink, overwrites }) => (overwrites === true ? sink : [])))]
@@ -72,7 +80,9 @@ function identifyingFields(template: Template, { steps, state, writes }: RunObse
     return [...template.identitiesOf(id).keys()].flatMap(field => {
       const copies = template.copiesOf(field, id)
       const [first] = copies.keys()
-      if (first !== field || !template.canShare(copies, id)) return []
+      const isSampled = sampledSteps(template, field).length > 0
+      if (first !== field || !template.canShare(copies, id, isSampled)) return []
+      if (isSampled && [...copies.keys()].some(isOfKey)) return { field, rank: RANKS.sampledKey }
       if (ofUpdates.includes(field)) return { field, rank: RANKS.updated }
       if (ofRows.includes(field) || [...copies.keys()].some(isOfKey)) return { field, rank: RANKS.key }
       return template.loaded === undefined ? [] : { field, rank: RANKS.declared }

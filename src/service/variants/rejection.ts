@@ -64,47 +64,80 @@ export function newProblem(definition: ResolvedService, varied: RunObservation):
  * Records that share an event's own id are one event with several contents, which production never sends. Of such
  * records, a service keeps only the first or the last, and adds up nothing.
  * @param isOrderedKey the field is the key of a feed whose order matters, so the last record may replace the others
+ * @param shares tells whether the record with this id has the shared field
  */
 export function whySameEvent(
   definition: ResolvedService,
   plain: RunObservation,
   varied: RunObservation,
   isOrderedKey: boolean,
+  shares = (_id: number): boolean => true,
 ) {
   const [before, now] = [keptIds(definition, plain), keptIds(definition, varied)]
+  const sharing = varied.steps.filter(({ id }) => shares(id))
+  const keptShare = (steps: RunObservation['steps'], sinks: readonly (ReadonlySet<number> | undefined)[]): number =>
+    steps.filter(({ id }) => sinks.some(ids => ids?.has(id))).length / steps.length
   const isShared = (sink: string, { rowHistory }: RunObservation) =>
     rowHistory?.changes.get(sink)?.hasSharedRows === true
   const shared = [...now.keys()].filter(sink => isShared(sink, varied) && !isShared(sink, plain))
-  const keepsFirst = [...now].some(([sink, { size }]) => size > 0 && 2 * size < (before.get(sink)?.size ?? 0))
-  const keepsLast = [...groupBy(plain.steps, ({ source }) => source).values()].some(steps => {
-    const countIn = (kept: typeof now) => steps.filter(({ id }) => [...kept.values()].some(ids => ids.has(id))).length
-    return 2 * countIn(now) < countIn(before)
+  const keepsFirst = [...now].some(([sink, ids]) => {
+    const share = keptShare(sharing, [ids])
+    return share > 0 && 2 * share < keptShare(plain.steps, [before.get(sink)])
+  })
+  const keepsLast = [...groupBy(plain.steps, ({ source }) => source)].some(([source, steps]) => {
+    const own = sharing.filter(step => step.source === source)
+    return 2 * keptShare(own, [...now.values()]) < keptShare(steps, [...before.values()])
   })
   const isSame =
     (shared.length === 0 && keepsFirst) ||
-    (keepsLast && !shared.some(sink => isOrderedKey || accumulates(sink, plain, varied)))
+    (keepsLast && !shared.some(sink => isOrderedKey || sumsOf(sink, plain, varied, shares).includes(true)))
   return isSame ? 'the service keeps only one of the records that share this field' : undefined
 }
 
 /** By sink, the ids that the service has written and that are still there at the end. */
 function keptIds(definition: ResolvedService, run: RunObservation): ReadonlyMap<string, ReadonlySet<number>> {
-  const state = stateOf(run, new Sinks(definition, learnBaseline(definition, [run], learnEndpoints([run]))))
+  const state = finalState(definition, run)
   const written = writesById(run.writes.filter(({ hasChanged }) => hasChanged))
   return new Map(
     [...state].map(([sink, rows]) => [sink, new Set(rows.flatMap(({ ids }) => ids.filter(id => written.has(id))))]),
   )
 }
 
-/** A number has left the range that it has when each record has its own row. */
-function accumulates(sink: string, plain: RunObservation, varied: RunObservation): boolean {
-  const numbersIn = ({ state }: RunObservation, column: string): readonly number[] =>
+const finalState = (definition: ResolvedService, run: RunObservation) =>
+  stateOf(run, new Sinks(definition, learnBaseline(definition, [run], learnEndpoints([run]))))
+
+/**
+ * Tells whether a later step of an entity can hide the loss of an earlier one. It cannot if each step leaves a row of
+ * its own in a sink, or adds to all the columns that it updates there.
+ * @param plain a run in which no two records share an entity
+ */
+export function hidesLosses(
+  definition: ResolvedService,
+  plain: RunObservation,
+  varied: RunObservation,
+  shares: (id: number) => boolean,
+): boolean {
+  const [before, now] = [finalState(definition, plain), finalState(definition, varied)]
+  return [...new Set([...before.keys(), ...now.keys()])].some(sink => {
+    const hasFewerRows = (now.get(sink)?.length ?? 0) < (before.get(sink)?.length ?? 0)
+    if (!hasFewerRows && varied.rowHistory?.changes.get(sink)?.hasSharedRows !== true) return false
+    const sums = sumsOf(sink, plain, varied, shares)
+    return sums.length === 0 || sums.includes(false)
+  })
+}
+
+/** Tells for each updated column whether a number has left the range that it has when each record has its own row. */
+function sumsOf(sink: string, plain: RunObservation, varied: RunObservation, shares: (id: number) => boolean) {
+  // The single records of a mixed input may have large amounts.
+  const ofEntities = varied.state.filter(({ text }) => [...idsIn(text)].every(shares))
+  const numbersIn = (state: RunObservation['state'], column: string): readonly number[] =>
     state.flatMap(row => {
       const cell = row.place === sink ? cellsOf(row).get(column) : undefined
       return cell === undefined || idsIn(cell).size > 0 ? [] : Number(cell)
     })
-  return [...varied.rowHistory!.changes.get(sink)!.updates.keys()].some(column => {
-    const single = numbersIn(plain, column)
+  return [...(varied.rowHistory?.changes.get(sink)?.updates.keys() ?? [])].map(column => {
+    const single = numbersIn(plain.state, column)
     const isOutside = (number: number): boolean => number < Math.min(...single) || number > Math.max(...single)
-    return single.length > 0 && numbersIn(varied, column).some(isOutside)
+    return single.length > 0 && numbersIn(ofEntities, column).some(isOutside)
   })
 }

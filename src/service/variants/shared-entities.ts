@@ -25,19 +25,40 @@ const SERVED = { entity: 2, service: 4 }
 const entityOf = (id: number): number => FIRST_ENTITY + Math.floor((id - FIRST_ID) / RECORDS_PER_ENTITY)
 
 export function sharedField(input: VariableInput, path: string): Variation | undefined {
-  const constant = rowsOf(input.definition.seed)
-  // The row replaces the rows of several records, so it must hold as much as they do together.
-  const enough = (quantity: number): number => quantity * (quantity > MAX_RATE ? Math.ceil(RECORDS_PER_ENTITY) : 1)
   return ifItChanges(input, {
     changeOf(template, id) {
       // Samples that took turns would never bring two withdrawals in a row.
       const model = id + below(draw32(0, 'sample of record', id), template.loaded?.samples.length ?? 1)
-      const seed = withQuantities(template.seedOf(model), constant, enough)
-      const change = sharing(template, model, template.copiesOf(path, model), seed, entityOf(id))
-      return change && { ...change, model, seed: renumbered(change.seed!, model, id) }
+      const steps = Math.ceil(RECORDS_PER_ENTITY)
+      return stepOfEntity(input, template, path, { id, model, number: entityOf(id), steps })
     },
     arrange: operations => together(input, operations),
   })
+}
+
+interface SharingRecord {
+  readonly id: number
+  /** The record is a copy of the record with this id. */
+  readonly model: number
+  /** The number of its entity. */
+  readonly number: number
+  /** The entity has at most so many steps. */
+  readonly steps: number
+}
+
+/** @param isSampled the samples share this field too, so its records are different events even without an id */
+export function stepOfEntity(
+  { definition }: VariableInput,
+  template: Template,
+  path: string,
+  { id, model, number, steps }: SharingRecord,
+  isSampled = false,
+): RecordChange | undefined {
+  // The row replaces the rows of several records, so it must hold as much as they do together.
+  const enough = (quantity: number): number => quantity * (quantity > MAX_RATE ? steps : 1)
+  const seed = withQuantities(template.seedOf(model), rowsOf(definition.seed), enough)
+  const change = sharing(template, model, template.copiesOf(path, model), seed, number, isSampled)
+  return change && { ...change, model, seed: renumbered(change.seed!, model, id) }
 }
 
 /** Records also share the rows with these quantities, so that they compete for the last items. */
@@ -92,8 +113,9 @@ function sharing(
   fields: Fields,
   seed: Seed,
   number = entityOf(id),
+  isSampled = false,
 ): RecordChange | undefined {
-  if (!template.canShare(fields, id)) return undefined
+  if (!template.canShare(fields, id, isSampled)) return undefined
   const texts = [...fields.values()].filter(field => String(field) !== String(id))
   const others = [...template.identitiesOf(id)].flatMap(([path, field]) =>
     fields.has(path) || String(field) === String(id) ? [] : field,

@@ -103,10 +103,13 @@ export class Template {
     return new Map([...identities].filter(([other]) => isCopy(other)))
   }
 
-  /** Whether records that share these fields are still different events. A path names its route, and stays. */
-  canShare(fields: Fields, id: number): boolean {
+  /**
+   * Whether records that share these fields are still different events. A path names its route, and stays.
+   * @param isSampled the samples have such records
+   */
+  canShare(fields: Fields, id: number, isSampled = false): boolean {
     if (fields.size === 0 || (this.isRequest && fields.has('key'))) return false
-    return [...this.identitiesOf(id).keys()].some(path => !fields.has(path))
+    return isSampled || [...this.identitiesOf(id).keys()].some(path => !fields.has(path))
   }
 }
 

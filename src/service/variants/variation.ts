@@ -33,6 +33,9 @@ export interface Variation {
   readonly seed?: Seed | undefined
   /** Changes a generated plan so that related records meet. */
   arrange?(operations: readonly PlanOperation[]): readonly PlanOperation[]
+  /** See `SeededDefinition`. */
+  isSpared?(template: Template, id: number): boolean
+  orderedEntityOf?(template: Template, id: number): number | undefined
 }
 
 export interface VariableInput {
@@ -55,11 +58,20 @@ export function variedDefinition(
     const hasSeed = given.seed !== undefined || template.kinds.some(id => rowsOf(seed(id)).length > 0)
     return { ...given, ...partsOf(given, changeOf), ...(hasSeed && { seed }) }
   }
+  const templateOf = (source: string) => templates.find(({ name }) => name === source)
   return {
     ...definition,
     feeds: definition.feeds.map(feed => varied(feed, partsOfFeed)),
     ...(definition.requests && { requests: definition.requests.map(request => varied(request, partsOfRequest)) }),
     ...(variation.seed !== undefined && { seed: variation.seed }),
+    isSpared(source, id) {
+      const template = templateOf(source)
+      return template !== undefined && variation.isSpared?.(template, id) === true
+    },
+    orderedEntityOf(source, id) {
+      const template = templateOf(source)
+      return template && variation.orderedEntityOf?.(template, id)
+    },
     seedsOfEntities(operations) {
       const entities = operations
         .toSorted((a, b) => a.id - b.id)

@@ -5,13 +5,15 @@ import { waitUntil } from '../../../workloads/clients/client-script.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { SERIAL_INPUT } from '../baseline/reference-runs.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
+import type { SeededDefinition } from '../feeds/seeds.ts'
 import type { TrialFeeds } from '../feeds/trial-feeds.ts'
 import type { Outcome } from '../requests/exchange.ts'
+import { FIRST_ID } from '../traces.ts'
 import { sendSerially } from './send-serially.ts'
 import { StepSender } from './step-sender.ts'
 import { isCall } from '../api/service-api.ts'
 
-export function* runCaller(context: ClientContext, definition: ResolvedService, feeds: TrialFeeds): Task<void> {
+export function* runCaller(context: ClientContext, definition: ResolvedService & SeededDefinition, feeds: TrialFeeds): Task<void> {
   const { env, operations, outside, isAsked } = context
   const serial = SERIAL_INPUT.in(outside)
   if (serial !== undefined) return yield* sendSerially(context, definition, feeds, serial)
@@ -19,15 +21,26 @@ export function* runCaller(context: ClientContext, definition: ResolvedService, 
   const entities = operations.some(isEntityStep) ? startEntities(context, sender) : undefined
   const calls = sender.api && spawned(env, 'callers', sender.api.run())
   const open: Future<Outcome>[] = []
+  const lastSteps = new Map<number, Future<void>>()
+  function* sendAfter(earlier: Future<void> | undefined, step: InputOperation): Task<void> {
+    if (earlier !== undefined) yield* earlier.wait()
+    yield* sender.send(step)
+  }
   const begin = env.now()
   for (const operation of operations) {
     if (operation.f !== 'request' || isEntityStep(operation) || isCall(definition, operation)) continue
     if (isAsked !== undefined && !(yield* isAsked(operation.id))) continue
     yield* waitUntil(env, begin, operation.at)
+    const entity = definition.orderedEntityOf?.(operation.route, FIRST_ID + operation.id)
+    if (entity !== undefined) {
+      lastSteps.set(entity, spawned(env, 'entity', sendAfter(lastSteps.get(entity), operation)))
+      continue
+    }
     const outcome = yield* sender.startRequest(operation)
     if (outcome !== undefined) open.push(outcome)
   }
   yield* all(open)
+  for (const last of lastSteps.values()) yield* last.wait()
   if (entities !== undefined) yield* entities.wait()
   if (calls !== undefined) yield* calls.wait()
 }

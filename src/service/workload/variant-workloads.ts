@@ -2,7 +2,7 @@
 import type { InputVariants, Workload } from '../../../workloads/contract.ts'
 import { optionalKey } from '../../../workloads/outside.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { parseVariant, REJECTED_VARIANT } from '../../config/variants.ts'
+import { isMixed, parseVariant, partsOfVariant, REJECTED_VARIANT } from '../../config/variants.ts'
 import { commitOrder } from '../baseline/commit-order.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { orderedFeedsOf } from '../feeds/options.ts'
@@ -10,7 +10,9 @@ import { hasVariants } from '../feeds/variant-options.ts'
 import { observeRun } from '../observation/observe-run.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { chooseVariants, variationOf } from '../variants/choose-variants.ts'
-import { newProblem, whyNotEncoded, whyRejected, whySameEvent } from '../variants/rejection.ts'
+import { entityStepOf, isChained } from '../variants/mixed-ids.ts'
+import { hidesLosses, newProblem, whyNotEncoded, whyRejected, whySameEvent } from '../variants/rejection.ts'
+import { growingFields, sampledSteps } from '../variants/sampled-entities.ts'
 import { isOfKey, Template } from '../variants/template.ts'
 import { type VariableInput, variedDefinition } from '../variants/variation.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
@@ -61,9 +63,13 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
       const given = await plain.references.baseline(runsOf(workload))
       try {
         const run = await service.references.baseline(runsOf(service.workload))
-        const { kind, field } = parseVariant(name)!
-        const isShared = kind === 'shared' && !run.isStuck
-        const same = isShared ? whySameEvent(definition, given, run, isOrderedKey(variable(), field!)) : undefined
+        const field = run.isStuck ? undefined : sharedFieldOf(name)
+        const shares = isMixed(name) ? (id: number) => entityStepOf(id) !== undefined : undefined
+        // Samples that share the field prove that production sends such records.
+        const mayBeEvent = field !== undefined && !(isMixed(name) && isSampled(variable(), field))
+        const same = mayBeEvent
+          ? whySameEvent(definition, given, run, isOrderedKey(variable(), field), shares)
+          : undefined
         return same ?? whyRejected(service.definition, run) ?? newProblem(service.definition, run)
       } catch (error) {
         // A database may refuse its seed.
@@ -71,10 +77,29 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
         throw error
       }
     },
+    hidesLosses(name, single) {
+      const baselineOf = (one: string | undefined) => (one === undefined ? plain : varied(one)!).references.knownBaseline!
+      const field = name && sharedFieldOf(name)
+      // A growing field leaves its range as a sum does, although each step replaces it.
+      if (field !== undefined && grows(variable(), field)) return true
+      const isStep = (id: number): boolean => single !== undefined || entityStepOf(id) !== undefined || isChained(id)
+      return hidesLosses(definition, baselineOf(single), baselineOf(name), isStep)
+    },
   }
   const workload: Workload = { ...plain.workload, variants }
   return workload
 }
+
+const sharedFieldOf = (name: string): string | undefined =>
+  partsOfVariant(name)
+    .map(parseVariant)
+    .find(part => part?.kind === 'shared')?.field
+
+const isSampled = ({ templates }: VariableInput, field: string): boolean =>
+  templates.some(template => sampledSteps(template, field).length > 0)
+
+const grows = ({ templates }: VariableInput, field: string): boolean =>
+  templates.some(template => growingFields(template, sampledSteps(template, field)).size > 0)
 
 const isOrderedKey = ({ definition, templates }: VariableInput, field: string): boolean =>
   templates

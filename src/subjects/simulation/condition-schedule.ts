@@ -22,7 +22,7 @@ import type { ExperimentFault } from '../../plan/sweep/fault-catalogue.ts'
 import { planSweep } from '../../plan/sweep/plan-sweep.ts'
 import { hasRandomTrials, RANDOM_EVERY, sweptFaults } from '../../plan/sweep/sweep-turns.ts'
 import type { RunOptions } from '../../trial/run-plan.ts'
-import { variantsOf, whyDropped } from '../../trial/users/input-variants.ts'
+import { experimentInputs, variantsOf, whyDropped } from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
 import type { CampaignJob } from '../trial-summary.ts'
 import type { WorkerOptions } from './options.ts'
@@ -33,8 +33,6 @@ import type { SweepTurn } from './sweep-trials.ts'
 const PROBES_END = 100
 /** The first of so many trials beside the sweep stays random. */
 const STAYS_RANDOM_EVERY = 3
-/** So many variants get an early trial without faults. */
-const MAX_RACING_VARIANTS = 3
 /** They make a service handle a record again, or let two instances work on it. */
 const REDELIVERING: readonly ExperimentFault[] = ['kill', 'cut', 'pause', 'deploy']
 
@@ -116,7 +114,9 @@ export class ConditionSchedule {
 
   /** Where each record has a key of its own, only a variant has an order to keep. */
   private async probeOfOrder(): Promise<RiskProbe | undefined> {
-    for (const variant of [undefined, ...(await this.variants())]) {
+    const { workload, progress } = this.trial
+    const all = (await variantsOf(workload, progress)).filter(name => workload.variants!.workload(name))
+    for (const variant of [undefined, ...all]) {
       if ((await this.plan(variant)).forOrder && (await this.unlessDropped(variant)) === variant)
         return { ...(await this.plan(variant, variant)).forOrder!, variant }
     }
@@ -154,7 +154,7 @@ export class ConditionSchedule {
   }
 
   /**
-   * The bounds and the variants take turns. After them, a third of the trials beside the sweep aim at a variant.
+   * The bounds take turns with the variants that cannot be mixed, which the experiments of the sweep do not have.
    * @param earlier the number of earlier trials that were no experiment of the sweep
    */
   private async furtherExperiment(earlier: number): Promise<TrialChoice | undefined> {
@@ -163,7 +163,7 @@ export class ConditionSchedule {
     // The experiments of the sweep have the cheap conditions.
     const costly = withinBounds.filter(({ conditions }) => !CHEAP.some(name => name in conditions))
     const ofBounds = trialsOf(costly).map(choice => async (): Promise<TrialChoice | undefined> => choice)
-    const racing = variants.filter(sharesEntities).slice(0, MAX_RACING_VARIANTS)
+    const racing = [...(await this.mixed()), ...variants.filter(sharesEntities)]
     const early = inTurns([
       racing.map(name => () => this.ofVariant(name, async () => [])),
       variants.map(name => () => this.ofVariant(name, () => this.redelivery(name))),
@@ -172,8 +172,7 @@ export class ConditionSchedule {
     const next = early[earlier - Math.ceil(earlier / STAYS_RANDOM_EVERY)]
     if (next !== undefined) return next()
     if (earlier % STAYS_RANDOM_EVERY !== 1 || variants.length === 0) return undefined
-    const all = [...racing, ...variants]
-    const name = all[Math.floor(earlier / STAYS_RANDOM_EVERY) % all.length]!
+    const name = variants[Math.floor(earlier / STAYS_RANDOM_EVERY) % variants.length]!
     const kinds = [async () => [], () => this.redelivery(name), () => this.firstTier(REDELIVERING, name)]
     return this.ofVariant(name, kinds[this.below('kind of experiment', kinds.length)]!)
   }
@@ -193,10 +192,10 @@ export class ConditionSchedule {
     }
   }
 
-  /** Half of the random trials have a variant. The very first has the input as the definition gives it. */
+  /** Half of the random trials have the mixed input or a variant. The very first has the input as the definition gives it. */
   private async randomTrial(): Promise<TrialChoice> {
     const { job, workloads } = this.trial
-    const variants = job.index < workloads ? [] : await this.variants()
+    const variants = job.index < workloads ? [] : [...(await this.mixed()), ...(await this.variants())]
     const variant = await this.unlessDropped(variants[this.below('variant', 2 * variants.length)])
     const { required } = await this.plan(variant)
     return { conditions: chooseConditions(required, job.seed, 'random'), ...(variant && { variant }) }
@@ -225,8 +224,13 @@ export class ConditionSchedule {
     return planConditions(facts, baseline, { runtime: 'entry', faults: sweptFaults(generate) })
   }
 
-  private variants(): Promise<readonly string[]> {
-    return variantsOf(this.trial.workload, this.trial.progress)
+  private async variants(): Promise<readonly string[]> {
+    return (await experimentInputs(this.trial.workload, this.trial.progress)).others
+  }
+
+  private async mixed(): Promise<readonly string[]> {
+    const { mixed } = await experimentInputs(this.trial.workload, this.trial.progress)
+    return mixed === undefined ? [] : [mixed]
   }
 
   private async unlessDropped(variant: string | undefined): Promise<string | undefined> {

@@ -4,9 +4,11 @@ import { isError } from '../../base/kinds.ts'
 import { conditionEntries, type ResolvedConditions } from '../../config/conditions.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import type { ConditionResults, Risk } from '../../plan/conditions/condition-results.ts'
+import type { TrialChoice } from '../../plan/generate-options.ts'
 import { checkVariant } from '../../trial/users/input-variants.ts'
 import type { CampaignJob, TrialSummary } from '../trial-summary.ts'
 import { ConditionSchedule, hasConditionSchedule, NOT_SCHEDULED } from './condition-schedule.ts'
+import { runExperiment } from './experiment-inputs.ts'
 import type { WorkerOptions } from './options.ts'
 import { ProbeRuns } from './probe-runs.ts'
 import { type ProbeRun, RiskSearch } from '../../plan/conditions/risk-search.ts'
@@ -32,20 +34,24 @@ export async function runScheduled(
     : undefined
   const choice = (await schedule?.withinBounds()) ?? {}
   const turn = swept && choice.scenario ? { ...swept, experiment: undefined } : swept
-  const first = await trial().run({ turn, seed: job.seed, choice })
+  const run = (own: TrialChoice, given = running) =>
+    new SimulatedTrial(job, options, workload, given).run({ turn, seed: job.seed, choice: own })
+  const faults = turn?.experiment?.faults ?? options.generate.scenario
+  const first = await (faults ? runExperiment({ faults, choice, options, workload, running, run }) : run(choice))
   // Input that the harness has made up must not cost a service its verdict.
-  const summary = schedule && first.isVariantRejected ? await trial().run({ turn, seed: job.seed, choice: {} }) : first
+  const summary = schedule && first.isVariantRejected ? await run({}) : first
   if (schedule && summary !== first)
     schedule.droppedVariants[first.choice!.variant!] = `in some trials, ${first.reason}`
   const stated = workload.facts?.conditions.stated
   const withResults = (one: TrialSummary, probed?: ConditionResults): TrialSummary => {
     const runs = [...(one.conditions?.runs ?? []), ...(probed?.runs ?? [])]
-    if (stated === undefined && probed === undefined && runs.length === 0) return one
-    const { notTried = NOT_SCHEDULED, droppedVariants = {} } = schedule ?? {}
+    if (stated === undefined && probed === undefined && one.conditions === undefined) return one
+    const { notTried = NOT_SCHEDULED } = schedule ?? {}
+    const droppedVariants = { ...one.conditions?.droppedVariants, ...schedule?.droppedVariants }
     const conditions = {
       ...(stated && { stated }),
       runs,
-      risks: probed?.risks ?? [],
+      risks: [...(one.conditions?.risks ?? []), ...(probed?.risks ?? [])],
       // The reasons are the same in each trial, and would fill the file of a campaign.
       ...((probed || job.index < workloads) && { notTried }),
       ...(probed?.undecided && { undecided: probed.undecided }),

@@ -6,6 +6,7 @@ import { planSweep } from '../../plan/sweep/plan-sweep.ts'
 import { hasRandomTrials, positionAt, RANDOM_EVERY, sweptFaults, turnsFor } from '../../plan/sweep/sweep-turns.ts'
 import type { RunOptions } from '../../trial/run-plan.ts'
 import { recordPointNames, surveyPoints } from '../../trial/users/scenario-trial.ts'
+import { sweptPoints } from './experiment-inputs.ts'
 import type { WorkerOptions } from './options.ts'
 import type { CampaignJob, TrialExperiment, TrialSummary } from '../trial-summary.ts'
 
@@ -38,7 +39,9 @@ export async function sweepTurnOf(
 ): Promise<SweepTurn | undefined> {
   const { generate, sweepsEvery } = options
   if (sweepsEvery === undefined || !hasSweep(options, workload)) return undefined
-  const survey = await surveyPoints(workload, progress)
+  // The first trial is random, and should not wait for the baselines of the mixed input.
+  const isFirst = index < sweepsEvery && hasRandomTrials(generate)
+  const survey = await (isFirst ? surveyPoints(workload, progress) : sweptPoints(workload, options, progress))
   const { singles, firstTier } = planSweep(survey.points, { faults: sweptFaults(generate), seed })
   const turn = Math.floor(index / sweepsEvery)
   const position = positionAt(turn, generate)

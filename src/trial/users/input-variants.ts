@@ -1,10 +1,11 @@
-/** Lists the input variants of a simulated service, and finds out which of them it rejects. */
+/** Lists the input variants of a simulated service, and finds out which of them it rejects and which it gets mixed. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { ExceededLimit } from '../../../workloads/outside.ts'
 import { limitedControlRuns, type RunOptions } from '../run-plan.ts'
+import { canBeMixed, mixedName, partsOfVariant } from '../../config/variants.ts'
 import { baselinePlan } from './control-runs.ts'
 import { withMaskedErrors } from './masked-run.ts'
 import { surveyPoints } from './scenario-trial.ts'
@@ -33,6 +34,54 @@ export async function whyDropped(workload: Workload, name: string, options: Prog
   })
   reasons.set(varied, reason)
   return reason
+}
+
+/** The inputs that the experiments of a service get. A variant that is undefined is the input of the definition. */
+export interface ExperimentInputs {
+  /** The name of the mixed input. It is undefined if the service accepts none of its parts. */
+  readonly mixed: string | undefined
+  /** The last is the mixed input. If that can hide a loss, an input of single records comes before it. */
+  readonly all: readonly (string | undefined)[]
+  /** The variants that are no part of the mixed input, and so need trials of their own. */
+  readonly others: readonly string[]
+  /** The reason for each part that the service rejects. */
+  readonly dropped: Readonly<Record<string, string>>
+}
+
+const inputs = new WeakMap<Workload, ExperimentInputs>()
+
+export async function experimentInputs(workload: Workload, options: Progress = {}): Promise<ExperimentInputs> {
+  if (inputs.has(workload)) return inputs.get(workload)!
+  const names = await variantsOf(workload, options)
+  const { mixed, dropped } = await acceptedMix(workload, names.filter(canBeMixed), options)
+  const hasDistinct = names.includes('distinct') && (await whyDropped(workload, 'distinct', options)) === undefined
+  const single = hasDistinct ? 'distinct' : undefined
+  const needsSingle = single !== mixed && workload.variants!.hidesLosses(mixed, single)
+  const isUsed = (name: string): boolean =>
+    name in dropped || (needsSingle && name === single) || partsOfVariant(mixed ?? '').includes(name)
+  const others = names.filter(name => !isUsed(name) && workload.variants!.workload(name) !== undefined)
+  return inputs.set(workload, { mixed, all: needsSingle ? [single, mixed] : [mixed], others, dropped }).get(workload)!
+}
+
+/** Each try costs a baseline, so the parts run one by one only if the service rejects their mix. */
+async function acceptedMix(workload: Workload, names: readonly string[], options: Progress) {
+  const isShared = (name: string): boolean => name.startsWith('shared:')
+  // The steps of an entity share one field. The next field only takes its place if the service rejects it.
+  const fits = (name: string, others: readonly string[]): boolean => !isShared(name) || !others.some(isShared)
+  const why = (parts: readonly string[]) => whyDropped(workload, mixedName(parts), options)
+  const dropped: Record<string, string> = {}
+  let parts = names.filter((name, at) => fits(name, names.slice(0, at)))
+  if (parts.length > 0 && (await why(parts)) !== undefined) {
+    parts = []
+    for (const name of names) {
+      if (!fits(name, parts)) continue
+      const reason = await why([name])
+      if (reason === undefined) parts.push(name)
+      else dropped[name] = reason
+    }
+    while (parts.length > 1 && (await why(parts)) !== undefined) parts.pop()
+  }
+  return { mixed: parts.length === 0 ? undefined : mixedName(parts), dropped }
 }
 
 /** @param name what the user has asked for. @throws TrialError('config') if its trials would prove nothing */

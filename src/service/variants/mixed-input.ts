@@ -1,0 +1,111 @@
+/**
+ * The input of an experiment, which mixes several variants. The part `shared` gives it entities, `entities` adds chains
+ * of related samples, and the other parts change the values of its single records.
+ */
+import { below, draw32 } from '../../base/random.ts'
+import { parseVariant } from '../../config/variants.ts'
+import { lateTopicsOf } from '../feeds/options.ts'
+import { FIRST_ID } from '../traces.ts'
+import { FIRST_ENTITY } from './field-values.ts'
+import { END_OF_IDS, entityStepOf, isChained, isSingle, LASTING_ENTITIES, MAX_STEPS, operationIdOf } from './mixed-ids.ts'
+import { type MixedFeed, mixedOperations } from './mixed-plan.ts'
+import { growingFields, grownFields, sampledSteps } from './sampled-entities.ts'
+import { stepOfEntity } from './shared-entities.ts'
+import type { Template } from './template.ts'
+import type { RecordChange, VariableInput, Variation } from './variation.ts'
+
+/** The numbers of the variant `entities` are lower. */
+const FIRST_NUMBER = FIRST_ENTITY + 100_000
+/** A single record skips at most so many ids to find one that a part changes. */
+const MAX_SKIPPED = 20
+const LEAST_SINGLES = 2
+/** These ids have each step of the variant `entities` at least once. */
+const CHAINED_IDS = Array.from({ length: 100 }, (_, n) => FIRST_ID + END_OF_IDS - 1 - n)
+
+/** The records of one feed or route as the steps of entities. */
+interface Steps {
+  readonly grows: boolean
+  changeOf(id: number): RecordChange | undefined
+}
+
+/** @returns undefined if one of the parts cannot be mixed, or would change nothing in this input */
+export function mixedInput(
+  input: VariableInput,
+  parts: readonly string[],
+  variationOf: (name: string) => Variation | undefined,
+): Variation | undefined {
+  const ofKind = (...kinds: string[]) => parts.filter(name => kinds.includes(parseVariant(name)?.kind ?? ''))
+  const [path] = ofKind('shared').map(name => parseVariant(name)!.field!)
+  const steps = new Map(input.templates.map(one => [one, path === undefined ? undefined : stepsOf(input, one, path)]))
+  const chains = parts.includes('entities') ? variationOf('entities') : undefined
+  const values = ofKind('large-amounts', 'value').flatMap(name => {
+    const variation = variationOf(name)
+    return variation === undefined ? [] : { name, variation }
+  })
+  const shares = [...steps.values()].some(Boolean)
+  if (Number(shares) + Number(chains !== undefined) + values.length !== parts.length) return undefined
+  // Several parts may change the same record. The choice between two of them does not depend on any other part.
+  const partOf = (template: Template, id: number) =>
+    values
+      .toSorted((a, b) => draw32(0, a.name, id) - draw32(0, b.name, id))
+      .find(({ variation }) => variation.changeOf(template, id) !== undefined)
+  const feedOf = (template: Template): MixedFeed => {
+    const own = values.filter(({ variation }) => CHAINED_IDS.some(id => variation.changeOf(template, id)))
+    return {
+      shares: steps.get(template) !== undefined,
+      grows: steps.get(template)?.grows === true,
+      isChained: CHAINED_IDS.some(id => chains?.changeOf(template, id)),
+      singles: Math.max(LEAST_SINGLES, own.length + 1),
+      // A trial has few single records, so the parts take turns with the record as it is given.
+      singleId(from, nth) {
+        const ids = Array.from({ length: MAX_SKIPPED }, (_, skipped) => from + skipped)
+        return ids.find(id => partOf(template, FIRST_ID + id) === own[nth % (own.length + 1)]) ?? from
+      },
+    }
+  }
+  const early = input.templates.filter(({ name }) => !lateTopicsOf(input.definition).includes(name))
+  const feeds = new Map(
+    early.map(one => [one.name, feedOf(one)] as const).filter(([, feed]) => feed.shares || feed.isChained),
+  )
+  return {
+    changeOf(template, id) {
+      if (entityStepOf(id) !== undefined) return steps.get(template)?.changeOf(id)
+      return isChained(id) ? chains?.changeOf(template, id) : partOf(template, id)?.variation.changeOf(template, id)
+    },
+    arrange: operations => mixedOperations(operations, feeds, sends => chains?.arrange!(sends) ?? sends),
+    isSpared(template, id) {
+      const { entity = LASTING_ENTITIES, step } = entityStepOf(id) ?? {}
+      // A record with other values may reach an injection point that no step of an entity does.
+      return (entity < LASTING_ENTITIES && step === 0) || (isSingle(id) && partOf(template, id) === undefined)
+    },
+    orderedEntityOf(template, id) {
+      const [own, { entity } = {}] = [steps.get(template), entityStepOf(id)]
+      return own !== undefined && entity !== undefined && (entity < LASTING_ENTITIES || own.grows) ? entity : undefined
+    },
+  }
+}
+
+/** @returns undefined if the records cannot share this field */
+function stepsOf(input: VariableInput, template: Template, path: string): Steps | undefined {
+  const sampled = sampledSteps(template, path)
+  const growing = growingFields(template, sampled)
+  const modelOf = (id: number, step: number): number => {
+    const { length } = template.loaded?.samples ?? [undefined]
+    const models = Array.from({ length }, (_, offset) => id + offset)
+    const isLike = (kind: number | undefined) => (model: number) => (model - (kind ?? NaN)) % length === 0
+    // The first sample of an entity may create it, so that one is not repeated.
+    const later = models.filter(model => !isLike(sampled[0])(model))
+    return models.find(isLike(sampled[step])) ?? later[below(draw32(0, 'sample of record', id), later.length)]!
+  }
+  const changeOf = (id: number): RecordChange | undefined => {
+    const { entity, step } = entityStepOf(id)!
+    const [model, number] = [modelOf(id, step), FIRST_NUMBER + entity]
+    const change = stepOfEntity(input, template, path, { id, model, number, steps: MAX_STEPS }, sampled.length > 0)
+    if (change === undefined || growing.size === 0) return change
+    // Kafka keeps the order of the versions only if they have the same key.
+    const defaultKey = String(change.fields.get(path))
+    return { ...change, fields: new Map([...change.fields, ...grownFields(growing, step)]), defaultKey }
+  }
+  const examined = Array.from({ length: MAX_STEPS }, (_, step) => FIRST_ID + operationIdOf({ entity: 0, step }))
+  return examined.some(changeOf) ? { grows: growing.size > 0, changeOf } : undefined
+}

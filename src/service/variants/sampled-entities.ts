@@ -1,0 +1,56 @@
+/** Reads from the samples how the steps of one entity follow each other, and which of their fields grow. */
+import { exactNumber } from '../../base/exact-json.ts'
+import { groupBy } from '../../base/group-by.ts'
+import { fieldsOfSample, type FieldValue } from '../feeds/samples/sample-fields.ts'
+import type { Fields, Template } from './template.ts'
+
+const INTEGER = /^\d+$/
+const TIME = /^(\d{4}-\d\d-\d\d)(?:([T ])(\d\d:\d\d:\d\d))?/
+const SECOND_MS = 1_000
+const DAY_MS = 86_400_000
+
+/**
+ * Finds the largest group of samples that have the same value in this field.
+ * @returns the id of one record for each sample, in the order of the file; none if no two samples share the field
+ */
+export function sampledSteps(template: Template, path: string): readonly number[] {
+  const kinds = template.loaded === undefined ? [] : template.kinds.filter(id => template.identitiesOf(id).has(path))
+  const inFile = kinds.toSorted((a, b) => template.sampleOf(a)!.number - template.sampleOf(b)!.number)
+  const groups = groupBy(inFile, id => String(fieldsOfSample(template.sampleOf(id)!).get(path)))
+  const [largest = []] = [...groups.values()].sort((a, b) => b.length - a.length)
+  return largest.length > 1 ? largest : []
+}
+
+/** Returns the values of each field that is larger in every step than in the one before, such as a version or a time. */
+export function growingFields(template: Template, steps: readonly number[]): ReadonlyMap<string, readonly FieldValue[]> {
+  const all = steps.map(id => fieldsOfSample(template.sampleOf(id)!))
+  const paths = [...(all[0]?.keys() ?? [])].filter(
+    path => !template.identitiesOf(steps[0]!).has(path) && !template.loaded!.shared.has(path),
+  )
+  const grows = (path: string): boolean =>
+    all.slice(1).every((fields, at) => positionOf(fields.get(path)) > positionOf(all[at]!.get(path)))
+  return new Map(paths.filter(grows).map(path => [path, all.map(fields => fields.get(path)!)]))
+}
+
+/** The first steps have the values of the samples. Each later step adds one, or one second to a time. */
+export const grownFields = (growing: ReadonlyMap<string, readonly FieldValue[]>, step: number): Fields =>
+  new Map([...growing].map(([path, all]) => [path, all[step] ?? increased(all.at(-1)!, step - all.length + 1)]))
+
+/** A field that is neither an integer nor a time gives NaN, so no comparison with it holds. */
+function positionOf(field: FieldValue | undefined): number | bigint {
+  const text = String(field)
+  if (INTEGER.test(text)) return BigInt(text)
+  // A time without a zone would otherwise depend on the zone of the machine.
+  return TIME.test(text) ? Date.parse(/:\d\d(?:\.\d+)?$/.test(text) && !/[+-]\d\d:\d\d$/.test(text) ? `${text}Z` : text) : NaN
+}
+
+function increased(field: FieldValue, by: number): FieldValue {
+  const text = String(field)
+  const [start, day, separator, clock] = TIME.exec(text) ?? []
+  if (start === undefined) {
+    const sum = String(BigInt(text) + BigInt(by)).padStart(text.length, '0')
+    return typeof field === 'string' ? sum : exactNumber(sum)
+  }
+  const later = new Date(Date.parse(`${day}T${clock ?? '00:00:00'}Z`) + by * (clock ? SECOND_MS : DAY_MS))
+  return later.toISOString().replace('T', separator ?? 'T').slice(0, start.length) + text.slice(start.length)
+}

@@ -1,0 +1,165 @@
+/**
+ * Runs an experiment of a simulated service with the mixed input, whose fault hits a step of an entity. If a later step
+ * could hide what the fault has done, the experiment first runs with single records.
+ */
+import type { Workload } from '../../../workloads/contract.ts'
+import { inVariant } from '../../../workloads/in-variant.ts'
+import type { SurveyedPoints } from '../../config/injection-point.ts'
+import type { Risk } from '../../plan/conditions/condition-results.ts'
+import { withConditions } from '../../plan/conditions/with-conditions.ts'
+import type { TrialChoice } from '../../plan/generate-options.ts'
+import { allowsTypical } from '../../plan/service/typical-cluster.ts'
+import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
+import { homeOf, reproduceLines, seedCommand } from '../../replay/reproduce-lines.ts'
+import type { SeededFailure } from '../../replay/run-store/report-failure.ts'
+import type { RunOptions } from '../../trial/run-plan.ts'
+import { experimentInputs } from '../../trial/users/input-variants.ts'
+import { surveyPoints } from '../../trial/users/scenario-trial.ts'
+import type { TrialSummary } from '../trial-summary.ts'
+import type { WorkerOptions } from './options.ts'
+import type { Running } from './simulated-trial.ts'
+
+type Progress = Pick<RunOptions, 'progress'>
+
+interface ScheduledExperiment {
+  readonly faults: Experiment
+  readonly choice: TrialChoice
+  readonly options: WorkerOptions
+  readonly workload: Workload
+  readonly running: Running
+  run(choice: TrialChoice, running?: Running): Promise<TrialSummary>
+}
+
+/** Whoever names conditions, a variant or an unsafe cluster gets only that. */
+const mixesInput = ({ generate, sweepsEvery }: WorkerOptions, { variants }: Workload): boolean =>
+  variants !== undefined &&
+  sweepsEvery !== undefined &&
+  (generate.conditions ?? generate.variant) === undefined &&
+  allowsTypical({ ...generate, families: [], exotic: false })
+
+/** Returns the injection points of the input as the definition gives it, and those that only the mixed input reaches. */
+export async function sweptPoints(workload: Workload, options: WorkerOptions, progress: Progress) {
+  const given = await surveyPoints(workload, progress)
+  if (!mixesInput(options, workload)) return given
+  const mixed = await surveyPoints(inVariant(workload, (await experimentInputs(workload, progress)).mixed), progress)
+  const onlyIn = (one: SurveyedPoints, other: SurveyedPoints) => one.points.filter(({ name }) => !has(other, name))
+  return onlyIn(mixed, given).length === 0 ? given : { ...mixed, points: [...mixed.points, ...onlyIn(given, mixed)] }
+}
+
+const has = ({ points }: SurveyedPoints, point: string): boolean =>
+  points.some(({ name }) => name === point || name.startsWith(`${point} for `))
+
+export async function runExperiment(experiment: ScheduledExperiment): Promise<TrialSummary> {
+  const { options, workload, choice, run } = experiment
+  if (!mixesInput(options, workload)) return run(choice)
+  const runs = new ExperimentRuns(experiment)
+  await runs.runAll()
+  return runs.summary
+}
+
+class ExperimentRuns {
+  private readonly experiment: ScheduledExperiment
+  private readonly progress: Progress
+  /** The runs that count for the verdict, by their input variant. */
+  private readonly done = new Map<string | undefined, TrialSummary>()
+  private readonly risks: Risk[] = []
+  private readonly dropped: Record<string, string> = {}
+  private isAbandoned = false
+
+  constructor(experiment: ScheduledExperiment) {
+    const { progress } = experiment.running.judge
+    this.experiment = experiment
+    this.progress = progress === undefined ? {} : { progress }
+  }
+
+  async runAll(): Promise<void> {
+    const { options, workload, running } = this.experiment
+    // A scenario keeps the result that it has with the input of the definition, which also needs no further baseline.
+    if (options.generate.scenario !== undefined && (await this.hasPoints(undefined))) await this.runGiven()
+    if (this.isDecided) return
+    const { all, dropped } = await experimentInputs(workload, this.progress)
+    Object.assign(this.dropped, dropped)
+    for (const variant of all) {
+      this.isAbandoned = this.done.size > 0 && running.judge.isInterrupted?.() === true
+      if (this.isAbandoned) return
+      const isTested = variant !== undefined && (await this.hasPoints(variant)) && (await this.runVariant(variant))
+      // Input that the harness has made up must not cost a service its verdict, or an experiment its point.
+      if (!isTested && (await this.hasPoints(undefined))) await this.runGiven()
+      if (this.isDecided) return
+    }
+    if (this.done.size === 0) await this.runGiven()
+  }
+
+  get summary(): TrialSummary {
+    const { risks, dropped: droppedVariants, isAbandoned } = this
+    const all = [...this.done.values()]
+    const shown = all.find(isDeciding) ?? all.findLast(isInjected) ?? all.at(-1)!
+    const runs = all.flatMap(({ conditions }) => conditions?.runs ?? [])
+    const damage = all.flatMap(one => one.damage ?? [])
+    const hasResults = runs.length + risks.length + Object.keys(droppedVariants).length > 0
+    return {
+      ...shown,
+      wallMs: all.reduce((ms, { wallMs }) => ms + wallMs, 0),
+      ...(damage.length > 0 && { damage }),
+      ...(hasResults && { conditions: { runs, risks, droppedVariants } }),
+      ...(isAbandoned && { isAbandoned }),
+    }
+  }
+
+  private get isDecided(): boolean {
+    return [...this.done.values()].some(isDeciding)
+  }
+
+  private async hasPoints(variant: string | undefined): Promise<boolean> {
+    const { faults, workload } = this.experiment
+    const survey = await surveyPoints(inVariant(workload, variant), this.progress)
+    return faults.every(({ point }) => has(survey, point))
+  }
+
+  private async runGiven(): Promise<void> {
+    const { run, choice } = this.experiment
+    if (!this.done.has(undefined)) this.done.set(undefined, await run(choice))
+  }
+
+  /** @returns false if the run says nothing about the verdict of the experiment */
+  private async runVariant(variant: string): Promise<boolean> {
+    const { run, choice, workload, running } = this.experiment
+    const isRisk = workload.facts!.conditions.variantSeverity === 'risk'
+    // The campaign must not hear of a violation that may only be a risk.
+    const given = isRisk ? { ...running, host: { ...running.host, onFailure: async () => false } } : running
+    const summary = await run(withConditions<TrialChoice>(choice, { ...choice, variant }), given)
+    if (summary.isVariantRejected) this.dropped[variant] = `in some trials, ${summary.reason}`
+    if (isRisk && summary.failure !== undefined) {
+      await this.runGiven()
+      if (!this.isDecided) this.risks.push(this.riskOf(summary, variant))
+      return false
+    }
+    if (summary.verdict === 'unknown' || (isRisk && summary.clusterBug !== undefined)) return false
+    this.done.set(variant, summary)
+    return isDeciding(summary) || isInjected(summary)
+  }
+
+  private riskOf({ failure, cause }: TrialSummary, variant: string): Risk {
+    const { faults, options, workload } = this.experiment
+    const { finding, token, origin } = failure as SeededFailure
+    // Commands begin as the user's did.
+    if (options.reports !== undefined) process.argv[1] = options.reports.startedAs
+    const home = homeOf(workload, options.configFile)
+    return {
+      conditions: {},
+      variant,
+      anomaly: finding.anomaly,
+      title: finding.title,
+      ...(cause !== undefined && { cause }),
+      ...(faults.length > 0 && { faults: experimentText(faults) }),
+      token: token ?? null,
+      command: seedCommand(origin, home) ?? reproduceLines({ home, target: token, anomaly: finding.anomaly }).command,
+      report: null,
+    }
+  }
+}
+
+const isDeciding = ({ verdict, failure, clusterBug, nondeterminism }: TrialSummary): boolean =>
+  verdict !== 'valid' || (failure ?? clusterBug ?? nondeterminism) !== undefined
+
+const isInjected = ({ experiment }: TrialSummary): boolean => experiment?.isInjected !== false
