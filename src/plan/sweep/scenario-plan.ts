@@ -2,6 +2,7 @@
 import { below, draw32 } from '../../base/random.ts'
 import { type Micros, type Millis, msToUs } from '../../base/time.ts'
 import { type InjectionPoint, isOfStart, type SurveyedPoints } from '../../config/injection-point.ts'
+import { isMixed } from '../../config/variants.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import type { Plan } from '../plan.ts'
@@ -21,6 +22,8 @@ const OCCURRENCES_PER_NTH = 8
 
 /** The rest of the input, and at least its last record, comes after the faults, and shows whether the service has recovered. */
 const EARLY_SHARE = 0.8
+/** A group needs this time to give a member that has come back its partitions. */
+const SETTLING_US = msToUs(8_000)
 
 export interface ScenarioSetting extends SurveyedPoints {
   readonly outageMs: Millis | undefined
@@ -65,15 +68,18 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   const lateUs = Math.ceil(EARLY_SHARE * plan.timing.chaosUs)
   const input = plan.operations.filter(({ f }) => f !== 'run').toSorted((a, b) => a.at - b.at)
   const last = input.length > MAX_NTH ? input.at(-1) : undefined
+  // The mixed input ends with a step of each lasting entity, which is to find the group settled.
+  const settlingUs = isMixed(plan.variant ?? '') && scenario.length > 0 ? SETTLING_US + expiryUs(scenario, around) : 0
+  const delayOf = ({ at }: PlanOperation): Micros => lastingUs + (at === last?.at ? settlingUs : 0)
   const afterFaults = (one: PlanOperation): PlanOperation =>
-    one.at < lateUs && one !== last ? one : { ...one, at: Math.max(one.at, lateUs) + lastingUs }
+    one.at < lateUs && one !== last ? one : { ...one, at: Math.max(one.at, lateUs) + delayOf(one) }
   return {
     ...plan,
     faults,
     operations: plan.operations.map(one => (isInstance(one) ? withoutLongWait(one) : afterFaults(one))),
     timing: {
       ...plan.timing,
-      chaosUs: plan.timing.chaosUs + waitUs + lastingUs,
+      chaosUs: plan.timing.chaosUs + waitUs + lastingUs + settlingUs,
       endsWhenIdle: true,
     },
     swarm: [...plan.swarm.filter(word => word !== 'no faults'), experimentText(scenario)],
@@ -85,6 +91,10 @@ export function atFirstOccurrence([first, ...rest]: Experiment, { faults: [fault
   const isLater = fault !== undefined && 'nth' in fault.when && fault.when.nth > 1
   return isLater && first !== undefined && first.nth === undefined ? [{ ...first, nth: 1 }, ...rest] : undefined
 }
+
+/** The group waits for a member that was killed until its session has expired. */
+const expiryUs = (scenario: Experiment, { sessionMs }: FaultSetting): Micros =>
+  scenario.some(({ fault }) => fault === 'kill') ? msToUs(sessionMs) : 0
 
 const withoutLongWait = ({ waitsLong: _, ...run }: Run): Run => run
 

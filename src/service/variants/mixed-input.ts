@@ -36,7 +36,9 @@ export function mixedInput(
 ): Variation | undefined {
   const ofKind = (...kinds: string[]) => parts.filter(name => kinds.includes(parseVariant(name)?.kind ?? ''))
   const [path] = ofKind('shared').map(name => parseVariant(name)!.field!)
-  const steps = new Map(input.templates.map(one => [one, path === undefined ? undefined : stepsOf(input, one, path)]))
+  const all = input.templates.map(one => [one, path === undefined ? undefined : stepsOf(input, one, path)] as const)
+  // If an entity has versions, a feed whose samples do not show them would only send the same version again.
+  const steps = new Map(all.some(([, own]) => own?.grows) ? all.filter(([, own]) => own?.grows) : all)
   const chains = parts.includes('entities') ? variationOf('entities') : undefined
   const values = ofKind('large-amounts', 'value').flatMap(name => {
     const variation = variationOf(name)

@@ -8,11 +8,11 @@ import { Sinks } from '../definition/sinks.ts'
 import { encodePart, partOf } from '../feeds/fed-records.ts'
 import { mayVary } from '../feeds/variant-options.ts'
 import { locateSteps } from '../observation/locate-steps.ts'
-import { byStep, type RunObservation, writesById } from '../observation/observation.ts'
+import { byStep, type ObservedStep, type RunObservation, writesById } from '../observation/observation.ts'
 import { cellsOf, stateOf } from '../observation/rows.ts'
 import { messageOf } from '../registry/codec.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
-import { idsIn } from '../traces.ts'
+import { idsIn, isStored } from '../traces.ts'
 import { EXAMINED_IDS } from './template.ts'
 
 const MAX_MESSAGE = 120
@@ -64,24 +64,25 @@ export function newProblem(definition: ResolvedService, varied: RunObservation):
  * Records that share an event's own id are one event with several contents, which production never sends. Of such
  * records, a service keeps only the first or the last, and adds up nothing.
  * @param isOrderedKey the field is the key of a feed whose order matters, so the last record may replace the others
- * @param shares tells whether the record with this id has the shared field
+ * @param shares tells whether a step has a shared field that may be the id of its event
  */
 export function whySameEvent(
   definition: ResolvedService,
   plain: RunObservation,
   varied: RunObservation,
   isOrderedKey: boolean,
-  shares = (_id: number): boolean => true,
+  shares: (step: ObservedStep) => boolean,
 ) {
   const [before, now] = [keptIds(definition, plain), keptIds(definition, varied)]
-  const sharing = varied.steps.filter(({ id }) => shares(id))
+  const sharing = varied.steps.filter(shares)
+  const isOfEntity = (id: number): boolean => varied.steps.every(step => step.id !== id || shares(step))
   const keptShare = (steps: RunObservation['steps'], sinks: readonly (ReadonlySet<number> | undefined)[]): number =>
-    steps.filter(({ id }) => sinks.some(ids => ids?.has(id))).length / steps.length
+    steps.filter(({ id }) => sinks.some(kept => kept?.has(id))).length / steps.length
   const isShared = (sink: string, { rowHistory }: RunObservation) =>
     rowHistory?.changes.get(sink)?.hasSharedRows === true
   const shared = [...now.keys()].filter(sink => isShared(sink, varied) && !isShared(sink, plain))
-  const keepsFirst = [...now].some(([sink, ids]) => {
-    const share = keptShare(sharing, [ids])
+  const keepsFirst = [...now].some(([sink, kept]) => {
+    const share = keptShare(sharing, [kept])
     return share > 0 && 2 * share < keptShare(plain.steps, [before.get(sink)])
   })
   const keepsLast = [...groupBy(plain.steps, ({ source }) => source)].some(([source, steps]) => {
@@ -90,7 +91,7 @@ export function whySameEvent(
   })
   const isSame =
     (shared.length === 0 && keepsFirst) ||
-    (keepsLast && !shared.some(sink => isOrderedKey || sumsOf(sink, plain, varied, shares).includes(true)))
+    (keepsLast && !shared.some(sink => isOrderedKey || sumsOf(sink, plain, varied, isOfEntity).includes(true)))
   return isSame ? 'the service keeps only one of the records that share this field' : undefined
 }
 
@@ -119,8 +120,11 @@ export function hidesLosses(
 ): boolean {
   const [before, now] = [finalState(definition, plain), finalState(definition, varied)]
   return [...new Set([...before.keys(), ...now.keys()])].some(sink => {
+    const changes = varied.rowHistory?.changes.get(sink)
+    // Entities also share seeded rows that the service only reads.
+    if (isStored(sink) && changes === undefined) return false
     const hasFewerRows = (now.get(sink)?.length ?? 0) < (before.get(sink)?.length ?? 0)
-    if (!hasFewerRows && varied.rowHistory?.changes.get(sink)?.hasSharedRows !== true) return false
+    if (!hasFewerRows && changes?.hasSharedRows !== true) return false
     const sums = sumsOf(sink, plain, varied, shares)
     return sums.length === 0 || sums.includes(false)
   })

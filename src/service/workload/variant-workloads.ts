@@ -7,6 +7,7 @@ import { commitOrder } from '../baseline/commit-order.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { orderedFeedsOf } from '../feeds/options.ts'
 import { hasVariants } from '../feeds/variant-options.ts'
+import type { ObservedStep } from '../observation/observation.ts'
 import { observeRun } from '../observation/observe-run.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { chooseVariants, variationOf } from '../variants/choose-variants.ts'
@@ -64,12 +65,10 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
       try {
         const run = await service.references.baseline(runsOf(service.workload))
         const field = run.isStuck ? undefined : sharedFieldOf(name)
-        const shares = isMixed(name) ? (id: number) => entityStepOf(id) !== undefined : undefined
         // Samples that share the field prove that production sends such records.
-        const mayBeEvent = field !== undefined && !(isMixed(name) && isSampled(variable(), field))
-        const same = mayBeEvent
-          ? whySameEvent(definition, given, run, isOrderedKey(variable(), field), shares)
-          : undefined
+        const shares = ({ id, source }: ObservedStep): boolean =>
+          !isMixed(name) || (entityStepOf(id) !== undefined && !isSampled(variable(), source, field!))
+        const same = field && whySameEvent(definition, given, run, isOrderedKey(variable(), field), shares)
         return same ?? whyRejected(service.definition, run) ?? newProblem(service.definition, run)
       } catch (error) {
         // A database may refuse its seed.
@@ -95,8 +94,8 @@ const sharedFieldOf = (name: string): string | undefined =>
     .map(parseVariant)
     .find(part => part?.kind === 'shared')?.field
 
-const isSampled = ({ templates }: VariableInput, field: string): boolean =>
-  templates.some(template => sampledSteps(template, field).length > 0)
+const isSampled = ({ templates }: VariableInput, source: string, field: string): boolean =>
+  templates.some(template => template.name === source && sampledSteps(template, field).length > 0)
 
 const grows = ({ templates }: VariableInput, field: string): boolean =>
   templates.some(template => growingFields(template, sampledSteps(template, field)).size > 0)

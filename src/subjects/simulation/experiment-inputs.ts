@@ -123,12 +123,14 @@ class ExperimentRuns {
 
   /** @returns false if the run says nothing about the verdict of the experiment */
   private async runVariant(variant: string): Promise<boolean> {
-    const { run, choice, workload, running } = this.experiment
+    const { run, choice, options, workload, running } = this.experiment
     const isRisk = workload.facts!.conditions.variantSeverity === 'risk'
     // The campaign must not hear of a violation that may only be a risk.
     const given = isRisk ? { ...running, host: { ...running.host, onFailure: async () => false } } : running
     const summary = await run(withConditions<TrialChoice>(choice, { ...choice, variant }), given)
-    if (summary.isVariantRejected) this.dropped[variant] = `in some trials, ${summary.reason}`
+    // A scenario is also unknown if its fault has not fired, which is no mistake of the input.
+    const isOpen = summary.verdict === 'unknown' && options.generate.scenario === undefined
+    if (isOpen || summary.isVariantRejected) this.dropped[variant] = `in some trials, ${summary.reason}`
     if (isRisk && summary.failure !== undefined) {
       await this.runGiven()
       if (!this.isDecided) this.risks.push(this.riskOf(summary, variant))
