@@ -94,7 +94,13 @@ export const NOT_OF_PLAN = Object.freeze({ key: 'id', value: null })
 /** True for records of the plan's producers, false for records of users' clients. */
 export const isOfPlan = (record: ReadRecord): boolean => idHeaderOf(record) !== null
 
-function idHeaderOf({ headers }: ReadRecord): RegExpExecArray | null {
+/** Returns the id of the operation that has sent a record of the plan. */
+export function sendIdOf(record: Pick<ReadRecord, 'headers'>): number | undefined {
+  const match = idHeaderOf(record)
+  return match === null ? undefined : Number(match[1])
+}
+
+function idHeaderOf({ headers }: Pick<ReadRecord, 'headers'>): RegExpExecArray | null {
   const header = headers.find(({ key }) => key === 'id' || key === OTHER_ID_HEADER)?.value
   return header === undefined || header === null ? null : /^(\d+)\/(\d+|-)$/.exec(decodeUtf8(header))
 }

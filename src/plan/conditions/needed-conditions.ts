@@ -36,7 +36,11 @@ const joinVariants = (one: string | undefined, other: string | undefined): strin
 
 export const joinParts = (parts: readonly ConditionsAndVariant[]): ConditionsAndVariant =>
   parts.reduce(
-    (all, part) => withConditions({}, { variant: joinVariants(all.variant, part.variant), conditions: { ...all.conditions, ...part.conditions } }),
+    (all, part) =>
+      withConditions(
+        {},
+        { variant: joinVariants(all.variant, part.variant), conditions: { ...all.conditions, ...part.conditions } },
+      ),
     {},
   )
 

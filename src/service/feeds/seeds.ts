@@ -31,12 +31,12 @@ export interface SeededDefinition extends ServiceDefinition {
   /** Only of an input variant: the rows that the records of a plan share. */
   seedsOfEntities?(plan: readonly PlanOperation[]): readonly Seed[]
   /**
-   * Only of an input variant: tells whether the injection points of this record or request trigger no fault. The mixed
-   * input thereby aims the fault of an experiment at a step of an entity, after its lasting entities have begun.
+   * Only of the mixed input: tells whether the injection points of this record or request trigger no fault. The fault
+   * of an experiment thereby hits a step of an entity, after its lasting entities have begun.
    * @param source its topic or route
    */
   isSpared?(source: string, id: number): boolean
-  /** Only of an input variant: the entity of a request that must wait for the response to the entity's last step. */
+  /** Only of the mixed input: the entity of a request that must wait for the response to the entity's last step. */
   orderedEntityOf?(source: string, id: number): number | undefined
 }
 

@@ -1,4 +1,5 @@
 /** The checked records and requests of a simulated trial, and the offsets at which a service has met them. */
+import { type ReadRecord, sendIdOf } from '../../../workloads/clients/records.ts'
 import { isInputOperation } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { SeededDefinition } from '../feeds/seeds.ts'
@@ -10,18 +11,26 @@ export class InputRecords implements RecordOffsets {
   readonly hasApi: boolean
   /** Tells whether the injection points of a record trigger no fault. */
   readonly isSpared: (id: number) => boolean
+  private readonly isMixed: boolean
   private readonly feeds: ReadonlyMap<number, string>
   /** By `topic-partition`, the offset of each record that no commit has passed. */
   private readonly uncommitted = new Map<string, Map<number, number>>()
 
   constructor(definition: SeededDefinition, operations: readonly PlanOperation[]) {
     this.hasApi = definition.api !== undefined
+    this.isMixed = definition.isSpared !== undefined
     this.isSpared = id => definition.isSpared?.(this.feedOf(id), id) === true
     const steps = operations.filter(isInputOperation).filter(step => isTarget(definition, step))
     this.feeds = new Map(steps.map(step => [FIRST_ID + step.id, sourceOf(step)]))
   }
 
   readonly has = (id: number): boolean => this.feeds.has(id)
+
+  /** A step of the mixed input has no id if the only identity of its samples is their entity. */
+  hiddenIdsOf(record: Pick<ReadRecord, 'headers'>): readonly number[] {
+    const id = this.isMixed ? sendIdOf(record) : undefined
+    return id !== undefined && this.has(FIRST_ID + id) ? [FIRST_ID + id] : []
+  }
 
   /** Its topic or route. */
   feedOf(id: number): string {

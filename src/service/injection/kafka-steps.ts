@@ -1,4 +1,5 @@
 /** Reads the frames between a service and a broker, and finds the records that each concerns. */
+import type { ReadRecord } from '../../../workloads/clients/records.ts'
 import { decodeSubscription } from '../../kafka/protocol/consumer-protocol.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Frame } from '../../sim-api/network.ts'
@@ -29,6 +30,8 @@ export interface KafkaProcess {
 /** Knows where the records of the input lie. */
 export interface RecordOffsets {
   readonly has: (id: number) => boolean
+  /** Returns the id of a record of the input that has it in none of its fields. */
+  hiddenIdsOf?(record: Pick<ReadRecord, 'headers'>): readonly number[]
   reads?(group: string, topic: string): void
   liesAt(id: number, partition: string, offset: number): void
   /** The records that a commit of this offset would pass for the first time. */
@@ -200,7 +203,8 @@ export class KafkaSteps implements StepReader<Frame>, Subscriber {
   private recordsIn(records: Uint8Array | null): { readonly offset: number; readonly ids: readonly number[] }[] {
     const { tracker, follow } = this.around
     return (records === null ? [] : dataIn(records)).map(record => {
-      const own = [...possibleIdsOf(record)].filter(tracker.has)
+      const named = [...possibleIdsOf(record)].filter(tracker.has)
+      const own = named.length > 0 ? named : (tracker.hiddenIdsOf?.(record) ?? [])
       const text = (): string => [record.key, record.value].map(bytes => (bytes ? textOfBytes(bytes) : '')).join(' ')
       return { offset: record.offset, ids: follow?.(text(), own) ?? own }
     })

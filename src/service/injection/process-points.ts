@@ -103,7 +103,8 @@ export class ProcessPoints {
     if (places.length === 0) return
     // The requests with which a process leaves its group are no part of its work.
     if (!stop.isSettled) POINT_SURVEY.in(outside)?.add({ ...message, name }, places, env.now())
-    if (!isOfStart(message) && (message.ids.length > 0 ? message.ids : this.current).every(this.records.isSpared)) return
+    if (!isOfStart(message) && (message.ids.length > 0 ? message.ids : this.current).every(this.records.isSpared))
+      return
     const names = [
       ...places.map(({ occurrence }) => pointName(name, occurrence, undefined)),
       ...places.map(({ occurrence, feed }) => pointName(name, occurrence, feed)),

@@ -1,7 +1,14 @@
 /** Derives a variant from its name, and chooses the few variants that are worth a baseline. */
 import { isSameSink } from '../../base/sink-name.ts'
 import type { Guard } from '../../config/injection-point.ts'
-import { type InputVariant, isMixed, mixedName, parseVariant, partsOfVariant, variantName } from '../../config/variants.ts'
+import {
+  type InputVariant,
+  isMixed,
+  mixedName,
+  parseVariant,
+  partsOfVariant,
+  variantName,
+} from '../../config/variants.ts'
 import { isSwitchedOff } from '../feeds/variant-options.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { idsIn, type Trace } from '../traces.ts'

@@ -7,7 +7,15 @@ import { parseVariant } from '../../config/variants.ts'
 import { lateTopicsOf } from '../feeds/options.ts'
 import { FIRST_ID } from '../traces.ts'
 import { FIRST_ENTITY } from './field-values.ts'
-import { END_OF_IDS, entityStepOf, isChained, isSingle, LASTING_ENTITIES, MAX_STEPS, operationIdOf } from './mixed-ids.ts'
+import {
+  END_OF_IDS,
+  entityStepOf,
+  isChained,
+  isSingle,
+  LASTING_ENTITIES,
+  MAX_STEPS,
+  operationIdOf,
+} from './mixed-ids.ts'
 import { type MixedFeed, mixedOperations } from './mixed-plan.ts'
 import { growingFields, grownFields, sampledSteps } from './sampled-entities.ts'
 import { stepOfEntity } from './shared-entities.ts'

@@ -3,6 +3,7 @@
  * and ends with the steps of its lasting entities, and a fixed cycle of all kinds of input lies between them.
  */
 import { groupBy } from '../../base/group-by.ts'
+import type { Micros } from '../../base/time.ts'
 import { type InputOperation, isInputOperation } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import { inputOf } from '../feeds/seeds.ts'
@@ -51,7 +52,7 @@ export function mixedOperations(
   const isFree = (one: PlanOperation): one is InputOperation =>
     isInputOperation(one) && one.input === undefined && !(one.f === 'send' && one.broken) && feeds.has(inputOf(one)!)
   const free = operations.filter(isFree).filter((_, at, { length }) => at < MIXED.first || at >= length - MIXED.last)
-  const placed = withRoles(free, feeds)
+  const placed = withRoles(free, feeds, operations.findLast(isInputOperation)?.at ?? 0)
   const chained = chain(placed.flatMap(({ role, operation }) => (role === 'chained' ? operation : [])))
   // A chain that lacks some of its steps has kept its ids.
   const left = chained.filter(isFree).filter(({ id }) => id < SINGLE_IDS.end)
@@ -67,7 +68,12 @@ export function mixedOperations(
   return [...kept, ...numbered(others, feeds), ...steps].sort((a, b) => a.at - b.at)
 }
 
-function withRoles(all: readonly InputOperation[], feeds: ReadonlyMap<string, MixedFeed>): readonly Placed[] {
+/** @param end the time of the last record or request of the plan */
+function withRoles(
+  all: readonly InputOperation[],
+  feeds: ReadonlyMap<string, MixedFeed>,
+  end: Micros,
+): readonly Placed[] {
   // Other entities have other keys, so trials differ in the partitions and instances that their entities meet.
   const shift = all.length
   let shorts = 0
@@ -101,7 +107,7 @@ function withRoles(all: readonly InputOperation[], feeds: ReadonlyMap<string, Mi
         else placed.push(...steps.map(operation => ({ operation, role })))
       }
     // An experiment sends the last records of its plan after its faults.
-    const last = own.slice(own.length - lasting).map(one => ({ ...one, at: all.at(-1)!.at }))
+    const last = own.slice(own.length - lasting).map(one => ({ ...one, at: end }))
     return [...placed, ...last.map(asLasting)]
   })
 }

@@ -22,7 +22,10 @@ export function sampledSteps(template: Template, path: string): readonly number[
 }
 
 /** Returns the values of each field that is larger in every step than in the one before, such as a version or a time. */
-export function growingFields(template: Template, steps: readonly number[]): ReadonlyMap<string, readonly FieldValue[]> {
+export function growingFields(
+  template: Template,
+  steps: readonly number[],
+): ReadonlyMap<string, readonly FieldValue[]> {
   const all = steps.map(id => fieldsOfSample(template.sampleOf(id)!))
   const paths = [...(all[0]?.keys() ?? [])].filter(
     path => !template.identitiesOf(steps[0]!).has(path) && !template.loaded!.shared.has(path),
@@ -41,7 +44,9 @@ function positionOf(field: FieldValue | undefined): number | bigint {
   const text = String(field)
   if (INTEGER.test(text)) return BigInt(text)
   // A time without a zone would otherwise depend on the zone of the machine.
-  return TIME.test(text) ? Date.parse(/:\d\d(?:\.\d+)?$/.test(text) && !/[+-]\d\d:\d\d$/.test(text) ? `${text}Z` : text) : NaN
+  return TIME.test(text)
+    ? Date.parse(/:\d\d(?:\.\d+)?$/.test(text) && !/[+-]\d\d:\d\d$/.test(text) ? `${text}Z` : text)
+    : NaN
 }
 
 function increased(field: FieldValue, by: number): FieldValue {
@@ -52,5 +57,10 @@ function increased(field: FieldValue, by: number): FieldValue {
     return typeof field === 'string' ? sum : exactNumber(sum)
   }
   const later = new Date(Date.parse(`${day}T${clock ?? '00:00:00'}Z`) + by * (clock ? SECOND_MS : DAY_MS))
-  return later.toISOString().replace('T', separator ?? 'T').slice(0, start.length) + text.slice(start.length)
+  return (
+    later
+      .toISOString()
+      .replace('T', separator ?? 'T')
+      .slice(0, start.length) + text.slice(start.length)
+  )
 }

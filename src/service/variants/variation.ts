@@ -34,8 +34,8 @@ export interface Variation {
   /** Changes a generated plan so that related records meet. */
   arrange?(operations: readonly PlanOperation[]): readonly PlanOperation[]
   /** See `SeededDefinition`. */
-  isSpared?(template: Template, id: number): boolean
-  orderedEntityOf?(template: Template, id: number): number | undefined
+  readonly isSpared?: (template: Template, id: number) => boolean
+  readonly orderedEntityOf?: (template: Template, id: number) => number | undefined
 }
 
 export interface VariableInput {
@@ -58,20 +58,18 @@ export function variedDefinition(
     const hasSeed = given.seed !== undefined || template.kinds.some(id => rowsOf(seed(id)).length > 0)
     return { ...given, ...partsOf(given, changeOf), ...(hasSeed && { seed }) }
   }
-  const templateOf = (source: string) => templates.find(({ name }) => name === source)
+  const { isSpared, orderedEntityOf } = variation
+  const bySource = <T>(ask: (template: Template, id: number) => T, source: string, id: number): T | undefined => {
+    const template = templates.find(({ name }) => name === source)
+    return template && ask(template, id)
+  }
   return {
     ...definition,
     feeds: definition.feeds.map(feed => varied(feed, partsOfFeed)),
     ...(definition.requests && { requests: definition.requests.map(request => varied(request, partsOfRequest)) }),
     ...(variation.seed !== undefined && { seed: variation.seed }),
-    isSpared(source, id) {
-      const template = templateOf(source)
-      return template !== undefined && variation.isSpared?.(template, id) === true
-    },
-    orderedEntityOf(source, id) {
-      const template = templateOf(source)
-      return template && variation.orderedEntityOf?.(template, id)
-    },
+    ...(isSpared && { isSpared: (source, id) => bySource(isSpared, source, id) === true }),
+    ...(orderedEntityOf && { orderedEntityOf: (source, id) => bySource(orderedEntityOf, source, id) }),
     seedsOfEntities(operations) {
       const entities = operations
         .toSorted((a, b) => a.id - b.id)

@@ -13,7 +13,11 @@ import { sendSerially } from './send-serially.ts'
 import { StepSender } from './step-sender.ts'
 import { isCall } from '../api/service-api.ts'
 
-export function* runCaller(context: ClientContext, definition: ResolvedService & SeededDefinition, feeds: TrialFeeds): Task<void> {
+export function* runCaller(
+  context: ClientContext,
+  definition: ResolvedService & SeededDefinition,
+  feeds: TrialFeeds,
+): Task<void> {
   const { env, operations, outside, isAsked } = context
   const serial = SERIAL_INPUT.in(outside)
   if (serial !== undefined) return yield* sendSerially(context, definition, feeds, serial)

@@ -77,7 +77,8 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
       }
     },
     hidesLosses(name, single) {
-      const baselineOf = (one: string | undefined) => (one === undefined ? plain : varied(one)!).references.knownBaseline!
+      const baselineOf = (one: string | undefined) =>
+        (one === undefined ? plain : varied(one)!).references.knownBaseline!
       const field = name && sharedFieldOf(name)
       // A growing field leaves its range as a sum does, although each step replaces it.
       if (field !== undefined && grows(variable(), field)) return true
