@@ -57,7 +57,7 @@ export function stepOfEntity(
   // The row replaces the rows of several records, so it must hold as much as they do together.
   const enough = (quantity: number): number => quantity * (quantity > MAX_RATE ? steps : 1)
   const seed = withQuantities(template.seedOf(model), rowsOf(definition.seed), enough)
-  const change = sharing(template, model, template.copiesOf(path, model), seed, number, isSampled)
+  const change = sharing(template, model, template.copiesOf(path, model), seed, { number, isSampled })
   return change && { ...change, model, seed: renumbered(change.seed!, model, id) }
 }
 
@@ -112,8 +112,7 @@ function sharing(
   id: number,
   fields: Fields,
   seed: Seed,
-  number = entityOf(id),
-  isSampled = false,
+  { number, isSampled } = { number: entityOf(id), isSampled: false },
 ): RecordChange | undefined {
   if (!template.canShare(fields, id, isSampled)) return undefined
   const texts = [...fields.values()].filter(field => String(field) !== String(id))

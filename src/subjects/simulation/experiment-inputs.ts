@@ -155,7 +155,9 @@ class ExperimentRuns {
       ...(cause !== undefined && { cause }),
       ...(faults.length > 0 && { faults: experimentText(faults) }),
       token: token ?? null,
-      command: seedCommand(origin, home) ?? reproduceLines({ home, target: token, anomaly: finding.anomaly }).command,
+      command:
+        (origin && seedCommand(origin, home)) ??
+        reproduceLines({ home, target: token, anomaly: finding.anomaly, expect: 'valid' }).command,
       report: null,
     }
   }

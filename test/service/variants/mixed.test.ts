@@ -1,0 +1,148 @@
+/** The mixed input has entities beside single records, and shows the mistakes that need one or the other. */
+import { describe, expect, it } from 'vitest'
+import { groupBy } from '../../../src/base/group-by.ts'
+import { variantOffLine } from '../../../src/config/variants.ts'
+import { neededParts } from '../../../src/plan/conditions/needed-conditions.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import { generatePlan } from '../../../src/plan/generate-plan.ts'
+import type { Plan } from '../../../src/plan/plan.ts'
+import type { AimedFault } from '../../../src/plan/sweep/experiment.ts'
+import { withScenario } from '../../../src/plan/sweep/scenario-plan.ts'
+import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
+import type { ResolvedService } from '../../../src/service/definition/resolved-service.ts'
+import { partOf } from '../../../src/service/feeds/fed-records.ts'
+import type { SeededDefinition } from '../../../src/service/feeds/seeds.ts'
+import { FIRST_ID } from '../../../src/service/traces.ts'
+import { defineService } from '../../../src/service/workload/define-service.ts'
+import { runScheduled } from '../../../src/subjects/simulation/scheduled-trial.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
+import { experimentInputs } from '../../../src/trial/users/input-variants.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { inVariant } from '../../../workloads/in-variant.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
+import { stockroom } from './stockroom.ts'
+
+const file = './samples.jsonl'
+const postgres = {
+  migrations: 'CREATE TABLE inbox (id text PRIMARY KEY); CREATE TABLE accounts (id text PRIMARY KEY, units int)',
+}
+const USAGE = { name: 'usage', samples: { file, ids: ['key', 'value.eventId', 'value.accountId'] } }
+const DEPOSITS = {
+  name: 'deposits',
+  samples: { file, ids: ['value.eventId', 'value.accountId'], amounts: ['value.units'] },
+}
+const SERVICES = {
+  usage: { feeds: [USAGE], redis: { results: ['usage:*'] } },
+  balance: { feeds: [DEPOSITS], postgres },
+  version: { feeds: [{ name: 'versions', samples: { file, ids: ['key', 'value.accountId'] } }], postgres },
+  copy: { feeds: [USAGE] },
+}
+
+function accounts(KEEPS: keyof typeof SERVICES, MISTAKE = '', more: Partial<ServiceOptions> = { strict: true }) {
+  const own = SERVICES[KEEPS]
+  const urls = {
+    ...('postgres' in own && { DATABASE_URL: '{postgres}' }),
+    ...('redis' in own && { REDIS_URL: '{redis}' }),
+  }
+  const env = { KAFKA_BROKERS: '{kafka}', TOPIC: own.feeds[0]!.name, KEEPS, MISTAKE, ...urls }
+  return defineService({ name: 'accounts', entry: '../programs/accounts.cjs', env, sinks: {}, ...own, ...more })
+}
+
+const OPTIONS = { ...DEFAULT_GENERATE_OPTIONS, workload: 'accounts' }
+const SHARED = 'mixed:shared:value.accountId'
+const PAUSE: AimedFault = { fault: 'pause', point: 'before OffsetCommit' }
+
+const calmPlan = (workload: Workload, variant: string, seed: string): Plan =>
+  generatePlan(seed, { ...OPTIONS, families: [], variant }, workload)
+
+function recordsOf(workload: Workload, { variant, operations }: Plan) {
+  const definition = inVariant(workload, variant).serviceDefinition as ResolvedService & SeededDefinition
+  const records = operations.flatMap(send => {
+    if (send.f !== 'send') return []
+    const value = partOf(definition.feeds[send.size]!, 'value', FIRST_ID + send.id, send.key) as Record<string, unknown>
+    return { value, sentAt: send.at, isSpared: definition.isSpared!(send.topic, FIRST_ID + send.id) }
+  })
+  return { records, entities: [...groupBy(records, ({ value }) => value['accountId']).values()] }
+}
+
+describe.each(['1', '2', '3', '4'])('the plan of seed %s', seed => {
+  it('has lasting entities with steps before and after the fault, single records and large amounts', () => {
+    const workload = accounts('balance')
+    const setting = { points: [], commitsByTimer: false, outageMs: undefined }
+    const plan = withScenario(calmPlan(workload, `${SHARED}+large-amounts`, seed), [PAUSE], setting)
+    const { records, entities } = recordsOf(workload, plan)
+    const lasting = entities.filter(steps => steps.length > 2 && steps[0]!.isSpared)
+    const pauseUs = Math.max(...plan.faults.map(({ action }) => ('durationUs' in action ? action.durationUs : 0)))
+    expect(lasting.map(steps => steps.at(-1)!.sentAt > pauseUs + 8e6)).toEqual([true, true, true])
+    const singles = entities.filter(({ length }) => length === 1).flat()
+    const isLarge = ({ value }: (typeof records)[number]) => Number(value['units']) > 12
+    expect(new Set(singles.map(isLarge))).toEqual(new Set([true, false]))
+    const targets = records.filter(({ isSpared }) => !isSpared).slice(0, 3)
+    expect(targets.map(target => singles.includes(target))).toEqual([false, false, false])
+  })
+
+  it('keeps versions and times growing', () => {
+    const workload = accounts('version')
+    const entities = recordsOf(workload, calmPlan(workload, SHARED, seed)).entities.filter(({ length }) => length > 3)
+    expect(entities.length).toBeGreaterThan(0)
+    for (const steps of entities) {
+      expect(steps.map(({ value }) => value['version'])).toEqual(steps.map((_, at) => at + 1))
+      expect(steps[3]!.value['at']).toBe('2026-01-01T10:10:00+02:00')
+    }
+  })
+})
+
+it('names only the part that a failure needs', async () => {
+  const failing = { variant: `${SHARED}+entities+large-amounts`, conditions: { jitter: 5 } }
+  const { variant } = await neededParts(failing, async one => one.variant?.includes('shared') === true)
+  expect(variantOffLine(variant!)).toBe("variants: { 'shared:value.accountId': false }")
+})
+
+it('drops only the part that the service refuses', NIGHTLY, async () => {
+  const { mixed, dropped } = await experimentInputs(stockroom({ variants: { 'shared:value.sku': false } }))
+  expect(Object.keys(dropped)).toEqual(['shared:value.orderId'])
+  expect(mixed).toBe('mixed:value:value.quantity=40+large-amounts')
+})
+
+function runTrialOf(workload: Workload, seed: string, generate: object, index = 0) {
+  const options = { generate: { ...OPTIONS, ...generate }, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
+  const running = { judge: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } }
+  return runScheduled({ index, seed, workload: 'accounts' }, { ...options, hasOneFailure: true }, workload, running)
+}
+
+async function firstFailure(workload: Workload, fault: AimedFault) {
+  for (const seed of ['1', '2', '3', '4', '5', '6']) {
+    const { failure } = await runTrialOf(workload, seed, { scenario: [fault] })
+    if (failure !== undefined) return failure
+  }
+  return undefined
+}
+
+for (const [keeps, fault, tags] of [
+  ['usage', PAUSE, NIGHTLY],
+  ['balance', { fault: 'kill', point: 'before OffsetCommit' }, NIGHTLY],
+  ['version', { fault: 'pause', point: 'before postgres INSERT accounts' }, LONG],
+] as const)
+  it(`one scenario shows the mistake of a service that keeps a ${keeps}`, { ...tags, timeout: 400_000 }, async () => {
+    const { finding, plan } = (await firstFailure(accounts(keeps, 'yes'), fault))!
+    expect([finding.anomaly, plan.variant]).toEqual(['wrong-state', expect.stringContaining(SHARED)])
+    expect((await runTrial(plan, accounts(keeps))).verdict).toBe('valid')
+  })
+
+it('also hits a single record if a later step would overwrite the loss', LONG, async () => {
+  const workload = accounts('copy', 'yes')
+  const { failure, experiment } = await runTrialOf(workload, '1', { families: [], experiments: ['kill'] })
+  expect(experiment!.faults[0]!.point).toContain('PUT')
+  expect([failure?.finding.anomaly, failure?.plan.variant]).toEqual(['never-handled', undefined])
+})
+
+it('needs no second run if each step adds to its entity', NIGHTLY, async () => {
+  expect((await experimentInputs(accounts('balance'))).all).toEqual([`${SHARED}+large-amounts`])
+})
+
+it('gives only a risk without `strict`', NIGHTLY, async () => {
+  const scenario = [{ fault: 'pause', point: 'before postgres INSERT accounts', nth: 1 }]
+  const { verdict, failure, conditions } = await runTrialOf(accounts('version', 'yes', {}), '1', { scenario })
+  expect({ verdict, failure }).toEqual({ verdict: 'valid', failure: undefined })
+  expect(conditions!.risks).toMatchObject([{ anomaly: 'wrong-state', variant: expect.stringContaining(SHARED) }])
+})
