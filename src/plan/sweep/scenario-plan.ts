@@ -70,9 +70,10 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   const last = input.length > MAX_NTH ? input.at(-1) : undefined
   // The mixed input ends with a step of each lasting entity, which is to find the group settled.
   const settlingUs = isMixed(plan.variant ?? '') && scenario.length > 0 ? SETTLING_US + expiryUs(scenario, around) : 0
-  const delayOf = ({ at }: PlanOperation): Micros => lastingUs + (at === last?.at ? settlingUs : 0)
+  const isLast = (one: PlanOperation): boolean => one === last || (settlingUs > 0 && one.at === last?.at)
+  const delayOf = (one: PlanOperation): Micros => lastingUs + (isLast(one) ? settlingUs : 0)
   const afterFaults = (one: PlanOperation): PlanOperation =>
-    one.at < lateUs && one !== last ? one : { ...one, at: Math.max(one.at, lateUs) + delayOf(one) }
+    one.at < lateUs && !isLast(one) ? one : { ...one, at: Math.max(one.at, lateUs) + delayOf(one) }
   return {
     ...plan,
     faults,
