@@ -7,6 +7,9 @@ import { FIRST_ID } from '../traces.ts'
 import { isTarget, sourceOf } from './input-steps.ts'
 import type { RecordOffsets } from './kafka-steps.ts'
 
+/** The numbers of entities begin at `FIRST_ENTITY`. */
+const ENTITY_NUMBERS = /(?<!\d)8[01]\d{5}(?!\d)/g
+
 export class InputRecords implements RecordOffsets {
   readonly hasApi: boolean
   /** Tells whether the injection points of a record trigger no fault. */
@@ -30,6 +33,11 @@ export class InputRecords implements RecordOffsets {
   hiddenIdsOf(record: Pick<ReadRecord, 'headers'>): readonly number[] {
     const id = this.isMixed ? sendIdOf(record) : undefined
     return id !== undefined && this.has(FIRST_ID + id) ? [FIRST_ID + id] : []
+  }
+
+  /** Writes `{id}` for the entities of the mixed input, so that its points have the same names as without them. */
+  withoutEntities(name: string): string {
+    return this.isMixed ? name.replace(ENTITY_NUMBERS, '{id}') : name
   }
 
   /** Its topic or route. */

@@ -96,7 +96,7 @@ export class ProcessPoints {
 
   private pass(phase: Phase, message: Message, peer: string | null): void {
     const { env, outside, stop } = this.context
-    const name = `${phase} ${message.name}`
+    const name = `${phase} ${this.records.withoutEntities(message.name)}`
     if (phase === 'before' && message.kind === 'write' && !message.endsTransaction) RUN_COVERAGE.of(outside).wrote()
     const places = isOfStart(message) ? [{ occurrence: 1, feed: undefined }] : this.count(name, message)
     if (phase === 'after' && message.kind === 'commit') this.records.commit(message.ids)

@@ -104,10 +104,10 @@ it('drops only the part that the service refuses', NIGHTLY, async () => {
   expect(mixed).toBe('mixed:value:value.quantity=40+large-amounts')
 })
 
-function runTrialOf(workload: Workload, seed: string, generate: object, index = 0) {
+function runTrialOf(workload: Workload, seed: string, generate: object) {
   const options = { generate: { ...OPTIONS, ...generate }, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
   const running = { judge: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } }
-  return runScheduled({ index, seed, workload: 'accounts' }, { ...options, hasOneFailure: true }, workload, running)
+  return runScheduled({ index: 0, seed, workload: 'accounts' }, { ...options, hasOneFailure: true }, workload, running)
 }
 
 async function firstFailure(workload: Workload, fault: AimedFault) {
@@ -131,8 +131,9 @@ for (const [keeps, fault, tags] of [
 
 it('also hits a single record if a later step would overwrite the loss', LONG, async () => {
   const workload = accounts('copy', 'yes')
+  expect((await experimentInputs(workload)).all).toEqual([undefined, expect.stringContaining(SHARED)])
   const { failure, experiment } = await runTrialOf(workload, '1', { families: [], experiments: ['kill'] })
-  expect(experiment!.faults[0]!.point).toContain('PUT')
+  expect(experiment!.points.filter(point => point.startsWith('before PUT'))).toEqual(['before PUT /accounts/a-{id}'])
   expect([failure?.finding.anomaly, failure?.plan.variant]).toEqual(['never-handled', undefined])
 })
 
