@@ -36,10 +36,13 @@ interface Effect {
   readonly trace?: Trace
 }
 
-/** The step `later` has taken effect before the step `earlier`. */
-interface Reordering {
+interface Pair {
   readonly earlier: OrderedStep
   readonly later: OrderedStep
+}
+
+/** The step `later` has taken effect before the step `earlier`. */
+interface Reordering extends Pair {
   readonly writes: ReorderedWrites
 }
 
@@ -101,9 +104,11 @@ export function checkKeyOrder(
     return [{ earlier: stays.step, later: newer.step, writes }]
   })
   const all = [...stale, ...overtaken]
-  const fails = ({ earlier, later }: Reordering) => earlier.route === undefined || (isNamed(earlier) && isNamed(later))
+  const fails = ({ earlier, later }: Pair) => earlier.route === undefined || (isNamed(earlier) && isNamed(later))
   const risky = all.filter(one => !fails(one))
-  return { findings: all.filter(fails).map(findingOf), risks: risksOf(risky, definition), pairs }
+  // The pairs of other requests must not hide that the order which the definition demands was never checked.
+  const counted = orderedFeedsOf(definition).length + routes.length > 0 ? pairs.filter(fails) : pairs
+  return { findings: all.filter(fails).map(findingOf), risks: risksOf(risky, definition), pairs: counted.length }
 }
 
 function compareEffects(
@@ -113,7 +118,7 @@ function compareEffects(
 ) {
   const known = new Map(sequences.flatMap((steps, index) => steps.map(step => [step.id, { step, index }])))
   const overtaken: Reordering[] = []
-  let pairs = 0
+  const pairs: Pair[] = []
   const seen = new Set<string>()
   /** By lane and key, the latest step that has taken effect. */
   const furthest = new Map<string, { readonly step: OrderedStep; readonly effect: Effect }>()
@@ -135,7 +140,7 @@ function compareEffects(
       if (before === undefined || before.step.from < step.from) furthest.set(queue, { step, effect })
       // Concurrent requests may take effect in any order.
       if (before === undefined || !(precedes(before.step, step) || precedes(step, before.step))) continue
-      pairs++
+      pairs.push({ earlier: before.step, later: step })
       const times = effect.time === undefined ? {} : { times: [before.effect.time!, effect.time] as const }
       if (precedes(step, before.step))
         overtaken.push({ earlier: step, later: before.step, writes: { place: effect.place, ...times } })

@@ -69,6 +69,7 @@ function orderOfRequests(events: number[], written: number[], definition = ROUTE
     const message = { method: 'POST', path: '/changes', headers: {}, body, host: 'client-1', response: undefined }
     SENT_REQUESTS.of(outside).set(id, { id: 1_000_000 + id, route: ROUTE, ...message })
   }
+  DRAINED_LOG.set(outside, { records: {} } as unknown as DrainedLog)
   const position = { partition: 'out-0', offset: 0 }
   TRACES.set(
     outside,
@@ -101,4 +102,11 @@ it('fails only for a route that `ordered` names, and then needs no known entity'
   expect(overtaken({ ordered: true })).toMatchObject({ failures: 0, risks: 1 })
   expect(overtaken({ requests })).toEqual({ failures: 0, risks: 0, pairs: 0 })
   expect(overtaken({ requests, ordered: [ROUTE] })).toMatchObject({ failures: 1 })
+})
+
+it('counts no pair of other requests as checked, if `ordered` demands the order of a feed or a route', () => {
+  const pairsWith = (more: Partial<WithFeeds>) => orderOfRequests([1, -1, 2, -2], [1, 2], { ...ROUTES, ...more }).pairs
+  expect(pairsWith({ feeds: [{ name: 'steps' }], ordered: true })).toBe(0)
+  expect(pairsWith({ ordered: ['POST /other'] })).toBe(0)
+  expect(pairsWith({ ordered: [ROUTE] })).toBe(1)
 })
