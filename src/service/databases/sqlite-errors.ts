@@ -1,4 +1,5 @@
 /** Injects errors into a service's SQLite statements, and leaves the transaction as the real error would. */
+import type { SqlStatement } from '../../base/sql/classify.ts'
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { Env } from '../../sim-api/env.ts'
 import type { DependencyOperation } from '../../sim-api/injected-errors.ts'
@@ -15,7 +16,7 @@ const MAX_SUBJECT = 400
 export function sqliteErrors(
   env: Env,
   dependencies: Dependencies,
-  onWrite: (name: string, ids: readonly number[], inTransaction: InjectionPoint['inTransaction']) => void,
+  onWrite: (statement: SqlStatement, ids: readonly number[], inTransaction: InjectionPoint['inTransaction']) => void,
 ) {
   /** These describe the open transaction. */
   let [hasLock, hasWritten, ids] = [false, false, [] as readonly number[]]
@@ -30,7 +31,7 @@ export function sqliteErrors(
     ids = [...new Set([...ids, ...idsIn(text)])]
     const subject = shortened(text.replace(/\s+/g, ' ').trim(), MAX_SUBJECT)
     const place = !connection.isInTransaction || verb === 'COMMIT' ? undefined : hasWritten ? 'other' : 'first-write'
-    if (isWrite) onWrite([verb, ...classified.writes].join(' '), ids, place)
+    if (isWrite) onWrite(classified, ids, place)
     const injected = dependencies.use(env, { client: env.node, operations, subject, ids })
     // SQLITE_BUSY acts as if another process, such as a backup, held the lock. An open transaction stays open.
     if (injected?.error === 'SQLITE_BUSY') return new SqliteFailure(BUSY)

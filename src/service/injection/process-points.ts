@@ -1,6 +1,7 @@
 /** Names the injection points that one simulated process passes, and tells the nemesis and the survey of each. */
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { AWAITS_POINTS, OutsideKey } from '../../../workloads/outside.ts'
+import type { SqlStatement } from '../../base/sql/classify.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
 import { type InjectionPoint, isOfStart, MAX_OCCURRENCES, pointName } from '../../config/injection-point.ts'
 import type { Chunk, Frame } from '../../sim-api/network.ts'
@@ -22,6 +23,16 @@ type Message = InjectionPoint & Pick<Step, 'ids'>
 
 const DATABASES = [POSTGRES_HOST, ...STORE_NAMES] as const
 const RECORDS = new OutsideKey<InputRecords | undefined>('service-input-records', () => undefined)
+
+interface Place {
+  readonly occurrence: number
+  readonly feed: string | undefined
+}
+
+const namesAt = (name: string, places: readonly Place[]): readonly string[] => [
+  ...places.map(({ occurrence }) => pointName(name, occurrence, undefined)),
+  ...places.map(({ occurrence, feed }) => pointName(name, occurrence, feed)),
+]
 
 export class ProcessPoints {
   private readonly context: ClientContext
@@ -64,9 +75,12 @@ export class ProcessPoints {
   }
 
   /** SQLite runs within the process, so its statements have no response that could be lost. */
-  writesToSqlite(statement: string, ids: readonly number[], inTransaction: InjectionPoint['inTransaction']): void {
-    const point = { name: `sqlite ${statement}`, kind: 'write', protocol: 'sqlite', inTransaction } as const
-    this.pass('before', { ...point, ids: ids.filter(this.records.has) }, null)
+  writesToSqlite({ verb, writes }: SqlStatement, ids: readonly number[], inTransaction: Message['inTransaction']) {
+    const name = ['sqlite', verb, ...writes.flatMap(table => table.name || [])].join(' ')
+    const point = { name, kind: 'write', protocol: 'sqlite', inTransaction, ids: ids.filter(this.records.has) } as const
+    // Released plans and scenarios have this text in place of each table.
+    const releasedName = ['sqlite', verb, ...writes.map(() => '[object Object]')].join(' ')
+    this.pass('before', point, null, releasedName)
   }
 
   /** The process has got a request of the input. */
@@ -94,7 +108,8 @@ export class ProcessPoints {
     }
   }
 
-  private pass(phase: Phase, message: Message, peer: string | null): void {
+  /** @param releasedName another name for which a fault may wait. It has its own occurrences, and is not surveyed. */
+  private pass(phase: Phase, message: Message, peer: string | null, releasedName?: string): void {
     const { env, outside, stop } = this.context
     const name = `${phase} ${this.records.withoutEntities(message.name)}`
     if (phase === 'before' && message.kind === 'write' && !message.endsTransaction) RUN_COVERAGE.of(outside).wrote()
@@ -105,14 +120,15 @@ export class ProcessPoints {
     if (!stop.isSettled) POINT_SURVEY.in(outside)?.add({ ...message, name }, places, env.now())
     if (!isOfStart(message) && (message.ids.length > 0 ? message.ids : this.current).every(this.records.isSpared))
       return
+    const released = releasedName === undefined ? name : `${phase} ${releasedName}`
     const names = [
-      ...places.map(({ occurrence }) => pointName(name, occurrence, undefined)),
-      ...places.map(({ occurrence, feed }) => pointName(name, occurrence, feed)),
+      ...namesAt(name, places),
+      ...(released === name ? [] : namesAt(released, this.count(released, message))),
     ]
     env.observe({ kind: 'injection-point', names: [...new Set(names)], isOfRecord: !isOfStart(message), peer })
   }
 
-  private count(name: string, { kind, ids }: Message): readonly { occurrence: number; feed: string }[] {
+  private count(name: string, { kind, ids }: Message): readonly Place[] {
     if (ids.length > 0 && kind !== 'commit') this.current = ids
     return (ids.length > 0 ? ids : this.current).flatMap(id => {
       if (kind === 'fetch' || !this.counts.has(id)) this.counts.set(id, new Map())

@@ -28,6 +28,13 @@ const fieldsOf = (MISTAKE: string, MAIL_URL = 'http://mail.example.com') => ({
   records: [6, 6] as const,
 })
 const mailer = defineService(fieldsOf(''))
+const booker = defineService({
+  name: 'booker',
+  entry: '../programs/booker.cjs',
+  feeds: [{ name: 'orders' }],
+  records: [4, 4],
+  sqlite: { file: 'data/books.db', migrations: 'CREATE TABLE books (id INTEGER PRIMARY KEY, note)' },
+})
 
 afterAll(removeFolders)
 const trial = sharedProcess()
@@ -148,17 +155,17 @@ describe('the injection points', () => {
   })
 
   it('know their place in a transaction of SQLite', LONG, async () => {
-    const booker = defineService({
-      name: 'booker',
-      entry: '../programs/booker.cjs',
-      feeds: [{ name: 'orders' }],
-      records: [4, 4],
-      sqlite: { file: 'data/books.db', migrations: 'CREATE TABLE books (id INTEGER PRIMARY KEY, note)' },
-    })
     expect((await surveyPoints(booker)).points.filter(({ protocol }) => protocol === 'sqlite')).toMatchObject([
-      { name: expect.stringContaining('INSERT'), inTransaction: 'first-write' },
+      { name: 'before sqlite INSERT books', inTransaction: 'first-write' },
       { name: 'before sqlite COMMIT', inTransaction: undefined },
     ])
+  })
+
+  it('of SQLite keep the name that released plans have, which has no table', LONG, async () => {
+    const killAt = (before: `sqlite ${string}`) => tried(booker, [{ fault: 'kill', before, nth: 2 }])
+    const [released, present] = [await killAt('sqlite INSERT [object Object]'), await killAt('sqlite INSERT books')]
+    expect([released.isInjected, present.isInjected]).toEqual([true, true])
+    expect(released.result.digests).toEqual(present.result.digests)
   })
 
   it('have no credential of a path, and a `*` does not stand for a path with a name of its own', LONG, async () => {
