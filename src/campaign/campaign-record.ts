@@ -281,7 +281,7 @@ export class CampaignRecord {
       this.output.error(reason, this.isVerbose)
       error = exitCodeOf(reason)
     }
-    const { failure, write, whatIf } = await reportFailure(failed, workload, {
+    const { failure, write, runFurther } = await reportFailure(failed, workload, {
       out,
       write: writesReports,
       trace: keepsTraces,
@@ -289,12 +289,12 @@ export class CampaignRecord {
       checkers,
     }).catch((reason: unknown) => {
       printError(reason)
-      return { failure: this.brief(failed, workloadName), write: () => undefined, whatIf: undefined }
+      return { failure: this.brief(failed, workloadName), write: () => undefined, runFurther: undefined }
     })
     this.tell(failure)
     const isWritten = this.output.attempt(write)
-    const addWhatIf = isWritten && !skipsWhatIf ? await whatIf?.().catch(printError) : undefined
-    if (addWhatIf !== undefined) this.output.attempt(addWhatIf)
+    const renew = isWritten ? await runFurther?.({ skipsWhatIf }).catch(printError) : undefined
+    if (renew !== undefined) this.output.attempt(renew)
     return { ...failure, ...(isWritten ? {} : { report: null }), ...(error === undefined ? {} : { error }) }
   }
 

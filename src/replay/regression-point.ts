@@ -24,20 +24,26 @@ import { surveyPoints } from '../trial/users/scenario-trial.ts'
 import type { TracedRun } from './failure-report.ts'
 import { planOfOrigin } from './seed-origin.ts'
 
-/** The report waits for these runs. The first one usually shows the failure. */
+/** The first run usually shows the failure. */
 const MAX_RUNS = 4
 
 /**
  * Runs trials of the test that would be offered, because a test that passes with the bug is worse than none.
  * @returns undefined if no injection point describes the failure
  */
-export async function findRegressionPoint(run: TracedRun, workload: Workload): Promise<RegressionPoint | undefined> {
+export async function findRegressionPoint(
+  run: TracedRun,
+  workload: Workload,
+  isInterrupted = () => false,
+): Promise<RegressionPoint | undefined> {
   const { plan, result, finding, model } = run
   const isSwept = workload.injectionPoints !== undefined && canVaryPlans(backendOf(plan))
   if (!isSwept || finding === undefined || model.reproduce.expect !== 'valid' || result.faults.length === 0)
     return undefined
+  if (isInterrupted()) return undefined
   try {
     for (const { at, trial } of (await trialsNearFaults(plan, workload)).slice(0, MAX_RUNS)) {
+      if (isInterrupted()) break
       const { findings } = await runAttributed(trial, workload, { coverage: false })
       if (findings.some(other => sameReason(workload.name, finding, other, true)))
         return {

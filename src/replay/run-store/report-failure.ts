@@ -86,10 +86,16 @@ interface FailureReport {
   /** As `PreparedReport#write`. */
   readonly write: () => string | undefined
   /**
-   * Makes the what-if runs. They come after `write`, because the printed text names the report and must not wait.
-   * @returns a function that adds them to the report; undefined if there are none
+   * Tries the regression test that the report offers, and makes the what-if runs. These runs come after `write`,
+   * because the printed text names the report and must not wait.
+   * @returns a function that adds their results to the report; undefined if there are none
    */
-  readonly whatIf: (isInterrupted?: () => boolean) => Promise<(() => void) | undefined>
+  readonly runFurther: (options: FurtherRuns) => Promise<(() => void) | undefined>
+}
+
+interface FurtherRuns {
+  readonly skipsWhatIf: boolean | undefined
+  readonly isInterrupted?: (() => boolean) | undefined
 }
 
 /** Runs the reduced plan once more with the trace on. @throws TrialError('determinism' | 'usage') */
@@ -101,7 +107,6 @@ export async function reportFailure(
   const { out, write, trace, isRenewed = false, ...request } = options
   const traced = await traceRun({ ...failure, ...request, expected: failure.result.digests }, workload)
   const prepared = prepareReport(traced, out, { trace, isRenewed })
-  const point = write && !prepared.isKept ? await findRegressionPoint(traced, workload) : undefined
   const [model, report] = write ? [prepared.model, prepared.report] : [traced.model, null]
   return {
     failure: {
@@ -110,11 +115,12 @@ export async function reportFailure(
       ...(model.verdict.program && { program: model.verdict.program.name }),
       ...(model.verdict.causes === undefined ? {} : { causes: model.verdict.causes }),
     },
-    write: () => (write ? prepared.write(undefined, point) : undefined),
-    async whatIf(isInterrupted) {
+    write: () => (write ? prepared.write() : undefined),
+    async runFurther({ skipsWhatIf, isInterrupted }) {
       if (!write || prepared.isKept) return undefined
-      const whatIf = await runWhatIf(traced, workload, { ...WHAT_IF_BUDGET, isInterrupted })
-      if (whatIf === undefined || isInterrupted?.() === true) return undefined
+      const point = await findRegressionPoint(traced, workload, isInterrupted)
+      const whatIf = skipsWhatIf ? undefined : await runWhatIf(traced, workload, { ...WHAT_IF_BUDGET, isInterrupted })
+      if ((whatIf ?? point) === undefined || isInterrupted?.() === true) return undefined
       return () => void prepareReport(traced, out, { trace, isRenewed: true }).write(whatIf, point)
     },
   }

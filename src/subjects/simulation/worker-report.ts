@@ -27,11 +27,12 @@ export async function reportInWorker(
   let summary = shrunk
   try {
     const home = homeOf(workload, configFile)
-    const { failure, write, whatIf } = await reportFailure(shrunk.failure, workload, { ...options, home, checkers })
-    write()
-    summary = { ...shrunk, reported: failure }
+    const report = await reportFailure(shrunk.failure, workload, { ...options, home, checkers })
+    report.write()
+    summary = { ...shrunk, reported: report.failure }
     onShrunk?.(summary)
-    if (skipsWhatIf !== true) (await whatIf(isInterrupted))?.()
+    const renew = await report.runFurther({ skipsWhatIf, isInterrupted })
+    renew?.()
   } catch {
     // If the report is missing, the campaign meets the same error, prints it and sets the exit code.
   } finally {
