@@ -71,16 +71,22 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   // The mixed input ends with a step of each lasting entity, which is to find the group settled.
   const settlingUs = isMixed(plan.variant ?? '') && scenario.length > 0 ? SETTLING_US + expiryUs(scenario, around) : 0
   const isLast = (one: PlanOperation): boolean => one === last || (settlingUs > 0 && one.at === last?.at)
-  const delayOf = (one: PlanOperation): Micros => lastingUs + (isLast(one) ? settlingUs : 0)
+  // Requests that all fail at the start of an outage are retried in their order, so none would overtake another.
+  const isSpread = (one: PlanOperation): boolean => settlingUs > 0 && first!.fault === 'refuse' && one.f === 'request'
+  const spreadUs = input.some(isSpread) ? lastingUs : 0
+  const spread = (one: PlanOperation): PlanOperation =>
+    isSpread(one) ? { ...one, at: one.at + Math.floor((spreadUs * one.at) / lateUs) } : one
+  const delayOf = (one: PlanOperation): Micros => lastingUs + (isLast(one) ? spreadUs + settlingUs : 0)
   const afterFaults = (one: PlanOperation): PlanOperation =>
-    one.at < lateUs && !isLast(one) ? one : { ...one, at: Math.max(one.at, lateUs) + delayOf(one) }
+    one.at < lateUs && !isLast(one) ? spread(one) : { ...one, at: Math.max(one.at, lateUs) + delayOf(one) }
+  const operations = plan.operations.map(one => (isInstance(one) ? withoutLongWait(one) : afterFaults(one)))
   return {
     ...plan,
     faults,
-    operations: plan.operations.map(one => (isInstance(one) ? withoutLongWait(one) : afterFaults(one))),
+    operations: spreadUs === 0 ? operations : operations.toSorted((a, b) => a.at - b.at),
     timing: {
       ...plan.timing,
-      chaosUs: plan.timing.chaosUs + waitUs + lastingUs + settlingUs,
+      chaosUs: plan.timing.chaosUs + waitUs + lastingUs + spreadUs + settlingUs,
       endsWhenIdle: true,
     },
     swarm: [...plan.swarm.filter(word => word !== 'no faults'), experimentText(scenario)],

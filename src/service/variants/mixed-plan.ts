@@ -13,6 +13,8 @@ import { END_OF_IDS, LASTING_ENTITIES, MAX_STEPS, operationIdOf, SHORT_ENTITIES,
 const RECORDS_PER_LASTING = 5
 const MOST_LASTING = 3
 const SHORT_STEPS = 5
+/** An experiment aims at one of the first three, and a further step must follow that one. */
+const SPACED_STEPS = 4
 const CHAINED_STEPS = 6
 /** The ranges of ids have room for so many records from the start and from the end of a plan. */
 const MIXED = { first: 200, last: 50 }
@@ -77,6 +79,7 @@ function withRoles(
   // Other entities have other keys, so trials differ in the partitions and instances that their entities meet.
   const shift = all.length
   let shorts = 0
+  let races = 0
   return [...groupBy(all, one => inputOf(one)!)].flatMap(([name, own], nth) => {
     const feed = feeds.get(name)!
     const lasting = feed.shares ? Math.min(MOST_LASTING, Math.floor(own.length / RECORDS_PER_LASTING)) : 0
@@ -86,10 +89,8 @@ function withRoles(
     }
     const asShort = (steps: readonly InputOperation[]): readonly Placed[] => {
       if (shorts >= SHORT_ENTITIES) return steps.map(operation => ({ operation, role: 'single' }))
-      // The steps race for the first insert of a row in one entity, and for a row that exists in the next.
-      const [entity, early] = [LASTING_ENTITIES + ((shift + shorts) % SHORT_ENTITIES), shorts++ % 2]
-      const { at: last } = steps.at(-1)!
-      return steps.map((one, at) => ({ operation: at < early ? one : { ...one, at: last }, role: 'short', entity }))
+      const entity = LASTING_ENTITIES + ((shift + shorts++) % SHORT_ENTITIES)
+      return steps.map(operation => ({ operation, role: 'short', entity }))
     }
     const rounds: (readonly [Role, number])[] = [
       ['short', feed.shares ? SHORT_STEPS : 0],
@@ -99,17 +100,30 @@ function withRoles(
     cycle.splice(feed.shares && feed.isChained ? 1 : 2, 0, ['lasting', lasting], ['single', feed.singles])
     const middle = own.slice(lasting, own.length - lasting)
     const placed = own.slice(0, lasting).map(asLasting)
+    // Requests that are sent together have no order, so no fault among them could show that one overtakes another.
+    if (feed.shares && own[0]!.f === 'request' && middle.length >= SPACED_STEPS + SHORT_STEPS)
+      placed.push(...asShort(evenlySpaced(middle.splice(0, SPACED_STEPS))))
     while (middle.length > 0)
       for (const [role, count] of cycle) {
         const steps = middle.splice(0, count)
         if (role === 'lasting') placed.push(...steps.map(asLasting))
-        else if (role === 'short' && steps.length > 0) placed.push(...asShort(steps))
+        // The steps race for the first insert of a row in one entity, and for a row that exists in the next.
+        else if (role === 'short' && steps.length > 0) placed.push(...asShort(together(steps, races++ % 2)))
         else placed.push(...steps.map(operation => ({ operation, role })))
       }
     // An experiment sends the last records of its plan after its faults.
     const last = own.slice(own.length - lasting).map(one => ({ ...one, at: end }))
     return [...placed, ...last.map(asLasting)]
   })
+}
+
+/** @param early so many steps keep their times, and the others are sent with the last */
+const together = (steps: readonly InputOperation[], early: number): readonly InputOperation[] =>
+  steps.map((one, at) => (at < early ? one : { ...one, at: steps.at(-1)!.at }))
+
+function evenlySpaced(steps: readonly InputOperation[]): readonly InputOperation[] {
+  const [first, last] = [steps[0]!.at, steps.at(-1)!.at]
+  return steps.map((one, at) => ({ ...one, at: first + Math.floor(((last - first) * at) / (steps.length - 1)) }))
 }
 
 function numbered(all: readonly Placed[], feeds: ReadonlyMap<string, MixedFeed>): readonly InputOperation[] {

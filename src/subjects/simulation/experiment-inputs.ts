@@ -13,7 +13,7 @@ import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
 import { homeOf, reproduceLines, seedCommand } from '../../replay/reproduce-lines.ts'
 import type { SeededFailure } from '../../replay/run-store/report-failure.ts'
 import type { RunOptions } from '../../trial/run-plan.ts'
-import { experimentInputs } from '../../trial/users/input-variants.ts'
+import { experimentInputs, reasonOfError } from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
 import type { TrialSummary } from '../trial-summary.ts'
 import type { WorkerOptions } from './options.ts'
@@ -127,7 +127,11 @@ class ExperimentRuns {
     const isRisk = workload.facts!.conditions.variantSeverity === 'risk'
     // The campaign must not hear of a violation that may only be a risk.
     const given = isRisk ? { ...running, host: { ...running.host, onFailure: async () => false } } : running
-    const summary = await run(withConditions<TrialChoice>(choice, { ...choice, variant }), given)
+    const varied = withConditions<TrialChoice>(choice, { ...choice, variant })
+    const summary = await run(varied, given).catch((error: unknown) => {
+      this.dropped[variant] = `in some trials, ${reasonOfError(workload, error)}`
+    })
+    if (summary === undefined) return false
     // A scenario is also unknown if its fault has not fired, which is no mistake of the input.
     const isOpen = summary.verdict === 'unknown' && options.generate.scenario === undefined
     if (isOpen || summary.isVariantRejected) this.dropped[variant] = `in some trials, ${summary.reason}`

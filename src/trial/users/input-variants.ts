@@ -1,6 +1,7 @@
 /** Lists the input variants of a simulated service, and finds out which of them it rejects and which it gets mixed. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
+import { isError } from '../../base/kinds.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { ExceededLimit } from '../../../workloads/outside.ts'
@@ -36,6 +37,15 @@ export async function whyDropped(workload: Workload, name: string, options: Prog
   return reason
 }
 
+/** Input that can only give risks must not end a campaign. @throws the error itself for any other input */
+export function reasonOfError(workload: Workload, error: unknown): string {
+  if (workload.facts!.conditions.variantSeverity !== 'risk') throw error
+  return masked(isError(error) ? error.message : String(error))
+}
+
+const whyUnusable = (workload: Workload, name: string, options: Progress): Promise<string | undefined> =>
+  whyDropped(workload, name, options).catch((error: unknown) => reasonOfError(workload, error))
+
 /** The inputs that the experiments of a service get. A variant that is undefined is the input of the definition. */
 export interface ExperimentInputs {
   /** The name of the mixed input. It is undefined if the service accepts none of its parts. */
@@ -54,11 +64,12 @@ export async function experimentInputs(workload: Workload, options: Progress = {
   if (inputs.has(workload)) return inputs.get(workload)!
   const names = await variantsOf(workload, options)
   const { mixed, dropped } = await acceptedMix(workload, names.filter(canBeMixed), options)
-  const hasDistinct = names.includes('distinct') && (await whyDropped(workload, 'distinct', options)) === undefined
+  const hasDistinct = names.includes('distinct') && (await whyUnusable(workload, 'distinct', options)) === undefined
   const single = hasDistinct ? 'distinct' : undefined
   const needsSingle = single !== mixed && workload.variants!.hidesLosses(mixed, single)
+  // A service that rejects the many steps of a lasting entity may still accept the variant alone.
   const isUsed = (name: string): boolean =>
-    name in dropped || (needsSingle && name === single) || partsOfVariant(mixed ?? '').includes(name)
+    (needsSingle && name === single) || partsOfVariant(mixed ?? '').includes(name)
   const others = names.filter(name => !isUsed(name) && workload.variants!.workload(name) !== undefined)
   return inputs.set(workload, { mixed, all: needsSingle ? [single, mixed] : [mixed], others, dropped }).get(workload)!
 }
@@ -68,7 +79,7 @@ async function acceptedMix(workload: Workload, names: readonly string[], options
   const isShared = (name: string): boolean => name.startsWith('shared:')
   // The steps of an entity share one field. The next field only takes its place if the service rejects it.
   const fits = (name: string, others: readonly string[]): boolean => !isShared(name) || !others.some(isShared)
-  const why = (parts: readonly string[]) => whyDropped(workload, mixedName(parts), options)
+  const why = (parts: readonly string[]) => whyUnusable(workload, mixedName(parts), options)
   const dropped: Record<string, string> = {}
   let parts = names.filter((name, at) => fits(name, names.slice(0, at)))
   if (parts.length > 0 && (await why(parts)) !== undefined) {
@@ -77,7 +88,7 @@ async function acceptedMix(workload: Workload, names: readonly string[], options
       if (!fits(name, parts)) continue
       const reason = await why([name])
       if (reason === undefined) parts.push(name)
-      else dropped[name] = reason
+      else dropped[name] = `in the mixed input, ${reason}`
     }
     while (parts.length > 1 && (await why(parts)) !== undefined) parts.pop()
   }
@@ -88,7 +99,9 @@ async function acceptedMix(workload: Workload, names: readonly string[], options
 export async function checkVariant(workload: Workload, name: string | undefined, options: Progress): Promise<void> {
   const why = name && workload.variants && (await whyDropped(workload, name, options))
   if (why === undefined) return
-  const others = (await variantsOf(workload, options)).filter(other => other !== name)
+  const others = (await variantsOf(workload, options))
+    .map(other => (workload.variants!.workload(other) === undefined ? mixedName([other]) : other))
+    .filter(other => other !== name)
   const hint = others.length === 0 ? 'leave out --variant' : `try one of: ${others.join(', ')}`
   throw new TrialError('config', `'${workload.name}' cannot run the input variant ${name}: ${why}`, hint)
 }

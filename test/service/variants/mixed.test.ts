@@ -12,9 +12,12 @@ import type { ServiceOptions } from '../../../src/service/definition/definition.
 import type { ResolvedService } from '../../../src/service/definition/resolved-service.ts'
 import { partOf } from '../../../src/service/feeds/fed-records.ts'
 import type { SeededDefinition } from '../../../src/service/feeds/seeds.ts'
+import { entityStepOf } from '../../../src/service/variants/mixed-ids.ts'
 import { FIRST_ID } from '../../../src/service/traces.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
+import { runExperiment } from '../../../src/subjects/simulation/experiment-inputs.ts'
 import { runScheduled } from '../../../src/subjects/simulation/scheduled-trial.ts'
+import type { TrialSummary } from '../../../src/subjects/trial-summary.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { experimentInputs } from '../../../src/trial/users/input-variants.ts'
 import type { Workload } from '../../../workloads/contract.ts'
@@ -46,6 +49,11 @@ function accounts(KEEPS: keyof typeof SERVICES, MISTAKE = '', more: Partial<Serv
   }
   const env = { KAFKA_BROKERS: '{kafka}', TOPIC: own.feeds[0]!.name, KEEPS, MISTAKE, ...urls }
   return defineService({ name: 'accounts', entry: '../programs/accounts.cjs', env, sinks: {}, ...own, ...more })
+}
+
+function withRoute() {
+  const samples = { file: '../programs/account-change.json', ids: ['value.changeId', 'value.accountId'] }
+  return accounts('balance', '', { feeds: [], requests: [{ path: '/changes', samples }], records: [20, 20] })
 }
 
 const OPTIONS = { ...DEFAULT_GENERATE_OPTIONS, workload: 'accounts' }
@@ -81,6 +89,26 @@ describe.each(['1', '2', '3', '4'])('the plan of seed %s', seed => {
     expect(targets.map(target => singles.includes(target))).toEqual([false, false, false])
   })
 
+  it('sends the first requests that a fault can hit one after the other, and later ones together', () => {
+    const workload = withRoute()
+    const { isSpared } = inVariant(workload, SHARED).serviceDefinition as SeededDefinition
+    const targets = calmPlan(workload, SHARED, seed).operations.filter(
+      one => one.f === 'request' && !isSpared!(one.route, FIRST_ID + one.id),
+    )
+    const [first, second] = groupBy(targets, ({ id }) => entityStepOf(FIRST_ID + id)?.entity).values()
+    expect(first).toEqual(targets.slice(0, 4))
+    expect([first!, second!].map(steps => new Set(steps.map(({ at }) => at)).size)).toEqual([4, 1])
+  })
+
+  it('sends requests throughout an outage, and the last ones after it', () => {
+    const calm = calmPlan(withRoute(), SHARED, seed)
+    const setting = { points: [], commitsByTimer: false, outageMs: 60_000 }
+    const { operations } = withScenario(calm, [{ fault: 'refuse', point: 'before OffsetCommit' }], setting)
+    const seconds = operations.flatMap(({ f, at }) => (f === 'request' ? at / 1e6 : []))
+    expect(seconds.filter(at => at > 10 && at < 60).length).toBeGreaterThan(5)
+    expect(seconds.at(-1)! - seconds.at(-4)!).toBeGreaterThan(60)
+  })
+
   it('keeps versions and times growing', () => {
     const workload = accounts('version')
     const entities = recordsOf(workload, calmPlan(workload, SHARED, seed)).entities.filter(({ length }) => length > 3)
@@ -102,6 +130,51 @@ it('drops only the part that the service refuses', NIGHTLY, async () => {
   const { mixed, dropped } = await experimentInputs(stockroom({ variants: { 'shared:value.sku': false } }))
   expect(Object.keys(dropped)).toEqual(['shared:value.orderId'])
   expect(mixed).toBe('mixed:value:value.quantity=40+large-amounts')
+})
+
+/** Replaces the baselines of a service whose only variant is `large-amounts`. */
+function withBaselines(more: Partial<ServiceOptions>, whyDropped: (name: string) => string | undefined): Workload {
+  const { injectionPoints: _, variants: real, ...workload } = accounts('balance', '', more)
+  const variants: NonNullable<Workload['variants']> = {
+    names: () => ['large-amounts'],
+    workload: name => ({ ...workload, variants, ...(name && { variant: real!.workload(name)!.variant! }) }),
+    whyDropped: async name => whyDropped(name),
+    hidesLosses: () => false,
+  }
+  return { ...workload, variants }
+}
+
+it('gives a variant trials of its own if the service only refuses it as a part', async () => {
+  const workload = withBaselines({ strict: true }, name => (name.startsWith('mixed:') ? 'refused' : undefined))
+  expect(await experimentInputs(workload)).toMatchObject({ mixed: undefined, others: ['large-amounts'] })
+})
+
+describe.each(['baseline', 'trial'])('an error in the %s of the mixed input', place => {
+  function failIn(here: string): undefined {
+    if (here === place) throw new RangeError('no such amount')
+  }
+  const experimentOf = (more: Partial<ServiceOptions>) =>
+    runExperiment({
+      faults: [],
+      choice: {},
+      options: { generate: OPTIONS, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 },
+      workload: withBaselines(more, () => failIn('baseline')),
+      running: { judge: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } },
+      async run({ variant }) {
+        if (variant !== undefined) failIn('trial')
+        return { verdict: 'valid', wallMs: 0 } as TrialSummary
+      },
+    })
+
+  it('leaves the verdict to the given input if variants only give risks', async () => {
+    const { verdict, conditions } = await experimentOf({})
+    expect([verdict, Object.keys(conditions!.droppedVariants!)]).toEqual([
+      'valid',
+      [expect.stringContaining('large-amounts')],
+    ])
+  })
+
+  it('ends the trial of a strict service', () => expect(experimentOf({ strict: true })).rejects.toThrow(RangeError))
 })
 
 function runTrialOf(workload: Workload, seed: string, generate: object) {
