@@ -141,7 +141,7 @@ export const neverAccepted = (attempts: readonly Attempt[]): readonly (readonly 
   byTarget(attempts).filter(([first]) => !attempts.some(one => clears(one, first!)))
 
 /** The refused attempts whose status or dead-letter sink no step of that kind has in `usual`. */
-export const unusualRefusals = (attempts: readonly Attempt[], usual: readonly Attempt[]): readonly Attempt[] =>
+const unusualRefusals = (attempts: readonly Attempt[], usual: readonly Attempt[]): readonly Attempt[] =>
   attempts.filter(
     ({ kind, refusal }) => refusal !== undefined && !usual.some(one => one.kind === kind && one.refusal === refusal),
   )
