@@ -15,6 +15,7 @@ import { entityStepOf, isChained } from '../variants/mixed-ids.ts'
 import { hidesLosses, newProblem, whyNotEncoded, whyRejected, whySameEvent } from '../variants/rejection.ts'
 import { growingFields, sampledSteps } from '../variants/sampled-entities.ts'
 import { isOfKey, Template } from '../variants/template.ts'
+import { type UnnamedSteps, unnamedSteps, withoutDoubts } from '../variants/unnamed-steps.ts'
 import { type VariableInput, variedDefinition } from '../variants/variation.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
 import { defaultVerdict } from '../verdict/default-verdict.ts'
@@ -47,7 +48,8 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
     const service = serviceOf(variedDefinition(variable(), variation))
     const usual = service.workload.input!
     const generate: typeof usual.generate = (all, seed) => usual.generate(variation.arrange?.(all) ?? all, seed)
-    const own = { ...unlessRejected(service), input: { ...usual, generate }, variant: name, variants }
+    const judged = unlessRejected(service, steps => unnamedSteps(variable(), variation, steps))
+    const own = { ...judged, input: { ...usual, generate }, variant: name, variants }
     return services.set(name, { ...service, workload: own }).get(name)
   }
   const variants: InputVariants = {
@@ -108,16 +110,26 @@ const isOrderedKey = ({ definition, templates }: VariableInput, field: string): 
 
 /**
  * The service may accept the variant's baseline and still reject the input of one trial, which has more records, or
- * lacks the first step of an entity after shrinking. Such a trial proves nothing.
+ * lacks the first step of an entity after shrinking. Such a trial proves nothing. Nor does one that only fails because
+ * its steps have no ids.
  */
-function unlessRejected({ definition, references, workload }: Service): Workload {
+function unlessRejected(
+  { definition, references, workload }: Service,
+  unnamedOf: (steps: readonly ObservedStep[]) => UnnamedSteps,
+): Workload {
   return {
     ...workload,
     async compare(trial, runs, stateCheck) {
       await workload.compare!(trial, runs, stateCheck)
-      const comparison = COMPARISON.in(trial.outside)
-      if (comparison === undefined) return
+      const found = COMPARISON.in(trial.outside)
+      if (found === undefined) return
       const run = observeRun(definition, trial)
+      const longer = (stateCheck ?? 'full') === 'full' ? references.of(run, runs).longer : undefined
+      const unnamed = unnamedOf(run.steps)
+      const { comparison, rejection } = await withoutDoubts({ definition, run, comparison: found, unnamed, longer })
+      COMPARISON.set(trial.outside, comparison)
+      REJECTION.set(trial.outside, rejection)
+      if (rejection !== undefined) return
       const { findings, incomplete } = defaultVerdict(definition, run, comparison)
       if (!run.isStuck && findings.length === 0 && incomplete === undefined) return
       const sent = run.steps.filter(({ record, request }) => (record ?? request) !== undefined)

@@ -12,7 +12,10 @@ import type { ServiceOptions } from '../../../src/service/definition/definition.
 import type { ResolvedService } from '../../../src/service/definition/resolved-service.ts'
 import { partOf } from '../../../src/service/feeds/fed-records.ts'
 import type { SeededDefinition } from '../../../src/service/feeds/seeds.ts'
-import { entityStepOf } from '../../../src/service/variants/mixed-ids.ts'
+import { variationOf } from '../../../src/service/variants/choose-variants.ts'
+import { entityStepOf, operationIdOf, SINGLE_IDS } from '../../../src/service/variants/mixed-ids.ts'
+import { Template } from '../../../src/service/variants/template.ts'
+import { unnamedSteps } from '../../../src/service/variants/unnamed-steps.ts'
 import { FIRST_ID } from '../../../src/service/traces.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { runExperiment } from '../../../src/subjects/simulation/experiment-inputs.ts'
@@ -118,6 +121,17 @@ describe.each(['1', '2', '3', '4'])('the plan of seed %s', seed => {
       expect(steps[3]!.value['at']).toBe('2026-01-01T10:10:00+02:00')
     }
   })
+})
+
+it.each([
+  ['version', 1],
+  ['balance', 0],
+] as const)('knows whether the steps of a %s have an id of their own', (keeps, expected) => {
+  const definition = accounts(keeps).serviceDefinition as ResolvedService
+  const input = { definition, templates: Template.allOf(definition) }
+  const ids = [operationIdOf({ entity: 0, step: 1 }), SINGLE_IDS.first].map(id => FIRST_ID + id)
+  const steps = ids.map(id => ({ id, source: definition.feeds[0]!.name }))
+  expect([...unnamedSteps(input, variationOf(input, SHARED)!, steps).keys()]).toEqual(ids.slice(0, expected))
 })
 
 it('names only the part that a failure needs', async () => {

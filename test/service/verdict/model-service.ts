@@ -280,7 +280,8 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[], h
   const verdict = defaultVerdict(definition, trial, comparison, model)
   const findings = verdict.findings.filter(({ anomaly }) => !definition.allowed?.includes(anomaly))
   const outcome = verdict.unchecked ? 'unknown' : (findings[0]?.anomaly ?? (verdict.incomplete ? 'unknown' : 'valid'))
-  return { ...verdict, ...comparison, findings, outcome, evidence: findings[0]?.evidence, paces }
+  const compared = { definition, run: trial, comparison, longer: runs.longer }
+  return { ...verdict, ...comparison, findings, outcome, evidence: findings[0]?.evidence, paces, compared }
 }
 
 export const outcomeOf = async (...trial: Parameters<typeof verdictOf>) => (await verdictOf(...trial)).outcome
