@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
+import { inputGroups } from '../../src/config/input.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { scenarioOf } from '../../src/plan/sweep/scenario.ts'
 import { decodeToken } from '../../src/plan/token/token.ts'
@@ -111,6 +112,19 @@ describe('a simulated service', () => {
   ])('has a risk only if it never accepts some tenants again: %s ms', LONG, async (OPEN_MS, expected) => {
     const { outcome, result } = await tried({ ...SERVER, instances: 1, records: [20, 20] }, { OPEN_MS, TENANTS: '4' })
     expect([outcome.verdict, result.results.flatMap(({ risks = [] }) => risks)]).toMatchObject(['valid', expected])
+  })
+
+  it('gets a whole entity after an outage that refuses the first step of all others', LONG, async () => {
+    const steps = [...ENTITIES.entities[0]!.steps, { path: '/payments', body: (id: number) => ({ id }) }]
+    const workload = defineService({
+      entry: PROGRAM,
+      ...fieldsOf({ ...ENTITIES, entities: [{ name: 'order', steps }] }, {}),
+    })
+    const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, scenario: scenarioOf([FAULT]) }
+    const { operations } = await planOfSeed('a', options, workload)
+    const starts = inputGroups(operations).map(([first]) => first!.at)
+    const [latest, before] = starts.toSorted((a, b) => b - a)
+    expect(latest! - before!).toBeGreaterThanOrEqual(1_000_000)
   })
 
   it('needs no further run if it has accepted its last steps', LONG, async () => {

@@ -2,6 +2,7 @@
 import { below, draw32 } from '../../base/random.ts'
 import { type Micros, type Millis, msToUs } from '../../base/time.ts'
 import { type InjectionPoint, isOfStart, type SurveyedPoints } from '../../config/injection-point.ts'
+import { inputGroups } from '../../config/input.ts'
 import { isMixed } from '../../config/variants.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { Fault } from '../../nemesis/fault.ts'
@@ -77,13 +78,15 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   const spread = (one: PlanOperation): PlanOperation =>
     isSpread(one) ? { ...one, at: one.at + Math.floor((spreadUs * one.at) / lateUs) } : one
   const delayOf = (one: PlanOperation): Micros => lastingUs + (isLast(one) ? spreadUs + settlingUs : 0)
+  const lateEntity = first?.fault === 'refuse' ? lastEntityOf(input) : []
+  const isEarly = (one: PlanOperation): boolean => one.at < lateUs && !isLast(one) && !lateEntity.includes(one)
   const afterFaults = (one: PlanOperation): PlanOperation =>
-    one.at < lateUs && !isLast(one) ? spread(one) : { ...one, at: Math.max(one.at, lateUs) + delayOf(one) }
+    isEarly(one) ? spread(one) : { ...one, at: Math.max(one.at, lateUs) + delayOf(one) }
   const operations = plan.operations.map(one => (isInstance(one) ? withoutLongWait(one) : afterFaults(one)))
   return {
     ...plan,
     faults,
-    operations: spreadUs === 0 ? operations : operations.toSorted((a, b) => a.at - b.at),
+    operations: spreadUs === 0 && lateEntity.length === 0 ? operations : operations.toSorted((a, b) => a.at - b.at),
     timing: {
       ...plan.timing,
       chaosUs: plan.timing.chaosUs + waitUs + lastingUs + spreadUs + settlingUs,
@@ -102,6 +105,12 @@ export function atFirstOccurrence([first, ...rest]: Experiment, { faults: [fault
 /** The group waits for a member that was killed until its session has expired. */
 const expiryUs = (scenario: Experiment, { sessionMs }: FaultSetting): Micros =>
   scenario.some(({ fault }) => fault === 'kill') ? msToUs(sessionMs) : 0
+
+/** An entity ends at a refused request, so an outage could leave no step to send unless one entity begins after it. */
+function lastEntityOf(input: readonly PlanOperation[]): readonly PlanOperation[] {
+  const entities = inputGroups(input).filter(steps => steps.length > 1 && steps[0]!.f === 'request')
+  return entities.length > 1 ? entities.at(-1)! : []
+}
 
 const withoutLongWait = ({ waitsLong: _, ...run }: Run): Run => run
 
