@@ -1,4 +1,4 @@
-/** `npm run detect:services`: the trial and the processor time at which a default campaign finds each faulty service. */
+/** `npm run detect:services`: how soon a default campaign finds each faulty service. */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { Command, Option } from 'commander'

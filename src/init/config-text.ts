@@ -186,7 +186,7 @@ const field = (name: string, items: readonly string[], brackets: string): readon
 
 /**
  * Writes a list or an object on one line if it fits, and otherwise with one item on each line.
- * @param depth the indentation beyond that of the definition's fields
+ * @param depth the indentation, relative to the definition's fields
  */
 export function block(start: string, items: readonly string[], [open, close]: string, depth = 0): string {
   const space = open === '{' ? ' ' : ''

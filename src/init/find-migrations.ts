@@ -57,7 +57,7 @@ export const createsItsTables = ({ sources, files }: FoundService): boolean =>
     files.filter(file => !MIGRATION_PROGRAM.test(file)),
   )
 
-/** @returns the candidates of the application first, then those of its package, then those of the whole project */
+/** @returns the candidates from the application first, then from its package, then from the whole project */
 export function findMigrations(service: FoundService): readonly FoundMigrations[] {
   const { sources, home, folder } = service
   const { project } = sources

@@ -59,7 +59,7 @@ export async function findRegressionPoint(
   return undefined
 }
 
-/** The plans that `runTrials` generates for `at`. Those with a fault like that of the failure come first. */
+/** The plans that `runTrials` generates for `at`. Plans with the failure's kind of fault come first. */
 async function trialsNearFaults(plan: Plan, workload: Workload): Promise<{ at: string; trial: Plan }[]> {
   const { points } = await surveyPoints(inVariant(workload, plan.variant))
   const trialsAt = (at: string) =>

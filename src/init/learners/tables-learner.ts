@@ -83,7 +83,7 @@ export class TablesLearner implements Learner {
   }
 
   /**
-   * The migrations to start with. Those of another package wait until a table is missing, unless there are no others.
+   * The migrations to start with. Another package's migrations wait for a missing table, unless no others exist.
    */
   get likeliest(): FoundMigrations | undefined {
     const { service, candidates } = this

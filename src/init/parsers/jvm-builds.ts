@@ -69,7 +69,7 @@ function usesOf(element: XmlElement, isManaged = false): readonly string[] {
 function pomIn(file: string, text: string): JvmBuild {
   let root: XmlElement
   try {
-    // Unknown entities are allowed, because Maven also accepts those of HTML.
+    // Unknown entities are allowed, because Maven also accepts HTML entities.
     root = parseXml(text.trimStart(), { ignoreUndefinedEntities: true }).root!
   } catch (error) {
     if (!(error instanceof XmlError || error instanceof RangeError)) throw error

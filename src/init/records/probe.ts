@@ -40,7 +40,7 @@ const HANGS = 'the handler did not return'
 const MIN_TO_EXHAUST = 3
 const STEP_MS = 20
 const QUIET_MS = 60
-/** The probe's ids lie above those of the records that the run itself sends. */
+/** The probe's ids are higher than any id that the run itself sends. */
 const FIRST_PROBED_ID = FIRST_ID + 500_000
 const NOW = Date.parse('2026-01-01T00:00:00Z')
 

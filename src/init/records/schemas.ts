@@ -59,7 +59,7 @@ export function encodingsOf(project: Project, files: readonly string[], topic: s
   return hasRegistry ? [...own.slice(0, 1), { schema: ANY_OBJECT, fixed: undefined }] : own
 }
 
-/** Returns encodings for the two schemas of the project whose names are most like that of the topic. */
+/** Returns encodings for the two schemas of the project whose names are closest to the topic's name. */
 export const declaredEncodings = (project: Project, topic: string, hasRegistry: boolean): readonly Encoding[] =>
   declaredLike(project, topic)
     .slice(0, 2)

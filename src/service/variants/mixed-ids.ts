@@ -1,6 +1,7 @@
 /**
- * The ids of a plan with the mixed input. An id alone tells which step of which entity a record is, so shrinking changes
- * no other record. The steps of the variant `entities` have the ids between the single records and `END_OF_IDS`.
+ * The ids of a plan with the mixed input. An id alone tells which step of which entity a record is, so shrinking
+ * changes no other record.
+ * The steps of the variant `entities` have the ids between the single records and `END_OF_IDS`.
  */
 import { FIRST_ID } from '../traces.ts'
 

@@ -21,7 +21,7 @@ export function sampledSteps(template: Template, path: string): readonly number[
   return largest.length > 1 ? largest : []
 }
 
-/** Returns the values of each field that is larger in every step than in the one before, such as a version or a time. */
+/** Returns the values of each field that grows from step to step, such as a version or a time. */
 export function growingFields(
   template: Template,
   steps: readonly number[],

@@ -192,7 +192,7 @@ export class ConditionSchedule {
     }
   }
 
-  /** Half of the random trials have the mixed input or a variant. The very first has the input as the definition gives it. */
+  /** Half of the random trials have the mixed input or a variant. The very first has the definition's input. */
   private async randomTrial(): Promise<TrialChoice> {
     const { job, workloads } = this.trial
     const variants = job.index < workloads ? [] : [...(await this.mixed()), ...(await this.variants())]

@@ -37,7 +37,7 @@ const mixesInput = ({ generate, sweepsEvery }: WorkerOptions, { variants }: Work
   (generate.conditions ?? generate.variant) === undefined &&
   allowsTypical({ ...generate, families: [], exotic: false })
 
-/** Returns the injection points of the input as the definition gives it, and those that only the mixed input reaches. */
+/** Returns the injection points of the definition's input, and the points that only the mixed input reaches. */
 export async function sweptPoints(workload: Workload, options: WorkerOptions, progress: Progress) {
   const given = await surveyPoints(workload, progress)
   if (!mixesInput(options, workload)) return given

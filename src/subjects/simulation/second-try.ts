@@ -1,6 +1,6 @@
 /**
  * Repeats an experiment whose fault has not fired within the same trial. The second try has options of its own, so the
- * command of its seed generates its plan, and not that of the first try.
+ * command of its seed generates its plan, and not the first try's plan.
  */
 import { without } from '../../base/without.ts'
 import { hasConditions } from '../../config/conditions.ts'

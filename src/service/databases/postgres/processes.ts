@@ -276,7 +276,7 @@ export class Processes {
     return [{ memory: copy, files: this.files.take() }, () => void copy.take(equal, ranges)]
   }
 
-  /** Copies shared memory into the process that is about to run. @returns the memory from which it was copied, if any */
+  /** Copies shared memory into the process that is about to run. @returns the source of the copy, if any */
   use(process: PostgresProcess): Memory | undefined {
     if (this.current === process) return undefined
     // Read the current process first. The other order costs two more swaps if both processes share an engine.
