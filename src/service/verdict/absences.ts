@@ -1,6 +1,7 @@
 /**
- * Gives the reason why a step is not in a sink. If the sink has every step of that feed in the baseline, the reason
- * must come from evidence. An absence that the other checks have overlooked therefore leaves the trial unknown.
+ * Explains, for the verdict, why a step (an input record or request) is missing from a sink. If the sink has every step
+ * of that feed in the baseline, the reason must come from evidence. An absence that the other checks have overlooked
+ * therefore leaves the trial unknown.
  */
 import type { AbsenceReason } from '../../../checkers/sinks.ts'
 import { count } from '../../base/words.ts'
@@ -48,7 +49,7 @@ function isNotExpected(
   if (missedBy !== undefined || run.uncheckable?.includes(sink) || exceptions.notExpected?.[id]?.includes(sink))
     return true
   if (exceptions.withoutId?.includes(id) && !run.intermediate.has(sink)) return true
-  // The sink has all that a reference run leaves there.
+  // The step is not expected in a sink whose final state equals that of a reference run.
   const compared = sinks.endpointOf(run.effects.find(({ place }) => place === sink)?.seeded?.sink ?? sink)
   return (
     state?.coverage.some(one => one.sink === compared && one.method !== undefined) === true &&

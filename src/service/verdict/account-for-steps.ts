@@ -1,6 +1,6 @@
 /**
- * Accounts for every step that a trial has sent: it has each of its results once, or an entry of the table of
- * exceptions covers it. Any other step is a finding, or else leaves the trial unknown.
+ * Accounts for every step (input record or request) that a trial has sent. Either the step has each of its results
+ * once, or an entry of `STEP_EXCEPTIONS` excuses it. Any other step is a finding, or else leaves the trial unknown.
  */
 import type { PlaceCounts } from '../../../checkers/contract.ts'
 import { STEP_EXCEPTIONS, type StepException } from '../../../checkers/exceptions.ts'
@@ -12,7 +12,7 @@ import type { CheckedRun } from './id-findings.ts'
 import { NEW_GROUP } from './record-findings.ts'
 
 export interface AccountedStep extends CheckedStep {
-  /** `checked`: it needs no exception. `unexcused`: it needs one, and none applies. */
+  /** The exception that excuses the step. It is `checked` if none is needed, and `unexcused` if none applies. */
   readonly account: StepException | 'checked' | 'unexcused'
 }
 
@@ -87,7 +87,7 @@ export function countSteps(steps: readonly AccountedStep[]): Pick<PlaceCounts, '
   return { steps: Object.fromEntries(counts), ...(copies > 0 && { copies }) }
 }
 
-/** For a trial without a finding. */
+/** Returns why a trial without findings is unknown: it has a step that no exception excuses. */
 export function whyUnexcused(steps: readonly AccountedStep[]): string | undefined {
   const step = steps.find(({ account }) => account === 'unexcused')
   return step && `step ${step.id} of ${step.source} lacks a result or has one twice, and no exception covers that`

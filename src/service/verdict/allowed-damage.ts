@@ -1,4 +1,7 @@
-/** Measures the damage that exceptions allow. It is a risk, and a failure beyond the `limits` of a definition. */
+/**
+ * Measures the damage that a trial tolerates without a finding, such as dead letters, allowed losses and allowed
+ * duplicates. More than the usual amount is reported as a risk. More than the `limits` of the definition is a failure.
+ */
 import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { count, timeSpan } from '../../base/words.ts'
@@ -16,11 +19,11 @@ import type { TrialReferences } from './trial-references.ts'
 
 export interface Damage extends AllowedDamage {
   readonly limit: keyof DamageLimits
-  /** The step that a report follows. */
+  /** The input record or request that the report uses as its example. */
   readonly step: Pick<ObservedStep, 'id' | 'record'> | undefined
 }
 
-/** The dead letters of a trial that are none without faults. */
+/** Returns the ids of the valid steps that the trial has dead-lettered: a run without faults does not reject them. */
 export async function goodDeadLetters(
   references: TrialReferences,
   { baseline, exceptions: { lateDeadLetters = {} } }: ServiceComparison,
@@ -44,8 +47,9 @@ const hasBegun = ({ id, results, source }: CheckedStep, { required }: ServiceBas
   state?.begun?.includes(id) === true || required.some(({ group, sink }) => group === source && results.has(sink))
 
 /**
- * The requests that took effect although they got a 4xx. A service may note an invalid request, which it then also
- * rejects without faults, and it may reject the repeat of a request that it has handled.
+ * Returns the ids of the requests that took effect although they got a 4xx. Two cases are correct and left out: a
+ * service may store an invalid request that it also rejects without faults, and it may reject the repeat of a request
+ * that it has handled.
  */
 export async function wrongRejections(
   references: TrialReferences,
@@ -77,7 +81,10 @@ function ofSteps(
   return [{ limit, amount: steps.length, step, text: `${subject}, such as ${step.id}, ${happened(step)}` }]
 }
 
-/** A row that several steps write, such as a total, does not show which of them it lacks, so it counts as one step. */
+/**
+ * Counts the losses that `allowed` accepts. A row that several steps write, such as a total, does not show which of
+ * them it lacks, so it counts as one lost step.
+ */
 function lostSteps(steps: readonly AccountedStep[], { allowedLosses = [] }: ServiceComparison): readonly Damage[] {
   const byIds = steps.filter(({ account }) => account === 'allowed-loss')
   const counted = new Set(byIds.map(({ id }) => id))

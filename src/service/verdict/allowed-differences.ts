@@ -1,17 +1,20 @@
-/** Says whether a difference shows more work or less, and whether the definition accepts it. */
+/**
+ * Classifies a row that differs between a trial and its reference run: it may show repeated work (a surplus) or lost
+ * work (a deficit). Also decides whether `allowed` in the service's definition accepts the difference.
+ */
 import { type ChangedValue, type StateEvidence, WRONG_STATE } from '../../../checkers/sinks.ts'
 import { isSumColumn } from '../baseline/summed-fields.ts'
 import type { Sink } from '../definition/sinks.ts'
 import type { SinkChanges } from '../observation/row-history.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
 
-/** `either`: a total that records move up and down, so that a loss and a repeat look alike. */
+/** `either` is for a total that records move both up and down, so that a loss and a repeat look alike. */
 type Drift = NonNullable<StateEvidence['drift']> | 'either'
 
 export interface SinkBehaviour {
   /** What the baseline did to the rows. Undefined for a topic or an endpoint. */
   readonly changes: SinkChanges | undefined
-  /** Only the sums of its columns are compared. */
+  /** True if only the sums of the sink's columns are compared. */
   readonly isSummed: boolean
 }
 
@@ -43,8 +46,9 @@ function driftOfValue(value: ChangedValue, { changes, isSummed }: SinkBehaviour)
 }
 
 /**
- * The service's `allowed` accepts whole rows, records and calls. A changed value needs `allowed` on its own sink, or a
- * service that may send a mail twice could also credit a balance twice.
+ * Whether the definition accepts the difference. The service's `allowed` only accepts whole rows, records and calls. A
+ * changed value needs `allowed` on its sink; otherwise a service that may send a mail twice could also credit a balance
+ * twice.
  */
 export function isAllowed(
   difference: RowDifference,

@@ -1,4 +1,8 @@
-/** What the calls of a service's API have shown: violations of its promise, or why they prove nothing. */
+/**
+ * Adds the check of a service's API to the verdict of a trial. The history of calls may violate the consistency model
+ * that the definition promises. If the calls could not have shown a violation, the trial is unknown, and the `why…`
+ * functions give the reason.
+ */
 import { type ApiCall, hasStatus, isOk, precedes } from '../../../checkers/consistency/calls.ts'
 import {
   checkCalls,
@@ -25,10 +29,13 @@ export const BASELINE_CALLS = optionalKey<readonly ApiCall[]>('service-baseline-
 export const SKIPPED_CALLS = new OutsideKey('service-skipped-calls', () => new Set<string>())
 
 const MAX_SHOWN = 300
-/** A shrunk plan may have a single write, which its fault hits. Its pin must be able to pass. */
+/**
+ * A plan with fewer calls counts as shrunk. It may have a single write, which its fault hits, and must still be able to
+ * pass as a regression test.
+ */
 const FEW_CALLS = 8
 
-/** @param made none if shrinking has removed them */
+/** @param made the calls of the trial; there are none if shrinking has removed them */
 export function withApiVerdict(
   verdict: DefaultVerdict,
   definition: ResolvedService,
@@ -77,7 +84,7 @@ function countsOf(api: ServiceApi, calls: readonly ApiCall[]): ApiCounts {
   return { consistency, calls: calls.length, succeeded: Object.fromEntries(succeeded), ...(staleness && { staleness }) }
 }
 
-/** An operation that always fails restricts no order, so it would pass unchecked. */
+/** An operation that always fails puts no constraint on the order of calls, so it would pass unchecked. */
 function whyNeverOk(
   api: ServiceApi,
   calls: readonly ApiCall[],
@@ -97,7 +104,7 @@ function whySkipped(calls: readonly ApiCall[], outside: ReadonlyOutside): string
   return f && `no ${f} was sent, because its \`request\` has skipped every call`
 }
 
-/** A service that ignores every write after the first would pass. */
+/** If all writes have the same value, a service that ignores every write after the first would pass. */
 function whyOneValue(api: ServiceApi, calls: readonly ApiCall[]): string | undefined {
   if (!api.isRegister && dataTypeOf(api) === undefined) return undefined
   const values = calls.filter(mayHaveWritten).map(writtenValue)
@@ -106,7 +113,10 @@ function whyOneValue(api: ServiceApi, calls: readonly ApiCall[]): string | undef
     : undefined
 }
 
-/** A failed read restricts no order, although this response says that an acknowledged write is missing. */
+/**
+ * Returns the reads that got a 404 after an acknowledged write, and that the user's `outcome` counts as failed. The
+ * checker ignores failed reads, although these may be stale.
+ */
 function discardedReads(api: ServiceApi, calls: readonly ApiCall[]): readonly ApiCall[] {
   if (!api.readsNull('read') || api.definition.operations['read']?.outcome === undefined) return []
   const isAfterWrite = (read: ApiCall): boolean =>
@@ -121,7 +131,7 @@ function whyDiscarded(api: ServiceApi, calls: readonly ApiCall[]): string | unde
     : undefined
 }
 
-/** All reads that would test a promise may fail, as when the service refuses the session's token. */
+/** A consistency model is untested if all reads that would test it fail, as when the session's token is refused. */
 function whyUntested(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
   const keys = runs.flatMap(calls => readsByKey(calls, api))
   const promise = api.consistency.find(
@@ -134,7 +144,7 @@ function whyUntested(api: ServiceApi, runs: readonly (readonly ApiCall[])[], out
 const lastResponse = (failed: readonly ApiCall[], outside: ReadonlyOutside): string =>
   failed.length === 0 ? '' : `; the last one got ${responseText(failed, outside)}`
 
-/** Only a round that was overdue, or the last one, has to succeed. */
+/** The final reads after the faults come in rounds. Only an overdue round and the last round have to succeed. */
 function whyNotFinal(api: ServiceApi, calls: readonly ApiCall[], outside: ReadonlyOutside): string | undefined {
   const finals = calls.flatMap(({ final }) => final ?? [])
   if (finals.length === 0 && api.consistency.includes('convergent'))
@@ -152,7 +162,10 @@ function whyNotFinal(api: ServiceApi, calls: readonly ApiCall[], outside: Readon
 const hasSeenWrite = (api: ServiceApi, calls: readonly ApiCall[]): boolean =>
   readsByKey(calls, api).some(key => key.reads.some(read => key.writesSeenBy(read).length > 0))
 
-/** A wrong path or `result` would otherwise look like a service that loses every write. */
+/**
+ * Detects that no read ever returns a written value. A wrong path or `result` in the definition would otherwise look
+ * like a service that loses every write.
+ */
 function whyMisread(api: ServiceApi, runs: readonly (readonly ApiCall[])[], outside: ReadonlyOutside) {
   const [calls = []] = runs
   const [write, read] = [

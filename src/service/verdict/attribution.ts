@@ -9,10 +9,13 @@ import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { RECOVERY_VERDICT } from './recovery.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 
-/** Only for findings of the default check. */
+/** Returns the id of the input record or request. Only findings of the default check have one. */
 const idOf = (finding: UserFinding): number | undefined => serviceEvidence(finding).id
 
-/** The default check follows ids, and the traffic shows at which offsets an id has been. */
+/**
+ * Returns a function that finds the fault of Kafka, such as a lost or duplicated record, behind a finding of the
+ * default check. The finding names an id, and the recorded traffic shows at which offsets that id has been.
+ */
 export function breachesById(
   { records }: ServiceTraffic,
   ofUser: readonly UserFinding[],
@@ -34,7 +37,10 @@ interface Observed {
   readonly outside?: ReadonlyOutside
 }
 
-/** @param stalls our own findings: a user's check may yield others with the same name */
+/**
+ * Returns a function that adds known bugs of the service's client library to a finding.
+ * @param stalls the built-in `no-progress` findings; a user's check may yield others with the same name
+ */
 export function attribution(
   ofUser: readonly UserFinding[],
   stalls: readonly UserFinding[],

@@ -1,4 +1,8 @@
-/** A service may write one row, record or call for all the records that it got together. A serial run shows none. */
+/**
+ * Finds out, for the state comparison, whether batching explains the differences in a sink. A service may write one
+ * row, record or call for all the records that it polled together. The usual reference run is serial: it sends one step
+ * at a time, so it has no batches.
+ */
 import type { RunObservation } from '../observation/observation.ts'
 import { changedValues, hasNoId, type RowDifference, rowsOf } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
@@ -8,16 +12,16 @@ interface ComparedSink {
   readonly comparer: SinkComparer
   readonly trial: RunObservation
   readonly serial: RunObservation
-  /** Steps update its rows. */
+  /** True if the input updates existing rows of the sink. */
   readonly isUpdated: boolean
-  /** The same steps without faults, all sent together. Undefined: that run has failed. */
+  /** Runs the same steps without faults, all sent together. Returns undefined if that run has failed. */
   atOnce(): Promise<RunObservation | undefined>
 }
 
-/** Tells the differences that may come from batching, but that no comparison can explain. */
+/** Returns true for a difference that may come from batching, which leaves the trial unknown. */
 export type BatchSuspicion = (difference: RowDifference) => boolean
 
-/** Changes how the sink is compared, if its rows are batches. */
+/** Tells the comparer if the rows of the sink are batches. Returns a test for the differences that stay in doubt. */
 export async function explainBatches(
   compared: ComparedSink,
   differences: readonly RowDifference[],
@@ -42,7 +46,10 @@ export async function explainBatches(
   return isUnchecked && !isLost ? () => true : undefined
 }
 
-/** No run can tell a count of batches from a total that loses a record of each batch. */
+/**
+ * Finds the columns that also change when the steps are batched without faults. They stay in doubt, because no run can
+ * tell a count of batches from a total that loses a record of each batch.
+ */
 async function batchedColumns(
   { sink, comparer, trial, serial, atOnce }: ComparedSink,
   found: readonly RowDifference[],

@@ -1,4 +1,7 @@
-/** Decides by their ids which steps were lost, and which were handled more than once. */
+/**
+ * The id check: looks for the id of each step (input record or request) in the sinks of a trial, and decides which
+ * steps were lost and which were handled more than once.
+ */
 import { parseSink } from '../../base/sink-name.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 import { missedTopics } from '../baseline/intermediate-topics.ts'
@@ -24,12 +27,13 @@ export interface RepeatedEffect {
 
 export interface CheckedStep extends LocatedStep {
   /**
-   * `lost`: it lacks all results, or the ones in `missed`. `pending`: the same, but a run on a real clock has ended
-   * before its offset was committed. `accepted`: the same, but the sinks allow that.
+   * A `lost` step lacks all its results, or those in `missed`. A `pending` step lacks them too, but a run on a real
+   * clock has ended before its offset was committed. An `accepted` step lacks only results that the sinks allow to be
+   * lost.
    */
   readonly outcome: 'handled' | 'dead-lettered' | 'late' | 'pending' | 'accepted' | 'lost'
   readonly missed: readonly string[]
-  /** It has a result, or needs none that has its id. */
+  /** True if the step has a result, or is not expected to leave its id in one. */
   readonly hasResult: boolean
   readonly repeats: readonly RepeatedEffect[]
 }
@@ -50,7 +54,7 @@ export function checkIds(run: RunObservation, comparison: ServiceComparison, sin
   })
 }
 
-/** The table of a seeded column has its settings. */
+/** Returns the name under which `sinks` configures a sink. A column of seeded rows uses the entry of its table. */
 export const settingsName = (sink: string, { required }: ServiceBaseline): string =>
   required.find(one => one.sink === sink)?.table ?? sink
 
@@ -61,7 +65,7 @@ function outcomeOf(
   sinks: Sinks,
 ): Pick<CheckedStep, 'outcome' | 'missed'> & Partial<Pick<CheckedStep, 'deadLetters'>> {
   const { id, results, deadLetters, hasResult } = step
-  // Each program may begin at the end of a topic, and then owes its sinks nothing for earlier records.
+  // A consumer may begin at the end of a topic, and is then not required to produce results for earlier records.
   if (!step.isRequired || (hasResult && step.missedBy !== undefined)) return { outcome: 'handled', missed: [] }
   const isExpected = (sink: string): boolean => !exceptions.notExpected?.[id]?.includes(sink)
   const lackingResults = hasResult && results.size === 0 ? [] : missedSinks(baseline.required, step).filter(isExpected)
@@ -93,8 +97,9 @@ function outcomeOf(
 }
 
 /**
- * Without `sinks`, nothing says which sinks are for failures. A correct service may share a dead-letter sink between
- * its feeds, or call another host when the first one fails.
+ * Returns a sink that the step has reached instead of the missed ones. Without `sinks`, nothing says which sinks are
+ * for failures. A correct service may share a dead-letter sink between its feeds, or call another host when the first
+ * one fails.
  */
 function substituteFor(missed: readonly string[], { source, results }: LocatedStep, { usedBy }: ServiceBaseline) {
   return [...results.keys()]

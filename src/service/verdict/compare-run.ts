@@ -1,4 +1,7 @@
-/** Compares a trial with its baseline and its reference runs. Both runtimes call this before the verdict. */
+/**
+ * Compares a trial of a service with its baseline and its reference runs, which get the same input without faults. Both
+ * runtimes (simulation and real processes) call this after a trial, and pass the result to the verdict.
+ */
 import type { StateCheck } from '../../../workloads/contract.ts'
 import { faultFreePart, learnBaseline, type ServiceBaseline } from '../baseline/baseline.ts'
 import { commitOrder } from '../baseline/commit-order.ts'
@@ -31,7 +34,7 @@ export async function compareRun(
   const comparison = await compare(definition, trial, runs, stateCheck, {})
   const topics = topicsWithoutRole(definition, trial, comparison)
   if (topics.length === 0) return comparison
-  // A topic that this input also reaches without faults is a rare result.
+  // A topic that this input also reaches without faults holds a rare result, so it needs no role.
   const { writes } = await runs.serial(commitOrder(trial.steps.filter(isSent), trial.writes), 'quick')
   const unused = topics.filter(topic => !writes.some(({ sink }) => sink === topic))
   return unused.length === 0 ? comparison : compare(definition, trial, runs, stateCheck, { topicsWithoutRole: unused })
@@ -66,12 +69,12 @@ async function compare(
     sinks = new Sinks(definition, baseline)
   }
   const checksState = definition.severities.wrongState === 'failure'
-  // If a wrong state is a warning, only runs in virtual time have failed for this.
+  // If a wrong state is only a warning, a repeated update still fails a simulated trial, as in earlier releases.
   const hasUpdates = !checksState && trial.realTime === undefined && trial.increments.length > 0
   const exceptions = stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks)
   const { lateDeadLetters } = exceptions
   if (lateDeadLetters !== undefined) references = referencesFor({ lateDeadLetters })
-  // The shrinker needs no risks.
+  // Shrinking needs no risks, so it saves this reference run unless a limit makes dead letters a failure.
   const countsDeadLetters = stateCheck === 'full' || definition.limits?.deadLetters !== undefined
   const good = countsDeadLetters ? await goodDeadLetters(references, { baseline, exceptions }, sinks) : []
   const byIds: ServiceComparison = {
@@ -102,7 +105,10 @@ async function compare(
   }
 }
 
-/** For a run without reference runs, such as a released recording: its own steps before any fault are the baseline. */
+/**
+ * Builds the comparison for a run without reference runs, such as a recording of an earlier release. The steps before
+ * the run's first fault serve as its baseline.
+ */
 export function ownComparison(definition: ResolvedService, run: RunObservation): ServiceComparison {
   const baseline = learnBaseline(definition, [faultFreePart(run)], learnEndpoints([run]))
   const hasBaseline = run.realTime !== undefined

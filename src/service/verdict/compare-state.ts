@@ -1,7 +1,7 @@
 /**
- * The state comparison: the final state must be one that the service also reaches without faults, one step at a time.
- * Most trials equal their first reference run. For the others, each stage tries one harmless explanation, and only a
- * difference that none of them explains is reported.
+ * The state comparison: the final state of a trial's sinks must be one that the service also reaches without faults,
+ * when it gets one step (input record or request) at a time. Most trials equal their first reference run. For the
+ * others, each stage tries one harmless explanation, and only a difference that none of them explains is reported.
  */
 import type { SinkCoverage, StateEvidence } from '../../../checkers/sinks.ts'
 import { isSameSink } from '../../base/sink-name.ts'
@@ -22,10 +22,10 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 import { findMismatches } from './shared-values.ts'
 import { learnPositions } from './stored-positions.ts'
 
-/** For each sink. */
+/** The most differences that are reported for one sink. */
 const MAX_REPORTED = 20
 
-/** @param confirms false: differences are reported without the search for a harmless explanation */
+/** @param confirms if false, differences are reported without the search for a harmless explanation */
 export async function compareState(
   references: TrialReferences,
   sinks: Sinks,
@@ -36,7 +36,10 @@ export async function compareState(
   return new StateComparison(references, sinks, definition, runs).run(confirms)
 }
 
-/** Compares again as if no loss were allowed, so that an order or a batch is not taken for one. */
+/**
+ * Returns, for each loss that `allowed` accepts, the ids of the steps that wrote the row. It compares again as if no
+ * loss were allowed, so that another order or a batch is not mistaken for a loss.
+ */
 export async function findAllowedLosses(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
   const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }
   const { differences } = await new StateComparison(references, sinks, definition, runs, false).run(true)
@@ -51,13 +54,13 @@ class StateComparison {
   private readonly references: TrialReferences
   private readonly sinks: Sinks
   private readonly allowed: readonly string[]
-  /** Releases did not compare times from the clock, so these must not fail a definition that was written for one. */
+  /** Earlier releases did not compare clock times, so these only cause a warning for a definition of such a release. */
   private readonly warnsOfTimes: boolean
   private readonly acceptsLoss: boolean
   private hasAllowedLoss = false
   private readonly comparer: SinkComparer
   private readonly baseline: RunObservation
-  /** The steps whose own rows may be anything. */
+  /** The ids of the optional and unchecked steps, whose rows may hold anything. */
   private readonly excused: ReadonlySet<number>
   private actual: RunObservation
   /** The reference run in the order of the commits. */
@@ -152,7 +155,10 @@ class StateComparison {
     this.actual = (await this.references.longer()) ?? this.actual
   }
 
-  /** This input may have values that vary, or depend on time, where the baseline's had none. */
+  /**
+   * Repeats the reference run with the trial's timing. This input may lead to values that vary, or depend on time,
+   * where the baseline had none.
+   */
   private async keepTimes(): Promise<void> {
     const quick = this.expected
     this.expected = this.checked(await this.references.asTrial())
@@ -166,7 +172,10 @@ class StateComparison {
     for (const sink of suspects.keys()) this.comparer.learnDates(sink, this.expected, this.actual)
   }
 
-  /** A trial has more instances and more starts than a reference run, and each may announce itself. */
+  /**
+   * Excludes the sinks that the service writes the same way without any input. A trial has more instances and more
+   * starts than a reference run, and each may announce itself there.
+   */
   private async watchIdle(suspects: Suspects): Promise<void> {
     const { comparer, expected, baseline } = this
     for (const [sink, differences] of suspects) {
@@ -207,7 +216,10 @@ class StateComparison {
     return new Map(all.filter(([, { length }]) => length > 0))
   }
 
-  /** One run must explain a whole sink: two equal seat numbers are each correct in some order. */
+  /**
+   * Returns the differences of a sink that no reference run explains. One run must explain the whole sink: if two rows
+   * have the same seat number, each of them alone is correct in some order.
+   */
   private unexplained(sink: string): readonly RowDifference[] {
     const found = this.differencesFrom(this.expected, sink)
     const others = found.length === 0 ? [] : [...this.inOtherOrders, ...this.withOtherSteps]
@@ -320,7 +332,10 @@ class StateComparison {
     })
   }
 
-  /** The values in these topics are not compared, but a lost record there may explain a difference further on. */
+  /**
+   * Lists the intermediate topics that have fewer records than in the reference run. Their values are not compared, but
+   * a lost record there may explain a difference downstream.
+   */
   private shortTopics(): Pick<StateEvidence, 'shortTopics'> {
     const shortTopics = [...this.actual.intermediate].flatMap(place => {
       const countIn = (run: RunObservation): number => this.comparer.rowsOf(run, place).length
@@ -330,7 +345,10 @@ class StateComparison {
     return shortTopics.length === 0 ? {} : { shortTopics }
   }
 
-  /** Where the input updates rows, comparing their keys and the times of the updates shows nothing. */
+  /**
+   * Whether comparing this sink would show lost or repeated work. Where the input updates rows, comparing only their
+   * keys and the times of the updates would not.
+   */
   private showsWork({ sink, method, compared: all }: SinkCoverage): boolean {
     const compared = all.filter(column => !this.comparer.modelOf(sink).times?.includes(column))
     const { changes } = this.behaviourOf(sink)
@@ -343,5 +361,5 @@ class StateComparison {
   }
 }
 
-/** By sink. */
+/** The differences that are not yet explained, by sink. */
 type Suspects = ReadonlyMap<string, readonly RowDifference[]>

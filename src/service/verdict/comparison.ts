@@ -1,21 +1,24 @@
-/** What the comparison of a trial with its reference runs has found. It is JSON, because recordings store it. */
+/**
+ * The types for the result of comparing a trial with its reference runs, from which the verdict is made. A step is an
+ * input record or request. The result is plain JSON, because recordings store it.
+ */
 import type { SinkCoverage, StateEvidence } from '../../../checkers/sinks.ts'
 import { optionalKey } from '../../../workloads/outside.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 
 type ByStep<T> = { readonly [id: number]: T }
 
-/** Where the steps of this trial differ from the baseline's also without faults. */
+/** The exceptions to the id check: ways in which this trial's steps differ from the baseline's even without faults. */
 export interface IdExceptions {
   /** The required sinks that need not have the id of a step. */
   readonly notExpected?: ByStep<readonly string[]>
-  /** Those of `notExpected` in which no run can tell a lost record from one that a later record stands for. */
+  /** The sinks of `notExpected` in which no run can tell a lost record from one that a later record has replaced. */
   readonly uncertain?: ByStep<readonly string[]>
   /** Steps that write, but leave their id in no sink. Only the state shows whether they were handled. */
   readonly withoutId?: readonly number[]
   /** The required sinks that a step reaches if the trial waits longer. An empty list stands for all of them. */
   readonly late?: ByStep<readonly string[]>
-  /** Steps that become dead letters if the trial waits longer. `isMention`: only a sentence there has the id. */
+  /** Steps that become dead letters if the trial waits longer. With `isMention`, the id is only part of a message. */
   readonly lateDeadLetters?: ByStep<{ readonly sink: string; readonly isMention: boolean }>
   /** By sink, how many different side effects a step has there. */
   readonly copies?: ByStep<Readonly<Record<string, number>>>
@@ -25,14 +28,16 @@ export interface StateResult {
   readonly differences: readonly StateEvidence[]
   /** Differences in times from the clock, if the definition has no `conditions`. They are only warnings. */
   readonly times?: readonly StateEvidence[]
-  /** Failed steps that have left their id nowhere, but without which no reference run explains some sink. */
+  /**
+   * Failed steps whose id is in no sink, but which must have had an effect: only a run with them explains the state.
+   */
   readonly begun?: readonly number[]
   readonly shiftedTimes?: readonly ShiftedTime[]
   readonly mismatches?: readonly Mismatch[]
   /** `never-handled` in `allowed` has accepted a difference, for which no harmless explanation was then sought. */
   readonly hasAllowedLoss?: true
   readonly coverage: readonly SinkCoverage[]
-  /** A value that the input changes was compared. */
+  /** True if at least one value that the input changes was compared. */
   readonly hasComparedValues: boolean
   /** The result sinks that stay empty without faults. */
   readonly unused: readonly string[]
@@ -45,7 +50,7 @@ export interface Mismatch {
   readonly columns: readonly { readonly sink: string; readonly column: string }[]
 }
 
-/** A row has a time that only the margin for backoffs accepts. */
+/** A row has a clock time that differs from the reference run's, and only the tolerance for backoffs accepts it. */
 export interface ShiftedTime {
   readonly sink: string
   readonly ids: readonly number[]
@@ -78,7 +83,9 @@ export interface LateRepeat {
 export interface ServiceComparison {
   readonly baseline: ServiceBaseline
   readonly exceptions: IdExceptions
-  /** By a column of seeded rows, how often the update of a step was applied. Only without `sinks`. */
+  /**
+   * By column of seeded rows, how often the update of a step was applied. Only set for a definition without `sinks`.
+   */
   readonly repeatedUpdates?: ByStep<Readonly<Record<string, number>>>
   /** The steps that are dead letters in this trial, but not without faults. */
   readonly goodDeadLetters?: readonly number[]
@@ -90,7 +97,7 @@ export interface ServiceComparison {
   /** For each loss in the state that `allowed` accepts, the steps that have written that row without faults. */
   readonly allowedLosses?: readonly (readonly number[])[]
   readonly shortfalls?: readonly TopicShortfall[]
-  /** Only if real processes have gone on refusing steps: whether a reference run accepts the last of them. */
+  /** Whether a reference run accepts the last step that real processes have kept refusing. Otherwise absent. */
   readonly acceptsRefusedStep?: boolean
 }
 

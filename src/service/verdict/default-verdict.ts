@@ -1,4 +1,7 @@
-/** What the default check makes of an observation and its comparison. It knows nothing of the runtime. */
+/**
+ * The default check of a service: turns the observation of a trial and its comparison with reference runs into
+ * findings, warnings, risks, and reasons for an unknown verdict. It is the same for both runtimes.
+ */
 import type { Note, PlaceCounts } from '../../../checkers/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
@@ -25,11 +28,11 @@ export interface DefaultVerdict {
   readonly findings: readonly UserFinding[]
   /** Repeats that a sink accepts. They may still show that the service commits the wrong offsets. */
   readonly acceptedRepeats: readonly UserFinding[]
-  /** New groups began after all records. The findings say so, and nothing else can be checked. */
+  /** New consumer groups began after all records. The findings say so, and nothing else can be checked. */
   readonly isAllSkipped: boolean
-  /** Nothing could be checked, so no finding counts. */
+  /** Set if nothing could be checked. The trial is then unknown, and no finding counts. */
   readonly unchecked: UnknownVerdict | undefined
-  /** The trial cannot be valid, but findings count. */
+  /** Set if a part could not be checked. The trial then cannot be valid, but findings count. */
   readonly incomplete: UnknownVerdict | undefined
   readonly counts: PlaceCounts
   readonly warnings: readonly Note[]

@@ -1,4 +1,4 @@
-/** Explains the loss of a result that the service had written, and that retention has removed. */
+/** Rewords the finding about a lost result if the service did write the result, and Kafka's retention deleted it. */
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { RunObservation } from '../observation/observation.ts'

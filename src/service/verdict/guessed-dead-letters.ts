@@ -1,4 +1,8 @@
-/** A sink whose role was only guessed excuses a record if the record can be recovered from it. An alert does not. */
+/**
+ * Checks dead letters when the definition has no `sinks`, so that the dead-letter sinks were guessed. Such a sink
+ * excuses a missing result only if the record can be recovered from it. An alert that merely mentions the id leaves the
+ * trial unknown.
+ */
 import { count } from '../../base/words.ts'
 import { type Sinks, withoutCredentials } from '../definition/sinks.ts'
 import type { ObservedStep } from '../observation/observation.ts'
@@ -8,10 +12,10 @@ import type { CheckedStep } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
 import type { CheckedRun } from './id-findings.ts'
 
-/** Such as `order-1000002`, a path, or a list of these. */
+/** Matches an identifier such as `order-1000002`, a path, or a list of these, but no sentence. */
 const isIdentifiers = (text: string): boolean => text.split(ITEM_SEPARATOR).every(item => /^[\w.:/@#-]+$/.test(item))
 
-/** A service may parse a value and write it again. */
+/** A service may parse a value and serialize it again with other white space. */
 const withoutBlanks = (text: string): string => text.replace(/\s/g, '')
 
 function holdsStep(effect: Trace, { id, record, request }: ObservedStep): boolean {

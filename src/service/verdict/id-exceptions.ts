@@ -1,4 +1,8 @@
-/** Clears the suspicions of the id check that reference runs explain: filters, overwritten rows and late work. */
+/**
+ * Finds the exceptions to the id check of a trial. A step (input record or request) may seem lost or repeated for a
+ * harmless reason: a filter, an overwritten row, a batch, or work that is only late. Runs without faults, or a longer
+ * run of the trial, show whether such a reason applies.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { isSameSink } from '../../base/sink-name.ts'
 import { isRequiredTopic, type ServiceBaseline } from '../baseline/baseline.ts'
@@ -61,7 +65,10 @@ export async function findExceptions(
   return { ...exceptions, late: Object.fromEntries(late), ...lateDeadLetters }
 }
 
-/** A filter that no record of the baseline met drops the record without faults, too. */
+/**
+ * Returns the required sinks that each step misses in a run without faults. That reveals a filter which no record of
+ * the baseline has met.
+ */
 function missedIn(run: RunObservation, baseline: ServiceBaseline, sinks: Sinks): Record<number, readonly string[]> {
   const missed = locateSteps(run, sinks).map(step => {
     const results = step.results.size > 0 ? missedSinks(baseline.required, step) : []
@@ -72,9 +79,10 @@ function missedIn(run: RunObservation, baseline: ServiceBaseline, sinks: Sinks):
 }
 
 /**
- * A changelog may get only the latest value of each key in a batch. A step needs no record of its own there if the
- * topic has fewer ids when all steps come at once, and the service has written the step's key after it got the step.
- * A later record with another key or none may be a notification for the batch, or unrelated.
+ * Adds exceptions for batched intermediate topics. A changelog may get only the latest value of each key in a batch. A
+ * step needs no record there if the topic has fewer ids when all steps come at once, and the service has written the
+ * step's key after it got the step. A later record with another key or none may be a notification for the batch, or
+ * unrelated, so it leaves the step uncertain.
  */
 async function withBatchedTopics(
   exceptions: IdExceptions,
@@ -118,8 +126,9 @@ function keysIn(run: RunObservation, sinks: Sinks): (id: number, topic: string) 
 }
 
 /**
- * A sink of real processes is not required if a step has missed it before any fault. That is explained if steps also
- * miss it in a run in which they all come at once, and a later write follows, as with one checkpoint for each batch.
+ * Adds exceptions for batched results of real processes. There, a sink is not required if a step has missed it before
+ * any fault. Such an absence is explained if steps also miss the sink in a run in which they all come at once, and a
+ * later write follows, as with one checkpoint for each batch.
  */
 async function withBatchedResults(
   exceptions: IdExceptions,
@@ -148,7 +157,10 @@ async function withBatchedResults(
   return { ...exceptions, notExpected }
 }
 
-/** Without `sinks`, nothing can accept a sink that gets one id for each batch, so concurrent runs decide. */
+/**
+ * Finds the exceptions for a definition without `sinks`. It cannot declare a sink that gets one id for each batch, so
+ * runs with concurrent input decide which sinks are required.
+ */
 async function explainedConcurrently(
   lacking: readonly CheckedStep[],
   references: TrialReferences,
@@ -156,9 +168,9 @@ async function explainedConcurrently(
   sinks: Sinks,
 ): Promise<IdExceptions> {
   const { runs, trial } = references
-  // Without its faults a trial still has these batches, and would lose the same records.
-  const calm = trial.hasAddedBatches ? undefined : runs.withoutFaults?.()
-  const notExpected = missedIn(await (calm ?? references.quick()), baseline, sinks)
+  // If a condition has added batches, the trial without faults would have them too, and lose the same records.
+  const faultFree = trial.hasAddedBatches ? undefined : runs.withoutFaults?.()
+  const notExpected = missedIn(await (faultFree ?? references.quick()), baseline, sinks)
   const concurrent = await runs.concurrentBaseline?.()
   const steps = concurrent === undefined ? [] : locateSteps(concurrent, sinks).filter(({ isRequired }) => isRequired)
   const required = requiredSinks(steps)
@@ -220,7 +232,10 @@ function transientSinks(run: RunObservation, sinks: Sinks): readonly string[] {
   return [...new Set(gone)]
 }
 
-/** A debit and a credit are two side effects of one record. Rows that only differ in times or random keys are one. */
+/**
+ * Returns how many distinct side effects each step may have in a sink. A debit and a credit are two side effects of one
+ * record. Rows that differ only in times or random keys count as one.
+ */
 async function copiesOf(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
   const copies: Record<number, Record<string, number>> = {}
   const repeated = new Set(

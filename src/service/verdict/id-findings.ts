@@ -1,4 +1,7 @@
-/** The findings of the id check, each with the entry of `sinks` that would accept it. */
+/**
+ * Turns the result of the id check into findings about lost and repeated records and requests. Each finding suggests
+ * the entry of `sinks` that would accept it, in case the behaviour is intended.
+ */
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { isRequiredTopic, type ServiceBaseline } from '../baseline/baseline.ts'
@@ -23,7 +26,7 @@ export interface CheckedRun {
   readonly isFaultFree?: boolean
 }
 
-/** Configurations with which Kafka removes records by itself. */
+/** Matches the topic configs that make Kafka remove records. */
 const REMOVES = /^(?:retention\.|cleanup\.policy$)/
 
 export function idFindings(checked: CheckedRun): readonly UserFinding[] {
@@ -44,7 +47,7 @@ export function idFindings(checked: CheckedRun): readonly UserFinding[] {
   return [...losses, ...repeatFindings(checked, false), ...uncommitted.map(handledUncommitted)]
 }
 
-/** @param isAllowed whether the repeats are wanted that their sinks accept, or the others */
+/** @param isAllowed true selects the repeats that their sinks accept, and false the others */
 export function repeatFindings({ run, steps, sinks }: CheckedRun, isAllowed: boolean): readonly UserFinding[] {
   const wanted = steps.flatMap(({ repeats }) => repeats.filter(repeat => repeat.isAllowed === isAllowed))
   const reasons = new Map(wanted.map(repeat => [repeat, whyNotCopies(repeat, sinks.of(repeat.sink), run)]))
@@ -63,7 +66,7 @@ export function repeatFindings({ run, steps, sinks }: CheckedRun, isAllowed: boo
   )
 }
 
-/** The same finding as an anomaly that no entry of `sinks` accepts. */
+/** Returns the finding under another anomaly, which no entry of `sinks` can accept. */
 export function renamed(finding: UserFinding, anomaly: string, because: string): UserFinding {
   const { accept: _, ...evidence } = serviceEvidence(finding)
   return { ...finding, anomaly, because, evidence }
@@ -74,13 +77,19 @@ const accepting = (finding: UserFinding, accept: string): UserFinding => ({
   evidence: { ...serviceEvidence(finding), accept },
 })
 
-/** The reader of a retry topic works on the record again. The reader of a dead-letter topic may only log it. */
+/**
+ * Whether nothing happened to the record after it reached this topic. The reader of a retry topic works on the record
+ * again, whereas the reader of a dead-letter topic may only log it.
+ */
 function hasEndedIn(topic: string, id: number, { writes, errors }: RunObservation): boolean {
   const arrival = writes.find(({ sink, ids }) => sink === topic && ids.has(id))
   return arrival !== undefined && ![...writes, ...errors].some(({ ids, time }) => ids.has(id) && time > arrival.time)
 }
 
-/** A sink that has the record only after a fault may be a dead-letter sink. The user decides that. */
+/**
+ * Returns the entry of `sinks` to suggest for a lost record, or an empty string. A sink that has the record only after
+ * a fault may be a dead-letter sink, which the user must decide.
+ */
 function lineForLoss({ id, results, intermediate, missed, hasResult }: CheckedStep, checked: CheckedRun): string {
   const { run, baseline, sinks, isFaultFree } = checked
   const used = new Set(baseline.used.map(sink => sinks.endpointOf(sink)))

@@ -1,4 +1,7 @@
-/** Judges a finished trial of services: by the user's check, the default check, or both. */
+/**
+ * Gives the verdict on a finished trial of a service. It combines the user's `check`, the default check, and the checks
+ * of API calls, recovery, order and progress.
+ */
 import type { CheckContext, CheckResult, Note } from '../../../checkers/contract.ts'
 import type { History } from '../../history/operation.ts'
 import { judgeFindings, type Judging, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
@@ -30,8 +33,9 @@ import { withApiVerdict } from './api-verdict.ts'
 import { withRecovery } from './recovery.ts'
 
 /**
- * A request that the cluster cannot read may be the cause of any finding, so only a service that passes all the same
- * keeps its verdict. A service that rejects the large records has neither passed nor failed with them.
+ * Checks the trial, and makes the verdict unknown in two cases. A request that the simulated cluster does not support
+ * may be the cause of any finding, so only a service that passes all the same keeps its verdict. A service that rejects
+ * the large records of `recordSize` has not been tested with them.
  */
 export function judgeService(...given: Parameters<typeof checkService>): CheckResult {
   const [definition, , , outside] = given
@@ -47,7 +51,7 @@ export function judgeService(...given: Parameters<typeof checkService>): CheckRe
   return { ...result, notes: [...(result.notes ?? []), { kind: 'version', amount: 1, text: `${unsupported}.` }] }
 }
 
-/** @param entries the files that the programs start with, by their names */
+/** @param entries the entry file of each program, by the program's name */
 function checkService(
   definition: ResolvedService,
   history: History,
@@ -97,10 +101,10 @@ function checkService(
     ...findOffByOne([...verdict.findings, ...verdict.acceptedRepeats], traffic.ownOffsets),
     ...verdict.findings,
   ]
-  // What is there twice stays so, however long one waits. What a user's check misses may still have come.
+  // The user's check is skipped for an unfinished run, because a result that it misses may still have come.
   const ofUser = verdict.isAllSkipped || unfinished !== undefined ? [] : userJudgement(outside).findings
   const findings = [...builtIn, ...ofUser]
-  const judging: Judging = {
+  const options: Judging = {
     name,
     findings,
     requires,
@@ -109,12 +113,12 @@ function checkService(
     attribute: attribution(isDefault ? ofUser : findings, stalls, { traffic, activity, entries, outside }),
     ...(isDefault && { breachesOf: breachesById(traffic, ofUser) }),
   }
-  const result = { ...markBuiltIn(judgeFindings(judging, context, outside), builtIn), ...observed }
+  const result = { ...markBuiltIn(judgeFindings(options, context, outside), builtIn), ...observed }
   const reason = unfinished ?? refused ?? (tooEarly && `${stalls[0]!.title} They may still recover: ${tooEarly}`)
-  return unlessIncomplete(result, reason === undefined ? verdict.incomplete : { reason }, judging.allowed)
+  return unlessIncomplete(result, reason === undefined ? verdict.incomplete : { reason }, options.allowed)
 }
 
-/** What a result says beside its verdict. */
+/** Returns the counts, notes and risks that accompany the verdict. */
 function observedBy(definition: ResolvedService, verdict: DefaultVerdict, order: KeyOrder, notes: readonly Note[]) {
   const hasOrder = orderedFeedsOf(definition).length > 0 || (verdict.counts.requests ?? 0) > 0
   const risks = [...verdict.risks, ...(definition.allowed.includes(OUT_OF_ORDER) ? [] : order.risks)]
@@ -125,7 +129,7 @@ function observedBy(definition: ResolvedService, verdict: DefaultVerdict, order:
   }
 }
 
-/** Only for a service without records: why none of its requests or calls was accepted. */
+/** Returns why none of the requests or calls was accepted, for a service whose input has no records. */
 function whyNoInput(definition: ResolvedService, refused: string | undefined, { incomplete }: DefaultVerdict) {
   if (definition.feeds.some(feed => hasSingleRecords(definition, feed))) return undefined
   return refused ?? (definition.api && incomplete?.reason)
@@ -134,13 +138,19 @@ function whyNoInput(definition: ResolvedService, refused: string | undefined, { 
 const isResultOf = (run: RunObservation, sinks: Sinks) => (sink: string) =>
   sinks.of(sink).role === 'result' && !run.intermediate.has(sink)
 
-/** Skipped records and a failed recovery are findings by themselves, unless a refusal may have led to them. */
+/**
+ * Returns why nothing could be checked. Skipped records and a failed recovery remain findings even then, unless
+ * a refused call of a native add-on may have caused them.
+ */
 const whyUnchecked = (verdict: DefaultVerdict, notRun: UnknownVerdict | undefined, { refusal }: ServiceActivity) =>
   (verdict.isAllSkipped || verdict.findings.some(({ anomaly }) => anomaly === 'no-progress')) && refusal === undefined
     ? undefined
     : (notRun ?? verdict.unchecked)
 
-/** The reason stays beside findings that `allowed` accepts later, so that the trial is then unknown and not valid. */
+/**
+ * Makes an incomplete trial unknown unless it has failed. A failed trial keeps the reason too: if its findings are
+ * accepted later, it must become unknown and not valid.
+ */
 function unlessIncomplete(
   result: CheckResult,
   incomplete: UnknownVerdict | undefined,

@@ -1,11 +1,10 @@
 /**
- * Checks that the steps of each key or entity (ordered-steps.ts) take effect in their order. In each place only the
- * first side effect of a step counts, so a redelivery or a further copy is no reordering. In a table whose rows are
- * overwritten, the last step must also be the one that stays.
- *
- * Unless `ordered` names the feed or route, nobody has said that order matters. So it counts only for results that show
- * a common subject: calls and overwritten rows that name the key, and written records with an equal key. Such a feed is
- * only checked under the condition `ordered`. Such a route is always checked, and its reordering is a risk.
+ * Checks that the steps (input records or requests) of each key or entity take effect in their order, which
+ * ordered-steps.ts defines. In each sink only the first side effect of a step counts, so a redelivery is no reordering.
+ * In a table whose rows are overwritten, the last step must also be the one that stays.
+ * Unless `ordered` names a feed or route, nobody has said that its order matters. Then only results with a common
+ * subject are compared: calls and overwritten rows that name the key, and output records with an equal key. Such a feed
+ * is only checked under the condition `ordered`. Such a route is always checked, but its reordering is only a risk.
  */
 import type { ServiceFinding } from '../service-finding.ts'
 import type { ReorderedWrites } from '../../../checkers/evidence/of-services.ts'
@@ -28,7 +27,7 @@ const GUARD = `${ADVICE} An instance that has lost its partition may still write
 
 interface Effect {
   readonly place: string
-  /** Effects of one lane have an order: those of a table, of a called address, or of one partition of a topic. */
+  /** The scope within which effects are ordered: a table, a called address, or one partition of a topic. */
   readonly lane: string
   readonly ids: ReadonlySet<number>
   readonly time?: Micros
@@ -53,7 +52,10 @@ export interface KeyOrder {
   readonly pairs: number
 }
 
-/** Calls are noted as they take effect, and the drain reads each partition in order. */
+/**
+ * Returns the side effects in the order of each lane. Calls are recorded as they take effect, and the drain reads each
+ * partition in order.
+ */
 function effectsIn(outside: ReadonlyOutside): readonly Effect[] {
   const sent = TRACES.in(outside).flatMap(trace => {
     const { place, name = '', text } = trace
@@ -72,7 +74,7 @@ const wordsOf = (text: string): string =>
     .join(' ')
     .trim()} `
 
-/** What a side effect is about, if another step of this key can be about the same. */
+/** Returns the subject of a side effect: the key of an output record, or `key` if a row or call contains it. */
 function subjectOf({ position, fields, row }: Trace, key: string): string | undefined {
   if (position !== undefined) return (fields?.['key'] as string | null | undefined) ?? undefined
   return wordsOf(toJson(Object.values(row ?? fields ?? {}), () => '')).includes(wordsOf(key)) ? key : undefined
@@ -106,7 +108,7 @@ export function checkKeyOrder(
   const all = [...stale, ...overtaken]
   const fails = ({ earlier, later }: Pair) => earlier.route === undefined || (isNamed(earlier) && isNamed(later))
   const risky = all.filter(one => !fails(one))
-  // The pairs of other requests must not hide that the order which the definition demands was never checked.
+  // Pairs from other routes must not hide that the order which the definition demands was never checked.
   const counted = orderedFeedsOf(definition).length + routes.length > 0 ? pairs.filter(fails) : pairs
   return { findings: all.filter(fails).map(findingOf), risks: risksOf(risky, definition), pairs: counted.length }
 }
@@ -151,7 +153,7 @@ function compareEffects(
 
 interface WrittenStep {
   readonly step: OrderedStep
-  /** Its last write to the table. */
+  /** The step's last write to the table. */
   readonly write: RowWrite
 }
 
@@ -159,7 +161,7 @@ interface Overwritten {
   /** The only row of the table with a step of the key. */
   readonly row: Trace
   readonly stays: WrittenStep
-  /** Steps of the key that it has replaced, or whose writes have yielded to it. */
+  /** The steps of the key whose row `stays` has replaced, or whose write changed nothing because they are older. */
   readonly gone: readonly WrittenStep[]
 }
 
@@ -189,7 +191,7 @@ function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOuts
   })
 }
 
-/** A record whose row another one of its key has overwritten was handled: this leaves a side effect for it. */
+/** Adds a side effect for each record whose row a record with the same key has overwritten, so it is not lost. */
 export function leaveOverwritten(definition: WithFeeds, outside: Outside): void {
   for (const { row, stays, gone } of overwrittenTables(recordSequences(definition, outside), outside))
     for (const { step } of gone)

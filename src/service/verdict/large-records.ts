@@ -1,6 +1,7 @@
 /**
- * Reference runs get the large records of `recordSize` too, so they repeat what a size limit does to them. A refusal
- * because of the size tells such a loss from a filter, and from a record that the service does not take for valid.
+ * Handles the large records of the condition `recordSize` in the verdict. Reference runs get these records too, so a
+ * record that a size limit drops is also missing there, and would seem to be filtered. A sink's error about the size
+ * tells such a loss from a filter, and from a record that the service rejects as invalid.
  */
 import { CONDITIONS, OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { isSameSink } from '../../base/sink-name.ts'
@@ -12,24 +13,27 @@ import type { IdExceptions } from './comparison.ts'
 import type { CheckResult } from '../../../checkers/contract.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 
-/** The service does not process a large record in a reference run either, and no limit of a sink explains that. */
+/** True if the service does not process a large record in a reference run either, and no size error explains that. */
 export const REJECTS_LARGE = new OutsideKey('service-rejects-large-records', () => false)
 export const REJECTED_LARGE = 'the service does not accept the text that makes a record large'
 
-/** A record within the stated `recordSize` may be refused as a dead letter, but it may not be dropped. */
+/**
+ * Whether the trial is unknown because the service rejects large records. A record within the stated `recordSize` may
+ * be dead-lettered, but dropping it is still a failure.
+ */
 export function hasNoVerdictOnLarge(service: ResolvedService, { findings }: CheckResult, outside: ReadonlyOutside) {
   const isStated = (CONDITIONS.in(outside).recordSize ?? 0) <= (service.resolvedConditions.bounds.recordSize ?? 0)
   const isDropped = findings[0]?.anomaly === 'never-handled' && !service.allowed.includes('never-handled')
   return REJECTS_LARGE.in(outside) && !(isStated && isDropped)
 }
 
-/** Of Kafka, HTTP, PostgreSQL (`program_limit_exceeded`) and MySQL (`max_allowed_packet`). */
+/** The error codes for excess size of Kafka, HTTP, PostgreSQL and MySQL. */
 const TOO_LARGE: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', '413', '54000', '1153'])
 
 const sizeErrors = ({ steps, errors }: RunObservation): readonly SinkError[] =>
   steps.some(({ isLarge }) => isLarge) ? errors.filter(({ code }) => TOO_LARGE.has(code)) : []
 
-/** A step is expected in a sink that has refused it for its size, whatever the reference run shows. */
+/** Removes the exceptions for sinks that have refused a step for its size, whatever the reference run shows. */
 export function withoutRefused(exceptions: IdExceptions, trial: RunObservation): IdExceptions {
   const errors = sizeErrors(trial)
   if (errors.length === 0) return exceptions
@@ -47,7 +51,7 @@ export async function rejectsLarge(trial: RunObservation, runs: ReferenceRuns): 
   return missesLarge(await runs.serial(commitOrder(sent, trial.writes), 'quick'))
 }
 
-/** A large record has not got as far as all other records of its topic. */
+/** Whether a large record has missed a sink that all other records of its topic have reached. */
 function missesLarge({ steps, writes, isStuck }: RunObservation): boolean {
   const large = steps.filter(({ isLarge }) => isLarge)
   if (large.length === 0 || isStuck) return large.length > 0

@@ -1,6 +1,7 @@
 /**
- * A trial ends soon after its last result has arrived. If a timer wrote that result, the next tick may write it again,
- * as with a list of retries that is never emptied. Only a longer run shows that.
+ * Finds duplicates that would only appear after the end of a trial. A trial ends soon after its last result has
+ * arrived. If a timer wrote that result, the next tick may write it again, as with a list of retries that is never
+ * emptied. Only a longer run of the trial shows that.
  */
 import type { Note } from '../../../checkers/contract.ts'
 import { msToUs } from '../../base/time.ts'
@@ -10,7 +11,7 @@ import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { LateRepeat, ServiceComparison } from './comparison.ts'
 import type { TrialReferences } from './trial-references.ts'
 
-/** Longer than the usual outage, during which a handler or a relay retries. */
+/** A write this long after the delivery is taken for a timer's. Retries during the usual outage end sooner. */
 const TIMER_US = msToUs(20_000)
 
 const copiesIn = ({ repeats }: CheckedStep, sink: string): number =>
@@ -40,7 +41,7 @@ export async function findLateRepeat(
   return all.find(({ isAllowed }) => !isAllowed) ?? all[0]
 }
 
-/** The trial itself has no such copy, so no report could show it as a failure. */
+/** A late repeat makes the trial unknown, not invalid: the trial itself has no duplicate that a report could show. */
 export function lateRepeatVerdict(repeat: LateRepeat | undefined, allowed: readonly string[]) {
   if (repeat === undefined) return { warnings: [] }
   const sink = withoutCredentials(repeat.sink)

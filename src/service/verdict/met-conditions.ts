@@ -1,10 +1,13 @@
-/** What a run has shown about its conditions, apart from its verdict. */
+/**
+ * Reports, beside the verdict, how a trial's conditions applied: which ones ran with a smaller value than was asked
+ * for, and whether the service wrote its backlog in batches.
+ */
 import type { CheckResult } from '../../../checkers/contract.ts'
 import { CONDITIONS, type ReadonlyOutside, REDUCED_CONDITIONS } from '../../../workloads/outside.ts'
 import { LONGEST_PAUSE_MS } from '../../config/conditions.ts'
 import { OPERATIONS } from '../operation-log.ts'
 
-/** The write of one record may also name a few others. */
+/** A write with this many ids counts as a batch. The write of a single record may also name a few other ids. */
 const MIN_BATCH = 10
 
 export function metConditions(outside: ReadonlyOutside): Pick<CheckResult, 'reducedConditions' | 'writesBatches'> {

@@ -1,6 +1,7 @@
 /**
- * Tells a group that begins anew at each start from one that repeats what was in work. That is an anomaly of its own,
- * so that `allowed: ['handled-twice']` does not hide it.
+ * Detects a consumer group that never commits offsets, and so reads its topics again at each start. That differs from
+ * redelivering the records that were in flight. It is a separate anomaly, so that `allowed: ['handled-twice']` does not
+ * hide it.
  */
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../base/partition-name.ts'
@@ -9,7 +10,7 @@ import { type StoreName, storesOf } from '../definition/stores.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { renamed } from './id-findings.ts'
 
-/** @param findings the accepted ones. Other duplicates fail the trial themselves, and their cause says the same */
+/** @param findings those that the definition accepts; other duplicates already fail the trial with the same cause */
 export function findNeverCommits(
   findings: readonly UserFinding[],
   { rereads: { keepsOffsets, rewinds }, shapes }: Pick<ServiceTraffic, 'rereads' | 'shapes'>,
@@ -17,7 +18,7 @@ export function findNeverCommits(
 ): readonly UserFinding[] {
   if (keepsOffsets) return []
   for (const [partition, { passed, passedLongAgo }] of rewinds) {
-    // With a database it may keep its offsets there, and have been stopped before it stored the first.
+    // A service may keep its offsets in its database, and have been stopped before it stored the first one.
     const end = postgres === undefined && sqlite === undefined && storesOf(stores).length === 0 ? passed : passedLongAgo
     const repeated = new Map(
       findings.flatMap(finding => {

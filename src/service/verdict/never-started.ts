@@ -1,4 +1,7 @@
-/** A service that reads in the baseline, but never after a condition has made its start harder, is stuck. */
+/**
+ * Detects a service that consumes in the baseline, but never does when a condition makes its start harder, such as
+ * Kafka being down. The verdict counts that as a failure to make progress, not as an unknown trial.
+ */
 import { CONDITIONS, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 import type { RunObservation } from '../observation/observation.ts'

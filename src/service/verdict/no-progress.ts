@@ -1,4 +1,4 @@
-/** The finding about services that were stuck when their time was over. */
+/** Builds the `no-progress` findings, for services that were stuck when the time of a trial was over. */
 import type { ServiceFinding } from '../service-finding.ts'
 import { timeSpan } from '../../base/words.ts'
 import type { Stall, StallEvidence } from '../../../checkers/stall.ts'
@@ -39,7 +39,7 @@ const BECAUSE: Readonly<Record<StallEvidence, string>> = {
   'recovery-time': 'the service has not recovered within its `recoveryMs`',
 }
 
-/** Without evidence, the finding only gives a report its subject. */
+/** A stall without evidence is no failure. Its finding then only tells the report which step to show. */
 export function stallFinding(stall: Stall): ServiceFinding<'no-progress'> {
   const { id, partition, offset, waitedMs, evidence, isRequest, refusal } = stall
   const unread = partition === undefined || offset === undefined ? [] : [{ partition, offset }]
@@ -57,7 +57,10 @@ export function stallFinding(stall: Stall): ServiceFinding<'no-progress'> {
   }
 }
 
-/** The stall of real processes, if it has evidence. A reference run decides about a step that was refused. */
+/**
+ * Returns the finding for a stall of real processes, if there is evidence that they are stuck. For a refused step, the
+ * evidence is that a reference run accepts it.
+ */
 export function provenStalls({ realTime }: RunObservation, { acceptsRefusedStep }: ServiceComparison) {
   const stall = realTime?.stall
   if (stall === undefined) return []

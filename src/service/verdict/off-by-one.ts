@@ -1,6 +1,6 @@
 /**
- * Tells duplicates that come from committing a record's own offset from those that at-least-once delivery brings. They
- * are an anomaly of their own, so that `allowed: ['handled-twice']` does not hide them.
+ * Detects a consumer that commits the offset of the record that it has processed, instead of the next offset. Its
+ * duplicates are a separate anomaly, so that `allowed: ['handled-twice']` does not hide them.
  */
 import type { OwnOffsetCommits } from '../../../checkers/groups/own-offset-commits.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'

@@ -1,6 +1,7 @@
 /**
- * Finds the steps that have an order to keep. The records of a key follow each other as in their partition. Within an
- * entity, a request precedes another if it was acknowledged before the other was sent.
+ * Groups the steps (input records and requests) of a trial into the sequences whose order key-order.ts checks. The
+ * records of a key are ordered by their offsets. Among the requests about one entity, such as an order or an account, a
+ * request precedes another if it was acknowledged before the other was sent.
  */
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { DRAINED_LOG } from '../../../workloads/user/scripts/finished-trial.ts'
@@ -76,8 +77,9 @@ export function requestSequences(definition: WithFeeds, outside: ReadonlyOutside
 const NUMBERED_WORD = /(?<![a-z\d-])(?:[a-z\d-]{0,60}?[a-z-])?(?<!\d\.)(\d{7})(?!\d)[a-z\d-]*/gi
 
 /**
- * Input variants and `shared` of samples put the number of an entity into the fields that its requests share. A number
- * that the user has written, such as a large amount in a sample, names no entity.
+ * Returns a test for the numbers that identify entities. Input variants and `shared` of samples put the number of an
+ * entity into the fields that its requests share. A number that the user has written, such as a large amount in a
+ * sample, names no entity.
  */
 function entityNumbers({ requests = [] }: WithFeeds): (number: number) => boolean {
   const samples = requests.flatMap(request => loadedSamplesOf(request)?.samples ?? [])

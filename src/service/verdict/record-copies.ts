@@ -1,4 +1,7 @@
-/** Decides whether the repeated records of a step are copies, which `delivery: 'at-least-once'` accepts. */
+/**
+ * Decides whether the output records that a service has repeated for one input are harmless copies: equal in content,
+ * and not overwriting a newer value of their key. A sink with `delivery: 'at-least-once'` accepts only such repeats.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import type { Sink } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'

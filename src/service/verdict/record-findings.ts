@@ -1,4 +1,4 @@
-/** Words the findings about records that were lost or repeated. */
+/** Builds the findings, with their titles and evidence, about input records that a service has lost or repeated. */
 import { ON_PURPOSE, type ServiceFinding } from '../service-finding.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import { parseSink } from '../../base/sink-name.ts'
@@ -18,7 +18,7 @@ function about<More extends object>({ id, record }: ObservedStep, more: More) {
   return { evidence: { id, record: nameOf(record!), ...record!, ...more }, records: [positionOf(record!)] }
 }
 
-/** Such as `2 of 3 records had a side effect (table bills), but this one had none.` Empty if no record has one. */
+/** Returns a sentence such as `2 of 3 records had a side effect (table bills), but this one had none.` */
 export function handledText(steps: readonly CheckedStep[]): string {
   const records = steps.filter(({ record }) => record !== undefined)
   const handled = records.filter(({ results }) => results.size > 0)
@@ -29,7 +29,7 @@ export function handledText(steps: readonly CheckedStep[]): string {
   return `${handled.length} of ${records.length} records had a side effect${sinks}, but this one had none.`
 }
 
-/** @param handled from `handledText` */
+/** @param handled the sentence from `handledText` */
 export function lostRecord(
   step: CheckedStep,
   { run, isFaultFree }: { readonly run: RunObservation; readonly isFaultFree?: boolean },
@@ -109,7 +109,7 @@ export function repeatedRecord(
   }
 }
 
-/** Kafka may lose records that it has not acknowledged, but no reader must have got them. */
+/** Kafka may lose records that it has not acknowledged, but no consumer may then have received them. */
 export function handledUncommitted({ id, results, isAborted }: CheckedStep): ServiceFinding<'handled-uncommitted'> {
   const places = [...results.keys()]
   return {
@@ -125,7 +125,7 @@ export function handledUncommitted({ id, results, isAborted }: CheckedStep): Ser
 export const undeclaredTopics = ({ undeclared, intermediate }: RunObservation): readonly string[] =>
   undeclared.filter(sink => isTopic(sink) && !intermediate.has(sink)).map(sink => parseSink(sink).name)
 
-/** Names topics whose records might be results. Ends with a blank. */
+/** Returns a hint about unchecked topics whose records might be results. It is empty or ends with a space. */
 export function undeclaredNote(run: RunObservation): string {
   const topics = undeclaredTopics(run)
   return topics.length === 0

@@ -1,6 +1,7 @@
 /**
- * Decides whether a service has recovered. A refused request or a dead letter owes no result, but only if the same
- * instance or partition accepts a later step of that kind.
+ * Decides whether a service has recovered after the faults of a trial. A step (input request or record) that was
+ * refused or dead-lettered needs no result, but only if the same instance or partition accepts a later step of that
+ * kind. Otherwise a service that refuses everything after a fault would pass.
  */
 import type { Note } from '../../../checkers/contract.ts'
 import { OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
@@ -25,20 +26,22 @@ import { apiOf } from '../api/service-api.ts'
 /** What a service has done with a step. */
 export interface Attempt {
   readonly id: number
-  /** Its route, its topic, or its name in an entity. */
+  /** The step's route, its topic, or its name in `entities`. */
   readonly kind: string
-  /** The instance or the partition. Undefined: no instance listened. */
+  /** The instance that got the request, or the partition of the record. It is undefined if no instance listened. */
   readonly place: string | undefined
   readonly isRequest: boolean
   readonly time: Micros
   readonly isAccepted: boolean
-  /** The response, or the dead-letter sink. A record that has no side effect is neither accepted nor refused. */
+  /**
+   * Describes the error response or the dead letter. A record without any side effect is neither accepted nor refused.
+   */
   readonly refusal: string | undefined
 }
 
 export interface RecoveryVerdict {
   readonly findings: readonly ServiceFinding<'no-progress'>[]
-  /** Of the run that has shown the finding. */
+  /** The Kafka traffic of the run that has shown the finding. */
   readonly traffic?: ServiceTraffic | undefined
   readonly unknown?: { readonly reason: string }
   readonly warnings: readonly Note[]
@@ -47,7 +50,7 @@ export interface RecoveryVerdict {
 
 export const NO_OBJECTION: RecoveryVerdict = { findings: [], warnings: [] }
 
-/** Only of a simulated trial. */
+/** Only simulated trials set this verdict. */
 export const RECOVERY_VERDICT = new OutsideKey('service-recovery-verdict', () => NO_OBJECTION)
 
 export function withRecovery(
@@ -56,17 +59,20 @@ export function withRecovery(
   outside: ReadonlyOutside,
 ): DefaultVerdict {
   const { findings, warnings, unknown, damage = [] } = RECOVERY_VERDICT.in(outside)
-  const judged = judgeDamage(damage, limits)
+  const checked = judgeDamage(damage, limits)
   return {
     ...verdict,
-    findings: [...verdict.findings, ...findings, ...judged.findings],
-    risks: [...verdict.risks, ...judged.risks],
+    findings: [...verdict.findings, ...findings, ...checked.findings],
+    risks: [...verdict.risks, ...checked.risks],
     warnings: [...verdict.warnings, ...warnings],
     incomplete: verdict.incomplete ?? unknown,
   }
 }
 
-/** In the order in which the service got them. @param history has the requests for which no instance listened */
+/**
+ * Returns the attempts in the order in which the service got their steps.
+ * @param history supplies the requests for which no instance listened
+ */
 export function attemptsIn(
   definition: ResolvedService,
   run: RunObservation,
@@ -120,7 +126,7 @@ const clears = (accepted: Attempt, { kind, place = accepted.place }: Attempt): b
   accepted.isAccepted && accepted.kind === kind && accepted.place === place
 
 /**
- * For each instance or partition, the first of the refusals after which it has accepted no step of that kind.
+ * Returns, for each instance or partition, the first of the refusals after which it has accepted no step of that kind.
  * @param usual the baseline's attempts. The input explains as many consecutive equal refusals as the baseline has.
  */
 export function lastingRefusals(attempts: readonly Attempt[], usual: readonly Attempt[] = []): readonly Attempt[] {
@@ -147,8 +153,9 @@ const unusualRefusals = (attempts: readonly Attempt[], usual: readonly Attempt[]
   )
 
 /**
- * The last refusal of each instance or partition that refuses steps between accepted ones, as if it had locked out one
- * tenant. Its refusals have ended if more than twice as many steps follow them as lie between any two of them.
+ * Returns the last refusal of each instance or partition that keeps refusing steps between accepted ones, as if it had
+ * locked out one tenant. The refusals count as ended if more than twice as many steps follow them as lie between any
+ * two of them.
  */
 export function recurringRefusals(attempts: readonly Attempt[], usual: readonly Attempt[] = []): readonly Attempt[] {
   return byTarget(attempts).flatMap(own => {
@@ -159,8 +166,9 @@ export function recurringRefusals(attempts: readonly Attempt[], usual: readonly 
 }
 
 /**
- * A service that refuses only some steps may have a reason that no run shows, so this is a risk and no failure.
- * @param runs `refusals` are the recurring ones
+ * Checks a service that refuses only some steps. It may have a reason that no run shows, so this is a risk and no
+ * failure.
+ * @param runs its `refusals` come from `recurringRefusals`
  */
 export function judgeRecurring({ refusals, attempts, reference, final, recoveryMs }: RecoveryRuns): RecoveryVerdict {
   const accepted = new Set(reference.flatMap(({ id, isAccepted }) => (isAccepted ? id : [])))
@@ -178,7 +186,7 @@ export function judgeRecurring({ refusals, attempts, reference, final, recoveryM
 interface RecoveryRuns {
   /** The lasting refusals of the trial itself. */
   readonly refusals: readonly Attempt[]
-  /** The recovery steps after the trial, and after the same trial without faults. */
+  /** The attempts at the recovery steps, which are sent after the trial. `reference` has those without faults. */
   readonly attempts: readonly Attempt[]
   readonly reference: readonly Attempt[]
   /** The ids of the steps that are sent when the time for recovery is over. */
@@ -193,13 +201,14 @@ export function judgeRecovery({ refusals, attempts, reference, final, recoveryMs
     isRequest &&
     neverAccepted(reference).some(([first]) => first!.kind === kind) &&
     attempts.some(one => one.kind === kind && one.isAccepted)
-  const owed = neverAccepted(attempts).flatMap(own => {
+  const required = neverAccepted(attempts).flatMap(own => {
     const last = own.filter(({ id }) => final.has(id))
     return (last.length > 0 ? last : own).filter(one => accepted.has(one.id) && !isStandby(one))
   })
-  if (owed.length === 0) return NO_OBJECTION
-  const refused = owed.find(({ id, refusal }) => final.has(id) && refusal !== undefined)
-  if (refused === undefined) return recoveryUnknown(`it accepted no new step of ${owed[0]!.kind} at ${owed[0]!.place}`)
+  if (required.length === 0) return NO_OBJECTION
+  const refused = required.find(({ id, refusal }) => final.has(id) && refusal !== undefined)
+  if (refused === undefined)
+    return recoveryUnknown(`it accepted no new step of ${required[0]!.kind} at ${required[0]!.place}`)
   const { kind, place, isRequest, refusal = '' } = refused
   // The report and shrinking need a step of the trial itself.
   const { id } = refusals.find(one => one.kind === kind && one.place === place) ?? refusals[0]!

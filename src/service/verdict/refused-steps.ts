@@ -1,4 +1,4 @@
-/** Finds routes of which the service has accepted no request, so that the trial says nothing about them. */
+/** Finds HTTP routes on which the service has accepted no request. The trial has not tested them, so it is unknown. */
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { isAccepted, routeNames } from '../requests/http-messages.ts'
 import { sentRequests, STEP_OUTCOMES, type StepOutcome } from '../requests/sent-requests.ts'
@@ -7,15 +7,16 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 import { shortened } from '../../base/shortened.ts'
 
 const MAX_SHOWN = 300
-/** Faults may well hit all requests of a route that has fewer. */
+/** Faults may well hit all requests of a route that has fewer requests than this. */
 const MIN_REQUESTS = 5
 
 const statusOf = ({ outcome }: StepOutcome): number | undefined =>
   typeof outcome === 'string' ? undefined : outcome.status
 
 /**
- * An entity ends at a request that is not accepted. If all of them end there, their later steps were never tested.
- * @param hadFaults false: no fault can explain a missing response or a 5xx
+ * Returns why a step of `entities` was never tested. An entity's steps stop at the first request that is not accepted,
+ * so if all entities stop there, their later steps never ran.
+ * @param hadFaults if false, no fault can explain a missing response or a 5xx
  */
 export function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): string | undefined {
   const all = STEP_OUTCOMES.in(outside)
@@ -32,7 +33,7 @@ export function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): s
   return undefined
 }
 
-/** Why the trial says nothing about the requests; undefined: it does, or the definition has none. */
+/** Returns why the trial has not tested a route of `requests`, or undefined if it has tested all of them. */
 export function whyNoneAccepted({ name, requests = [] }: ResolvedService, outside: ReadonlyOutside) {
   const [sent, names] = [sentRequests(outside), routeNames(requests)]
   const checked = requests.flatMap((request, at) =>

@@ -1,12 +1,13 @@
 /**
- * Finds updates of seeded rows that took effect twice. Setting a value again changes nothing, so that is no duplicate.
- * Adding to a number or a list is one if the row has moved by a multiple of what it moves without faults.
- * This fails a definition without `sinks`, for which the state comparison only warns.
+ * Finds updates that took effect twice in the rows that the definition's `seed` has inserted. Setting a value again
+ * changes nothing, so that is no duplicate. Adding to a number or a list is a duplicate if the row has moved by a
+ * multiple of what it moves without faults. This fails a definition without `sinks`, for which the state comparison
+ * only warns.
  */
 import type { Increment } from '../feeds/seeded-rows.ts'
 import type { RunObservation } from '../observation/observation.ts'
 
-/** For fractions that binary numbers cannot hold. */
+/** Allows for the rounding of floating-point numbers. */
 const TOLERANCE = 1e-6
 
 export function repeatedUpdates({ increments }: RunObservation, reference: RunObservation) {
@@ -17,10 +18,13 @@ export function repeatedUpdates({ increments }: RunObservation, reference: RunOb
   return byStep
 }
 
-/** How often each change was made. A column with an offset or a duration has no whole multiples for all records. */
-export function repetitions(increments: readonly Increment[], calm: readonly Increment[]) {
+/**
+ * Returns how often each repeated change was made. A column is skipped unless all its changes are whole multiples of
+ * those without faults, because it may hold an offset or a duration.
+ */
+export function repetitions(increments: readonly Increment[], reference: readonly Increment[]) {
   const factors = increments.flatMap(one => {
-    const once = calm.find(({ id, counter }) => id === one.id && counter === one.counter)
+    const once = reference.find(({ id, counter }) => id === one.id && counter === one.counter)
     return once === undefined ? [] : [{ ...one, factor: one.by / once.by }]
   })
   const isWhole = (factor: number): boolean => factor > 0.5 && Math.abs(factor - Math.round(factor)) < TOLERANCE

@@ -1,6 +1,7 @@
 /**
- * The findings about requests. One that got a 2xx must have its side effects, as a record must. One that was refused
- * owes nothing. Nor does one without a response, unless it has left a row without its record, or the other way round.
+ * Builds the findings about HTTP requests that a service has lost or repeated. A request that got a 2xx must have its
+ * side effects, as a record must. A refused request needs none. Nor does a request without a response, unless it has
+ * written a row without its Kafka record, or the other way round.
  */
 import type { ServiceFinding } from '../service-finding.ts'
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
@@ -17,12 +18,12 @@ const hasRecord = ({ reached }: CheckedStep): boolean => reached.some(isTopic)
 
 export function lostRequest(step: CheckedStep, checked: CheckedRun): UserFinding | undefined {
   const { source, missed, results, intermediate } = step
-  // Its record still waits for a consumer that is stuck, which is a finding of its own.
+  // The request's record still waits for a stuck consumer, which is reported separately.
   if (checked.run.isStuck && hasRecord(step)) return undefined
   if (step.resetTo !== undefined) return skippedByNewGroup(step.request!)
   const accepted = checked.steps.filter(one => one.source === source && one.isAcknowledged)
   if (step.isAcknowledged) return notHandled(step, accepted, checked)
-  // The record may be one for another of the services: then only what that one does with it is among `missed`.
+  // The request's record may be input for another service. Then `missed` only has the results of that service.
   const isHalfWritten = hasRecord(step)
     ? missed.some(sink => isResultRow(sink, checked.sinks))
     : missed.some(isTopic) || (accepted.length > 0 && accepted.every(hasRecord))

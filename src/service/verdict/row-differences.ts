@@ -1,4 +1,7 @@
-/** Compares two lists of rows, in any order, in linear time. */
+/**
+ * Compares the rows that a sink has in a reference run (expected) and in a trial (actual), and lists the missing,
+ * changed, unexpected and repeated ones. It ignores the order of the rows, and takes linear time.
+ */
 import type { ChangedValue, StateEvidence } from '../../../checkers/sinks.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { ANY_VALUE, columnsOf } from '../baseline/sink-model.ts'
@@ -11,13 +14,13 @@ export interface RowDifference {
   /** For an unexpected row: another row of the same record, if there is one. */
   readonly expected: StateRow | undefined
   readonly actual: StateRow | undefined
-  /** The expected rows that cannot be told from `expected`, with that one. The difference may be in any of them. */
+  /** The expected rows that equal `expected`, including that row. The difference may be in any of them. */
   readonly equals: Rows
-  /** Only if the row of a record has another key: the rows that have its keys in the other run. */
+  /** Set if a record's row has different keys in the two runs: the rows that hold these keys in the other run. */
   readonly rivals?: Rows
   /** The columns that tell this row from the others. */
   readonly key: readonly string[]
-  /** Only if the rows differ in a time from the clock: by how much the actual one is later. */
+  /** Set if the rows differ in a clock time: how much later the actual time is. */
   readonly laterMs?: number
 }
 
@@ -88,7 +91,10 @@ const idColumn = (expected: StateRow, actual: StateRow): string | undefined =>
 const valuesIn = ({ cells }: StateRow, columns: readonly string[]): string =>
   JSON.stringify(columns.map(column => cells.get(column)))
 
-/** The primary key, if it is compared. Otherwise the unique column whose values the two sides share most. */
+/**
+ * Chooses the columns that identify a row: the primary key if it is compared, or else the unique column whose values
+ * the two sides share most.
+ */
 export function keyColumns(expected: Rows, actual: Rows): readonly string[] {
   const { key: primary = [] } = (expected[0] ?? actual[0])!.source
   const usable = [primary, ...columnsOf(expected).map(column => [column])].flatMap(columns => {

@@ -1,6 +1,7 @@
 /**
- * Checks values that no two runs can be compared by, such as random codes and generated keys. If two sinks have the
- * same value for each step without faults, they should also have the same one in a trial.
+ * Checks values that differ from run to run, such as random codes and generated keys, which the state comparison must
+ * skip. If two sinks have the same value for each step (input record or request) without faults, they should also have
+ * the same value in a trial.
  */
 import { groupBy } from '../../base/group-by.ts'
 import { columnsOf, whyUncompared } from '../baseline/sink-model.ts'
@@ -9,9 +10,9 @@ import type { RunObservation } from '../observation/observation.ts'
 import type { Mismatch } from './comparison.ts'
 import type { SinkComparer } from './sink-comparer.ts'
 
-/** Fewer steps may have equal values by chance. */
+/** With fewer steps, two columns may be equal by chance. */
 const MIN_STEPS = 3
-/** An ORM may reserve a block of keys at a time. */
+/** The largest average gap between the values of a counter. An ORM may reserve a block of keys at a time. */
 const MAX_INCREMENT = 100
 
 interface Column {
@@ -19,7 +20,7 @@ interface Column {
   readonly column: string
 }
 
-/** By the id of a step. */
+/** The values of one column, by the id of a step. */
 type Values = ReadonlyMap<number, ReadonlySet<string>>
 
 /** @returns one entry for each step that has a mismatch */
@@ -82,6 +83,9 @@ function isCounter(values: Values): boolean {
 const isShared = (values: Values, id: number): boolean =>
   [...values].some(([other, own]) => other !== id && [...own].some(value => values.get(id)!.has(value)))
 
-/** For each step that has a value in both columns. An allowed repeat may add values, so one in common will do. */
+/**
+ * Says for each step with values in both columns whether they agree. An allowed repeat may add values, so one common
+ * value is enough.
+ */
 const agreements = (a: Values, b: Values) =>
   [...a].flatMap(([id, own]) => (b.has(id) ? { id, agrees: [...own].some(value => b.get(id)!.has(value)) } : []))

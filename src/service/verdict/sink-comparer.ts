@@ -1,4 +1,7 @@
-/** Compares the sinks of two runs, as far as the runs without faults that it has learned from permit. */
+/**
+ * Compares the contents of a sink in two runs, for the state comparison. It learns from pairs of runs without faults
+ * which columns vary anyway, such as timestamps and generated keys, and leaves those out.
+ */
 import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
 import { isSameSink } from '../../base/sink-name.ts'
 import {
@@ -24,7 +27,9 @@ export class SinkComparer {
   private readonly pairs: (readonly [RunObservation, RunObservation])[] = []
   /** For each sink that gets batches, the pairs of runs that group its records differently. */
   private readonly batched = new Map<string, readonly RowsPair[]>()
-  /** For each sink with positions of records, the pairs of runs that have the records at different positions. */
+  /**
+   * For each sink that stores offsets or partitions, the pairs of runs that have the records at different positions.
+   */
   private readonly moved = new Map<string, readonly RowsPair[]>()
   private readonly excluded = new Map<string, UncomparedReason>()
   /** By sink, the columns with a date that has followed the trial's clock. */
@@ -51,7 +56,7 @@ export class SinkComparer {
     return this.stateOf(run).get(sink) ?? []
   }
 
-  /** @param second got the same steps in the same order as `first` */
+  /** Learns what varies from two runs without faults that got the same steps in the same order. */
   learn(first: RunObservation, second: RunObservation): void {
     this.pairs.push([first, second])
     this.models.clear()
@@ -119,7 +124,7 @@ export class SinkComparer {
     ]
   }
 
-  /** The rows whose times are within the tolerance, but further apart than the clocks explain. */
+  /** Returns the rows whose times are within the tolerance for backoffs, but further apart than the clocks explain. */
   shiftedTimes(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
     return this.timed(sink, expected, actual).flatMap(pair =>
       timeDifferences(this.modelOf(sink), pair, (a, b) => pair.clock.needNoBackoff(a, b) || !pair.clock.areClose(a, b)),
@@ -160,7 +165,7 @@ export class SinkComparer {
     return rowDifferences(allIn(expected), allIn(actual)).filter(({ kind }) => kind === 'missing')
   }
 
-  /** The keys that new rows get in the baseline show who chooses them. Without new rows, nobody does. */
+  /** Whether the database or the service generates the keys of a table, as the new rows of the baseline show. */
   private readonly isNumbered = (table: string): boolean => {
     const { trial, baseline } = this.runs
     const sink = this.sinksIn([baseline]).find(one => isSameSink(one, table)) ?? table
@@ -169,7 +174,7 @@ export class SinkComparer {
     return this.rowsOf(trial, sink).length !== this.rowsOf(baseline, sink).length
   }
 
-  /** Empty if the clocks of a run are not known. */
+  /** Pairs the rows of two runs with their clocks. The result is empty if the clocks of a run are not known. */
   private timed(sink: string, a: RunObservation, b: RunObservation): readonly TimedPair[] {
     if (a.clocks === undefined || b.clocks === undefined) return []
     return [{ rows: [this.rowsOf(a, sink), this.rowsOf(b, sink)], clock: new ClockTimes(...a.clocks, ...b.clocks) }]

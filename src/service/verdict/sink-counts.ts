@@ -1,4 +1,7 @@
-/** Says what a verdict covers: how many steps have reached each sink, why the others have not, and the warnings. */
+/**
+ * Computes the counts and warnings that accompany a verdict: how many steps (input records and requests) have reached
+ * each sink, why the others have not, and which sinks the trial could not check.
+ */
 import type { Note, PlaceCounts } from '../../../checkers/contract.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { sinkName } from '../../base/sink-name.ts'
@@ -9,7 +12,7 @@ import type { CheckedRun } from './id-findings.ts'
 import { acceptingLine, differenceText } from './state-findings.ts'
 import { count } from '../../base/words.ts'
 
-/** Calls count by their host, because paths may differ for each record. */
+/** HTTP calls are counted by their host, because paths may differ for each record. */
 export function countSinks(
   { definition, run, steps, baseline, sinks }: CheckedRun,
   absences: readonly Absence[],
@@ -59,7 +62,10 @@ export function countSinks(
 
 const MAX_NAMED_RECORDS = 5
 
-/** A check that forgets to return or to assert passes everything. If no result has an id, nothing can be said. */
+/**
+ * Warns of lost records that the user's `check` has passed, since a check that forgets to return or to assert passes
+ * everything. There is no warning for a service whose results never contain ids.
+ */
 export function ownCheckWarnings({ definition, run, steps }: CheckedRun): readonly Note[] {
   const lost = steps.filter(({ outcome, hasResult }) => outcome === 'lost' && !hasResult).map(({ id }) => id)
   const keepsIds =
@@ -99,7 +105,7 @@ function uncheckedReaders({ run, baseline }: CheckedRun): readonly Note[] {
   }))
 }
 
-/** A misspelled result would otherwise seem to be checked. */
+/** Warns of entries of `sinks` that match nothing, because a misspelled sink would otherwise seem to be checked. */
 function unmatchedEntries({ definition, run, baseline, sinks }: CheckedRun): readonly Note[] {
   const seen = [...baseline.used, ...run.state.map(({ place }) => place), ...run.writes.map(({ sink }) => sink)]
   const matched = new Set([...new Set(seen)].flatMap(sink => [sinks.of(sink).entry, hostOf(sink)]))

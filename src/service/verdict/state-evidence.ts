@@ -1,4 +1,7 @@
-/** Describes a difference of the state: the row, its values, and the steps that wrote it in the reference run. */
+/**
+ * Builds the evidence for a row that differs between a trial and its reference run: the row, its values, and the steps
+ * (input records or requests) that wrote it in the reference run.
+ */
 import type { ChangedValue, RowWriter, StateEvidence } from '../../../checkers/sinks.ts'
 import { isSameSink } from '../../base/sink-name.ts'
 import { ANY_VALUE, columnsOf } from '../baseline/sink-model.ts'
@@ -11,7 +14,7 @@ import { changedValues, type RowDifference } from './row-differences.ts'
 const MAX_COLUMNS = 12
 const MAX_NAMING_COLUMNS = 3
 
-/** The ids of the steps during which the reference run wrote the row. Empty: the row belongs to the whole input. */
+/** Returns the ids of the steps that wrote the row in the reference run. If there are none, any step may have. */
 export function writersOf({ expected, actual, equals }: RowDifference, reference: RunObservation): readonly number[] {
   const { ids } = (expected ?? actual)!
   if (expected === undefined) return ids
@@ -38,7 +41,10 @@ const countWrites = ({ writes }: RunObservation, place: string, steps: ReadonlyS
 /** A shorter value of the input may be part of another text by coincidence. */
 const MIN_CONTAINED_LENGTH = 4
 
-/** Without faults, a column that only records faults is the same in all rows, and holds no field of a step. */
+/**
+ * Whether a changed value derives from the input. A column that only records faults, such as a count of retries, is the
+ * same in all rows without faults, and holds no field of a step.
+ */
 function comesFromInput(
   { column, expected }: ChangedValue,
   place: string,

@@ -1,4 +1,7 @@
-/** Words the differences of the state as findings, each with the entry of `sinks` that would accept it. */
+/**
+ * Turns the differences that the state comparison has found into findings. Each finding suggests the entry of `sinks`
+ * that would accept it, in case the difference is intended.
+ */
 import type { ServiceFinding } from '../service-finding.ts'
 import { type StateEvidence, WRONG_STATE } from '../../../checkers/sinks.ts'
 import { parseSink } from '../../base/sink-name.ts'
@@ -14,7 +17,7 @@ const MAX_SHOWN = 200
 const shown = (value: string | null): string =>
   value === '' ? 'empty' : (value?.length ?? 0) > MAX_SHOWN ? `a text of ${value!.length} characters` : String(value)
 
-/** Such as `balances.amount of account 7 is 24, expected 12`. */
+/** Returns a text such as `balances.amount of account 7 is 24, expected 12`. */
 export function differenceText({ place, difference, row, values }: StateEvidence): string {
   const { kind, name } = parseSink(place)
   const names = Object.entries(row).map(([column, value]) => `${column} ${shown(value)}`)
@@ -28,7 +31,7 @@ export function differenceText({ place, difference, row, values }: StateEvidence
   return `${subject}${of} is ${shown(actual)}, expected ${shown(expected)}`
 }
 
-/** One entry for all differences of the sink. Empty if one of them may show less work than the reference run. */
+/** Returns one entry of `sinks` that accepts all differences of the sink, or '' if any of them may be lost work. */
 export function acceptingLine(sink: string, { differences, unused }: StateResult, sinks: Sinks): string {
   if (unused.includes(sink)) return sinks.line(sink, { role: 'bookkeeping' })
   const own = differences.filter(({ place }) => place === sink)

@@ -1,4 +1,7 @@
-/** Decides whether a difference that no reference run explains proves a mistake, or leaves the verdict unknown. */
+/**
+ * The last stage of the state comparison: decides whether a difference that no reference run explains proves a bug. The
+ * verdict is unknown instead if the order of the input, a half-done step or unfinished work may have caused it.
+ */
 import type { StateEvidence } from '../../../checkers/sinks.ts'
 import { areWritesAttributed, idsOf } from '../baseline/commit-order.ts'
 import type { Sinks } from '../definition/sinks.ts'
@@ -11,10 +14,10 @@ import type { StepSelection } from './trial-references.ts'
 
 type Uncertainty = Exclude<StateUnknown, 'reference-failed'>
 
-/** What is known about one sink. */
+/** The runs in which one sink is compared. */
 interface ComparedRuns {
   readonly trial: RunObservation
-  /** In the order of the commits. */
+  /** The reference run that got the steps in the order of the trial's commits. */
   readonly reference: RunObservation
   readonly selection: StepSelection
   readonly inOtherOrders: readonly RunObservation[]
@@ -57,7 +60,10 @@ export function whyUncertain(runs: ComparedRuns): (difference: RowDifference) =>
   }
 }
 
-/** A service that keeps its offsets in its database never commits. Its writes show how far it has come. */
+/**
+ * Returns the ids of the steps that real processes had not finished. A service that keeps its offsets in its database
+ * never commits, so its writes show how far it has come.
+ */
 function pendingSteps(trial: RunObservation, reference: RunObservation): readonly number[] {
   const uncommitted = [...(trial.realTime?.uncommitted ?? [])]
   const commits = reference.steps.some(({ id, checks }) => checks === 'all' && !reference.realTime?.uncommitted.has(id))

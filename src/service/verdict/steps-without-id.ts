@@ -1,4 +1,7 @@
-/** Finds the steps that leave their id nowhere, although the service writes for them. Only the state checks these. */
+/**
+ * Finds the steps (input records or requests) for which the service writes something that does not contain their id,
+ * such as an update of a total. The id check must excuse these steps, and only the state comparison checks them.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { isSameSink } from '../../base/sink-name.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
@@ -9,7 +12,10 @@ import type { SinkWrite } from '../operation-log.ts'
 import { SinkComparer } from './sink-comparer.ts'
 import type { TrialReferences } from './trial-references.ts'
 
-/** A step for which the service writes nothing was dropped, unless it keeps no ids of that feed and writes later. */
+/**
+ * Returns the ids of such steps in a run without faults. A step for which the service writes nothing was dropped,
+ * unless the service stores no ids of that feed at all and writes later.
+ */
 export async function stepsWithoutId(references: TrialReferences, { usedBy }: ServiceBaseline, sinks: Sinks) {
   const run = await references.quick()
   const steps = locateSteps(run, sinks)
@@ -33,7 +39,10 @@ export async function stepsWithoutId(references: TrialReferences, { usedBy }: Se
   return new Set(ids)
 }
 
-/** Observing the idle service costs a run. A timer writes between the steps, or during only some of them. */
+/**
+ * Whether a timer may have made these writes: it writes between the steps, or during only some of them. Only then is a
+ * run of the idle service worth its cost.
+ */
 function mayBePeriodic(writes: readonly SinkWrite[], steps: readonly { readonly id: number }[], run: RunObservation) {
   const during = byStep(run.intervals, writes)
   const isBetween = [...during.values()].flat().length < writes.length

@@ -1,6 +1,7 @@
 /**
- * A service may store the offsets and partitions of its records. Under some conditions, a trial has its records at
- * other positions than its reference run. A further run with moved records shows which columns follow from that.
+ * Keeps stored offsets and partition numbers from failing the state comparison. Under some conditions, a trial has its
+ * input records at other positions than its reference run. A further reference run with moved records shows which
+ * columns depend on the position.
  */
 import { groupBy } from '../../base/group-by.ts'
 import { partitionName } from '../../base/partition-name.ts'
@@ -36,7 +37,7 @@ export async function learnPositions(
       writes
         .filter(({ hasChanged, time }) => hasChanged && time >= (intervals[0]?.from ?? 0))
         .filter(write => isSameSink(sinks.endpointOf(write.sink), sink)).length
-    // A service that skips work at other positions has a mistake, unless a timer decides how often it writes.
+    // Skipping work at other positions is a bug, unless a timer decides how often the service writes.
     const isSteady = changesIn(await runs.baseline()) === changesIn(await runs.repeatedBaseline())
     if (isSteady && changesIn(quick) !== changesIn(moved)) continue
     comparer.learnMove(sink, quick, moved)
@@ -46,7 +47,11 @@ export async function learnPositions(
   }
 }
 
-/** @param partitions where the reference run has each step. It has no gaps, no copies and no added partitions. */
+/**
+ * Returns how the trial's records have moved from the reference run, which has no gaps, no copies and no added
+ * partitions.
+ * @param partitions the partition of each step in the reference run
+ */
 function moveOf({ steps }: RunObservation, partitions: ReadonlyMap<number, number | undefined>): InputMove | undefined {
   if (steps.some(({ id, record }) => record && record.partition !== (partitions.get(id) ?? record.partition)))
     return 'partitions'

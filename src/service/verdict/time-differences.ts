@@ -1,4 +1,7 @@
-/** Compares the columns whose times come from the clock. The comparison of rows only sees whether they are null. */
+/**
+ * Compares, for the state comparison, the columns that hold times from the clock, such as an expiry date. They differ
+ * in every run, so the ordinary comparison of rows only sees whether they are null.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import type { ClockTimes } from '../baseline/clock-times.ts'
 import { columnsOf, comparedRows, type RowsPair, type SinkModel, whyUncompared } from '../baseline/sink-model.ts'
@@ -12,7 +15,7 @@ export interface TimedPair {
 }
 
 interface TimedRow {
-  /** As it is compared. */
+  /** The row with only its compared columns. */
   readonly row: StateRow
   readonly allCells: Cells
   readonly time: number
@@ -37,7 +40,7 @@ function pairedRows(model: SinkModel, { rows, clock }: TimedPair, column: string
   })
 }
 
-/** The varying columns in which runs without faults differ by no more than their clocks. A random expiry is none. */
+/** Returns the varying columns in which runs without faults differ only as their clocks do, unlike a random expiry. */
 export function clockColumns(model: SinkModel, pairs: readonly TimedPair[]): readonly string[] {
   return [...model.onlyNullness].filter(column => {
     const agree = pairs.flatMap(pair =>
@@ -86,7 +89,9 @@ export function timeDifferences(
   })
 }
 
-/** A small number that the definition ignores may count attempts, from which the service computes the time. */
+/**
+ * Whether the rows differ in a small ignored number. It may count attempts, from which the service computes the time.
+ */
 const differInAttempts = (model: SinkModel, a: TimedRow, b: TimedRow): boolean =>
   [...b.allCells].some(
     ([column, cell]) =>

@@ -1,7 +1,8 @@
 /**
- * Finds the steps that have fewer records in an intermediate topic than without faults. The id check misses these if
- * the topic is behind a filter, or gets several records for a step. They are no failure, because what a service tells
- * itself may depend on order, batches and its memory. The state comparison decides that if `sinks` lists the topic.
+ * Finds the steps (input records or requests) that have fewer records in an intermediate topic than without faults. The
+ * id check misses these if a filter precedes the topic, or if the topic gets several records for a step. They are no
+ * failure, because what a service writes for its own consumers may depend on order, batches and its memory. If `sinks`
+ * lists the topic, the state comparison checks it instead.
  */
 import type { Note } from '../../../checkers/contract.ts'
 import { groupBy } from '../../base/group-by.ts'

@@ -1,4 +1,7 @@
-/** The reference runs of one trial. Each is made when it is first needed, and only once. */
+/**
+ * Provides the reference runs of one trial: runs without faults that get the trial's steps (input records and
+ * requests). It selects the steps to send, and makes each run only when it is first needed.
+ */
 import { commitOrder, idsOf } from '../baseline/commit-order.ts'
 import type { ReferencePace, ReferenceRuns, ReferenceStep } from '../baseline/reference-runs.ts'
 import type { Sinks } from '../definition/sinks.ts'
@@ -10,9 +13,9 @@ import { baselineFor } from '../baseline/shared-steps.ts'
 export interface StepSelection {
   /** Steps that may have all, some or none of their effects: dead letters, failed requests, skipped records. */
   readonly optional: ReadonlySet<number>
-  /** The steps that a reference run gets: all others, and the optional ones that seem to have had an effect. */
+  /** The steps that a reference run gets: the required ones, and the optional ones that seem to have had an effect. */
   readonly effective: readonly CheckedStep[]
-  /** With all optional steps. */
+  /** The required steps and all optional ones. */
   readonly possible: readonly CheckedStep[]
 }
 
@@ -50,8 +53,8 @@ export function selectSteps(
 const MAX_SINGLE_CHOICES = 4
 
 /**
- * With all optional steps, with none, and with the opposite guess for one of them.
- * @param isAttributed every write names its step, so a step without one has had no effect
+ * Returns further selections to try: with all optional steps, with none, and with the opposite guess for one.
+ * @param isAttributed true if every write names its step, so that a step without a write has had no effect
  */
 export function otherSelections({ optional, effective, possible }: StepSelection, isAttributed: boolean) {
   const included = new Set(effective)
@@ -73,7 +76,7 @@ export class TrialReferences {
   readonly selection: StepSelection
   /** The effective steps in the order of their commits. */
   readonly order: readonly ReferenceStep[]
-  /** What the baseline has for the same steps, if that can stand for a quick run. */
+  /** The part of the baseline that has the same steps, if it can replace a quick reference run. */
   readonly shared: RunObservation | undefined
   private readonly made = new Map<string, Promise<RunObservation>>()
   private repeated: Promise<RunObservation> | undefined = undefined
@@ -96,7 +99,7 @@ export class TrialReferences {
     return this.serial('quick', order)
   }
 
-  /** All steps are sent together. Undefined: that run has failed, so it is no evidence. */
+  /** Sends all steps together. Returns undefined if that run has failed, so that it is no evidence. */
   async atOnce(): Promise<RunObservation | undefined> {
     const run = await this.serial('at-once')
     return hasFailed(run) ? undefined : run
@@ -114,7 +117,7 @@ export class TrialReferences {
     return this.serial('as-trial')
   }
 
-  /** Undefined: the trial has waited long already, or cannot be repeated. */
+  /** Repeats the trial with a longer wait. Returns undefined if it has waited long already, or cannot be repeated. */
   async longer(): Promise<RunObservation | undefined> {
     return this.trial.wasShort ? (this.repeated ??= this.runs.longer?.()) : undefined
   }

@@ -1,4 +1,4 @@
-/** Why a trial of services proves nothing, although it has run to its end. */
+/** Gives the reasons for an unknown verdict: a trial of a service has run to its end, but has proved nothing. */
 import type { CheckResult } from '../../../checkers/contract.ts'
 import { count } from '../../base/words.ts'
 import { resultTopicsOf } from '../definition/sinks.ts'
@@ -15,8 +15,8 @@ import type { ServiceBaseline } from '../baseline/baseline.ts'
 export type UnknownVerdict = Pick<CheckResult, 'isHopeless' | 'isReferenceStuck'> & { readonly reason: string }
 
 /**
- * The services did not get to do their work, so no finding counts.
- * @param noneAccepted only for a service without feeds: why none of its requests was accepted
+ * Returns why the services did not get to do their work, in which case no finding counts.
+ * @param noneAccepted why no request was accepted; only given for a service without feeds
  */
 export function whyNotRun(
   run: RunObservation,
@@ -41,14 +41,14 @@ export function whyNotRun(
   return undefined
 }
 
-/** Many clients begin at the end of a topic by default. Ends with a blank. */
+/** Returns a hint, with a trailing space, if consumers began at the end of a topic, as many clients do by default. */
 const beganLate = ({ beginnings, shapes }: ServiceTraffic): string =>
   [...beginnings].some(([partition, offset]) => offset > shapes.startOf(partition))
     ? 'they began to read at the end of the topics, after all records (see `trial explain begins-at-end`); '
     : ''
 
 /**
- * Neither ids nor values could be checked, so no finding counts.
+ * Returns why neither ids nor values could be checked, in which case no finding counts.
  * @param waitsForLateWork false in plans of the first releases
  */
 export function whyNothingChecked(checked: CheckedRun, state: StateResult | undefined, waitsForLateWork: boolean) {
@@ -69,7 +69,7 @@ export function whyNothingChecked(checked: CheckedRun, state: StateResult | unde
   const required = steps.filter(({ isRequired }) => isRequired)
   if (required.length === 0 && !run.isStuck)
     return 'the services did not have to process any record of a feed that is checked'
-  // Faults may take all results of a service that has them otherwise.
+  // If the service has results in the baseline, a trial without any has lost them all, which is a failure.
   const hasLostAll =
     Object.keys(baseline.usedBy).length > 0 && waitsForLateWork && !steps.some(({ outcome }) => outcome === 'late')
   if (!hasLostAll && !steps.some(({ results, deadLetters }) => results.size + deadLetters.length > 0)) {
@@ -99,7 +99,7 @@ export function whyNothingChecked(checked: CheckedRun, state: StateResult | unde
   )
 }
 
-/** The baseline shows that the service does not work. */
+/** Returns the reason if the baseline shows that the service does not work. */
 export function whyBroken({ definition, run, baseline: { problem } }: CheckedRun): UnknownVerdict | undefined {
   if (problem?.isCertain !== true) return undefined
   if (problem.code !== 'empty-topics') return { reason: problem.text, isHopeless: true }
@@ -108,7 +108,7 @@ export function whyBroken({ definition, run, baseline: { problem } }: CheckedRun
   return run.state.some(({ place }) => topics.includes(place)) ? undefined : { reason: problem.text }
 }
 
-/** A part of the check could not be made, so the trial is not valid. Findings still count. */
+/** Returns why a part of the check could not be made. The trial then cannot be valid, but findings still count. */
 export function whyIncomplete({ definition, run, steps }: CheckedRun, state: StateResult | undefined) {
   const pending = definition.defaultCheck ? steps.filter(({ outcome }) => outcome === 'pending') : []
   if (pending.length > 0)
