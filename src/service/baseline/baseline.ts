@@ -1,4 +1,8 @@
-/** What the baseline says about a service. It is JSON, because the recording of a real process stores it. */
+/**
+ * Learns from the baseline, a run of a service without faults, what trials must expect: which sinks the service uses,
+ * and which ones each step (input record or request) must reach. The result is plain JSON, because the recording of a
+ * real process stores it.
+ */
 import type { Note } from '../../../checkers/contract.ts'
 import type { BaselineEvidence } from '../../../checkers/sinks.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
@@ -14,12 +18,12 @@ import { groupBy } from '../../base/group-by.ts'
 export interface ServiceBaseline extends KnownSinks {
   readonly gotInput: boolean
   readonly required: readonly RequiredSink[]
-  /** The intermediate topics that are required. Absent in released recordings. */
+  /** The intermediate topics that are required. Absent in recordings of earlier releases. */
   readonly requiredTopics?: readonly RequiredSink[]
-  /** By feed or route, the sinks that have all of its steps. Absent in released recordings. */
+  /** By feed or route, the sinks that have all of its steps. Absent in recordings of earlier releases. */
   readonly reachedByAll?: Readonly<Record<string, readonly string[]>>
   readonly usedBy: Readonly<Record<string, readonly string[]>>
-  /** The input has led to a change that has no id. */
+  /** True if the input has led to a write that contains no id. */
   readonly hasUnnamedWrites: boolean
   readonly errors: NonNullable<BaselineEvidence['baselineErrors']>
   readonly problem: BaselineProblem | undefined
@@ -97,7 +101,10 @@ function usedSinks({ steps, effects, writes, intervals, rowHistory }: RunObserva
   ]
 }
 
-/** The keys of output records only count for a service without a database, whose state they may be. */
+/**
+ * Warns if no two steps write the same row or key, so that the input cannot show a lost update. The keys of output
+ * records only count for a service without a database, whose state they may be.
+ */
 function raceNotes({ rowHistory, state }: RunObservation): readonly Note[] {
   if (rowHistory === undefined || rowHistory.hasSharedRows) return []
   const keys = state.flatMap(({ place, fields }) => (isTopic(place) && fields?.['key'] ? place + fields['key'] : []))
@@ -105,7 +112,7 @@ function raceNotes({ rowHistory, state }: RunObservation): readonly Note[] {
   return cannotRace ? [{ kind: 'race', amount: 0, text: NO_RACE, isOfBaseline: true }] : []
 }
 
-/** The part of a run on a real clock that came before any fault. */
+/** Returns the part of a run of real processes that came before any fault. */
 export function faultFreePart(run: RunObservation): RunObservation {
   const steps = run.steps.filter(({ id }) => run.realTime?.faultFree.has(id) === true)
   const errors = run.errors.filter(({ ids }) => steps.some(({ id }) => ids.has(id)))

@@ -1,4 +1,7 @@
-/** Finds signs in the baseline that the service does not work. Trials of such a service prove nothing. */
+/**
+ * Finds signs in the baseline (the run without faults) that the service does not work with the given input, such as a
+ * write that always fails. Trials of such a service would prove nothing.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { parseSink, sinkName } from '../../base/sink-name.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
@@ -21,7 +24,7 @@ export interface BaselineProblem {
     | 'unchanged-table'
   readonly sink: string
   readonly text: string
-  /** False: it may be intended, and a definition without `sinks` cannot say so. That is only a warning. */
+  /** If false, the problem is only a warning: it may be intended, and a definition without `sinks` cannot say so. */
   readonly isCertain: boolean
 }
 
@@ -45,7 +48,10 @@ export function findProblem(definition: ResolvedService, baseline: RunObservatio
   return all.find(({ isCertain }) => isCertain) ?? all[0]
 }
 
-/** A write fails for every step of a feed or route, or for every step that tries it, and no retry succeeds. */
+/**
+ * Finds a write that fails for every step of a feed or route, or for every step that tries it, and of which no retry
+ * succeeds.
+ */
 function failingWrite(
   { steps, intervals, writes, errors }: RunObservation,
   sinks: Sinks,
@@ -68,7 +74,7 @@ function failingWrite(
     const { kind, name } = parseSink(sink)
     const failure = `fails for every record that tries it, and no retry succeeds: ${errorText(own.at(-1)!)}`
     const line = sinks.line(sink, { role: 'bookkeeping' })
-    // A routine does not say which tables it writes, so no entry can name it.
+    // A stored procedure does not say which tables it writes, so no entry of `sinks` can name it.
     const text =
       name === ''
         ? `a routine of the database ${failure}`
@@ -87,7 +93,10 @@ function isSameResource(one: string, other: string): boolean {
   return longer!.startsWith(shorter!)
 }
 
-/** One record may get through: the first of equal records passes a unique key. */
+/**
+ * Finds a feed whose records are all dead-lettered. One record may get through, because the first of several equal
+ * records passes a unique key.
+ */
 function deadLettered(definition: ResolvedService, run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
   const { writes, postgres, sqlite } = definition
   // A service may have the job of writing to a sink with such a name, if its definition names no other.
@@ -130,8 +139,9 @@ function emptyTopics(definition: ResolvedService, run: RunObservation): Baseline
 }
 
 /**
- * A reply that reports an error has the id of its record, as a result has. A service that only reads its database logs
- * no error for each record, and one that logs such errors and works writes to its database.
+ * Finds a service that logs an error for every record, replies, and never writes to its database. An error reply has
+ * the id of its record, so it looks like a result. Both signs are needed: a working service may only read its database,
+ * or log such errors, but hardly both.
  */
 function rejected(definition: ResolvedService, run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
   const { steps, intervals, writes, rowHistory, loggedErrors } = run
@@ -149,7 +159,10 @@ function rejected(definition: ResolvedService, run: RunObservation, sinks: Sinks
   return { code: 'rejected', sink: sinks.endpointOf(reply.sink), text, isCertain: false }
 }
 
-/** Which records get their results then depends on the partitioner, so no result would be required or compared. */
+/**
+ * Finds a partition that the service writes to but does not read. The partitioner then decides which records get their
+ * results, so no result would be required or compared.
+ */
 function unreadPartition({ unreadPartitions = [] }: RunObservation): BaselineProblem | undefined {
   const [first] = unreadPartitions
   if (first === undefined) return undefined
@@ -160,7 +173,10 @@ function unreadPartition({ unreadPartitions = [] }: RunObservation): BaselinePro
   return { code: 'unread-partition', sink: sinkName('topic', topic), text, isCertain: false }
 }
 
-/** Such a service takes only its path for a missing row, such as a refusal, so its real work would not be tested. */
+/**
+ * Finds a table whose updates never change a row. The service then only takes its path for a missing row, such as a
+ * refusal, so its real work would not be tested.
+ */
 function unchangedTable(run: RunObservation, sinks: Sinks): BaselineProblem | undefined {
   const { steps, intervals } = run
   const start = intervals[0]?.from ?? 0

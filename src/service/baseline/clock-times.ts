@@ -1,4 +1,7 @@
-/** Reads times in the final state, and says how far apart two runs may put a time that they take from the clock. */
+/**
+ * Parses the times that a service has stored in its sinks, and decides for the state comparison how far apart two runs
+ * may put a time that they take from the clock.
+ */
 import type { ClockRange, Millis } from '../../base/time.ts'
 
 const HOUR = 3_600_000
@@ -25,7 +28,7 @@ export class ClockTimes {
     this.until = Math.max(...ranges.map(({ until }) => until))
   }
 
-  /** NaN: the cell has no time. A time without a zone counts as UTC, so that the result is the same on any machine. */
+  /** Returns NaN if the cell has no time. A time without a zone counts as UTC, so that all machines agree. */
   readonly read = (cell: string): Millis => {
     const [, month, day = '01', hour = '00', rest = ':00', zone = '+00', minutes = '00'] = ISO.exec(cell) ?? []
     if (month !== undefined) return Date.parse(`${month}-${day}T${hour}${rest}${zone}:${minutes}`)
@@ -37,7 +40,7 @@ export class ClockTimes {
     return this.from <= time && time <= this.until
   }
 
-  /** Whether the clocks alone explain the difference. Otherwise runs without faults have drawn it at random. */
+  /** Whether the clocks alone explain the difference. If not, a time that differs without faults is random. */
   readonly followClock = (a: Millis, b: Millis): boolean => this.isWithin(a, b, ZONE_STEP) || this.areRounded(a, b)
 
   /** Whether a trial may have one time where its reference run has the other. */
@@ -62,7 +65,10 @@ export class ClockTimes {
     return Math.abs(a - b) <= this.until - this.from + further
   }
 
-  /** The service's time zone is not known. Midnight of some zone lies within any range of more than an hour. */
+  /**
+   * Whether an hour or a day may have ended during the runs. The service's time zone is not known, and the midnight of
+   * some zone lies within any range of more than an hour.
+   */
   private mayEnd(unit: Millis): boolean {
     return Math.floor(this.from / unit) !== Math.floor(this.until / unit) || this.until - this.from > HOUR
   }

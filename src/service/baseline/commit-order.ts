@@ -1,6 +1,6 @@
 /**
- * The serial orders that may explain a trial. Each keeps the order of every partition and delivers a step once:
- * otherwise it would repeat the trial's mistake.
+ * Computes the orders in which a reference run sends a trial's steps (input records and requests), one at a time. Each
+ * order keeps the order of every partition and delivers a step once, or it would repeat the trial's mistake.
  */
 import { groupBy } from '../../base/group-by.ts'
 import { isSameSink } from '../../base/sink-name.ts'
@@ -11,18 +11,18 @@ import type { ReferenceStep } from './reference-runs.ts'
 
 type Order = readonly ReferenceStep[]
 
-/** Keeps the order of the writes that one commit makes visible together. */
+/** A tiny time between writes, which keeps the order of those that one commit makes visible together. */
 const TIE_US = 1e-6
 
-/** By the first write of each step. A step whose id is in no write counts from its delivery. */
+/** Orders the steps by their first write. A step whose id is in no write is placed by its delivery. */
 export function commitOrder(steps: readonly ObservedStep[], writes: readonly SinkWrite[]): Order {
   const times = writeTimes(writes)
   return inOrder(steps, step => times.get(step.id)?.[0] ?? step.deliveries[0] ?? 0)
 }
 
 /**
- * Steps overlap in a trial, so each sink may have seen them in another order: by their first write to it, by their last
- * write after a redelivery, or by their start, when they read what they wrote later.
+ * Returns three orders in which a sink may have seen the steps, which overlap in a trial: by their first write to it,
+ * by their last write after a redelivery, and by their start, when they read the data that they later wrote.
  */
 export function ordersFor(
   sink: string,
@@ -42,7 +42,7 @@ export function ordersFor(
 /** Two orders that disagree on every pair of steps from different partitions. They show what depends on the order. */
 export function oppositeOrders(steps: readonly ObservedStep[]): readonly Order[] {
   const queues = queuesOf(steps)
-  // A record may use the response to a request of its entity.
+  // Requests come first, because a record may use the response to an earlier request of its entity.
   const requestsFirst = (a: ObservedStep, b: ObservedStep): number => Number(!a.request) - Number(!b.request)
   return [queues, queues.toReversed()].map(all =>
     all
@@ -63,7 +63,7 @@ export const idsOf = ({ ids, transactionIds = ids }: SinkWrite): readonly number
   ...(ids.size > 0 ? ids : transactionIds),
 ]
 
-/** A write that changed nothing only counts for a step that has no other. */
+/** Returns the times of the writes by step. A write that changed nothing only counts for a step that has no other. */
 function writeTimes(writes: readonly SinkWrite[]): ReadonlyMap<number, readonly Micros[]> {
   const named = writes.flatMap(write => idsOf(write).map(id => ({ ...write, id })))
   const timed = named.map((write, index) => ({ ...write, time: write.time + index * TIE_US }))
@@ -71,7 +71,7 @@ function writeTimes(writes: readonly SinkWrite[]): ReadonlyMap<number, readonly 
   return new Map(groups.map(([id, own]) => [id, own.map(({ time }) => time)]))
 }
 
-/** The records of a partition by their offsets, and the requests of an entity as they were sent. */
+/** Groups the steps whose order is fixed: the records of a partition, and the requests of an entity. */
 function queuesOf(steps: readonly ObservedStep[]): readonly (readonly ObservedStep[])[] {
   const queueOf = ({ id, record, request }: ObservedStep) =>
     record === undefined ? (request?.key ?? id) : `${record.topic} ${record.partition}`
@@ -96,7 +96,7 @@ const referenceStep = ({ id, record }: ObservedStep, at: Micros): ReferenceStep 
   at,
 })
 
-/** The order in which a serial run has sent its steps, with this time between them. */
+/** Returns the order in which a serial run has sent its steps, with `gapUs` between them. */
 export function repeatedOrder({ steps, intervals }: RunObservation, from: Micros, gapUs: Micros): Order {
   const byId = new Map(steps.map(step => [step.id, step]))
   return intervals.flatMap(({ id }) => byId.get(id) ?? []).map((step, at) => referenceStep(step, from + at * gapUs))

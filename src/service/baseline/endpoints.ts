@@ -1,11 +1,14 @@
-/** Finds the segments of called paths that are data, such as a key or a UUID, so that their calls form one sink. */
+/**
+ * Groups the URLs that a service calls into endpoints, such as `POST http://host/orders/*`. A path segment that is
+ * data, such as a key or a UUID, becomes `*`, so that the verdict treats these calls as one sink.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { parseSink } from '../../base/sink-name.ts'
 import type { RunObservation } from '../observation/observation.ts'
 
 /** A segment with more values than this is data, even if they repeat. */
 const MAX_FIXED_VALUES = 8
-/** `POST http:`, an empty one, and the host. */
+/** Split at slashes, a call begins with three segments: `POST http:`, an empty one, and the host. */
 const HOST_SEGMENTS = 3
 
 /** A random path comes again when its call is retried, but not this often. */
@@ -16,7 +19,7 @@ interface CalledPath {
   readonly run: number
 }
 
-/** @param runs with a trial and its reference run among them, every path that is not random occurs in two runs */
+/** @param runs if they include a trial and its reference run, every path that is not random occurs in two runs */
 export function learnEndpoints(runs: readonly Pick<RunObservation, 'state'>[]): readonly string[] {
   const paths = [...new Set(runs)].flatMap(({ state }, run) =>
     state.flatMap(({ place }) => (parseSink(place).kind === 'call' ? { segments: place.split('/'), run } : [])),

@@ -1,4 +1,7 @@
-/** What the baseline says about the topics that the services both write and read. */
+/**
+ * Learns from the baseline (the run without faults) what to expect of intermediate topics, which the service both
+ * writes and reads: which of them each input must reach, and whether one may count as a final result.
+ */
 import { sinkName } from '../../base/sink-name.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { resultTopicsOf, type Sinks } from '../definition/sinks.ts'
@@ -7,7 +10,7 @@ import type { LocatedStep } from '../observation/locate-steps.ts'
 import { byStep, type RunObservation } from '../observation/observation.ts'
 import { missedSinks, type RequiredSink, requiredSinks } from './required-sinks.ts'
 
-/** A result may be the alternative to an intermediate topic, but not the other way round. */
+/** Counts a step's intermediate topics as results: reaching a result may replace a topic, but not the reverse. */
 const withTopics = (step: LocatedStep) => ({ ...step, results: new Map([...step.results, ...step.intermediate]) })
 
 export function requiredTopics(baseline: readonly LocatedStep[]): readonly RequiredSink[] {

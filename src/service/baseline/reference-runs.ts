@@ -1,6 +1,7 @@
 /**
- * The runs with which a trial is compared. A reference run has no faults and one instance of each program, and gets
- * one step at a time: a concurrent run would contain the races that the comparison is to find.
+ * Declares the reference runs that a runtime must provide, with which the verdict compares a trial. A reference run has
+ * no faults and one instance of each program, and gets one step (input record or request) at a time: a concurrent run
+ * would contain the races that the comparison is to find.
  */
 import { optionalKey } from '../../../workloads/outside.ts'
 import type { Micros } from '../../base/time.ts'
@@ -11,7 +12,7 @@ export interface ReferenceStep {
   readonly id: number
   /** The partition that had the record in the trial. */
   readonly partition: number | undefined
-  /** When it took effect in the trial. */
+  /** When the step took effect in the trial. */
   readonly at: Micros
 }
 
@@ -24,29 +25,29 @@ export interface ReferenceStep {
  */
 export type ReferencePace = 'quick' | 'patient' | 'as-trial' | 'at-once'
 
-/** What a runtime provides for one trial. */
+/** The reference runs that a runtime provides for one trial. */
 export interface ReferenceRuns {
-  /** A patient run that follows the rows. All trials of a definition share it. */
+  /** A `patient` run that records how rows change at each step. All trials of a definition share it. */
   baseline(): Promise<RunObservation>
   /** The steps of the baseline in the same order, with other times, random numbers and generated keys. */
   repeatedBaseline(): Promise<RunObservation>
-  /** These steps of the trial. Without any, the run shows the idle service. */
+  /** Sends these steps of the trial without faults. Without any steps, the run shows the idle service. */
   serial(steps: readonly ReferenceStep[], pace: ReferencePace, move?: InputMove): Promise<RunObservation>
   /** The trial again, with a long wait for late work. Absent if the runtime cannot repeat a run exactly. */
   longer?(): Promise<RunObservation>
   /** The trial with all its instances and without its faults. Absent if the runtime cannot repeat a run exactly. */
   withoutFaults?(): Promise<RunObservation>
-  /** The baseline's input with all instances. A run on a real clock has its own steps before any fault instead. */
+  /** The baseline's input with all instances. Absent for real processes, which use a trial's steps before any fault. */
   concurrentBaseline?(): Promise<RunObservation>
 }
 
-/** Tells the caller's machine to send the input of its plan serially. */
+/** Tells the client that sends the input how to pace the steps of a reference run. */
 export interface SerialInput {
-  /** No step is sent before its `at`. Undefined: all steps of the plan, in its order. */
+  /** No step is sent before its `at`. If this is undefined, all steps of the plan are sent in its order. */
   readonly steps: readonly ReferenceStep[] | undefined
-  /** How long a step has at least, from its delivery. Undefined: no step waits for another. */
+  /** The least time that a step gets after its delivery. If this is undefined, no step waits for another. */
   readonly stepUs: Micros | undefined
-  /** How long a step's commit is waited for. A service may wait for a full batch, or commit by a timer. */
+  /** How long to wait for a step's offset commit. A service may wait for a full batch, or commit by a timer. */
   readonly commitUs: Micros
   /** A step is over when the services have done nothing for this time. */
   readonly quietUs: Micros
@@ -54,7 +55,7 @@ export interface SerialInput {
   readonly skipsGeneratedKeys: boolean
   /** The services run at least until this time. */
   readonly endsAt: Micros
-  /** True: they are stopped after the last step, without the usual wait for late work. */
+  /** If true, the services are stopped after the last step, without the usual wait for late work. */
   readonly stopsAtOnce: boolean
   readonly move?: InputMove | undefined
 }

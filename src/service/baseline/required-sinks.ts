@@ -1,6 +1,6 @@
 /**
- * Which sinks must have the id of a step, as the baseline shows. A row in a table of processed events then does not
- * hide a lost result.
+ * Learns from the baseline (the run without faults) which sinks must get the id of each step (input record or request).
+ * Each sink is required separately, so that a row in a table of processed events does not hide a lost result.
  */
 import { groupBy } from '../../base/group-by.ts'
 import type { LocatedStep } from '../observation/locate-steps.ts'
@@ -21,7 +21,7 @@ export interface RequiredSink {
 const groupsOf = ({ source, kind }: Step): readonly string[] =>
   kind === undefined ? [source] : [source, `${source} ${kind}`]
 
-/** A sink behind a filter is not required. Steps without any result do not count: they are findings of their own. */
+/** A sink that only some steps reach is not required. Steps without any result are ignored here, and reported later. */
 export function requiredSinks(baseline: readonly Step[]): readonly RequiredSink[] {
   const handled = baseline.filter(({ results }) => results.size > 0)
   const members = handled.flatMap(step => groupsOf(step).map(group => ({ group, results: step.results })))

@@ -1,6 +1,7 @@
 /**
- * Lets trials share the baseline as their reference run. Values are mostly functions of the id, so a trial sends some
- * of the baseline's steps. If steps do not affect each other, the baseline shows what any choice of them leaves.
+ * Lets trials use the baseline as their reference run, which saves a run. Input values are mostly functions of the id,
+ * so a trial sends a subset of the baseline's steps (input records and requests). If steps do not affect each other,
+ * the baseline shows the side effects of any such subset.
  */
 import { groupBy } from '../../base/group-by.ts'
 import type { ObservedStep, RunObservation } from '../observation/observation.ts'
@@ -10,8 +11,8 @@ const contentOf = ({ source, record, request, checks }: ObservedStep): string =>
   JSON.stringify([source, checks, record?.value, request?.path, request?.body])
 
 /**
- * The baseline without the other steps and their side effects. It can only confirm a state, never refute one.
- * @returns undefined if it lacks one of these steps, or its steps may affect each other
+ * Returns the baseline reduced to these steps and their side effects. It can only confirm a state, never refute one.
+ * @returns undefined if the baseline lacks one of these steps, or its steps may affect each other
  */
 export function baselineFor(steps: readonly ObservedStep[], baseline: RunObservation): RunObservation | undefined {
   const known = new Map(baseline.steps.map(step => [step.id, contentOf(step)]))

@@ -1,6 +1,7 @@
 /**
- * Learns what can be compared in a sink, from pairs of runs that got the same steps in the same order. Whatever differs
- * within a pair, such as a time or a random key, says nothing about faults.
+ * Learns which rows and columns of a sink the state comparison can compare. It uses pairs of runs without faults that
+ * got the same input in the same order. Whatever differs within a pair, such as a time or a random key, says nothing
+ * about faults.
  */
 import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
 import { isWithin, type Sink } from '../definition/sinks.ts'
@@ -19,7 +20,7 @@ export interface SinkModel extends Pick<SinkCoverage, 'method' | 'reason'> {
   readonly onlyNullness: ReadonlySet<string>
   /** The columns in `onlyNullness` that have times from the clock. They are compared with a tolerance. */
   readonly times?: readonly string[]
-  /** Only for the method `sums`. */
+  /** The columns that are added up. Only set for the method `sums`. */
   readonly sums?: readonly string[]
   readonly summedFields?: SummedFields | undefined
 }
@@ -40,7 +41,7 @@ export const columnsOf = (rows: Rows): readonly string[] => {
 }
 
 /**
- * Takes the most exact method on which all pairs agree.
+ * Chooses the most exact method of comparison on which all pairs agree.
  * @param seen all rows of the sink that are known
  * @param isNumbered whether the database, and not the service, gives the rows of a table their keys
  */
@@ -94,7 +95,7 @@ export function whyUncompared(model: SinkModel, column: string): UncomparedReaso
   return whySkipped(model, column) ?? (varies ? 'varies' : undefined)
 }
 
-/** The rows as they are compared: selected by the method, and without the values that say nothing. */
+/** Returns the rows as they are compared: selected by the model's method, and without the values that vary. */
 export function comparedRows(model: SinkModel, rows: Rows): Rows {
   if (model.method === 'sums') {
     const cells = new Map(model.sums!.map(column => [column, sumOf(rows, column)]))
@@ -117,7 +118,7 @@ function selected(method: Method | undefined, rows: Rows): Rows {
   return method === undefined ? [] : rows
 }
 
-/** Compares the sum of fields whose names vary, if that is the same in both runs. */
+/** Refines the model by one pair. Fields whose names vary are replaced by their sum, if both runs agree on it. */
 function learnFrom(model: SinkModel | undefined, pair: RowsPair): SinkModel | undefined {
   const plain = withoutVarying(model, pair)
   if (plain === undefined || plain.summedFields !== undefined) return plain
@@ -134,7 +135,7 @@ function learnFrom(model: SinkModel | undefined, pair: RowsPair): SinkModel | un
   return hasSum && whyUncompared(summed, sum) === undefined ? summed : plain
 }
 
-/** @returns undefined if the two runs do not even have the same rows */
+/** Marks the columns that differ within the pair. Returns undefined if the two runs do not even have the same rows. */
 function withoutVarying(model: SinkModel | undefined, pair: RowsPair): SinkModel | undefined {
   if (model === undefined) return undefined
   const [a, b] = pair.map(rows => comparedRows(model, rows)) as unknown as RowsPair
@@ -162,14 +163,14 @@ function withoutVarying(model: SinkModel | undefined, pair: RowsPair): SinkModel
   return { ...model, skipped, onlyNullness }
 }
 
-/** If each run has fields that the other lacks, their names may be data too, such as times or random keys. */
+/** Returns the column to skip, or its parent if the field names are data too, such as times or random keys. */
 function varyingPart(column: string, inA: ReadonlySet<string>, inB: ReadonlySet<string>): string {
   const others = [...(inA.has(column) ? inB : inA)]
   const isOnlyNull = others.every(other => inA.has(other) && inB.has(other))
   return isOnlyNull ? column : parentOfName(column, others)
 }
 
-/** The longest beginning of a column's path that the other columns know too. */
+/** Returns the longest prefix of a column's path that one of the other columns has too. */
 function parentOfName(column: string, others: readonly string[]): string {
   const path = column.split('.')
   const unknownAt = path.findIndex((_, at) => !others.some(other => isWithin(other, path.slice(0, at + 1).join('.'))))

@@ -1,14 +1,14 @@
 /**
- * A hash or a JSON object may have a field for each window of the clock. The names of such fields differ from run to
- * run, but their numbers add up to the same.
+ * Lets the state comparison compare the sum of fields whose names vary. A Redis hash or a JSON object may have a field
+ * for each time window. The names of such fields differ from run to run, but their numbers add up to the same.
  */
 import { isWithin } from '../definition/sinks.ts'
 import type { StateRow } from '../observation/rows.ts'
 
 export interface SummedFields {
-  /** The object that has these fields. Empty: the row itself. */
+  /** The path of the object that has these fields. It is empty for the row itself. */
   readonly parent: string
-  /** Its ordinary fields. */
+  /** The object's ordinary fields, which are compared one by one. */
   readonly kept: ReadonlySet<string>
 }
 
@@ -27,7 +27,7 @@ export const isSummed = (column: string, fields: SummedFields | undefined): bool
   !fields.kept.has(column) &&
   column !== sumColumn(fields)
 
-/** Each row with one sum in place of these fields. */
+/** Replaces the varying fields of each row by their sum. */
 export function withSummedFields(rows: readonly StateRow[], fields: SummedFields | undefined): readonly StateRow[] {
   if (fields === undefined) return rows
   return rows.map(row => {
