@@ -1,4 +1,7 @@
-/** Notes where Kafka has put the records that a client sends, and how its requests have ended. */
+/**
+ * Wraps the history recorder of a client that sends a service's input. The wrappers note the partition and offset of
+ * each acknowledged record, and the outcome of each HTTP request, for code that must wait for them during the run.
+ */
 import type { ClientContext, ClientRecorder } from '../../../workloads/contract.ts'
 import { FIRST_ID } from '../traces.ts'
 import { NO_LISTENER, TIMED_OUT } from '../requests/exchange.ts'

@@ -9,9 +9,9 @@ import { POSTGRES_HOST } from '../databases/postgres-host.ts'
 import { STORE_NAMES } from '../definition/stores.ts'
 
 const DATABASES: readonly string[] = [POSTGRES_HOST, ...STORE_NAMES]
-/** A poller is slowed for ever, so the trial waits for at most so many slow responses for each operation. */
+/** The trial is extended for at most this many slow responses per operation, because a poller never stops calling. */
 const MAX_RESPONSES = 30
-/** A process also closes connections when it stops. Only two waits of about the same length show a timeout. */
+/** Two abandoned waits within this fraction of each other show a timeout. A single one may be a process stopping. */
 const SAME_WAIT = 0.1
 
 class SlowCalls {
@@ -43,7 +43,7 @@ export function addedLatency(
   const isAtWork = (): boolean => traffic.reads > 0 || traffic.lateWork?.firstFetchAt !== undefined
   const jitterUs = (): Micros =>
     jitter > 0 && isAtWork() ? below(env.draw('jitter', env.nextDrawIndex('jitter')), msToUs(jitter) / 2) : 0
-  /** The time that a service loses here does not count against it, unless it only repeats its records. */
+  /** Extends the trial by the added delay, unless the service only keeps retrying its records. */
   const awaitResponse = (us: Micros): void => {
     calls.healedAt ??= env.now()
     const isRepeating = traffic.rereads.retriedAt > Math.max(calls.healedAt, traffic.lateWork?.progressAt ?? 0)

@@ -1,4 +1,7 @@
-/** The callers of a service's API. They make the calls of the plan, and the final reads once the faults have ended. */
+/**
+ * Runs the clients that test a service's API for consistency. They make the calls of the plan, and the final reads once
+ * the faults have ended.
+ */
 import { callsIn, type FinalRound, type RecordedCall } from '../../../checkers/consistency/calls.ts'
 import { whyFinalReadsFail } from '../../../checkers/consistency/check-calls.ts'
 import { openItemReads } from '../../../checkers/consistency/created-items.ts'
@@ -22,7 +25,7 @@ import { copyOf, type CreatedItem, ItemAddresses } from '../api/item-addresses.t
 import { SKIPPED_CALLS } from '../verdict/api-verdict.ts'
 
 const DEFAULT_TIMEOUT_MS = 5_000
-/** Final reads that race with the end of a fault would replace the calls of a failure when it is shrunk. */
+/** The pause before the final reads. If they raced with the end of a fault, shrinking could swap a failure for them. */
 const SETTLE_US = msToUs(1_000)
 const ROUND_PAUSE_US = { first: msToUs(100), last: msToUs(5_000) }
 
@@ -30,7 +33,7 @@ const ROUND_PAUSE_US = { first: msToUs(100), last: msToUs(5_000) }
 const CALLERS = new OutsideKey('service-api-callers', () => ({
   sessions: new Map<number, ApiInvocation['session']>(),
   shared: {} as ApiInvocation['shared'],
-  /** Their part of the history, which a client cannot read. */
+  /** A copy of the callers' part of the history, because a client cannot read the history itself. */
   history: [] as Operation[],
   lastListeners: new Map<string, Listener | undefined>(),
   credentials: new IssuedCredentials(),
@@ -86,7 +89,7 @@ export class ApiCallers {
     })
   }
 
-  /** Ends a run without faults, which thereby shows whether the service keeps older items. */
+  /** Reads the items that earlier calls created. At the end of a run without faults, this shows if they are kept. */
   *readOlderItems(): Task<void> {
     const { api, state } = this
     yield* this.readItems(state.items.older(api, state.shared), { round: ++state.rounds, isOverdue: false })
@@ -101,7 +104,7 @@ export class ApiCallers {
     for (const operation of operations) {
       if (operation.f !== 'request' || !isCall(this.definition, operation)) continue
       if (isAsked !== undefined && !(yield* isAsked(operation.id))) continue
-      // Beside real processes, the times of calls count from the start of their experiment.
+      // With real processes, the times of calls count from the start of their experiment.
       const begin = isAsked === undefined ? startedAt : env.now()
       const { caller } = storedCall(operation)
       const previous = lastCalls.get(caller)
@@ -116,7 +119,9 @@ export class ApiCallers {
     yield* all([...lastCalls.values()])
   }
 
-  /** Reads every key at every instance, in rounds, until a round succeeds or is overdue. @returns whether one has */
+  /**
+   * Reads every key at every instance, in rounds, until a round succeeds or is overdue. Returns whether it succeeded.
+   */
   private *finalReads(): Task<boolean> {
     const { api, state } = this
     const { env, orchestrator, outside } = this.context
@@ -186,7 +191,7 @@ export class ApiCallers {
     const { api, state } = this
     const { caller, f, key, value } = recorded
     const [{ timeoutMs = DEFAULT_TIMEOUT_MS }, target] = [api.definition, api.targetOf(f)]
-    // A request that was made before this wait would use what the callers knew long before its invocation.
+    // The request is built after this wait, or it would use what the callers knew long before its invocation.
     yield* this.caller.listeners(target.service, apiRouteOf(target.service), target.port)
     if (caller === 0 || !state.sessions.has(caller)) state.sessions.set(caller, {})
     const session = state.sessions.get(caller)!

@@ -1,4 +1,7 @@
-/** What the baseline shows about the cost of one step, from which the size of a backlog follows. */
+/**
+ * Measures in the baseline (the run without faults) how long a service takes for one input record or request, and how
+ * many records a fetch returns. The condition `backlog` derives its size from these numbers.
+ */
 import { US_PER_MS } from '../../base/time.ts'
 import type { SurveyedPoints } from '../../config/injection-point.ts'
 import { timingOf } from '../baseline/reference-runs.ts'

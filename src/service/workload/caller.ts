@@ -1,4 +1,7 @@
-/** Sends HTTP requests to the instances of a service, and records them. Only a condition makes it repeat one. */
+/**
+ * Sends a trial's HTTP requests to the instances of a service, and records them in the history. A request is only sent
+ * again under the condition `repeatedRequests`.
+ */
 import { Future, type Task } from '../../base/task.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import { decodeUtf8 } from '../../base/utf8.ts'
@@ -15,11 +18,11 @@ import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { CONDITIONS } from '../../../workloads/outside.ts'
 import type { Json } from '../../history/operation.ts'
 
-/** A service may join its group before it listens, and the group may wait 30 s for a member that was killed. */
+/** How long to wait for a listener. A service may first join its group, which may wait 30 s for a killed member. */
 const MAX_WAIT_US = msToUs(75_000)
 const LOOK_EVERY_US = msToUs(50)
 
-/** What differs for a call of the service's API. */
+/** The extra options for a call that tests the consistency of the service's `api`. */
 interface CallOptions {
   readonly timeoutMs: number
   choose(listeners: readonly Listener[]): Listener | undefined
@@ -95,7 +98,7 @@ export class Caller {
       sent.set(connection, { ...request, response: { status, headers, body } })
       balancer.responded(listener, balanced, status)
       if (completion.type !== 'ok') return invoked[completion.type](`status ${status}`)
-      // Beside records, requests must not hide that no record was ever read.
+      // If the service also has feeds, an accepted request must not hide that no record was ever read.
       if (this.hasRecords(call)) traffic?.works()
       else traffic?.gotRecords()
       invoked.ok([route, id, status, ...(completion.result === undefined ? [] : [completion.result])])
@@ -113,7 +116,7 @@ export class Caller {
     return up()
   }
 
-  /** Shrinking may leave only calls of the API. */
+  /** Whether the trial also sends records. Shrinking may leave only calls of the API. */
   private hasRecords(call: CallOptions | undefined): boolean {
     return call === undefined
       ? this.definition.feeds.length > 0

@@ -1,6 +1,7 @@
 /**
- * Checks the recovery of a simulated service whose trial has ended with refusals. The trial runs again and then goes on
- * with new steps, so that these change neither its own history nor what a user's check sees.
+ * Checks whether a simulated service recovers, if it was still refusing requests or dead-lettering records at the end
+ * of its trial. The trial is run again and then continued with new steps (requests and records). A separate run keeps
+ * these steps out of the trial's history, and away from the user's check.
  */
 import type { ControlRuns, FinishedRun } from '../../../workloads/contract.ts'
 import { ExceededLimit, RECOVERABLE_PLAN, type RecoverablePlan } from '../../../workloads/outside.ts'
@@ -52,7 +53,7 @@ export async function checkServiceRecovery(
   const { recoveryMs = RECOVERY_MS, allowed } = definition
   const plan = RECOVERABLE_PLAN.in(outside)
   if (plan === undefined || observed.isStuck || allowed.includes('no-progress')) return NO_OBJECTION
-  // Beside a user's own check, a trial without refusals needs no baseline.
+  // If the user's `check` replaces the default check, a trial without refusals needs no baseline.
   const { baseline: known, exceptions, goodDeadLetters } = COMPARISON.in(outside) ?? {}
   const assumed = known ?? ownComparison(definition, observed).baseline
   const seen = attemptsIn(definition, observed, assumed, history, exceptions)
@@ -62,7 +63,7 @@ export async function checkServiceRecovery(
   const baseline = known ?? learnBaseline(definition, [usual], learnEndpoints([usual, observed]))
   const ofTrial = attemptsIn(definition, observed, baseline, history, exceptions)
   const ofBaseline = attemptsIn(definition, usual, baseline)
-  // The dead letters of the baseline explain none that the same records do not get without faults.
+  // If the trial has dead-lettered valid records, the dead letters of the baseline do not explain its refusals.
   const refusals = lastingRefusals(ofTrial, goodDeadLetters ? [] : ofBaseline)
   if (plan.obstacle !== undefined) {
     if (refusals.length === 0) return NO_OBJECTION
@@ -90,7 +91,7 @@ interface RefusingTrial {
   readonly recoveryMs: Millis
 }
 
-/** The runs that go on with new steps at these times. */
+/** Prepares the runs that repeat the trial and then send new steps at these times. */
 function continuation({ service, plan, runs, baseline, recoveryMs }: RefusingTrial, timesMs: readonly Millis[]) {
   const { definition } = service
   const series = recoverySeries(service, plan, timesMs)

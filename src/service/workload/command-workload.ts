@@ -1,6 +1,7 @@
 /**
- * The workload of a service with a `command`. It is the usual workload of a service, but the experiment runner
- * says when records are fed and when the processes stop, and topics that the definition leaves out are learned.
+ * The workload of a service with a `command`, which runs as real processes. It wraps the usual workload of a service:
+ * the experiment runner decides when records are sent and when the processes stop, and topics that the definition
+ * leaves out are learned from the run.
  */
 import type { ClientContext, Workload } from '../../../workloads/contract.ts'
 import {
@@ -35,7 +36,7 @@ import { withAcknowledgements, withRequestOutcomes } from './acknowledgements.ts
 import type { Setup } from './setup.ts'
 import { sinkName } from '../../base/sink-name.ts'
 
-/** What a sweep needs for its plans. */
+/** What the experiment runner needs to know about the service to make its plans. */
 export interface CommandService extends InputDefinition {
   readonly programs: readonly Program[]
   /** @param learned the definition with the feeds that a run has shown */
@@ -51,9 +52,9 @@ export const commandOf = (workload: Workload): CommandService | undefined =>
 
 /** The definition with the topics that this trial has shown. */
 export const LEARNED = optionalKey<ResolvedService>('service-learned-definition')
-/** By host, its latest process. */
+/** The latest process of each host. */
 const PROCESSES = new OutsideKey('service-command-processes', () => new Map<string, Env>())
-/** Behind the ids of the faults that the nemesis injects. */
+/** The first id for the runner's faults. It is above the ids of the faults that the nemesis injects. */
 const FIRST_CUT = 10_000
 
 /** @param workloadOf makes the workload of a service with these topics */
@@ -89,7 +90,7 @@ export function commandWorkload(
     },
     restartsAfter: end =>
       !EXPERIMENT_STATE.in(end.outside).stop.isSettled &&
-      // One that ends whenever it is idle has not failed to start, so its supervisor is as patient as during faults.
+      // A process that exits whenever it is idle has not failed to start, so it is restarted as during faults.
       usual.restartsAfter!(end.reason === CLEAN_EXIT ? { ...end, faults: 'active' } : end),
     drain(context) {
       const { outside } = context
@@ -140,7 +141,7 @@ function apply(event: ExperimentEvent, outside: Outside): void {
   }
 }
 
-/** The runner injects these faults at its gates, so the nemesis does not tell of them. */
+/** Adds a fault of the experiment runner to the trace. The nemesis does not inject it, and so does not report it. */
 export function observeCut(
   { fault = 'break', text }: Extract<ExperimentEvent, { readonly cut: string }>,
   process: Env | undefined,
@@ -150,7 +151,7 @@ export function observeCut(
   process?.observe({ kind: 'fault', phase: 'start', id, fault, text })
 }
 
-/** Sends name their feed by its index. */
+/** Rebuilds the feeds from the plan if the definition has none. The `size` of a send is the index of its feed. */
 function withFeeds(definition: ResolvedService, operations: readonly PlanOperation[]): ResolvedService {
   if (definition.feeds.length > 0) return definition
   const feeds: { readonly name: string }[] = []
@@ -158,7 +159,7 @@ function withFeeds(definition: ResolvedService, operations: readonly PlanOperati
   return { ...definition, feeds }
 }
 
-/** A record in a dead-letter topic is not lost, whatever `writes` names. */
+/** Adds the topics that the run has written. A dead-lettered record is not lost, even if `writes` omits its topic. */
 function withWrites(definition: ResolvedService, outside: ReadonlyOutside): ResolvedService {
   const { writes, feeds, roles } = definition
   // With declared roles, the drain reads every topic that may be a result.

@@ -1,6 +1,6 @@
 /**
- * Workloads around a user's own service, which a runtime hosts as it is. Reference producers fill the topics that it
- * reads, and a check judges what it left behind.
+ * Implements `defineService`, which turns the definition of a user's service into a workload. A runtime runs the
+ * service unchanged, reference producers fill the topics that it reads, and the verdict checks its side effects.
  */
 import { resolve } from 'node:path'
 import type { GivenSettings } from '../../config/given-settings.ts'
@@ -97,7 +97,7 @@ export function defineService(options: ServiceOptions): Workload {
   return reloadable(() => serviceIn(folder, options))
 }
 
-/** @param folder the paths of the definition begin here */
+/** @param folder the folder to which the paths of the definition are relative */
 export function serviceIn(folder: string, options: ServiceOptions): Workload {
   const sampled = withSamples(options, folder)
   const given = withLateFeeds({ ...sampled, feeds: sampled.feeds ?? [] })
@@ -188,7 +188,7 @@ function workloadOf(
     prepare: (...given) => (setup === undefined ? migrate(parts, ...given) : setup.prepare(...given)),
     ended() {
       runtime.ended()
-      // It has run the migrations of any service.
+      // The in-process runtime has run the migrations, even for a service with a `command`.
       if (runtime !== inProcessNode) inProcessNode.ended()
       StoreHost.throwFailures(stores)
       postgres?.throwFailure()
@@ -271,7 +271,10 @@ function databasesIn(outside: ReadonlyOutside): ServiceDatabases {
   }
 }
 
-/** Sends find the `value` of their topic by its position in `feeds`. @throws TrialError('config') */
+/**
+ * Checks that the plan fits the definition. A send finds its feed by an index (`size`), which must still match.
+ * @throws TrialError('config')
+ */
 function checkSends({ name, feeds }: ResolvedService, { operations }: ClientContext): void {
   for (const operation of operations)
     if (operation.f === 'send' && feeds[operation.size]?.name !== operation.topic)
@@ -329,7 +332,7 @@ function runProgram(
       addedPartitions: context.allOperations.flatMap(one =>
         one.f === 'create-partitions' ? partitionName(one.topic, one.count - 1) : [],
       ),
-      // What a user's check expects is not known.
+      // The trial cannot know which late work a user's check expects, so it waits long.
       waitsLong: run.deployment !== undefined && (run.waitsLong === true || definition.check !== undefined),
       checksOnlyCalls: !definition.defaultCheck && definition.check === undefined,
       expectsRecords: writtenTopics(definition).some(({ name }) => resultTopicsOf(definition).includes(name)),

@@ -1,6 +1,7 @@
 /**
- * The final drain of trials with services. Records that services have written are side effects. They are left out of
- * the history, which is about the records of the reference producers.
+ * The drain of a trial with services: reads all topics after the faults, and collects the final state for the verdict.
+ * Records that services have written are side effects. They are left out of the history, which is about the records of
+ * the reference producers.
  */
 import type { Task } from '../../base/task.ts'
 import { openTransactions } from '../../../workloads/clients/end-transactions.ts'
@@ -48,7 +49,7 @@ export function* drainServices(
   const areFeedersIdempotent = clients.every(
     ({ kind, config }) => kind !== 'producer' || !('enableIdempotence' in config) || config.enableIdempotence !== false,
   )
-  /** Services may copy a record with its headers to a topic that is fed, so only its producer tells them apart. */
+  /** A service may copy an input record, with its headers, into a feed. Only the producer id tells the two apart. */
   const isOfService = ({ producerId = -1 }: ReadRecord): boolean =>
     producerIds.has(producerId) && (producerId >= 0 || areFeedersIdempotent)
   const traces = TRACES.of(outside)

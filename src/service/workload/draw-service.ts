@@ -1,4 +1,4 @@
-/** Generates a service's part of a plan: its topics, its machines and its input. */
+/** Generates a service's part of a plan: its topics, its machines, and its input of records, requests and API calls. */
 import fc, { type Arbitrary } from 'fast-check'
 import { consumerSpec, inTimeOrder } from '../../../workloads/draft-parts.ts'
 import {
@@ -42,7 +42,7 @@ export function writtenTopics({ feeds, writes }: ResolvedService): readonly User
   return writes.filter(({ name }) => !feeds.some(fed => fed.name === name))
 }
 
-/** Plans may have segments of a few hundred bytes. A leader would refuse a larger batch of a service for ever. */
+/** Sets a normal segment size. With the tiny segments of some plans, a broker would always refuse a large batch. */
 function withUsualSegments(topic: UserTopic): UserTopic {
   return { ...topic, configs: { 'segment.bytes': '1048576', ...topic.configs } }
 }
@@ -95,6 +95,6 @@ function draw(
     settleMs: 200_000 + LATE_WORK_MS,
   }))
   if (databases.length < 2) return drafts
-  // The faults of one plan aim at one of them.
+  // The faults of one plan aim at one of the databases.
   return fc.tuple(drafts, fc.constantFrom(...databases)).map(([draft, { name }]) => ({ ...draft, database: name }))
 }

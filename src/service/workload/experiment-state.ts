@@ -1,4 +1,7 @@
-/** What the experiment runner tells the workload of a `command`. It does so by recorded inputs, so replays agree. */
+/**
+ * Holds what the experiment runner has told the workload of a service with a `command`: which records to send, which
+ * faults it has injected, and when to stop. The runner sends these as recorded events, so that a replay sees the same.
+ */
 import { Future, Signal, type Task } from '../../base/task.ts'
 import type { Micros } from '../../base/time.ts'
 import { FIRST_ID } from '../traces.ts'
@@ -6,12 +9,12 @@ import { OutsideKey } from '../../../workloads/outside.ts'
 import type { Stall } from '../../../checkers/stall.ts'
 import type { ServiceComparison } from '../verdict/comparison.ts'
 
-/** The host of the inputs that come from the runner, and not from a process. */
+/** The host name under which the runner's events are recorded, apart from those of the processes. */
 export const RUNNER_HOST = 'rounds'
 
-/** Ids are those that the service sees. Recordings hold these fields. */
+/** An event from the runner. Its ids are those that the service sees. Recordings store these field names. */
 export type ExperimentEvent =
-  /** Sends these records. Those of the plan with smaller ids that were not asked for are left out. */
+  /** Sends the records with these ids, and skips those with smaller ids. `isCalm` means that no fault has come yet. */
   | { readonly feed: readonly number[]; readonly isCalm: boolean }
   /** The runner has reset a connection of the process on this host, or has injected another `fault` into one. */
   | { readonly cut: string; readonly text: string; readonly fault?: string }
@@ -21,8 +24,8 @@ export type ExperimentEvent =
   /** All processes get SIGTERM, and none starts again. */
   | { readonly stop: true }
   /**
-   * They have ended. `uncommitted`: records that the service may still get to. `doubt`: why the runner could not wait
-   * for the end of its work.
+   * The processes have ended. `uncommitted` has the ids of the records that the service had not yet committed. `doubt`
+   * says why the runner could not wait for the end of the service's work.
    */
   | { readonly uncommitted: readonly number[]; readonly doubt?: string; readonly stall?: Stall }
   /** What the reference runs have shown. A replay starts no process, so it cannot make them again. */
@@ -39,13 +42,15 @@ export class ExperimentState {
   readonly faultFree = new Set<number>()
   /** By id, the `topic-partition` and offset of each record that Kafka has acknowledged. */
   readonly stored = new Map<number, { readonly partition: string; readonly offset: number }>()
-  /** By the id of each request that has ended. */
+  /** The outcome of each request that has ended, by its id. */
   readonly requestOutcomes = new Map<number, RequestOutcome>()
   uncommitted: ReadonlySet<number> = new Set()
   unknownReason: string | undefined = 'the recording ends before the processes have'
   stall: Stall | undefined = undefined
   cuts = 0
-  /** A cut is a fault, although the nemesis does not inject it. */
+  /**
+   * When the runner injected its first fault, such as a connection reset. The nemesis does not know of these faults.
+   */
   firstCutAt: Micros = Infinity
   /** For each time that final reads were asked for and have ended, whether they succeeded. */
   readonly finalReads: boolean[] = []
@@ -60,7 +65,7 @@ export class ExperimentState {
       this.asked.add(id)
       if (isBaseline) this.faultFree.add(id)
     }
-    // Also an empty list starts the sender of a reference run, which waits for the id before the first.
+    // Even an empty list must start the sender of a reference run, which waits until `last` reaches `FIRST_ID`.
     this.last = Math.max(this.last, FIRST_ID, ...ids)
     this.changed.notifyAll()
   }

@@ -1,6 +1,7 @@
 /**
- * Deletes the input that is past its retention after a downtime. No service could handle a record that is gone, so only
- * committed records are deleted. The others stay, as they do in a segment that also has newer records.
+ * Simulates retention after a long downtime of a service, by deleting the input records that would have expired. No
+ * service could handle a record that is gone, so only records with committed offsets are deleted. The others stay, as
+ * they do in a segment that also has newer records.
  */
 import { requestChange } from '../../../workloads/clients/requested-changes.ts'
 import type { ExpiryContext } from '../../../workloads/contract.ts'
@@ -54,7 +55,7 @@ export function* expireInput(context: ExpiryContext, downMs: Millis, server: Ser
   }
 }
 
-/** What all of these groups have committed. */
+/** Returns, for each partition, the deletion of the records that all of these groups have committed. */
 function* committedBy(groups: readonly string[], admin: Admin, topic: string, partitions: number): Task<Deletion[]> {
   const committed: ReadonlyMap<string, { readonly offset: number }>[] = []
   for (const group of groups) {
@@ -69,7 +70,7 @@ function* committedBy(groups: readonly string[], admin: Admin, topic: string, pa
   }).filter(({ before }) => before > 0)
 }
 
-/** The checks still need the deleted records. */
+/** Reads the records before they are deleted, because the checks still need them. */
 function* read({ env, bootstrapServers }: ExpiryContext, deletion: Deletion): Task<readonly ConsumerRecord[]> {
   const { topic, partition, before } = deletion
   const consumer = new Consumer(env, { ...DEFAULT_CONSUMER_CONFIG, bootstrapServers, isolationLevel: 'read_committed' })

@@ -1,6 +1,7 @@
 /**
- * Follows the HTTP calls of one process: those that it makes, which faults may hit, and those that it gets from other
- * programs of the trial. A call is a side effect if its host has accepted it, whether or not the caller learns of that.
+ * Observes the HTTP calls of one process of a service: those that it makes, which faults may hit, and those that it
+ * gets from other programs of the trial. A call is a side effect if the called host has accepted it, whether or not the
+ * caller learns of that.
  */
 import type { Connection } from '../../sim-api/network.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
@@ -30,17 +31,17 @@ const NOT_FOUND = 404
 const CONFLICT = 409
 
 interface CallDetails {
-  /** A program of the trial has got the call. */
+  /** True if the call went to another program of the trial. */
   readonly isInternal?: boolean
   /** The body of the response, for a trace. */
   readonly response?: string | undefined
-  /** The response is still to come. Only a trace notes such a call. */
+  /** True if the response is still to come. Such a call only appears in the trace. */
   readonly isPending?: boolean
 }
 
 type NoteCall = (request: HttpRequest, status: number | null, details?: CallDetails) => void
 
-/** By host, what notes the calls of its latest process. */
+/** For each host, the function that records the calls of its latest process. */
 const CALLERS = new OutsideKey('service-callers', () => new Map<string, NoteCall>())
 
 type Context = Pick<ClientContext, 'env' | 'outside'>
@@ -77,7 +78,7 @@ export function followCalls(context: Context, { name, points }: Caller, traffic:
   }
   return {
     surroundings,
-    /** For a connection that a server of the process has accepted. */
+    /** Observes a connection that a server of the process has accepted, if another program of the trial opened it. */
     followAccepted({ peer }: Connection): ByteTap | undefined {
       const ofCaller = peer === env.node ? undefined : CALLERS.in(outside).get(peer)
       return ofCaller && followServed(ofCaller, env.isTraced)
@@ -136,7 +137,10 @@ function fateOf({ env, outside }: Context, request: HttpRequest, note: NoteCall)
   return { error, delayUs, ended: DELAYED_CALLS.of(outside).add(env, subject, ids) }
 }
 
-/** Clients send no request before they have the previous response. A server may respond before the body is complete. */
+/**
+ * Records the calls on an accepted connection. Clients send no request before they have the previous response, but a
+ * server may respond before the request's body is complete.
+ */
 function followServed(note: NoteCall, isTraced: boolean): ByteTap {
   const reader = new RequestReader()
   let request: ReadRequest | undefined

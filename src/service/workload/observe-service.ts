@@ -1,6 +1,6 @@
 /**
- * Observes one process of a user's service: what it logs, and what it exchanges with brokers, with the line of its
- * code.
+ * Observes one process of a user's service for traces, reports and `trial init`: what it logs, and what it exchanges
+ * with brokers and databases, each with the line of the user's code that caused it.
  */
 import { POSTGRES_PORT } from '../databases/postgres/server.ts'
 import { ObservedService } from '../../kafka/wire/tap/service/observed-service.ts'
@@ -22,10 +22,10 @@ import { RUN_COVERAGE } from '../coverage/run-coverage.ts'
 import { isInspected } from '../../base/debugging.ts'
 import { accessOf } from '../../base/sql/classify.ts'
 
-/** Characters of a text that traces keep. */
+/** The most characters of an error message that a trace keeps. */
 const LONGEST = 1_000
 
-/** @param folder paths of files begin here */
+/** @param folder the folder to which the shown paths are relative */
 export function observeService(
   runtime: ServiceRuntime,
   { env, logEnds, outside }: Pick<ClientContext, 'env' | 'logEnds' | 'outside'>,
@@ -53,7 +53,7 @@ export function observeService(
   const threw = (error: string, at: CodeLine): void =>
     void env.observe({ kind: 'service-threw', error: shortened(error.split('\n', 1)[0]!, LONGEST), source: shown(at) })
   const coverage = RUN_COVERAGE.of(outside)
-  // A debugger must step through the code as it is written. Variants depend on the baseline, so it is always counted.
+  // Coverage rewrites the code, which would confuse a debugger. The baseline always has it, because variants need it.
   const isCounted = probe === undefined && (coverage.isSurveyed || !(env.isTraced || isInspected()))
   const watched: Partial<Surroundings> = {
     ...(isCounted && { coverage }),
@@ -90,7 +90,7 @@ const watching = ({ ends, connections, variables }: ServiceWatch, process: Watch
     return bytes => void (connection.greeting = Uint8Array.from(bytes))
   },
   readsVariable(name, isSet) {
-    // A library may set it from a file later.
+    // The latest read counts, because a library may set the variable from a file later.
     variables.delete(name)
     variables.set(name, isSet)
   },

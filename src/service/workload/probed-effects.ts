@@ -1,4 +1,7 @@
-/** Tells a probe at once what a service writes to topics and to SQLite. A trial only looks at that in its end. */
+/**
+ * Reports each write of a service to a topic or to SQLite to a `ServiceProbe` (probe.ts) as it happens. An ordinary
+ * trial only reads these writes at its end.
+ */
 import { decodeUtf8 } from '../../base/utf8.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import type { ConnectionObserver } from '../databases/sqlite/connection.ts'

@@ -1,4 +1,7 @@
-/** Generates the new steps that show whether a simulated service has recovered. */
+/**
+ * Generates the recovery steps: new records and requests that are sent in rounds after a trial's faults have ended.
+ * They show whether a simulated service accepts input again (see check-recovery.ts).
+ */
 import { optionalKey, type RecoverablePlan } from '../../../workloads/outside.ts'
 import { type Micros, type Millis, msToUs } from '../../base/time.ts'
 import { type InputOperation, isEntityStep } from '../../config/input.ts'
@@ -12,41 +15,45 @@ import { apiOf, isCall } from '../api/service-api.ts'
 export const RECOVERY_HOST = 'client-recovery'
 
 /**
- * When the rounds begin, as shares of the time for recovery. There are many, because a correct service may fail once
- * for each stale connection, and each failure may open its circuit breaker again.
+ * When the rounds begin, as fractions of `recoveryMs`. There are many, because a correct service may fail once for each
+ * stale connection, and each failure may open its circuit breaker again.
  */
 const EARLY_ROUNDS = [0, 1 / 128, 1 / 64, 1 / 32, ...Array.from({ length: 15 }, (_, at) => (at + 1) / 16)]
-/** These rounds follow that time. There are several, because a service may refuse a step for its content. */
+/** The rounds after `recoveryMs` has passed. There are several, because a service may refuse a step for its content. */
 const FINAL_ROUNDS_MS = [0, 2_000, 4_000, 6_000]
 /** Enough rounds to meet a refusal that only a part of the steps get. */
 export const MANY_ROUNDS_MS = Array.from({ length: 16 }, (_, at) => at * 2_000)
-/** Above the numbers in the keys of a trial. */
+/** New keys are numbered from here, above the numbers in the keys of a trial. */
 const FIRST_NEW_KEY = 1_000
 
 /** The steps of one feed, route or kind of entity, for one partition or instance. */
 export interface RecoverySeries {
   /** The index of that partition or instance. */
   readonly target: number
-  /** Each has a single step or one entity. Their `at` counts from the first round. */
+  /** Each round has a single step or the steps of one entity. Their `at` counts from the first round. */
   readonly rounds: readonly (readonly InputOperation[])[]
 }
 
 export interface RecoveryInput {
   readonly series: readonly RecoverySeries[]
   /**
-   * `accepted`: a series ends at the first round whose requests get a 2xx. Only the final drain shows dead letters,
-   * so a run that has some is repeated with `all` rounds. A list has the ids of the operations to send.
+   * Which rounds to send. With `accepted`, a series ends at the first round whose requests get a 2xx. Only the final
+   * drain shows dead letters, so a run that has some is repeated with `all`. A list has the ids of the operations to
+   * send.
    */
   readonly extent: 'accepted' | 'all' | readonly number[]
 }
 
-/** Only in the runs that check the recovery. */
+/** Only set in the runs that check the recovery. */
 export const RECOVERY_INPUT = optionalKey<RecoveryInput>('service-recovery-input')
 
 export const stepsOf = (series: readonly RecoverySeries[] = []): readonly InputOperation[] =>
   series.flatMap(({ rounds }) => rounds.flat())
 
-/** When each round begins. @param finalMs the rounds that follow the time for recovery */
+/**
+ * Returns when each round begins.
+ * @param finalMs the times of the last rounds, counted from the end of `recoveryMs`
+ */
 export const roundsOver = (recoveryMs: Millis, finalMs = FINAL_ROUNDS_MS): readonly Millis[] => [
   ...EARLY_ROUNDS.map(share => share * recoveryMs),
   ...finalMs.map(ms => recoveryMs + ms),
@@ -79,7 +86,7 @@ export function recoverySeries(
     })
   const single = (step: InputOperation) => serviceInput(service).generate([step], rootKey) as InputOperation[]
   const common = { at: 0, client: RECOVERY_HOST }
-  // A service may hold back all records of a key after a dead letter, or it may know only the usual keys.
+  // Usual and new keys alternate: a service may block a key after a dead letter, or know only the usual keys.
   const keyOf = (round: number): string => `k${round % 2 === 0 ? round : FIRST_NEW_KEY + id}`
   const programs = [name, ...Object.keys(definition.services ?? {})]
   const widest = Math.max(...feeds.map(feed => partitionsOf(feed.name)), ...programs.map(instancesOf))

@@ -1,4 +1,7 @@
-/** The client that sends the single requests of a plan, the steps of its entities, and the calls of its API. */
+/**
+ * Runs the caller, a client of the trial. It sends the plan's HTTP requests, the steps of its `entities` (sequences of
+ * records and requests about one thing, such as an order), and the calls that test the service's API.
+ */
 import { all, type Future, spawned, type Task } from '../../base/task.ts'
 import { inputGroups, type InputOperation, isEntityStep } from '../../config/input.ts'
 import { waitUntil } from '../../../workloads/clients/client-script.ts'
@@ -61,7 +64,7 @@ function startEntities({ env, operations, allOperations, isAsked }: ClientContex
   const startedAt = env.now()
   function* sendAll(steps: readonly InputOperation[]): Task<void> {
     if (isAsked !== undefined && !(yield* isAsked(steps[0]!.id))) return
-    // Beside real processes, the times of steps count from the start of their experiment.
+    // With real processes, the times of steps count from the start of their experiment.
     const begin = isAsked === undefined ? startedAt : env.now()
     for (const operation of steps) {
       yield* waitUntil(env, begin, operation.at)

@@ -1,4 +1,7 @@
-/** The operator of a service, who adds partitions and resets offsets as Kafka's command line tools do. */
+/**
+ * Simulates an operator during a trial of a service. For the conditions that need it, the operator adds partitions and
+ * resets a group's offsets, as with Kafka's command line tools.
+ */
 import { waitUntil } from '../../../workloads/clients/client-script.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { CONDITIONS, EXCEEDED_LIMIT, REDUCED_CONDITIONS } from '../../../workloads/outside.ts'
@@ -13,7 +16,7 @@ import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 
 const RETRY_US = msToUs(500)
-/** Longer than a grace period, a session and a rebalance together. */
+/** How long the operator waits or retries: longer than a grace period, a session timeout and a rebalance together. */
 const PATIENCE_US = msToUs(150_000)
 
 export function* runOperator(context: ClientContext, definition: ResolvedService): Task<void> {
@@ -26,7 +29,7 @@ export function* runOperator(context: ClientContext, definition: ResolvedService
     yield* waitUntil(env, begin, operation.at)
     yield* retry(env, function* () {
       const results = yield* admin.createPartitions([{ topic: operation.topic, totalCount: operation.count }])
-      // An attempt without a response may have added them.
+      // An earlier attempt that got no response may have added the partitions.
       return results.every(result => result.ok || result.error === 'INVALID_PARTITIONS')
     })
   }

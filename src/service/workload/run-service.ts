@@ -1,6 +1,7 @@
 /**
- * Runs one process of a user's service. When the faults have healed and the services have nothing left to do, it gets
- * SIGTERM, as from an orchestrator, and is killed after a grace period.
+ * Runs one process of a user's service in a trial, and connects its runtime to the simulated brokers, databases and
+ * observers. When the faults have healed and the services have nothing left to do, the process gets SIGTERM, as from an
+ * orchestrator, and is killed after a grace period.
  */
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
@@ -45,11 +46,11 @@ const LOOK_EVERY_MS = 500
 
 export interface ServiceProgram extends StartOptions {
   readonly name: string
-  /** Folder of the definition: reports name files relative to it. */
+  /** The folder of the definition. Reports name files relative to it. */
   readonly root: string
   readonly hosts: HostNames
   readonly gracePeriodMs: number | undefined
-  /** Machines with the reference producers, and that of the caller. */
+  /** The hosts that send input or change topics. The service keeps running while one of them is busy. */
   readonly feeders: readonly string[]
   /** Topics that the trial fills. */
   readonly reads: ReadonlySet<string>
@@ -58,9 +59,9 @@ export interface ServiceProgram extends StartOptions {
   /** The `latency` that the definition states, or 0. */
   readonly latencyBoundMs: number
   readonly expected: Expectations
-  /** Undefined: the run does not ask for injection points. */
+  /** Undefined if the run does not use injection points. */
   readonly points: ProcessPoints | undefined
-  /** Called when the services are done. True: they get further input. */
+  /** Is called when the services are done, and returns true if they are to get further input. */
   awaitsInput(): boolean
 }
 
@@ -112,7 +113,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   const { env, edge, spec, stop, settleUs, outside, logEnds, isBusy, orchestrator } = context
   const traffic = ServiceTraffic.of(outside, logEnds, () => env.now(), program.expected)
   const activity = SERVICE_ACTIVITY.of(outside)
-  /** A process that goes round in a loop would use minutes of real time until the faults are over. */
+  /** Ends the process at a livelock, which would otherwise use minutes of real time until the faults are over. */
   const endAtLivelock = (): void => {
     if (traffic.livelock === undefined) return
     activity.concludes(env.now())

@@ -1,4 +1,7 @@
-/** Sends the recovery steps of a run, at the moment at which the trial would have stopped its services. */
+/**
+ * Sends the recovery steps (see recovery-steps.ts) in a run that checks whether a service has recovered. They begin
+ * when the trial would have stopped its services.
+ */
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { waitUntil } from '../../../workloads/clients/client-script.ts'
 import { optionalKey } from '../../../workloads/outside.ts'
@@ -16,11 +19,11 @@ import { RECOVERY_HOST, RECOVERY_INPUT, type RecoveryInput, stepsOf } from './re
 import { StepSender } from './step-sender.ts'
 
 const PHASE = optionalKey<'sending' | 'sent'>('service-recovery-phase')
-/** Between the series of a round. Each round begins with another series, so that a rate limiter starves none. */
+/** The pause between the series of a round. Each round begins with another series, so a rate limiter starves none. */
 const SPACING_US = msToUs(50)
 
 /**
- * An instance asks this when the services are done. The first call starts the sender.
+ * Each instance of the service calls this when the services are done. The first call starts the sender.
  * @returns true while the instance must go on running
  */
 export function awaitsRecoverySteps(context: ClientContext, definition: ResolvedService): boolean {

@@ -1,4 +1,7 @@
-/** Sends the input of a reference run one step at a time, and notes which changes happened during which step. */
+/**
+ * Sends the input of a reference run (a run without faults) one record or request at a time. It waits until the service
+ * has finished each such step, and notes which rows changed during it.
+ */
 import type { ClientContext } from '../../../workloads/contract.ts'
 import type { Task } from '../../base/task.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
@@ -19,15 +22,15 @@ import { IS_INPUT_SENT } from '../../../workloads/outside.ts'
 import { withAcknowledgements } from './acknowledgements.ts'
 import { StepSender } from './step-sender.ts'
 
-/** A service may migrate its database and join its group first. */
+/** How long to wait for the service to be ready. It may migrate its database and join its group first. */
 const START_US = msToUs(40_000)
-/** Longer than clients wait for a fetch from another broker. */
+/** How long to wait for a delivery: longer than clients wait for a fetch from another broker. */
 const DELIVERY_US = msToUs(6_000)
-/** A service that polls its database is never quiet. */
+/** Limits the wait for a quiet period, because a service that polls its database is never quiet. */
 const MAX_QUIET_WAITS = 10
 /** After so many timeouts in a row, a topic's deliveries or commits are not waited for. */
 const MAX_TIMEOUTS = 2
-/** Reading all rows after each step takes quadratic time. */
+/** Rows are only tracked for this many steps, because reading all rows after each step takes quadratic time. */
 const MAX_FOLLOWED_STEPS = 300
 const LOOK_US = { first: msToUs(2), last: msToUs(50) }
 
@@ -61,7 +64,7 @@ class SerialSender {
     const { context, input, sender } = this
     const { env, outside } = context
     const steps = this.steps()
-    // Beside real processes, the runtime says when they are ready, and times count from then.
+    // With real processes, the runtime says when they are ready, and times count from then.
     if (context.isAsked !== undefined) yield* context.isAsked(0)
     const begin = context.isAsked === undefined ? 0 : env.now()
     yield* this.until(() => steps.every(({ operation }) => this.isReadyFor(operation)), START_US)

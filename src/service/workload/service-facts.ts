@@ -1,4 +1,7 @@
-/** Collects what conditions need to know about a service. */
+/**
+ * Collects the facts about a service, such as its feeds and databases, from which the plan generator decides which
+ * conditions (a backlog, a rewind, and so on) apply to it.
+ */
 import type { ServiceFacts } from '../../config/conditions.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { Program } from '../definition/programs.ts'

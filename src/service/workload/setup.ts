@@ -1,6 +1,7 @@
 /**
- * Prepares the databases of a service that has `setup`. The commands run once, and what they have sent is recorded.
- * Other threads, and later definitions with the same commands, apply that recording.
+ * Prepares the databases of a service that has `setup` commands, such as migrations. The commands run once, and what
+ * they send to the databases is recorded. Other threads, and later definitions with the same commands, replay that
+ * recording.
  */
 import { createHash, randomUUID } from 'node:crypto'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
@@ -19,7 +20,7 @@ interface Recording {
   readonly output: readonly string[]
   /** The time that the commands saw in the databases. */
   readonly nowMs: Millis
-  /** By the host of the database. */
+  /** What the commands sent, by the host of the database. */
   readonly inputs: ReadonlyMap<string, readonly TimedInput[]>
 }
 
@@ -29,7 +30,7 @@ export class Setup {
   private readonly definition: ServiceDefinition
   private readonly folder: string
   private readonly databases: Databases
-  /** Of the environment data, which new threads inherit and which a second instance of this package sees, too. */
+  /** The recording's key in Node's environment data, which new threads and other copies of this package also see. */
   private readonly key: string
 
   /** @returns undefined for a definition without `setup` */
@@ -52,7 +53,7 @@ export class Setup {
     this.key = `kafka-trial:setup:${hash}`
   }
 
-  /** The time that the databases had when the commands ran. Undefined: they have not run in this process. */
+  /** The time that the databases had when the commands ran, or undefined if they have not run in this process. */
   get ranAtMs(): Millis | undefined {
     return this.recording?.nowMs
   }
@@ -61,7 +62,7 @@ export class Setup {
     return this.recording?.output ?? []
   }
 
-  /** Some commands of `trial`, and the workers of a fleet, have only the variable. */
+  /** Falls back to the environment variable, because some commands of `trial` and remote workers never call `allow`. */
   private get allowsRealServers(): boolean {
     const allowed = getEnvironmentData(`${this.key}:allowed`) as boolean | undefined
     return allowed ?? /^(?:true|1)$/.test(process.env['TRIAL_ALLOW_REAL_SERVERS'] ?? '')
@@ -89,7 +90,7 @@ export class Setup {
     if (recorded !== undefined) await this.apply(made, recorded)
   }
 
-  /** @returns false if a real PostgreSQL lacks the result: it would generate other keys than the commands have seen */
+  /** Replays the recording. Returns false for a real PostgreSQL without the result, which would generate other keys. */
   private async apply({ id, nowMs, inputs }: Recording, recorded: RecordedEvents | undefined): Promise<boolean> {
     let isApplied = true
     const run = async (store: MigratedStore): Promise<void> => {

@@ -1,4 +1,7 @@
-/** The reference runs of a service in virtual time. Each is a simulation of its own. */
+/**
+ * Makes and caches the baseline and the reference runs of a simulated service. These are the runs without faults with
+ * which the verdict compares a trial. Each is a separate simulation.
+ */
 import type { ControlRuns, FinishedRun } from '../../../workloads/contract.ts'
 import { msToUs } from '../../base/time.ts'
 import { commitOrder, idsOf, repeatedOrder } from '../baseline/commit-order.ts'
@@ -29,7 +32,7 @@ const MIN_BASELINE_STEPS = 60
 const BASELINE_STEPS_PER_FEED = 10
 /** The repeated baseline begins in another second, and lasts beyond the end of a window of one minute. */
 const REPEATED = { fromUs: msToUs(7_300), lastsUs: msToUs(75_000) }
-/** A write that comes later after the delivery may be the work of a timer, which the last step must wait for. */
+/** A write later than this after the delivery may be the work of a timer, which the last step must wait for. */
 const PROMPT_US = msToUs(100)
 
 const PATIENT: SerialInput = {
@@ -47,7 +50,9 @@ export class SimulatedReferences {
   private readonly definition: ResolvedService
   /** These runs depend on the definition alone, so every worker and every replay gets the same ones. */
   private readonly shared: Partial<Record<'baseline' | 'repeated' | 'idle' | 'concurrent', RunObservation>> = {}
-  /** The report of a failure runs its trial again, also without each of its faults, and needs the same serial runs. */
+  /**
+   * Caches recent serial runs, because the report of a failure repeats its trial several times and needs them again.
+   */
   private readonly recent = new Map<string, RunObservation>()
   private coverage: RunCoverage | undefined = undefined
   private survey: PointSurvey | undefined = undefined
@@ -56,7 +61,7 @@ export class SimulatedReferences {
     this.definition = definition
   }
 
-  /** The baseline of the verdict also shows them, so they cost no run of their own. */
+  /** Returns the injection points that the baseline has shown, so they cost no extra run. */
   async injectionPoints(runs: ControlRuns, hide: HideSecrets, folder: string): Promise<SurveyedPoints> {
     const load = loadOf(await this.baseline(runs))
     const { points, commitsByTimer } = this.survey!.result(hide)
@@ -68,7 +73,9 @@ export class SimulatedReferences {
     }
   }
 
-  /** A trial that was not compared ignores the baseline, which only some workers would have. */
+  /**
+   * Counts the covered code. A trial that was not compared ignores the baseline, which only some workers would have.
+   */
   codeCounts(outside: ReadonlyOutside, folder: string): Pick<CheckResult, 'code'> {
     const code = new KnownWrites(COMPARISON.in(outside) && this.coverage).countsOf(RUN_COVERAGE.in(outside), folder)
     return code === undefined ? {} : { code }
@@ -103,7 +110,7 @@ export class SimulatedReferences {
     }
   }
 
-  /** Two runs that no cache replaces, because their caller wants their traces. */
+  /** Runs the trial's input serially twice, with different timing. No cache is used, since the caller wants traces. */
   async repeat({ steps, writes, endedAt }: RunObservation, runs: ControlRuns): Promise<void> {
     const written = new Set(writes.flatMap(idsOf))
     const taken = steps.filter(({ id, record, isAcknowledged }) => record || isAcknowledged || written.has(id))

@@ -1,4 +1,7 @@
-/** Sends one step of the input: a record or a request, which may belong to an entity. */
+/**
+ * Sends one step of a service's input: a Kafka record or an HTTP request. If the step belongs to an entity, a sequence
+ * of steps about one thing, it may use values from the responses to earlier steps.
+ */
 import type { Future, Task } from '../../base/task.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { type InputOperation, isEntityStep, type SendOperation } from '../../config/input.ts'
@@ -93,7 +96,10 @@ export class StepSender {
     if (this.producer !== undefined) yield* this.producer.close()
   }
 
-  /** The default check would count the side effects of this step for the earlier one, and so hide its loss. */
+  /**
+   * Refuses a step that contains the id of an earlier step. The default check would count its side effects for the
+   * earlier step, and so hide a loss.
+   */
   private refuseEarlierIds(step: StoredStep, earlier: readonly InputOperation[]): void {
     if (!this.definition.defaultCheck) return
     const ids = idsIn(toJson(step, textOfBytes))

@@ -1,4 +1,4 @@
-/** Decides whether a process of a service is started again after it has ended by itself. */
+/** Decides, as a process supervisor does, whether a process of a service is restarted after it has exited by itself. */
 import type { EndOfClient } from '../../../workloads/contract.ts'
 import { type Program, programOn } from '../definition/programs.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
@@ -7,7 +7,7 @@ import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 
 /** Starts that may fail, while no fault is active and no service has got a record, before the trial gives up. */
 const MAX_FAILED_STARTS = 3
-/** The same where a process may have to wait: for the cluster to recover, or for another program. */
+/** The limit where a process may have to wait for the cluster to recover, or for another program. */
 const MAX_FAILED_STARTS_WAITING = 6
 
 export function restartsAfter(programs: readonly Program[], end: EndOfClient): boolean {
@@ -18,7 +18,7 @@ export function restartsAfter(programs: readonly Program[], end: EndOfClient): b
   activity.ends(host, { reason, time, isMissed: restart !== 'never' })
   if (restart === 'never' || (restart === 'on-failure' && reason === CLEAN_EXIT)) return false
   const traffic = TRAFFIC.in(outside)
-  // Older plans, which have no `deployment`, run as they did.
+  // Plans of earlier releases have no `deployment`, and always restart.
   if (program === undefined || faults === 'active' || traffic?.deployment === undefined || traffic.reads > 0)
     return true
   const mayWait = faults === 'healed' || programs.length > 1

@@ -30,7 +30,7 @@ export class Termination {
     this.program = program
   }
 
-  /** From now on a deploy may end this process. */
+  /** Registers the process with the orchestrator, so that a deploy may end it. */
   expect(process: ServiceProcess): void {
     const { env, orchestrator, outside } = this.context
     const { gracePeriodMs = DEFAULT_GRACE_PERIOD_MS } = this.program
@@ -53,7 +53,7 @@ export class Termination {
     )
   }
 
-  /** The process ends after a signal: that of a deploy, or that at the end of the trial. */
+  /** Traces the exit of a process that has got SIGTERM in a deploy, with the timers that were still pending. */
   readonly stopped = (reason: string): void => {
     const { env } = this.context
     if (this.signalled === undefined || !env.isTraced) return

@@ -1,4 +1,7 @@
-/** Gives a simulated service a workload for each of its input variants. They share its databases and modules. */
+/**
+ * Gives a simulated service a workload for each input variant: the user's input with one change, such as records that
+ * share a key. The workloads share the service's databases and modules.
+ */
 import type { InputVariants, Workload } from '../../../workloads/contract.ts'
 import { optionalKey } from '../../../workloads/outside.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -48,8 +51,8 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
     const service = serviceOf(variedDefinition(variable(), variation))
     const usual = service.workload.input!
     const generate: typeof usual.generate = (all, seed) => usual.generate(variation.arrange?.(all) ?? all, seed)
-    const judged = unlessRejected(service, steps => unnamedSteps(variable(), variation, steps))
-    const own = { ...judged, input: { ...usual, generate }, variant: name, variants }
+    const guarded = unlessRejected(service, steps => unnamedSteps(variable(), variation, steps))
+    const own = { ...guarded, input: { ...usual, generate }, variant: name, variants }
     return services.set(name, { ...service, workload: own }).get(name)
   }
   const variants: InputVariants = {
@@ -73,7 +76,7 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
         const same = field && whySameEvent(definition, given, run, isOrderedKey(variable(), field), shares)
         return same ?? whyRejected(service.definition, run) ?? newProblem(service.definition, run)
       } catch (error) {
-        // A database may refuse its seed.
+        // A database may refuse the variant's seeded rows.
         if (error instanceof TrialError && error.code === 'config') return error.message
         throw error
       }
@@ -109,9 +112,9 @@ const isOrderedKey = ({ definition, templates }: VariableInput, field: string): 
     .some(template => template.kinds.some(id => [...template.copiesOf(field, id).keys()].some(isOfKey)))
 
 /**
- * The service may accept the variant's baseline and still reject the input of one trial, which has more records, or
- * lacks the first step of an entity after shrinking. Such a trial proves nothing. Nor does one that only fails because
- * its steps have no ids.
+ * Makes a trial unknown if the service rejects the variant's input. The service may accept the variant's baseline and
+ * still reject the input of one trial, which has more records, or lacks the first step of an entity after shrinking.
+ * Such a trial proves nothing. Nor does one that only fails because its steps have no ids.
  */
 function unlessRejected(
   { definition, references, workload }: Service,
