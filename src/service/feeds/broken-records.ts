@@ -1,4 +1,7 @@
-/** Makes the tombstones and broken values that a plan sends, from the values that these records would have had. */
+/**
+ * Makes the tombstones and malformed values that a plan sends to a service under `brokenRecords`. Each is derived from
+ * the valid value that the record would have had.
+ */
 import { encodeUtf8 } from '../../base/utf8.ts'
 import type { BrokenKind } from '../../config/feeding.ts'
 import type { PlanOperation } from '../../config/workload.ts'
@@ -6,14 +9,14 @@ import type { PayloadOf } from '../../../workloads/clients/records.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 import { FIRST_ID } from '../traces.ts'
 
-/** Ids of the broken records of a trial. Nothing is demanded of them. */
+/** The ids of the broken records of a trial. They need no side effect. */
 export const BROKEN_IDS = new OutsideKey<ReadonlySet<number>>('service-broken-ids', () => new Set())
 
 const OTHER_SHAPES = ['{}', '[]', '{"type":"unknown","version":2}', '"text"', '42', 'null']
 
 const otherShape = (id: number): Uint8Array => encodeUtf8(OTHER_SHAPES[id % OTHER_SHAPES.length]!)
 
-/** The same JSON but for one field: a string becomes a number, and anything else a string. */
+/** Changes the type of one field of the JSON: a string becomes a number, and anything else a string. */
 function withWrongType(value: Uint8Array, id: number): Uint8Array {
   const changed = (chosen: number): readonly [string, number] => {
     let count = 0
@@ -40,7 +43,7 @@ const BREAKS: Readonly<Record<BrokenKind, (value: Uint8Array, id: number) => Uin
   'wrong-type': withWrongType,
 }
 
-/** By the id of each broken record. */
+/** Returns the kind of each broken record, by its id. */
 export const brokenIn = (operations: readonly PlanOperation[]): ReadonlyMap<number, BrokenKind> =>
   new Map(operations.flatMap(one => (one.f === 'send' && one.broken ? [[FIRST_ID + one.id, one.broken]] : [])))
 

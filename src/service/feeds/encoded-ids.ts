@@ -1,8 +1,11 @@
-/** Finds the ids of records in bytes for which no schema is known, and shows bytes as text. */
+/**
+ * Finds the ids of input records (numbers from 1 000 000 to 1 999 999) in binary data without a known schema, so that
+ * the verdict can tell which record a side effect belongs to. It tries common encodings, and also shows bytes as text.
+ */
 import { isUtf8 } from 'node:buffer'
 import { decodeUtf8 } from '../../base/utf8.ts'
 
-/** Of the binary side effects of a place, so many must have an id in the same encoding. */
+/** An encoding counts for a sink if this share of the sink's binary side effects has an id in it. */
 const MIN_SHARE = 0.2
 // oxlint-disable-next-line no-control-regex
 const CONTROL = /[\u0000-\u0008\u000e-\u001f\u007f-\u009f]/g
@@ -10,7 +13,7 @@ const DIGITS = /^1\d{6}$/
 
 const isId = (number: number): boolean => Number.isInteger(number) && number >= 1_000_000 && number < 2_000_000
 
-/** Ids need three bytes, and up to four when they are doubled. */
+/** Reads a varint. An id needs three bytes, and up to four when zigzag encoding has doubled it. */
 function varintAt(bytes: Buffer, at: number): number {
   let value = 0
   for (let index = 0; index < 4 && at + index < bytes.length; index++) {
@@ -24,7 +27,7 @@ const digits = (text: string): number => (DIGITS.test(text) ? Number(text) : NaN
 
 /** The size of each encoding, and the number that it reads at a position. */
 const ENCODINGS: readonly (readonly [number, (bytes: Buffer, at: number) => number])[] = [
-  // Lengths and numbers beside a text may look like further digits.
+  // ASCII digits. The bytes around them are ignored, because a length or a number may look like a further digit.
   [7, (bytes, at) => (bytes[at] === 0x31 ? digits(bytes.toString('latin1', at, at + 7)) : NaN)],
   // The bytes of `uuidOf`.
   [
@@ -42,7 +45,7 @@ const ENCODINGS: readonly (readonly [number, (bytes: Buffer, at: number) => numb
 
 export const isText = (bytes: Uint8Array): boolean => isUtf8(bytes) && decodeUtf8(bytes).search(CONTROL) < 0
 
-/** No escape stands for what is not text, because its digits would join those of an id. */
+/** Replaces control characters by U+FFFD, not by escapes, whose digits would join those of an id. */
 export const textOfBytes = (bytes: Uint8Array): string => decodeUtf8(bytes).replace(CONTROL, '\uFFFD')
 
 /** An id as a varint may happen to be valid UTF-8, but never ASCII. */
@@ -54,7 +57,7 @@ function idsByEncoding(parts: readonly Uint8Array[], isKnown: (id: number) => bo
   const binary = buffers.filter(part => !isText(part))
   return ENCODINGS.map(([size, read]) => {
     const ids = new Set<number>()
-    // In a text, the digits of a longer number are no id.
+    // Only varints are sought in text, where the digits of a longer number must not count as an id.
     for (const bytes of size === 3 ? buffers : binary)
       for (let at = 0; at + size <= bytes.length; at++) {
         const id = read(bytes, at)
@@ -64,13 +67,13 @@ function idsByEncoding(parts: readonly Uint8Array[], isKnown: (id: number) => bo
   })
 }
 
-/** All that could be an id, also by coincidence. */
+/** Returns every number in the bytes that could be an id, even by coincidence. */
 export const possibleIds = (bytes: Uint8Array, isKnown: (id: number) => boolean = () => true): readonly number[] =>
   mayHideIds(bytes) ? [...new Set(idsByEncoding([bytes], isKnown).flat())] : []
 
 /**
- * The ids of each of the side effects of one place. Any few bytes may be an id by coincidence, so an encoding counts
- * only if it is usual in that place, and among several ids those give way that another side effect has alone.
+ * Returns the ids of each side effect of one sink. Any few bytes may be an id by coincidence, so an encoding counts
+ * only if it is usual in that sink. If a side effect has several ids, it drops those that are the only id of another.
  */
 export function encodedIds(
   effects: readonly (readonly Uint8Array[])[],
@@ -86,7 +89,7 @@ export function encodedIds(
   })
 }
 
-/** For people: `1000001 in \xff\x00\x0fBA`. Text stays text, so that secrets in it are masked. */
+/** Formats bytes for reports, as in `1000001 in \xff\x00\x0fBA`. Text stays text, so that its secrets are masked. */
 export function shownBytes(bytes: Uint8Array, isKnown: (id: number) => boolean): string {
   const ids = possibleIds(bytes, isKnown)
   if (ids.length === 0 && isText(bytes)) return decodeUtf8(bytes)

@@ -1,4 +1,7 @@
-/** Makes the records of the feeds from the values that a plan has stored, and from the user's functions. */
+/**
+ * Encodes the key, value and headers of the records that a trial sends to a service's input topics (feeds). Each part
+ * comes from the plan if it is stored there, and otherwise from the feed's function in the user's definition.
+ */
 import { types } from 'node:util'
 import { decodeUtf8 } from '../../base/utf8.ts'
 import type { PayloadOf } from '../../../workloads/clients/records.ts'
@@ -24,7 +27,7 @@ export function textOfKey(schemas: TopicSchemas, topic: string, key: RecordData)
   return bytes && decodeUtf8(bytes)
 }
 
-/** The stored part of a record, or else what its feed gives. For the part `key`, pass the key of the plan. */
+/** Returns the stored key or value, or else the feed's. For the part `key`, pass the key that the plan generated. */
 export function partOf(feed: FedTopicDefinition, part: Part, id: number, key: string | null, stored?: RecordParts) {
   const data = stored?.[part]
   return data !== undefined
@@ -35,7 +38,7 @@ export function partOf(feed: FedTopicDefinition, part: Part, id: number, key: st
 export const headersOf = (feed: FedTopicDefinition, id: number, key: string | null, stored?: RecordParts) =>
   encodeHeaders(stored?.headers ?? samplePart<RecordHeaders>(feed.headers ?? {}, id, key))
 
-/** Sends name their feed by `size`. `stored` and `agesMs` are by the id of the send. */
+/** The `size` of a send is the index of its feed. `stored` and `agesMs` are keyed by the id of the send. */
 export function payloadOf(
   feeds: readonly FedTopicDefinition[],
   schemas: TopicSchemas,

@@ -1,15 +1,18 @@
-/** Makes a value larger without changing what it means: its longest free text grows, or else it gets a new field. */
+/**
+ * Enlarges the value of an input record for the condition `recordSize`, without changing what it means: its longest
+ * free text grows, or else it gets a new field.
+ */
 import { types } from 'node:util'
 import { isObject } from '../../../workloads/user/input/record-parts.ts'
 import { loadData, storeData } from '../../../workloads/user/input/stored-data.ts'
 import type { RecordData } from './definition.ts'
 import { jsonIn } from './responses.ts'
 
-/** A string of JSON, with its colon if it is the name of a field. */
+/** Matches a JSON string, with its colon if it is the name of a field. */
 const STRINGS = /"(?:[^"\\]|\\.)*"(?:\s*:)?/g
-/** Ids, dates, names and the values of enums rarely have three words. */
+/** Matches a string of at least three words, which ids, dates, names and the values of enums rarely have. */
 const FREE_TEXT = /^"(?![[{<]).*\p{L} \p{L}+ \p{L}.*"$/u
-/** It has no digit, so it cannot be taken for an id. */
+/** The filler has no digit, so it cannot be taken for an id. */
 const FILLER = ' lorem ipsum'
 
 /**

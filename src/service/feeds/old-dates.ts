@@ -1,4 +1,7 @@
-/** Moves the times inside a record into the past. All move equally, so the intervals between them stay. */
+/**
+ * Moves the times inside an input record into the past, for plans that send old records. All times move equally, so the
+ * intervals between them stay.
+ */
 import { types } from 'node:util'
 import { EPOCH_MS, type Millis } from '../../base/time.ts'
 import { decodeUtf8 } from '../../base/utf8.ts'
@@ -8,13 +11,13 @@ import type { RecordData } from './definition.ts'
 /** A number counts as a time if it is within three years of the start of a trial. */
 const NEAR_MS = 3 * 365 * 86_400_000
 const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g
-/** A day without a time of day is often a key or a birthday, and stays. */
+/** Matches a date with a time of day. A date alone is often a key or a birthday, and is not moved. */
 const DATE_TIME = /^"(\d{4}-\d\d-\d\d)([T ])(\d\d:\d\d:\d\d)((?:\.\d+)?(?:Z|[+-][\d:]+)?)"$/
 
-/** A user's check may expect exactly the dates that the feeds give. */
+/** Dates are not moved if the user has a `check`, which may expect exactly the dates that the feeds give. */
 export const hasOldDates = ({ check }: { readonly check?: unknown }): boolean => check === undefined
 
-/** @param staysData the result must be data again, and not its JSON */
+/** @param staysData true if the result must be an object again, and not its JSON */
 export function withOldDates(data: RecordData, ageMs: Millis, staysData: boolean): RecordData {
   if (data === null || types.isUint8Array(data)) return data
   const aged = (json: string): string => json.replace(JSON_TOKEN, token => older(token, Math.floor(ageMs / 1_000)))

@@ -1,4 +1,7 @@
-/** Rejects the options of options.ts if they are wrong, or would test nothing. */
+/**
+ * Validates the `FeedOptions` of a service's definition (see options.ts), such as `ordered` and `limits`. It rejects
+ * values that are malformed or would test nothing.
+ */
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { BROKEN_KINDS } from '../../config/feeding.ts'
 import { isCount, type Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
@@ -14,10 +17,10 @@ import { USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 export const OPTION_FIELDS = ['ordered', 'brokenRecords', 'lateTopics', 'backlog', 'limits', 'conditions']
 const MAX_BACKLOG = 10_000
 const MAX_WAIT_MS = 3_600_000
-/** As many as a trial has. */
+/** How many keys are generated to see whether any repeats: about as many as a trial has records. */
 const TRIED_KEYS = 60
 
-/** Call it when the functions of the feeds are known to work. */
+/** This calls the feeds' functions, so `checkRecords` must have validated them first. */
 export function checkFeedOptions(definition: WithFeeds, refuse: Refuse): void {
   const { feeds, ordered = false, brokenRecords = false, lateTopics = [], backlog = 0, limits = {} } = definition
   const names = feeds.map(({ name }) => name)

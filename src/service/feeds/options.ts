@@ -1,4 +1,7 @@
-/** The lines by which a user asks for harder feeds and further checks. `trial init` offers each of them. */
+/**
+ * Declares the options of `defineService` that make a service's input harder or add checks, such as `brokenRecords` and
+ * `ordered`, and has the functions that read them. `trial init` offers each of these options.
+ */
 import type { ConditionOptions } from '../../config/conditions.ts'
 import { BROKEN_KINDS, type BrokenKind, type Feeding } from '../../config/feeding.ts'
 import { optionsOf } from '../registry/topic-schemas.ts'
@@ -69,8 +72,8 @@ export interface WithFeeds extends FeedOptions {
 }
 
 /**
- * Percentages of the plans. With the default check, the baseline is a run without faults, and gives the notes. Entities
- * need such plans too, which show a step that fails without any fault.
+ * The percentage of plans without faults, if the definition has `limits`, or a `check` or `entities`. These need such
+ * plans to show a failure that takes no fault. The default check needs none, because it has the baseline.
  */
 const FAULT_FREE = { limits: 25, check: 10 }
 
@@ -80,7 +83,7 @@ export const lateTopicsOf = ({ lateTopics = [] }: FeedOptions): readonly string[
 export const orderedFeedsOf = ({ feeds, ordered = false }: WithFeeds): readonly FedTopicDefinition[] =>
   feeds.filter(({ name }) => (typeof ordered === 'boolean' ? ordered : ordered.includes(name)))
 
-/** The name of a route has a space, which that of a topic cannot have. */
+/** Picks the routes from `ordered`. The name of a route has a space, which that of a topic cannot have. */
 export const orderedRoutesOf = ({ ordered }: FeedOptions): readonly string[] =>
   Array.isArray(ordered) ? ordered.filter(name => /^[A-Z]+ \//.test(name)) : []
 
@@ -93,7 +96,7 @@ export const brokenKindsOf = (feed: FedTopicDefinition, kinds: readonly BrokenKi
 /** Adds a feed for each late topic that is like another. They come last, since sends name their feed by its index. */
 export function withLateFeeds<T extends WithFeeds>(definition: T): T {
   const { feeds, lateTopics } = definition
-  // What has another form is refused later.
+  // Malformed options are refused later, by option-problems.ts.
   if (!Array.isArray(lateTopics) || !Array.isArray(feeds)) return definition
   const copies = lateTopics.flatMap(late => {
     const model = feeds.find(feed => feed?.name === late?.like)

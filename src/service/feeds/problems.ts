@@ -1,4 +1,7 @@
-/** Rejects feeds, schemas, seeds and responses that cannot work. Calls the user's functions to find out. */
+/**
+ * Validates the feeds, schemas, seeds and responses of a service's definition before any trial runs. It calls the
+ * user's functions with sample ids to see whether they work.
+ */
 import { ADD_DATABASE, takesSeeds } from '../definition/stores.ts'
 import { existsSync } from 'node:fs'
 import { extname, resolve } from 'node:path'
@@ -43,7 +46,7 @@ const isSeed = (value: unknown): boolean =>
   typeof value === 'string' || (isObject(value) && Object.values(value).flat().every(isObject))
 const FITS = { value: isData, key: isData, headers: isHeaders, seed: isSeed }
 
-/** All that can be checked before the schemas are read. */
+/** Checks everything that does not need the schemas to be read. */
 export function checkSurroundings(definition: ServiceDefinition, folder: string, refuse: Refuse): void {
   const { feeds, writes = [], registry, responses = {} } = definition
   for (const { name, schema, keySchema } of [...feeds, ...writes])
@@ -68,7 +71,7 @@ export function checkSurroundings(definition: ServiceDefinition, folder: string,
   for (const { name, times = {} } of feeds)
     if (!isObject(times) || !Object.values(times).every(count => Number.isInteger(count) && count > 0))
       refuse(`has times: ${shown(times)} for topic '${name}'`, "give counts by sink: { 'table entries': 2 }")
-  // Without any, those of a command are learned.
+  // A `command` may have no inputs here, because its feeds are then learned from a run.
   const inputs = [...feeds, ...(definition.requests ?? [])]
   if (
     usesDefaultCheck(definition) &&
@@ -108,7 +111,7 @@ function checkSeeds(definition: ServiceDefinition, refuse: Refuse): void {
   if (hasSeeds && !takesSeeds(definition)) refuse('has a seed, but no database for it', ADD_DATABASE)
 }
 
-/** Without its id in the record, the default check would miss every record. */
+/** Checks that a feed's records can be made and contain their id, without which the default check would miss them. */
 export function checkRecords(
   feed: FedTopicDefinition,
   definition: ServiceDefinition,

@@ -1,4 +1,4 @@
-/** What hosts outside the trial respond, by the `responses` of a definition. */
+/** Computes the responses to a service's HTTP calls to hosts outside the trial, from `responses` in its definition. */
 import { TrialError } from '../../base/trial-error.ts'
 import { shownValue } from '../../base/shown-value.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
@@ -30,7 +30,7 @@ export class Responses {
     })
   }
 
-  /** True if a pattern names this port, which then leads outside even on `localhost`. */
+  /** Whether a pattern names this host and port. Calls to it then get these responses, even on `localhost`. */
   namesAddress(host: string, port: number): boolean {
     return this.rules.some(rule => rule.port === port && rule.host.test(plainName(host)))
   }

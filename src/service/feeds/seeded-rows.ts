@@ -1,6 +1,7 @@
 /**
- * A seeded row carries the id of its record from the start, so only its change is a side effect. Each changed column is
- * a place of its own, and so is each word that it takes: a row that stays at `processing` has then missed `done`.
+ * Finds the side effects on seeded rows, which the definition's `seed` inserts before a trial. A seeded row has the id
+ * of its record from the start, so only a change to it is a side effect. Each changed column counts as a separate sink,
+ * and so does each word that the column takes: a row that stays at `processing` has then missed `done`.
  */
 import { OutsideKey } from '../../../workloads/outside.ts'
 import { idsIn, type Trace, withEncodedIds } from '../traces.ts'
@@ -8,7 +9,7 @@ import { idsIn, type Trace, withEncodedIds } from '../traces.ts'
 /** How far a number in a seeded row has moved, or a list has grown. */
 export interface Increment {
   readonly id: number
-  /** The place, and the path within a column of JSON. */
+  /** Names what has moved: the column's sink, and the path within a column of JSON. */
   readonly counter: string
   readonly by: number
   readonly trace: Trace
@@ -17,14 +18,14 @@ export interface Increment {
 export const INCREMENTS = new OutsideKey<Increment[]>('service-increments', () => [])
 
 const WORD = /^(?:[A-Za-z][a-z_-]{0,29}|[A-Z_-]{1,30})$/
-/** Larger steps are those of timestamps. */
+/** A larger change is taken for that of a timestamp, not of a counter. */
 const MAX_INCREMENT = 1e9
 
 /**
- * The side effects among the rows of one database.
- * @param seeded its rows after the seeding
- * @param ids those with seeded rows
- * @param increments takes those of the changed rows
+ * Returns the side effects among the final rows of one database: new rows, and changes to seeded rows.
+ * @param seeded the rows right after the seeding
+ * @param ids the ids that have seeded rows
+ * @param increments receives the increments of the changed rows
  */
 export function withoutSeeds(
   seeded: readonly Trace[],
@@ -80,7 +81,7 @@ export function withoutSeeds(
   return [...rest, ...changes]
 }
 
-/** By their paths: a number, the numbers in JSON, and the lengths of lists. */
+/** Returns the numbers in a column by their JSON paths. A list counts as its length. */
 function numbersIn(column: unknown): ReadonlyMap<string, number> {
   const numbers = new Map<string, number>()
   const add = (value: unknown, path: string): void => {
@@ -104,7 +105,10 @@ function numbersIn(column: unknown): ReadonlyMap<string, number> {
   return numbers
 }
 
-/** Leaves out the places that a decoy has reached: a job or a statement goes there for rows of any record. */
+/**
+ * Leaves out the sinks that a decoy has reached. A decoy is an id with seeded rows but no record, so reaching such a
+ * sink does not show that a record was handled.
+ */
 export function withoutDecoyPlaces(traces: readonly Trace[], decoys: ReadonlySet<number>): readonly Trace[] {
   const places = new Set(traces.filter(({ text }) => [...idsIn(text)].some(id => decoys.has(id))).map(one => one.place))
   return traces.filter(({ place }) => !places.has(place))

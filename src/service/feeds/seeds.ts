@@ -1,4 +1,7 @@
-/** The rows with which the database of a trial begins. */
+/**
+ * Collects the seed of a trial: the SQL and rows with which its databases begin. They come from `seed` of the service,
+ * and from `seed` of each feed or request for every id in the plan.
+ */
 import { TrialError } from '../../base/trial-error.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
@@ -8,13 +11,13 @@ import { FIRST_ID } from '../traces.ts'
 import type { Seed, SeedRow } from './definition.ts'
 import { usesDefaultCheck } from '../definition/resolve-service.ts'
 
-/** SQL, or one row. `source`: the field of the definition, for messages. */
+/** SQL, or one row. `source` names the field of the definition, for error messages. */
 export type SeedStep = { readonly source: string } & (
   | { readonly sql: string }
   | { readonly table: string; readonly row: SeedRow }
 )
 
-/** Far above the ids of sends. */
+/** The first id for `decoys`. It is far above the ids of sends. */
 const FIRST_DECOY = 1_987_000
 
 export interface Seeds {
@@ -23,20 +26,21 @@ export interface Seeds {
   readonly ofStores: { readonly [Name in StoreName]?: readonly SeedStep[] }
   /** Ids that have rows, but no record. What happens to these rows does not show that a record was handled. */
   readonly decoys: ReadonlySet<number>
-  /** With the decoys. */
+  /** All ids that have seeded rows, including the decoys. */
   readonly ids: ReadonlySet<number>
 }
 
 export interface SeededDefinition extends ServiceDefinition {
-  /** Only of an input variant: the rows that the records of a plan share. */
+  /** Returns the rows that the records of a plan share. Only the definition of an input variant has this. */
   seedsOfEntities?(plan: readonly PlanOperation[]): readonly Seed[]
   /**
-   * Only of the mixed input: tells whether the injection points of this record or request trigger no fault. The fault
-   * of an experiment thereby hits a step of an entity, after its lasting entities have begun.
-   * @param source its topic or route
+   * Whether the injection points of this record or request trigger no fault. Only the mixed input
+   * (variants/mixed-input.ts) has this, so that an experiment's fault hits a step of an entity after the long-lived
+   * entities have begun.
+   * @param source the topic or route
    */
   isSpared?(source: string, id: number): boolean
-  /** Only of the mixed input: the entity of a request that must wait for the response to the entity's last step. */
+  /** Returns the entity of a request that must wait for that entity's previous response. Only for the mixed input. */
   orderedEntityOf?(source: string, id: number): number | undefined
 }
 
@@ -48,7 +52,7 @@ const stepsOf = (seed: Seed, source: string): readonly SeedStep[] =>
 export const inputOf = (operation: PlanOperation): string | undefined =>
   operation.f === 'send' ? operation.topic : operation.f === 'request' ? operation.route : undefined
 
-/** @returns undefined if the definition has none */
+/** @returns undefined if the definition has no seed */
 export function seedsOf(definition: SeededDefinition, plan: readonly PlanOperation[]): Seeds | undefined {
   const { seed, feeds, requests = [] } = definition
   const inputs = [...feeds, ...routeNames(requests).map((name, at) => ({ name, seed: requests[at]!.seed }))]
@@ -58,7 +62,7 @@ export function seedsOf(definition: SeededDefinition, plan: readonly PlanOperati
   for (const [index, { name, seed: rowsOf }] of inputs.entries()) {
     if (rowsOf === undefined) continue
     const own = plan.flatMap(one => (inputOf(one) === name ? [FIRST_ID + one.id] : []))
-    // Only the default check needs their rows.
+    // Only the default check needs a decoy.
     if (usesDefaultCheck(definition)) decoys.add((own[own.length] = FIRST_DECOY + index))
     for (const id of own) {
       ids.add(id)

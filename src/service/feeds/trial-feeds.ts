@@ -1,4 +1,7 @@
-/** What surrounds the services of one trial: its seeds, its schema registry, and the responses of other hosts. */
+/**
+ * Holds what one trial provides to its services: the input records, the seeded rows, the schema registry, and the
+ * responses of other hosts. It also decodes records and finds the ids in side effects, since it knows the schemas.
+ */
 import { TrialError } from '../../base/trial-error.ts'
 import { decodeUtf8 } from '../../base/utf8.ts'
 import type { PlanOperation } from '../../config/workload.ts'
@@ -33,7 +36,7 @@ export const TRIAL_FEEDS = optionalKey<TrialFeeds>('service-feeds')
 
 export class TrialFeeds {
   readonly seeds: Seeds | undefined
-  /** The generated parts of records and requests, by the id of their operation. A step is completed when it is sent. */
+  /** The generated parts of records and requests, by operation id. An entity's step is completed when it is sent. */
   readonly input: Map<number, RecordParts>
   readonly payload: PayloadOf
   /** The ids of steps with `checked: false`. */
@@ -46,10 +49,12 @@ export class TrialFeeds {
   readonly schemas: TopicSchemas
   private readonly store: SchemaStore
   private readonly responses: Responses
-  /** Released definitions have no `sinks`, and keep their verdicts. */
+  /**
+   * True for several programs with declared sinks. Definitions of earlier releases have none, and keep their verdicts.
+   */
   private readonly isSystem: boolean
   private readonly isRegistry: (host: string, port: number) => boolean
-  /** The first fault of the definition that showed while code of a service ran, which must not catch it. */
+  /** The first error of the definition that arose inside a service's code. It is kept, so that code cannot catch it. */
   private failure: TrialError | undefined = undefined
 
   static of(definition: ResolvedService, schemas: TopicSchemas, plan: readonly PlanOperation[], outside: Outside) {
@@ -78,12 +83,12 @@ export class TrialFeeds {
     this.isRegistry = registryAddresses(definition)
   }
 
-  /** True for an address that leads outside, even if it is one of the service's own machine. */
+  /** Whether the registry or `responses` serves this address, even if it is on the service's machine. */
   serves(host: string, port: number): boolean {
     return this.isRegistry(host, port) || this.responses.namesAddress(host, port)
   }
 
-  /** @returns `isOfRegistry`: the call is no side effect */
+  /** Responds to an HTTP call of a service. A call to the schema registry (`isOfRegistry`) is no side effect. */
   respond(call: OutsideCall): { readonly response: OutsideAnswer | undefined; readonly isOfRegistry: boolean } {
     if (call.status !== undefined) return { response: { status: call.status }, isOfRegistry: false }
     let [response, isOfRegistry]: [OutsideAnswer | undefined, boolean] = [undefined, false]
@@ -123,7 +128,7 @@ export class TrialFeeds {
 
   /**
    * Key and value for the drained log, in which checks look for ids. Bytes stay their UTF-8 if that shows an id.
-   * @param fedId of a record of the feeds, whose bytes may hold it in any way
+   * @param fedId the id of an input record, whose bytes may hold it in any way
    */
   logged(record: ReadRecord, fedId: number | undefined): { key?: string; value?: string } {
     const [key, value] = this.decoded(record)
@@ -135,7 +140,9 @@ export class TrialFeeds {
     return { ...decoded, value: `${fedId} in ${shown}` }
   }
 
-  /** For a trace: it also notes each text there, so that the logs of the brokers show it. */
+  /**
+   * Returns a decoder that also adds each decoded text to the trace, so that reports can show it in the brokers' logs.
+   */
   decoderOf(env: Env, topic: string): Decoded {
     return (bytes, part) => {
       const text = this.decode(topic, part, bytes) ?? this.shownBytes(bytes)

@@ -1,4 +1,4 @@
-/** UUIDs that carry the id of a record. */
+/** Provides `uuidOf`, for users whose records need a UUID where the default check needs the id of the record. */
 
 /**
  * A valid UUID of version 4 in which the default check recognises the id of a record.

@@ -1,4 +1,7 @@
-/** Reads and checks the fields of a definition that decide which input is varied. */
+/**
+ * Reads and validates `vary` and `variants` in a service's definition. They decide which input variants are tried: the
+ * user's input with one change, such as records that share a key.
+ */
 import { isObject } from '../../../workloads/user/input/record-parts.ts'
 import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { shownValue } from '../../base/shown-value.ts'
@@ -10,7 +13,7 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 export const mayVary = (input: { readonly vary?: boolean }): boolean =>
   input.vary ?? loadedSamplesOf(input) !== undefined
 
-/** Only the state comparison can judge records that share rows, and a user's `check` may rely on the given input. */
+/** Variants need the state comparison to check records that share rows, and a user's `check` may rely on its input. */
 export const hasVariants = ({ command, severities, check, feeds, requests = [] }: ResolvedService): boolean =>
   command === undefined &&
   severities.wrongState === 'failure' &&
@@ -20,7 +23,7 @@ export const hasVariants = ({ command, severities, check, feeds, requests = [] }
 export const isSwitchedOff = ({ variants = {} }: ServiceDefinition, name: string): boolean =>
   variants === false || variants[name] === false || variants[name.split(':')[0]!] === false
 
-/** Failures say "records share sku", but `shared:sku` would switch nothing off. */
+/** A field needs its full path: failures say "records share sku", but `shared:sku` would switch nothing off. */
 function isVariantName(name: string): boolean {
   const variant = parseVariant(name)
   return variant !== undefined && /^(?:value|key|headers)(?:\.|$)/.test(variant.field ?? 'value')

@@ -1,4 +1,7 @@
-/** What a user writes about entities: orders, accounts or anything else that a service sees in several steps. */
+/**
+ * The types for `entities` in a service's definition. An entity is an order, an account or anything else that a service
+ * sees in several steps, each of which is a Kafka record or an HTTP request.
+ */
 import type { ArbitraryOf, RecordData, RecordHeaders } from '../../../workloads/user/input/record-parts.ts'
 import type { RequestHeaders } from '../requests/definition.ts'
 
@@ -82,7 +85,7 @@ export interface EntityDefinition {
 export interface StoredStep extends Pick<RequestStep, 'name' | 'method' | 'service' | 'port' | 'checked'> {
   readonly path?: string
   readonly value?: RecordData
-  /** The condition `recordSize` has made the value. */
+  /** True if the condition `recordSize` has enlarged the value. */
   readonly isLarge?: true
   readonly headers?: RecordHeaders
 }

@@ -1,4 +1,7 @@
-/** Adds entities to the draft of a service's plan, and spreads their steps over the phase with faults. */
+/**
+ * Adds the definition's `entities` to a generated plan. An entity is a sequence of steps (records and requests) about
+ * one thing, such as an order. The steps are spread over the part of the trial that has faults.
+ */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { rootOf } from '../../base/seeded-random.ts'
 import type { Micros } from '../../base/time.ts'
@@ -11,7 +14,7 @@ import { CALLER_HOST } from '../requests/sent-requests.ts'
 import type { StoredStep } from './definition.ts'
 import { type InputDefinition, newEntity } from './generate-entity.ts'
 
-/** An arbitrary may generate empty lists, but not only those. */
+/** Ends the generation if the user's arbitrary keeps generating empty lists of steps. */
 const MAX_EMPTY_LISTS = 1_000
 
 export function withEntities(

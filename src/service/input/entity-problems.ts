@@ -1,4 +1,4 @@
-/** Rejects the `entities` of a definition before any trial begins. It generates some of each kind to find out. */
+/** Validates the `entities` of a service's definition before any trial begins, by generating some of each kind. */
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { isHeaders } from '../../../workloads/user/input/record-parts.ts'
 import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'

@@ -1,4 +1,7 @@
-/** Generates the steps of one entity as operations of a plan. Their times are left to the caller. */
+/**
+ * Generates the steps of one entity, such as the records and requests about one order, as shrinkable operations of a
+ * plan. The caller sets their times.
+ */
 import { shownValue } from '../../base/shown-value.ts'
 import { chain, isArbitrary, map, type Shrinkable, tuple } from '../../base/shrinkable.ts'
 import type { InputOperation, StoredEntity } from '../../config/input.ts'
@@ -23,11 +26,14 @@ export interface InputDefinition {
   readonly folder: string
 }
 
-/** Beside entities, a feed without a `value` only describes the topic of their steps. */
+/** Whether a feed gets ordinary records. With `entities`, a feed without a `value` only declares their topic. */
 export const hasSingleRecords = ({ entities = [] }: Pick<ResolvedService, 'entities'>, feed: FedTopicDefinition) =>
   entities.length === 0 || feed.value !== undefined
 
-/** The steps of a new entity, with ids from `firstId` on. There may be none. @throws TrialError('config') */
+/**
+ * Returns the steps of a new entity, with ids from `firstId` on. There may be none.
+ * @throws TrialError('config')
+ */
 export function newEntity(
   service: InputDefinition,
   { name, key: keyOf = n => `${name}-${n}` }: EntityDefinition,

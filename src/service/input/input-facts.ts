@@ -1,4 +1,7 @@
-/** Lets conditions add to the input of a service, and find the keys that its records really have. */
+/**
+ * Gives the plan generator access to a service's input, so that conditions such as `backlog` and `recordSize` can add
+ * or change records, and find the keys that the records really have.
+ */
 import type { InputFacts } from '../../config/conditions.ts'
 import { BROKEN_KINDS } from '../../config/feeding.ts'
 import { isEntityStep, type SendOperation } from '../../config/input.ts'

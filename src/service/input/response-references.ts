@@ -1,6 +1,7 @@
 /**
- * References from a step to the response of an earlier step. A reference is a placeholder in the step's data, so a plan
- * can store the step before any response exists, and a pin does not depend on the definition's functions.
+ * Implements `fromResponse`, with which a step of an entity uses the HTTP response to an earlier step. A reference is a
+ * placeholder in the step's data, so a plan can store the step before any response exists, and a stored plan does not
+ * depend on the definition's functions.
  */
 import { types } from 'node:util'
 import { TrialError } from '../../base/trial-error.ts'
@@ -40,7 +41,7 @@ export function fromResponse(step: string, field: string): string {
 /** The names of the steps to which a text refers. */
 export const referencesIn = (text: string): readonly string[] => [...text.matchAll(REFERENCES)].map(match => match[1]!)
 
-/** Stands for a header in the response of a real process. */
+/** Matches the mask that replaces a secret header in the response of a real process. */
 export const MASKED = /\[masked:[a-z]+/
 
 /** @throws TrialError('config') if a response lacks a field, or has it masked */
@@ -78,7 +79,7 @@ function resolveText(text: string, responses: ReadonlyMap<string, StepResponse>)
   })
 }
 
-/** A number would change the last digits of a 64-bit id, so such an integer becomes a text. */
+/** Parses JSON, and keeps large integers as strings, because a number would change the last digits of a 64-bit id. */
 function parseExactly(json: string) {
   const isRounded = (token: string): boolean => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token))
   return JSON.parse(json.replace(/"(?:[^"\\]|\\.)*"|[-\d][-+.\deE]*/g, one => (isRounded(one) ? `"${one}"` : one)))

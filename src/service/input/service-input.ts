@@ -1,4 +1,7 @@
-/** The input of a service: generates its records, requests and entities, and describes them in counterexamples. */
+/**
+ * Implements the `WorkloadInput` of a service. It generates the data of a plan's records, requests and entities,
+ * generates it again for shrinking, and describes it in the report of a failure.
+ */
 import { constant, map, type Shrinkable } from '../../base/shrinkable.ts'
 import { decodeUtf8 } from '../../base/utf8.ts'
 import { timeSpan } from '../../base/words.ts'
@@ -36,7 +39,7 @@ export function serviceInput(service: InputDefinition): WorkloadInput {
 
 type RequestOperation = Extract<InputOperation, { f: 'request' }>
 
-/** The feeds of a `command` may have been learned from a run. */
+/** The definition of a `command` may lack the feed, because its feeds can be learned from a run. */
 const feedOf = ({ definition }: InputDefinition, { size, topic }: SendOperation) =>
   definition.feeds[size] ?? { name: topic }
 

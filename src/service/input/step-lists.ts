@@ -1,4 +1,7 @@
-/** Shrinks the list of an entity's steps, while each remaining step keeps its id, its time and its generated values. */
+/**
+ * Shrinks the list of an entity's steps (its records and requests) when a failing plan is shrunk. Each remaining step
+ * keeps its id, its time and its generated values.
+ */
 import { stringify } from 'fast-check'
 import type { Shrinkable } from '../../base/shrinkable.ts'
 
@@ -32,8 +35,8 @@ export function numberSteps<T>(
 }
 
 /**
- * fast-check does not say which steps it has removed, but it removes adjacent ones. Among equal steps there are several
- * possibilities, and they differ in the values that the steps generate.
+ * Returns the possible positions of the steps that remain. fast-check does not say which steps it has removed, but it
+ * removes adjacent ones. Among equal steps there are several possibilities, which differ in their generated values.
  */
 function remainingPositions<T>(before: readonly T[], after: readonly T[], positions: readonly number[]) {
   const removed = before.length - after.length

@@ -1,4 +1,7 @@
-/** Completes a stored step with the headers that only the definition has. */
+/**
+ * Builds the record or HTTP request for a step of an entity. It adds the headers of the feed or entity to the step that
+ * the plan stores; plans leave these out, since they may hold credentials.
+ */
 import { isArbitrary } from '../../base/shrinkable.ts'
 import type { InputOperation, SendOperation } from '../../config/input.ts'
 import { evaluate, type RecordParts } from '../../../workloads/user/input/record-parts.ts'

@@ -1,4 +1,7 @@
-/** Rejects steps that cannot be sent. An arbitrary may generate any step, so each one is checked when it is made. */
+/**
+ * Validates the steps (records and requests) of the user's `entities`. An arbitrary may generate any step, so each one
+ * is checked when it is generated.
+ */
 import { declaredCredentialsIn } from '../../base/secrets/credentials.ts'
 import { isArbitrary } from '../../base/shrinkable.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'

@@ -1,4 +1,7 @@
-/** What a generated record or request must contain: its own id, no id of another one, and no credential. */
+/**
+ * Checks each generated input record or request. It must contain its id, by which the verdict finds its side effects.
+ * It must not contain the id of another input, or a credential, which replay tokens would then expose.
+ */
 import type { RecordParts } from '../../../workloads/user/input/record-parts.ts'
 import { UnusableValue } from '../../../workloads/user/input/store-input.ts'
 import { showData, toJson } from '../../../workloads/user/input/stored-data.ts'
@@ -10,13 +13,15 @@ import { credentialsOfFolder } from '../env-files.ts'
 import type { InputDefinition } from './generate-entity.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 
-/** More than the records of the bursts and broken values of a plan, or of all experiments with one process. */
+/**
+ * A margin for further ids: more than a plan's bursts and broken records, or all experiments with one process, need.
+ */
 const SPARE_IDS = 5_000
 
 /**
  * @param generated the parts that come from arbitraries
- * @param whole all that is sent; undefined: the default check expects no side effect of it
- * @throws UnusableValue if a generated number happens to be an id, and Error if the own id is missing
+ * @param whole everything that is sent, or undefined if the default check expects no side effect of it
+ * @throws UnusableValue if a generated number happens to be an id, and Error if `id` is missing
  */
 export function checkIds(definition: ServiceDefinition, id: number, generated: RecordParts, whole: unknown): void {
   if (!followsIds(definition)) return
@@ -34,9 +39,12 @@ export function checkIds(definition: ServiceDefinition, id: number, generated: R
 
 const credentials = new WeakMap<TopicSchemas, ReturnType<typeof credentialsOfFolder>>()
 
-/** Tokens are shared, and a mask in their data would change the run. @throws Error */
+/**
+ * Refuses generated data with a credential. Tokens store the data and are shared, and masking it would change the run.
+ * @throws Error
+ */
 export function refuseCredentials({ schemas, folder }: InputDefinition, generated: RecordParts): void {
-  // The schemas are read whenever the definition is loaded, and the files are read again with them.
+  // The cache is keyed by `schemas`, which is new whenever the definition is loaded, so the files are then read again.
   if (!credentials.has(schemas)) credentials.set(schemas, credentialsOfFolder(folder))
   const text = toJson(generated, textOfBytes)
   for (const [name, value] of credentials.get(schemas)!)

@@ -1,4 +1,4 @@
-/** What a user writes about the HTTP requests that a service takes. */
+/** The public types for `requests` in a service's definition: the HTTP requests that a trial sends to the service. */
 import type { RecordData, SamplesDefinition, Seed } from '../feeds/definition.ts'
 import type { ArbitraryOf } from '../../../workloads/user/input/record-parts.ts'
 

@@ -1,4 +1,6 @@
-/** Adds the caller and its requests to the draft of a service's plan. */
+/**
+ * Adds the HTTP requests of a service's definition to a generated plan, with the client (the caller) that sends them.
+ */
 import fc, { type Arbitrary } from 'fast-check'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../config/workload.ts'
 import { consumerSpec, inTimeOrder, operationCount } from '../../../workloads/draft-parts.ts'

@@ -1,4 +1,7 @@
-/** Sends one HTTP request through the simulated network, and waits for its response. */
+/**
+ * Sends one HTTP request of a trial to an instance of the service through the simulated network, and awaits the
+ * response.
+ */
 import { Future } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import type { Env } from '../../sim-api/env.ts'
@@ -6,7 +9,7 @@ import { type Chunk, chunkFrame } from '../../sim-api/network.ts'
 import { decodeResponse, encodeRequest, type RequestMessage, type ResponseMessage } from './http-messages.ts'
 import type { Listener } from './load-balancer.ts'
 
-/** As long as many proxies wait. */
+/** The default timeout, which is that of many proxies. */
 export const RESPONSE_TIMEOUT_MS = 30_000
 const HEALTH_CHECK_MS = 1_000
 

@@ -1,13 +1,15 @@
 /**
- * Follows requests by the UUIDs that a service makes for them. Many APIs keep what the caller sent in a row, and send a
- * record that only names that row.
+ * Links side effects to HTTP requests through the UUIDs that a service generates, so that the verdict can follow them.
+ * Many APIs store what the caller sent in a row, and produce a record that has only that row's UUID, not the request's
+ * id.
  */
 import { GeneratedIds } from '../../base/generated-ids.ts'
 import { idsIn, isStored, type Trace } from '../traces.ts'
 
 /**
- * Adds the id of a request to the records that have none, but a UUID that is only in the rows of that request.
- * @param isSystem the programs that read these records know only the UUID, so their rows and calls get the id, too
+ * Adds the id of a request to each record that has no id, but has a UUID that occurs only in that request's rows.
+ * @param isSystem true if further programs read these records; they know only the UUID, so their rows and calls get the
+ * id too
  */
 export function withGeneratedIds(
   traces: readonly Trace[],
@@ -16,7 +18,7 @@ export function withGeneratedIds(
 ): readonly Trace[] {
   if (requests.size === 0) return traces
   const generated = new GeneratedIds()
-  /** Sinks whose entries are known by their own ids: others there are of another kind. */
+  /** The sinks in which some entry has the id of a request. Entries without one are then of another kind. */
   const named = new Set<string>()
   for (const { place, text } of traces) {
     const own = [...idsIn(text)].filter(id => requests.has(id))
@@ -29,7 +31,7 @@ export function withGeneratedIds(
     const own = isOpen ? generated.idsIn(trace.text) : []
     return own.length === 0 ? trace : { ...trace, text: `${own} in ${trace.text}` }
   })
-  // Each program may make a UUID of its own, and hand on only that.
+  // Each program may generate a new UUID and pass on only that, so the search repeats.
   const hasMore = isSystem && followed.some((trace, at) => trace !== traces[at])
   return hasMore ? withGeneratedIds(followed, requests, true) : followed
 }

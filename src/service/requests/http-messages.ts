@@ -1,4 +1,7 @@
-/** Makes the requests of a definition, and turns HTTP/1.1 messages into bytes and back. Each has its own connection. */
+/**
+ * Builds the HTTP requests that a trial sends to a service, encodes them as HTTP/1.1, and decodes the responses. Each
+ * request uses a new connection.
+ */
 import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import { uuidOf } from '../feeds/uuid-of.ts'
 import { FIRST_ID } from '../traces.ts'
@@ -18,18 +21,21 @@ export interface ResponseMessage {
   readonly status: number
   /** Names in lower case. */
   readonly headers: Readonly<Record<string, string>>
-  /** As much of it as has arrived. */
+  /** As much of the body as has arrived. */
   readonly body: string
   readonly isComplete: boolean
 }
 
 const WITHOUT_BODY = /^(?:GET|HEAD|DELETE)$/
-/** A response that only says that the real one will follow. */
+/** Matches the informational (1xx) responses that precede the real one. */
 const INTERIM = /^(?:HTTP\/1\.[01] 1\d\d[^]*?\r\n\r\n)+/
 
 export const isAccepted = (status: number | undefined): boolean => status !== undefined && status >= 200 && status < 300
 
-/** A fault has cut the body off. A body without a length ends with its connection, so there this cannot be told. */
+/**
+ * Whether a fault has cut the body off. That cannot be told for a body without a length, which ends with its
+ * connection.
+ */
 export const isCutOff = ({ isComplete, headers }: Omit<ResponseMessage, 'status' | 'body'>): boolean =>
   !isComplete && ('content-length' in headers || 'transfer-encoding' in headers)
 
@@ -50,7 +56,7 @@ export function requestOf(definition: RequestDefinition, id: number, stored?: Re
   }
 }
 
-/** For each kind of request its name, such as `POST /orders/{id}/pay`. Equal ones get a number. */
+/** Returns the name of each kind of request, such as `POST /orders/{id}/pay`. Equal names get a number. */
 export function routeNames(requests: readonly RequestDefinition[]): readonly string[] {
   const names = requests.map(definition => routeOf(requestOf(definition, FIRST_ID, null), FIRST_ID))
   return names.map((name, at) => {

@@ -1,11 +1,14 @@
-/** Knows which processes of a trial listen for HTTP, and gives each request to the next of them. */
+/**
+ * The simulated load balancer in front of a service. It knows which processes of a trial listen for HTTP, and gives
+ * them the trial's requests in turn.
+ */
 import type { Env } from '../../sim-api/env.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 import { isAccepted } from './http-messages.ts'
 
 export interface Listener {
   readonly program: string
-  /** Of the process. */
+  /** The environment of the listening process. */
   readonly env: Env
   readonly port: number
 }
@@ -18,14 +21,14 @@ export const apiRouteOf = (program: string): string => `${API_ROUTE} ${program}`
 export const LOAD_BALANCER = new OutsideKey('service-load-balancer', () => new LoadBalancer())
 
 class LoadBalancer {
-  /** By program, all ports at which it has ever listened, the first first. */
+  /** For each program, all ports at which it has ever listened, in the order in which it opened them. */
   readonly ports = new Map<string, Set<number>>()
   private readonly listeners = new Set<Listener>()
   /** By route, the port that has accepted it, or else the one to try next. */
   private readonly chosen = new Map<string, { readonly port: number; readonly isKnown: boolean }>()
   private readonly turns = new Map<string, number>()
 
-  /** @returns what is called when the server is closed */
+  /** @returns a function to call when the server is closed */
   add(listener: Listener): () => void {
     const { program, port } = listener
     this.ports.set(program, (this.ports.get(program) ?? new Set<number>()).add(port))
@@ -37,7 +40,7 @@ class LoadBalancer {
     return [...this.listeners].filter(one => one.program === program && one.port === port && one.env.isAlive)
   }
 
-  /** Undefined while no instance is up. */
+  /** Returns the instance whose turn it is, or undefined while no instance is up. */
   next(program: string, route: string, port?: number): Listener | undefined {
     const up = this.up(program, route, port)
     if (up.length === 0) return undefined
@@ -46,7 +49,7 @@ class LoadBalancer {
     return up[turn % up.length]
   }
 
-  /** A program may have a second server, for metrics or health checks, which does not know the route. */
+  /** Learns which port serves a route. A program may have a second server for metrics or health checks. */
   responded({ program, port }: Listener, route: string, status: number): void {
     if (this.chosen.get(route)?.isKnown === true) return
     const ports = [...this.ports.get(program)!]

@@ -1,4 +1,7 @@
-/** Rejects requests of a definition that cannot be sent or checked. Calls the user's functions to find out. */
+/**
+ * Validates `requests` in a service's definition before any trial runs. It calls the user's functions to see whether
+ * the requests can be sent and contain their ids.
+ */
 import { METHODS, validateHeaderName, validateHeaderValue } from 'node:http'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { isCount, type Refuse } from '../../../workloads/user/scripts/definition-problems.ts'

@@ -1,10 +1,13 @@
-/** The requests that the caller of a trial has sent. */
+/**
+ * Holds the HTTP requests that the caller, a client of the trial, has sent to a service, with their outcomes. The
+ * verdict reads them after the trial.
+ */
 import { OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
 import type { Outcome } from './exchange.ts'
 
 export const CALLER_HOST = 'client-caller'
-/** By the id of their connection. */
+/** The requests, by the id of their connection. */
 export const SENT_REQUESTS = new OutsideKey('service-requests', () => new Map<number, SentRequest>())
 /** The second attempts of requests, by the id of their connection. */
 export const REPEATED_REQUESTS = new OutsideKey('service-repeated-requests', () => new Map<number, SentRequest>())
