@@ -1,4 +1,4 @@
-/** Rejects a definition of services that cannot run, before any trial begins, and names the wrong field. */
+/** Validates a service's definition before any trial begins, and names the wrong field if it cannot run. */
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { GUARANTEES } from '../../../checkers/guarantees.ts'
@@ -92,8 +92,8 @@ const MAX_GRACE_PERIOD_MS = 120_000
 const TAKEN = /^(?:localhost|postgres|drain|(?:broker|controller|client)-\d+)$/
 
 /**
- * @param folder of the file with the definition
- * @returns its schemas, which it has to read for this
+ * @param folder the folder of the file with the definition
+ * @returns the definition's schemas, which validation has to read anyway
  * @throws TrialError('config')
  */
 export function checkServiceDefinition(definition: ServiceDefinition, folder: string): TopicSchemas {

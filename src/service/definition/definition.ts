@@ -1,4 +1,7 @@
-/** What a user writes for `defineService`. */
+/**
+ * The public types of the argument of `defineService`: how a user describes a service's programs, input, databases and
+ * sinks. The doc comments of the fields are also the API reference of the manual.
+ */
 import type { ClusterDefinition } from '../../../workloads/user/given-cluster.ts'
 import type { GuaranteeId } from '../../../checkers/guarantees.ts'
 import type { UserCheck } from '../../../workloads/user/scripts/finished-trial.ts'
@@ -122,7 +125,7 @@ export interface MigrationCommand {
   readonly args?: readonly string[]
 }
 
-/** Those of PostgreSQL that a trial has. Each is also the name of its library. */
+/** The PostgreSQL extensions that PGlite offers in a trial. Each is also the name of its library. */
 export const EXTENSIONS: readonly string[] = [
   'btree_gin',
   'btree_gist',

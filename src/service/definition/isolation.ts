@@ -1,4 +1,7 @@
-/** The option `isolate` of a service definition, and the addresses that it names. */
+/**
+ * Reads the option `isolate` of a service's definition. Isolated processes can only reach the trial's servers, and the
+ * real servers whose addresses `passThrough` lists.
+ */
 import type { ServiceDefinition } from './definition.ts'
 import { plainName } from '../registry/addresses.ts'
 import type { Address } from '../runtime/runtime.ts'
@@ -7,7 +10,7 @@ export const MAX_PORT = 65_535
 
 export const addressText = ({ host, port }: Address): string => `${host}:${port}`
 
-/** Lower case, and `localhost` for the addresses of this machine. */
+/** Returns the host in lower case, or `localhost` for an address of this machine. */
 export const canonicalHost = (host: string): string => plainName(host.toLowerCase())
 
 /** @returns undefined unless the text is `HOST:PORT` */
@@ -20,6 +23,6 @@ export function parseAddress(text: unknown): Address | undefined {
 export const passThroughOf = ({ isolate }: Pick<ServiceDefinition, 'isolate'>): readonly Address[] =>
   typeof isolate === 'object' ? (isolate.passThrough ?? []).flatMap(text => parseAddress(text) ?? []) : []
 
-/** A setting that names no port matches every port of its host. */
+/** Whether the list has this address. Without a port, any port of the host matches. */
 export const includesAddress = (addresses: readonly Address[], host: string, port: number | undefined): boolean =>
   addresses.some(one => one.host === canonicalHost(host) && (port === undefined || one.port === port))

@@ -1,10 +1,13 @@
-/** The databases that the programs of a definition have for themselves. */
+/**
+ * Reads and validates the field `database`, with which a program of a service gets a separate database instead of
+ * sharing one with the other programs.
+ */
 import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import type { OwnDatabase, ProgramDefinition, ServiceDefinition } from './definition.ts'
 import { checkFields } from './unknown-fields.ts'
 
-/** It fits into a URL and a statement as it is, and into PostgreSQL's limit of 63 bytes. */
+/** Such a name needs no escaping in a URL or a statement, and is within PostgreSQL's limit of 63 bytes. */
 export const DATABASE_NAME = /^\w[\w-]{0,62}$/
 export const NEEDS_SERVER = "install PostgreSQL, and write postgres: { server: 'postgres' }"
 

@@ -1,4 +1,7 @@
-/** The programs of a service definition, on which machines they run, and how they reach each other. */
+/**
+ * Lays out the programs of a service's definition for a trial: the simulated machines on which their instances run, the
+ * options with which they start, and the host names by which they reach each other.
+ */
 import { resolve } from 'node:path'
 import { clientHost } from '../../../workloads/draft-parts.ts'
 import type { PortProtocol, ProgramDefinition, ServiceDefinition } from './definition.ts'
@@ -6,18 +9,18 @@ import { REGISTRY_URL } from '../registry/addresses.ts'
 import { ownDatabaseOf } from './own-databases.ts'
 import { isStoreName, STORES } from './stores.ts'
 
-/** With the name of a database, it stands for `{postgres}`. */
+/** The placeholder `{postgres}` becomes this URL, followed by the name of a database. */
 const POSTGRES_SERVER = 'postgres://postgres:postgres@postgres:5432'
 const DEFAULT_INSTANCES = 2
 const MAX_SPARES = 2
 
 export interface Program {
-  /** Also its host name. */
+  /** The program's name, which is also its host name. */
   readonly name: string
   readonly definition: ProgramDefinition
   /** A machine for each instance. */
   readonly hosts: readonly string[]
-  /** Machines for the instances that deploys add. None: the number of instances is fixed. */
+  /** Machines for the instances that deploys add. There are none if the number of instances is fixed. */
   readonly spares: readonly string[]
 }
 
@@ -41,14 +44,17 @@ export function programsOf(definition: ServiceDefinition, feeders: number): read
     })
     next += instances
   }
-  // Spare machines come last, so that the others have the names that earlier plans know.
+  // Spare machines come last, so that the others keep the names that plans of earlier releases use.
   return programs.map(program => {
     const count = scales(program, definition) ? Math.min(program.hosts.length, MAX_SPARES) : 0
     return { ...program, spares: Array.from({ length: count }, () => clientHost(next++)) }
   })
 }
 
-/** A single instance may rely on being alone, a new machine lacks the data in SQLite, and a job is not run twice. */
+/**
+ * Whether deploys may add instances. By default they may not for a single instance, which may rely on being alone, for
+ * SQLite, whose data a new machine lacks, or for a job, which must not run twice.
+ */
 function scales({ definition, hosts }: Omit<Program, 'spares'>, { sqlite }: ServiceDefinition): boolean {
   const { restart = 'always' } = definition
   return definition.scales ?? (hosts.length > 1 && sqlite === undefined && restart === 'always')
@@ -61,11 +67,14 @@ export interface StartOptions {
   readonly args: readonly string[]
   readonly preload: readonly string[]
   readonly environment: Readonly<Record<string, string>>
-  /** Files of modules that replace others, by the names of these. */
+  /** The files of stubs, by the names of the modules that they replace. */
   readonly standIns?: ReadonlyMap<string, string>
 }
 
-/** What a simulated process gets beside `env`. @param databases hosts of those that the trial has */
+/**
+ * Returns the variables that a simulated process gets besides `env`.
+ * @param databases the hosts of the trial's databases
+ */
 export const defaultVariables = (databases: readonly string[], hasRegistry: boolean): Record<string, string> => ({
   KAFKA_BROKERS: '{kafka}',
   ...Object.fromEntries(databases.filter(isStoreName).map(store => [STORES[store].variable, `{${store}}`])),
@@ -74,8 +83,8 @@ export const defaultVariables = (databases: readonly string[], hasRegistry: bool
 })
 
 /**
- * @param folder of the file with the definition
- * @param databases hosts of those that the trial has; true: PostgreSQL
+ * @param folder the folder of the file with the definition
+ * @param databases the hosts of the trial's databases; `true` stands for PostgreSQL alone
  */
 export function startOptions(
   { entry = '', args = [], preload = [], env = {}, cwd = '.', database }: ProgramDefinition,
@@ -105,9 +114,7 @@ export function startOptions(
   }
 }
 
-/**
- * Finds the machine that a host name stands for. Several instances behind one name take turns, as behind a balancer.
- */
+/** Resolves a program's host name to a machine. Its instances take turns, as behind a load balancer. */
 export class HostNames {
   private readonly turns = new Map<string, number>()
   private readonly programs: readonly Program[]
@@ -119,7 +126,7 @@ export class HostNames {
     this.isServing = isServing
   }
 
-  /** What `ports` says to the program on the machine `node`. */
+  /** Returns the protocol that `ports` gives this port, for the program on the machine `node`. */
   protocolAt(node: string, port: number): PortProtocol | undefined {
     return programOn(this.programs, node)?.definition.ports?.[port]
   }
@@ -128,7 +135,7 @@ export class HostNames {
     return this.programs.some(program => program.name === name)
   }
 
-  /** @returns undefined for a name of no program */
+  /** @returns undefined if no program has this name */
   find(name: string): string | undefined {
     const { hosts: own = [], spares = [] } = this.programs.find(program => program.name === name) ?? {}
     const serving = [...own, ...spares].filter(this.isServing)

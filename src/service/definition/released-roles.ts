@@ -5,7 +5,7 @@
 import { parseSink } from '../../base/sink-name.ts'
 
 const DEAD_LETTER_TABLE = /^\S*(?:dead|dlq|fail|error|reject|poison|quarantin|parked)/i
-/** The masks of secrets in released recordings keep these words too. */
+/** Secret masking also leaves these words visible in the recordings of earlier releases. */
 export const FAILURE_WORD = /dead|dlq|dlt|fail|error|reject|poison|quarantin|park|un(?:deliver|process|handled|sent)/i
 const UNMISTAKABLE = /dlq|dlt|dead[-_. ]?letter/i
 const ATTEMPTS = /idempoten|dedup|audit|attempt|(?:\b|_)(?:logs?|locks?|claims?|requests?_?(?:keys?|ids?))\b/i
@@ -18,5 +18,5 @@ export function suggestsDeadLetters(sink: string): boolean {
 
 export const isNamedDeadLetterTopic = (topic: string): boolean => UNMISTAKABLE.test(topic)
 
-/** A request may leave a row in such a table before its work begins. */
+/** Whether the name suggests a table of attempts, in which a request may leave a row before its work begins. */
 export const suggestsAttempts = (sink: string): boolean => ATTEMPTS.test(sink)

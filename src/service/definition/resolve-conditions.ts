@@ -1,4 +1,7 @@
-/** Reads `conditions` of a definition, and the four conditions that are also fields of their own. */
+/**
+ * Resolves the `conditions` of a service's definition: ordinary circumstances of production, such as a backlog, that
+ * the service must survive. Four of them are also top-level fields, which this file merges in.
+ */
 import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { onlyConditions, type ResolvedConditions, type StatedConditions } from '../../config/conditions.ts'
@@ -12,7 +15,8 @@ type Given = Pick<ServiceDefinition, 'name' | 'conditions' | 'backlog' | 'ordere
 const NAMES = CATALOGUE.map(({ name }) => name)
 
 /**
- * Without `conditions`, only the fields can make a service fail, so a released definition keeps its verdict.
+ * Without `conditions`, only the top-level fields can make a service fail, so that a definition written for an earlier
+ * release keeps its verdict.
  * @throws TrialError('config')
  */
 export function resolveConditions(given: Given): ResolvedConditions {

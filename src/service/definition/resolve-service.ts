@@ -1,15 +1,18 @@
-/** Resolves a checked definition. Only this step gives a meaning to an absent field, and to `strict`. */
+/**
+ * Turns a validated service definition into a `ResolvedService`. Only this file gives a meaning to an absent field and
+ * to `strict`, so later code needs no defaults.
+ */
 import { parseSink } from '../../base/sink-name.ts'
 import type { ServiceDefinition } from './definition.ts'
 import type { ResolvedService } from './resolved-service.ts'
 import { resolveConditions } from './resolve-conditions.ts'
 
 const RECORDS = [20, 60] as const
-/** Fewer, so that a trial with both kinds of input does not take twice as long. */
+/** There are fewer requests if there are feeds too, so that such a trial does not take twice as long. */
 const REQUESTS_BESIDE_RECORDS = [10, 30] as const
 const CALLS = [60, 120] as const
 
-/** The calls of an API need no side effect, so the default check needs other input. */
+/** Whether calls of the API are the only checked input. They need no side effect, so the default check has no work. */
 export const hasOnlyCalls = ({ api, feeds = [], requests = [], entities = [] }: Partial<ServiceDefinition>): boolean =>
   api !== undefined && entities.length === 0 && [...feeds, ...requests].every(({ checked }) => checked === false)
 
@@ -20,7 +23,7 @@ const checksState = (given: Partial<ServiceDefinition>): boolean =>
 export const usesDefaultCheck = (given: Partial<ServiceDefinition>): boolean =>
   !hasOnlyCalls(given) && (given.defaultCheck ?? (given.check === undefined || checksState(given)))
 
-/** The faults of a real process are aimed by the ids of records, whatever the check is. */
+/** Whether the input must contain its ids. Faults on real processes are aimed by these ids, whatever the check is. */
 export const followsIds = (given: ServiceDefinition): boolean => usesDefaultCheck(given) || given.command !== undefined
 
 export function resolveService(given: ServiceDefinition): ResolvedService {
@@ -56,7 +59,7 @@ export function resolveService(given: ServiceDefinition): ResolvedService {
   }
 }
 
-/** A topic in `sinks` need not be in `writes`, nor a pattern of keys in `redis.results`. */
+/** Adds the topics of `sinks` to `writes`, and its key patterns to `redis.results`, so users need not repeat them. */
 function declaredBySinks({
   sinks = {},
   writes = [],

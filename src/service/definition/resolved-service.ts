@@ -1,4 +1,7 @@
-/** A definition as the rest of the program sees it: checked, with nothing left to a default or an older spelling. */
+/**
+ * Declares `ResolvedService`, a service's definition as the rest of the program sees it: validated, with defaults
+ * filled in and older spellings translated by resolve-service.ts.
+ */
 import type { GuaranteeId } from '../../../checkers/guarantees.ts'
 import type { WrittenTopicDefinition } from '../feeds/definition.ts'
 import type { ServiceDefinition, SinkDefinition } from './definition.ts'
@@ -15,14 +18,14 @@ interface Severities {
 }
 
 export interface ResolvedService extends ServiceDefinition {
-  /** Every violation within the stated bounds is a failure. */
+  /** True if every violation within the stated bounds of the conditions is a failure. */
   readonly strict: boolean
   readonly resolvedConditions: ResolvedConditions
   readonly severities: Severities
   /** `declared`: a sink that `sinks` does not list is a result. `guessed`: its name and the baseline decide. */
   readonly roles: 'declared' | 'guessed'
   readonly sinks: Readonly<Record<string, SinkDefinition & Required<Pick<SinkDefinition, 'role'>>>>
-  /** With the topics of `sinks`. */
+  /** This includes the topics that `sinks` names. */
   readonly writes: readonly WrittenTopicDefinition[]
   /** The smallest and largest number of each kind of input in a trial. The steps of entities count as records. */
   readonly inputCounts: Readonly<Record<'records' | 'requests' | 'calls', readonly [number, number]>>

@@ -1,4 +1,4 @@
-/** Rejects `sinks` that cannot be used. */
+/** Validates `sinks` in a service's definition: the names of the tables, topics and endpoints, and their settings. */
 import { WRONG_STATE } from '../../../checkers/sinks.ts'
 import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'

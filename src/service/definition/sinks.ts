@@ -1,4 +1,7 @@
-/** The sinks of a service, each with the role and the settings that the definition gives it. */
+/**
+ * Looks up the role and settings of each sink, which is a table, topic or HTTP endpoint that gets a service's side
+ * effects. They come from `sinks` in the definition. Without that field, roles are guessed from names and the baseline.
+ */
 import type { SinkRole } from '../../../checkers/sinks.ts'
 import { isRandom } from '../../base/secrets/secret-forms.ts'
 import { parseSink, type SinkName, sinkName } from '../../base/sink-name.ts'
@@ -17,7 +20,7 @@ export interface KnownSinks {
   readonly used: readonly string[]
   /** HTTP endpoints, with `*` for each segment of a path that differs from call to call. */
   readonly endpoints: readonly string[]
-  /** By each feed or route whose ids have reached a result sink, these sinks. */
+  /** For each feed or route, the result sinks that its ids have reached. */
   readonly usedBy?: Readonly<Record<string, readonly string[]>>
   /** Topics that may be dead-letter topics. The trial is checked as if they were, and cannot be valid. */
   readonly topicsWithoutRole?: readonly string[]
@@ -26,7 +29,7 @@ export interface KnownSinks {
 type WithSinks = Pick<ResolvedService, 'sinks' | 'writes' | 'roles'>
 
 export class Sinks {
-  /** False: the roles of sinks are guessed, and no entry can correct a guess. */
+  /** False if the roles of sinks are guessed, because the definition declares none. */
   readonly areDeclared: boolean
   private readonly definition: WithSinks
   private readonly known: KnownSinks | undefined
@@ -55,7 +58,9 @@ export class Sinks {
     return [topicsWithoutRole, ...Object.values(usedBy)].some(sinks => sinks.includes(topic))
   }
 
-  /** The sink to which a call belongs. Any other sink is returned as it is. */
+  /**
+   * Returns the endpoint, such as `POST http://host/orders/*`, to which a call belongs. Other sinks stay as they are.
+   */
   endpointOf(sink: string): string {
     const { kind, entry } = this.of(sink)
     const { endpoints = [] } = this.known ?? {}
@@ -65,7 +70,7 @@ export class Sinks {
     return endpoints.find(endpoint => matchesEndpoint(endpoint, sink)) ?? sink
   }
 
-  /** The entry of `sinks` with these further settings, as a user would write it. */
+  /** Returns the sink's entry in `sinks` with these further settings, as source text that a hint can suggest. */
   line(sink: string, more: SinkDefinition): string {
     const { entry: given = sink, ignore, delivery, allowed } = this.of(sink)
     // The entry of a host would also accept the same at its other endpoints.
@@ -95,7 +100,7 @@ export class Sinks {
 
 const quoted = (text: string): string => `'${text.replace(/['\\]/g, '\\$&')}'`
 
-/** `host pay.example` for a call. Any other sink is returned as it is. */
+/** Returns the host of a call, as in `host pay.example`. Any other sink is returned as it is. */
 export const hostOf = (sink: string): string => sink.replace(/^[A-Z-]+ \w+:\/\/(?:[^/]*@)?([^/]*).*/is, 'host $1')
 
 /** The address of a webhook may contain its token, which the output of a passing run must not show. */
@@ -113,7 +118,7 @@ function matchesEndpoint(pattern: string, endpoint: string): boolean {
   return wanted.length === given.length && wanted.every((segment, at) => segment === '*' || segment === given[at])
 }
 
-/** An entry may leave out the schema of a table, and its file. */
+/** Whether an entry of `sinks` names this sink. It may leave out the schema of a table, and its SQLite file. */
 function matchesEntry(entry: string, sink: string): boolean {
   const [wanted, given] = [parseSink(entry), parseSink(sink)]
   if (wanted.kind !== given.kind || given.kind === 'topic' || given.kind === 'key') return false
@@ -129,7 +134,7 @@ export function resultTopicsOf(definition: WithSinks): readonly string[] {
   return definition.writes.flatMap(({ name }) => (sinks.of(sinkName('topic', name)).role === 'result' ? name : []))
 }
 
-/** Kafka Streams keeps its state and its intermediate records there. */
+/** Whether a topic is internal to Kafka, or to Kafka Streams, which keeps its state and intermediate records there. */
 export const isOwnTopic = (name: string): boolean => /^__|-(?:changelog|repartition)$/.test(name)
 
 /** Selects the dead-letter sinks by their role, or by their name if roles are guessed. */

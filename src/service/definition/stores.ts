@@ -1,18 +1,21 @@
-/** The stores that a trial runs as real servers, and how a service finds them. The name of each is also its host. */
+/**
+ * Lists the stores: the databases other than PostgreSQL and SQLite, which a trial runs as real servers. Each entry says
+ * how a service finds the store. The name of a store is also its host name.
+ */
 import { DATABASE_TITLES } from '../../base/database-titles.ts'
 
 export interface StoreFacts {
   readonly title: string
   readonly port: number
-  /** Ports on which developers have it. */
+  /** Matches the ports at which developers usually run this store. */
   readonly usualPorts: RegExp
-  /** Stands for `{NAME}` in `env`. */
+  /** The URL that replaces the placeholder `{NAME}` in `env`. */
   readonly url: string
-  /** Has the URL by default. */
+  /** The environment variable that gets the URL by default. */
   readonly variable: string
 }
 
-/** In the order in which they take seeds that name no store. */
+/** A seed that names no store goes to the first of these that the service has. */
 export const STORES = {
   mysql: {
     title: DATABASE_TITLES.mysql,
@@ -42,7 +45,7 @@ export const STORE_NAMES = Object.keys(STORES) as readonly StoreName[]
 
 export const isStoreName = (name: string): name is StoreName => Object.hasOwn(STORES, name)
 
-/** Those that a definition has. */
+/** Returns the stores that a definition uses. */
 export const storesOf = (definition: { readonly [Name in StoreName]?: unknown }): readonly StoreName[] =>
   STORE_NAMES.filter(name => definition[name] !== undefined)
 

@@ -1,8 +1,11 @@
-/** Gives calls whose paths differ only in data, such as a UUID, the name of one injection point. */
+/**
+ * Names the injection points of a service's HTTP calls. Calls whose paths differ only in data, such as a UUID, get the
+ * same name, so that a fault aimed at that name hits all of them.
+ */
 import { learnEndpoints } from '../baseline/endpoints.ts'
 import { Sinks } from '../definition/sinks.ts'
 
-/** Sinks have a host, and injection points have none. */
+/** A dummy origin. The code that learns endpoints expects a host, which the names of injection points lack. */
 const ORIGIN = 'http://host'
 const asSink = (call: string): string => call.replace(' /', ` ${ORIGIN}/`)
 

@@ -1,4 +1,7 @@
-/** The checked records and requests of a simulated trial, and the offsets at which a service has met them. */
+/**
+ * Tracks the input records and requests at which a simulated trial aims its faults, and the offset of each record that
+ * is not yet committed. Injection points use this to tell which records a message of the service concerns.
+ */
 import { type ReadRecord, sendIdOf } from '../../../workloads/clients/records.ts'
 import { isInputOperation } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
@@ -7,7 +10,7 @@ import { FIRST_ID } from '../traces.ts'
 import { isTarget, sourceOf } from './input-steps.ts'
 import type { RecordOffsets } from './kafka-steps.ts'
 
-/** The numbers of entities begin at `FIRST_ENTITY`. */
+/** Matches the number of an entity. These numbers begin at `FIRST_ENTITY`. */
 const ENTITY_NUMBERS = /(?<!\d)8[01]\d{5}(?!\d)/g
 
 export class InputRecords implements RecordOffsets {
@@ -29,18 +32,21 @@ export class InputRecords implements RecordOffsets {
 
   readonly has = (id: number): boolean => this.feeds.has(id)
 
-  /** A step of the mixed input has no id if the only identity of its samples is their entity. */
+  /**
+   * Reads the id from a record's headers. In the mixed input (variants/mixed-input.ts), a record's data may name only
+   * its entity.
+   */
   hiddenIdsOf(record: Pick<ReadRecord, 'headers'>): readonly number[] {
     const id = this.isMixed ? sendIdOf(record) : undefined
     return id !== undefined && this.has(FIRST_ID + id) ? [FIRST_ID + id] : []
   }
 
-  /** Writes `{id}` for the entities of the mixed input, so that its points have the same names as without them. */
+  /** Writes `{id}` for the entity numbers of the mixed input, so that its injection points keep their usual names. */
   withoutEntities(name: string): string {
     return this.isMixed ? name.replace(ENTITY_NUMBERS, '{id}') : name
   }
 
-  /** Its topic or route. */
+  /** Returns the topic or route of the input with this id. */
   feedOf(id: number): string {
     return this.feeds.get(id)!
   }

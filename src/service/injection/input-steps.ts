@@ -1,4 +1,7 @@
-/** What a sweep needs to know about a record or request of its input. */
+/**
+ * Describes an input record or request (a step) for the sweep, which aims faults at injection points: its topic or
+ * route, its settings, and whether faults are aimed at it.
+ */
 import { storedParts } from '../../../workloads/user/input/store-input.ts'
 import { type InputOperation, isEntityStep } from '../../config/input.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
@@ -6,7 +9,7 @@ import type { StoredStep } from '../input/definition.ts'
 import { findRequest } from '../requests/http-messages.ts'
 import { apiOf, isCall } from '../api/service-api.ts'
 
-/** Its topic or route. */
+/** Returns the topic or route of the step. */
 export const sourceOf = (step: InputOperation): string => (step.f === 'send' ? step.topic : step.route)
 
 export function settingsOf(
@@ -22,6 +25,6 @@ const isChecked = (definition: ServiceDefinition, step: InputOperation): boolean
   (step.f !== 'send' || (definition.feeds[step.size]?.checked !== false && step.broken === undefined)) &&
   settingsOf(definition, step).checked !== false
 
-/** Faults are aimed at these steps. A call of the API needs no side effect, but may have some. */
+/** Whether faults are aimed at this step. A call of the API needs no side effect, but may have some. */
 export const isTarget = (definition: ServiceDefinition, step: InputOperation): boolean =>
   isChecked(definition, step) || isCall(definition, step)

@@ -1,4 +1,7 @@
-/** Reads the frames between a service and a broker, and finds the records that each concerns. */
+/**
+ * Decodes the Kafka requests and responses between a service and a broker into `Step`s (see step.ts), from which
+ * injection points are named. For each message it finds the input records that it fetches, writes or commits.
+ */
 import type { ReadRecord } from '../../../workloads/clients/records.ts'
 import { decodeSubscription } from '../../kafka/protocol/consumer-protocol.ts'
 import { partitionName } from '../../base/partition-name.ts'
@@ -17,20 +20,20 @@ import type { FollowIds, Step, StepReader } from './step.ts'
 /** What the connections of one process share. */
 export interface KafkaProcess {
   hasConnected: boolean
-  /** It is a member of a group, or fetches without one. */
+  /** True if the process has an assignment from its group, or has sent a fetch. */
   isReading: boolean
-  /** A fetch has brought it records, with or without an id. */
+  /** True if a fetch has returned records, with or without an id. */
   hasRecords?: boolean
-  /** It has asked to join a group. */
+  /** True if the process has asked to join a group. */
   isJoining?: boolean
-  /** The records in its open transactions. */
+  /** The ids of the input records in each open transaction, by transactional id. */
   readonly inTransaction: Map<string, Set<number>>
 }
 
-/** Knows where the records of the input lie. */
+/** Tracks the partition and offset of each input record. */
 export interface RecordOffsets {
   readonly has: (id: number) => boolean
-  /** Returns the id of a record of the input that has it in none of its fields. */
+  /** Returns the id of an input record whose data does not contain it. */
   hiddenIdsOf?(record: Pick<ReadRecord, 'headers'>): readonly number[]
   reads?(group: string, topic: string): void
   liesAt(id: number, partition: string, offset: number): void
@@ -43,7 +46,7 @@ export interface KafkaSurroundings {
   readonly topics: RequestedTopics
   readonly activity?: { staysMember(group: string): void; fetches(): void }
   readonly follow?: FollowIds | undefined
-  /** The records for the calls of an API need not have ids, so any fetch with records is a step. */
+  /** With an API, any fetch that returns records is a step, because the records of its calls need not have ids. */
   readonly hasApi?: boolean
   topicOf(id: string): string | undefined
 }
@@ -191,7 +194,7 @@ export class KafkaSteps implements StepReader<Frame>, Subscriber {
     if (ids.length > 0 || needsNoId) this.found.push({ kind, protocol: 'kafka', name, ids, ...more })
   }
 
-  /** Notes where the records lie. @returns their ids */
+  /** Tells the tracker the offsets of these records, and returns their ids. */
   private place(named: NamedPartition, records: Uint8Array | null, shift: number): readonly number[] {
     const partition = partitionName(this.topic(named), named.partition)
     return this.recordsIn(records).flatMap(({ ids, offset }) => {
@@ -215,5 +218,5 @@ export class KafkaSteps implements StepReader<Frame>, Subscriber {
   }
 }
 
-/** It is written together with the results, and read only to restore a state. */
+/** A changelog gets no injection points: it is written together with the results, and read only to restore state. */
 const isChangelog = (topic: string): boolean => topic.endsWith('-changelog')

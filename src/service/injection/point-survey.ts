@@ -1,4 +1,7 @@
-/** Collects the injection points of a simulated service in its baseline, and merges those that are equivalent. */
+/**
+ * Collects the injection points that a simulated service passes in its baseline (the run without faults), and merges
+ * those that are equivalent. The sweep then aims faults at each of them.
+ */
 import { optionalKey } from '../../../workloads/outside.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import {
@@ -14,7 +17,7 @@ import { endpointsOf, withEndpoint } from './call-names.ts'
 
 export const POINT_SURVEY = optionalKey<PointSurvey>('service-point-survey')
 
-/** Masks the secrets of the service's own project. Those of the thread would depend on its earlier trials. */
+/** Masks only the secrets of the service's project. The thread's secrets would depend on its earlier trials. */
 export type HideSecrets = (text: string) => string
 
 interface Place {
@@ -24,7 +27,7 @@ interface Place {
 }
 
 export class PointSurvey {
-  /** Each call is here twice: without its host, and with it. */
+  /** The points in the order in which they were passed. Each call is here twice: without its host, and with it. */
   private readonly passed: (Place & { readonly point: InjectionPoint })[] = []
   private workedAt: Micros = 0
   private commitsByTimer = false
@@ -78,12 +81,12 @@ function withoutSecrets(name: string, hide: HideSecrets): string {
   return withoutGenerated(name.replace(/[^ /]+/g, word => (kept.includes(word) ? word : '*')))
 }
 
-/** Calls with one path may go to different hosts, which fail independently. */
+/** Adds the host to the name of a call. Calls with one path may go to different hosts, which fail independently. */
 export const withHost = (name: string, origin: string): string => name.replace(' /', ` ${origin.split('//')[1]}/`)
 
 const withoutHost = (name: string): string => name.replace(/ [^ /]+\//, ' /')
 
-/** The id of a topic differs from trial to trial. */
+/** Returns the point's scope only if it is the same in every trial, which a topic id or a secret host is not. */
 function stableScope({ name, protocol, scope }: InjectionPoint, hide: HideSecrets): string | undefined {
   const isStable = protocol === 'http' ? scope !== undefined && hide(scope) === scope : name.endsWith(` ${scope}`)
   return isStable ? scope : undefined

@@ -1,4 +1,8 @@
-/** Names the injection points that one simulated process passes, and tells the nemesis and the survey of each. */
+/**
+ * Names the injection points that one simulated process passes: the instants before its requests to brokers, databases
+ * and HTTP hosts, and before their responses. It reports each to the nemesis, which may inject a fault there, and in
+ * the baseline to the `PointSurvey`.
+ */
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { AWAITS_POINTS, OutsideKey } from '../../../workloads/outside.ts'
 import type { SqlStatement } from '../../base/sql/classify.ts'
@@ -48,7 +52,7 @@ export class ProcessPoints {
     this.records = records
   }
 
-  /** Undefined in a run that does not ask for injection points. */
+  /** Returns undefined in a run that does not use injection points. */
   static of(context: ClientContext, definition: SeededDefinition): ProcessPoints | undefined {
     const { outside, allOperations } = context
     if (!AWAITS_POINTS.in(outside) && POINT_SURVEY.in(outside) === undefined) return undefined
@@ -78,12 +82,12 @@ export class ProcessPoints {
   writesToSqlite({ verb, writes }: SqlStatement, ids: readonly number[], inTransaction: Message['inTransaction']) {
     const name = ['sqlite', verb, ...writes.flatMap(table => table.name || [])].join(' ')
     const point = { name, kind: 'write', protocol: 'sqlite', inTransaction, ids: ids.filter(this.records.has) } as const
-    // Released plans and scenarios have this text in place of each table.
+    // Plans and scenarios of earlier releases have this text in place of each table, and must still match.
     const releasedName = ['sqlite', verb, ...writes.map(() => '[object Object]')].join(' ')
     this.pass('before', point, null, releasedName)
   }
 
-  /** The process has got a request of the input. */
+  /** Notes that the process has received the input request with this id. */
   requested(id: number): void {
     if (this.records.has(id)) this.current = [id]
   }

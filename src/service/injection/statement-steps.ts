@@ -1,4 +1,7 @@
-/** Reads the bytes between a service and its database, and finds the records that each statement concerns. */
+/**
+ * Decodes the bytes between a service and its database into `Step`s (see step.ts), from which injection points are
+ * named. For each statement it finds the input records that it concerns. It also makes the `Step` of an HTTP call.
+ */
 import type { Outside } from '../../../workloads/outside.ts'
 import type { Env } from '../../sim-api/env.ts'
 import type { Observation } from '../../sim-api/observation.ts'
@@ -18,7 +21,7 @@ interface Wire {
 
 type Statement = Extract<Observation, { readonly kind: 'service-queried' }>
 
-/** In SQL, Redis and MongoDB. */
+/** The commands that commit a transaction in SQL, Redis and MongoDB. */
 const COMMITS = new Set(['COMMIT', 'EXEC', 'COMMITTRANSACTION'])
 const BOUNDARIES = new Set(['BEGIN', 'SET', 'SAVEPOINT', 'RELEASE', 'ROLLBACK'])
 const READING_METHODS = /^(?:GET|HEAD|OPTIONS)$/
@@ -37,7 +40,7 @@ export class StatementSteps implements StepReader {
   /** The writes of the open transaction. */
   private open: Step[] = []
   private isInTransaction = false
-  /** Of the bytes since the last statement: its values may come in a chunk of their own. */
+  /** The ids in the bytes since the last statement, whose values may arrive in a separate chunk. */
   private ids: number[] = []
   private found: Step[] = []
 
@@ -45,7 +48,7 @@ export class StatementSteps implements StepReader {
     this.onError = onError
     this.wire = wire
     this.isKnown = isKnown
-    // The transcripts that tell a trace of each statement tell this reader instead.
+    // The observers that decode statements for a trace get a stub `Env`, so that they report to this reader instead.
     const env = { cause: 0, observe: (event: Observation) => this.take(event) } as unknown as Env
     let statements = 0
     const own = { env, line: () => null, number: () => ++statements, onEnd: undefined }
@@ -82,7 +85,7 @@ export class StatementSteps implements StepReader {
       this.running.delete(event.id)
       if (name !== undefined && event.error !== null) this.onError(`${name} failed: ${event.error}`)
       if (step !== undefined && event.error === null) this.found.push(step)
-      // The database may have made the key of the row.
+      // The result may contain a key that the database has generated, by which later messages refer to the record.
       if (step?.kind === 'write' && step.ids.length > 0) this.wire.follow?.(event.result, step.ids)
       this.isInTransaction = event.isOpen
       if (!event.isOpen && this.running.size === 0) this.open = []
@@ -129,17 +132,20 @@ export class StatementSteps implements StepReader {
 
 const firstWordOf = (text: string): string => /\w+/.exec(text)?.[0] ?? ''
 
-/** Only a label. Released tokens contain it, so it must not follow improvements of the SQL classifier. */
+/**
+ * Returns the name for the injection point. Released tokens contain it, so it must not change when the SQL classifier
+ * improves.
+ */
 function nameOf(protocol: string, { sql, place }: Statement): string {
   if (place !== undefined) return [protocol, firstWordOf(sql), place?.split(' ').at(-1) ?? []].flat().join(' ')
   const table = /\b(?:into|update|from)\s+(?:only\s+)?([\w."`]+)/i.exec(sql)?.[1]?.replace(/["`]/g, '')
   return [protocol, firstWordOf(sql).toUpperCase(), table ?? []].flat().join(' ')
 }
 
-/** The distinct words outside strings, so that neither values nor the length of a list matter. */
+/** Returns the distinct words outside string literals, so that neither values nor the length of a list matter. */
 const shapeOf = (sql: string): string => [...new Set(sql.replace(/'[^']*'?/g, ' ').match(/\b[a-z_]\w*/gi))].join(' ')
 
-/** Named without its host, which may have another port in each run. */
+/** Makes the step of an HTTP call. Its name leaves out the host, which may have another port in each run. */
 export function stepOfCall(call: HttpRequest, isKnown: (id: number) => boolean, follow?: FollowIds): Step {
   const { place, text } = traceOfCall(call)
   const own = idsAmong(text, call.bytes, isKnown)

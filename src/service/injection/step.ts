@@ -1,4 +1,7 @@
-/** What a message between a service and a broker, a database or a host does for the records of the input. */
+/**
+ * Declares `Step`, a message between a service and a broker, a database or an HTTP host, together with the ids of the
+ * input records that it concerns. The injection points for faults lie before and after such messages.
+ */
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { PortProtocol } from '../definition/definition.ts'
 
@@ -9,7 +12,7 @@ export interface Step extends Pick<InjectionPoint, OfPoint> {
   readonly name: string
   readonly protocol: PortProtocol
   readonly ids: readonly number[]
-  /** What it writes, if that is one sink. */
+  /** The sink that the message writes to, if there is exactly one. */
   readonly sink?: string | undefined
   /** A statement without its values. It tells a periodic statement from others with the same name. */
   readonly shape?: string
@@ -17,7 +20,7 @@ export interface Step extends Pick<InjectionPoint, OfPoint> {
   readonly tables?: readonly string[]
 }
 
-/** @returns the ids of the records that a message concerns. `own`: those that it has itself */
+/** Returns the ids of the records that a message concerns, given its text and the ids that it contains (`own`). */
 export type FollowIds = (text: string, own: readonly number[]) => readonly number[]
 
 /** Reads the messages of one connection. */
@@ -26,7 +29,7 @@ export interface StepReader<Message = Uint8Array> {
   response(message: Message): readonly Step[]
 }
 
-/** One message may name a topic for each of its partitions. */
+/** Merges the steps with equal names, because one message may name a topic once for each of its partitions. */
 export function mergeSteps(steps: readonly Step[]): readonly Step[] {
   const byName = new Map<string, Step>()
   for (const step of steps)
