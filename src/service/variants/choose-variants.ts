@@ -1,4 +1,7 @@
-/** Derives a variant from its name, and chooses the few variants that are worth a baseline. */
+/**
+ * Chooses the input variants of a service, and builds a variant from its name. A variant is the user's input with one
+ * change, such as records that share a key. Each costs a baseline run, so only the few most promising are chosen.
+ */
 import { isSameSink } from '../../base/sink-name.ts'
 import type { Guard } from '../../config/injection-point.ts'
 import {
@@ -45,7 +48,7 @@ export function variationOf(input: VariableInput, name: string): Variation | und
   }
 }
 
-/** @param baseline of the input as the definition gives it */
+/** @param baseline the run without faults of the unchanged input */
 export function chooseVariants(input: VariableInput, baseline: RunObservation, guards: readonly Guard[]) {
   // Samples whose only identity is their entity can share it in the mixed input alone.
   const exists = (name: string): boolean => [name, mixedName([name])].some(one => variationOf(input, one))
@@ -71,8 +74,8 @@ export function chooseVariants(input: VariableInput, baseline: RunObservation, g
 }
 
 /**
- * A field is the key that several samples share, selects a row that is updated, is the key of its record or of another
- * row, or is in `ids` of samples.
+ * How promising it is to let records share a field, best first: it is the key that several samples share, it selects a
+ * row that is updated, it is the key of its record or of another row, or it is listed in `ids` of the samples.
  */
 const RANKS = { sampledKey: 4, updated: 3, key: 2, declared: 1 }
 
@@ -97,7 +100,7 @@ function identifyingFields(template: Template, { steps, state, writes }: RunObse
   })
 }
 
-/** A row with a generated key is found by another column. */
+/** Returns the record's field that selects this row. A row with a generated key is found by another column. */
 function selectorIn(template: Template, id: number, { place, key = [], row, fields }: Trace): string | undefined {
   const cells = row ?? { key: fields?.['key'] }
   const ofKey = Object.fromEntries(key.map(column => [column, String(cells[column]).split(':').at(-1)]))

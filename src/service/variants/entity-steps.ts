@@ -1,4 +1,7 @@
-/** The variant in which related samples are the steps of one entity, such as an order and its payment. */
+/**
+ * Builds the input variant `entities`. It links related kinds of records, such as an order and its payment, into a
+ * chain, and sends them as the steps of one entity with a common key.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { isEntityStep } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
@@ -25,8 +28,8 @@ type Chain = readonly Step[]
 type Send = Extract<PlanOperation, { readonly f: 'send' }>
 
 /**
- * The id of a send tells which step it is. The steps of a plan end just below this id, so the records that conditions
- * add get higher ids, and belong to no entity.
+ * The id of a send determines its step and entity. The steps of a plan have the ids just below this one, so the records
+ * that conditions add get higher ids, and belong to no entity.
  */
 const END_OF_STEPS = 12_000
 const MAX_STEPS = 1_000
@@ -84,7 +87,7 @@ export function entitySteps({ definition, templates }: VariableInput): Variation
   }
 }
 
-/** Kafka only keeps the order of the records that have the same topic and key. */
+/** Reverses a chain as far as Kafka could, which only keeps the order of records with the same topic and key. */
 function inOtherOrder(chain: Chain): Chain {
   const queueOf = (step: Step): unknown => {
     const { template, model, links } = step
@@ -94,7 +97,7 @@ function inOtherOrder(chain: Chain): Chain {
   return [...groupBy(chain, queueOf).values()].reverse().flat()
 }
 
-/** Samples that have an equal identity, in the order of their file. */
+/** Links the samples that have an equal identifying value into chains, in the order of their file. */
 function chainsOfSamples(kinds: readonly Kind[]): readonly Chain[] {
   const numberOf = ({ template, model }: Kind): number => template.sampleOf(model)!.number
   const identities = kinds
@@ -123,8 +126,8 @@ function chainsOfSamples(kinds: readonly Kind[]): readonly Chain[] {
 }
 
 /**
- * Functions do not show which records belong together. A kind that needs a seeded row follows a kind that has the same
- * field and needs none. Which longer sequences are legal is not known.
+ * Links the kinds of records that come from functions, which do not show what belongs together. A kind that needs a
+ * seeded row follows a kind that has the same field and needs none. Which longer sequences are legal is not known.
  */
 function chainsOfSeeds(kinds: readonly Kind[]): readonly Chain[] {
   const rowsFor = ({ template, model }: Kind) => rowsOf(template.seedOf(model))

@@ -1,9 +1,15 @@
-/** Replaces the numbers in the fields of records and rows. */
+/**
+ * Helpers with which input variants replace the numbers in the fields of records and seeded rows, such as an id by the
+ * number of an entity that several records share.
+ */
 import { exactNumber } from '../../base/exact-json.ts'
 import type { FieldValue } from '../feeds/samples/sample-fields.ts'
 import { FIRST_ID, idsIn } from '../traces.ts'
 
-/** Numbers of entities are as long as ids, so that fields keep their format. `shared` of samples has higher ones. */
+/**
+ * The first number of an entity. It has as many digits as an id, so that fields keep their format. The numbers for
+ * `shared` of samples are higher.
+ */
 export const FIRST_ENTITY = 8_000_000
 
 const patternOf = (number: number): RegExp => new RegExp(String.raw`(?<!\d)${number}(?!\d)`, 'g')
@@ -12,13 +18,13 @@ export const hasNumber = (field: unknown, number: number): boolean => patternOf(
 
 const isPlainObject = (data: object): boolean => Object.getPrototypeOf(Object.getPrototypeOf(data) ?? data) === null
 
-/** Data without bytes, arbitraries or other instances of classes. */
+/** Whether the data has no bytes, arbitraries or other instances of classes. */
 export const isPlain = (data: unknown): boolean =>
   typeof data !== 'object' ||
   data === null ||
   ((Array.isArray(data) || isPlainObject(data)) && Object.values(data).every(isPlain))
 
-/** Also in names, since a seed names a key of Redis in place of a table. */
+/** Replaces a number throughout the data. Names change too, since a seed has a Redis key in place of a table's name. */
 export function renumbered<T>(data: T, from: number, to: number): T {
   if (typeof data === 'string') return data.replace(patternOf(from), String(to)) as T
   if (data === from) return to as T
@@ -28,11 +34,11 @@ export function renumbered<T>(data: T, from: number, to: number): T {
   return Object.fromEntries(renumbered(Object.entries(data), from, to)) as T
 }
 
-/** The check would take a number of seven digits that begins with 1 for the id of a record. */
+/** Moves a number out of the range of ids: the check would take seven digits that begin with 1 for a record's id. */
 export const unlikeId = (number: number): number =>
   idsIn(String(Math.trunc(number))).size === 0 ? number : number + FIRST_ID
 
-/** With the type and at least the decimal places of the field, which may be a text such as `19.90`. */
+/** Formats a number with the type and at least the decimal places of a field, which may be a text such as `19.90`. */
 export function inFormatOf(field: FieldValue, number: number): FieldValue {
   const places = (one: unknown): number => /\.(\d{1,6})$/.exec(String(one))?.[1]!.length ?? 0
   const text = unlikeId(number).toFixed(Math.max(places(field), places(number)))

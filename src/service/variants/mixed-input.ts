@@ -1,6 +1,7 @@
 /**
- * The input of an experiment, which mixes several variants. The part `shared` gives it entities, `entities` adds chains
- * of related samples, and the other parts change the values of its single records.
+ * Builds the mixed input, which combines several input variants in one plan, so that one experiment tests them all. The
+ * part `shared` lets records share an entity, such as an account. The part `entities` adds chains of related samples.
+ * The other parts change the values of the remaining single records.
  */
 import { below, draw32 } from '../../base/random.ts'
 import { parseVariant } from '../../config/variants.ts'
@@ -22,9 +23,9 @@ import { stepOfEntity } from './shared-entities.ts'
 import type { Template } from './template.ts'
 import type { RecordChange, VariableInput, Variation } from './variation.ts'
 
-/** The numbers of the variant `entities` are lower. */
+/** The first number of an entity here. The numbers of the variant `entities` are lower. */
 const FIRST_NUMBER = FIRST_ENTITY + 100_000
-/** A single record skips at most so many ids to find one that a part changes. */
+/** A single record skips at most this many ids to find one that a part changes. */
 const MAX_SKIPPED = 20
 const LEAST_SINGLES = 2
 /** These ids have each step of the variant `entities` at least once. */
@@ -66,7 +67,7 @@ export function mixedInput(
       grows: steps.get(template)?.grows === true,
       isChained: CHAINED_IDS.some(id => chains?.changeOf(template, id)),
       singles: Math.max(LEAST_SINGLES, own.length + 1),
-      // A trial has few single records, so the parts take turns with the record as it is given.
+      // A trial has few single records, so the parts take turns, and one turn leaves the record unchanged.
       singleId(from, nth) {
         const ids = Array.from({ length: MAX_SKIPPED }, (_, skipped) => from + skipped)
         return ids.find(id => partOf(template, FIRST_ID + id) === own[nth % (own.length + 1)]) ?? from

@@ -1,6 +1,7 @@
 /**
- * Decides which records and requests of a generated plan are steps of entities, and which stay single. Each feed begins
- * and ends with the steps of its lasting entities, and a fixed cycle of all kinds of input lies between them.
+ * Arranges a generated plan for the mixed input (see mixed-input.ts), by giving each record and request a role. It is a
+ * step of an entity that lasts for the whole trial, of a short-lived entity or of a chain, or it stays single. Each
+ * feed begins and ends with the steps of its lasting entities, and a fixed cycle of all roles lies between them.
  */
 import { groupBy } from '../../base/group-by.ts'
 import type { Micros } from '../../base/time.ts'
@@ -9,22 +10,24 @@ import type { PlanOperation } from '../../config/workload.ts'
 import { inputOf } from '../feeds/seeds.ts'
 import { END_OF_IDS, LASTING_ENTITIES, MAX_STEPS, operationIdOf, SHORT_ENTITIES, SINGLE_IDS } from './mixed-ids.ts'
 
-/** A feed gets one lasting entity for so many records, up to `MOST_LASTING`. */
+/** A feed gets one lasting entity per this many records, up to `MOST_LASTING`. */
 const RECORDS_PER_LASTING = 5
 const MOST_LASTING = 3
 const SHORT_STEPS = 5
-/** An experiment aims at one of the first three, and a further step must follow that one. */
+/**
+ * The requests of one entity that are sent apart. An experiment aims at one of the first three, and one must follow.
+ */
 const SPACED_STEPS = 4
 const CHAINED_STEPS = 6
-/** The ranges of ids have room for so many records from the start and from the end of a plan. */
+/** The ranges of ids have room for this many records from the start and from the end of a plan. */
 const MIXED = { first: 200, last: 50 }
 
 export interface MixedFeed {
-  /** Its records can share a field. */
+  /** True if the feed's records can share a field. */
   readonly shares: boolean
-  /** Its steps have a growing field, so another feed must not continue its entities. */
+  /** True if its steps have a growing field, such as a version. Another feed must then not continue its entities. */
   readonly grows: boolean
-  /** Its records can be steps of the variant `entities`. */
+  /** True if the feed's records can be steps of the variant `entities`. */
   readonly isChained: boolean
   /** The number of single records in each cycle. */
   readonly singles: number
@@ -117,7 +120,7 @@ function withRoles(
   })
 }
 
-/** @param early so many steps keep their times, and the others are sent with the last */
+/** Sends the steps at the time of the last one, except the first `early` steps, which keep their times. */
 const together = (steps: readonly InputOperation[], early: number): readonly InputOperation[] =>
   steps.map((one, at) => (at < early ? one : { ...one, at: steps.at(-1)!.at }))
 
@@ -146,7 +149,7 @@ function numbered(all: readonly Placed[], feeds: ReadonlyMap<string, MixedFeed>)
       steps.set(entity!, step + 1)
       const id = operationIdOf({ entity: entity!, step })
       if (operation.f === 'request') return { ...operation, id }
-      // One producer keeps the order of the steps. A drawn key is not reused, because the ids of a key must rise.
+      // One producer keeps the order of the steps. A generated key is not reused, because the ids of a key must rise.
       return { ...operation, id, client: producer!, key: operation.key === null ? null : `k${id}` }
     })
 }

@@ -1,4 +1,7 @@
-/** The variants that give some records other values, so that they take other paths through the service. */
+/**
+ * Builds the input variants that give some records other values, so that they take other paths through the service:
+ * large amounts, and values that the service's code compares a field with.
+ */
 import { below, draw32 } from '../../base/random.ts'
 import type { Guard } from '../../config/injection-point.ts'
 import type { InputVariant } from '../../config/variants.ts'
@@ -11,7 +14,7 @@ const FACTOR = 100
 /** The sum of a trial's amounts should fit into an integer of 32 bits. */
 const MAX_AMOUNT = 20_000_000
 
-/** Kinds and amounts take turns by id, so a remainder of the id would always hit the same ones. */
+/** Hashes the id into a turn. Kinds and amounts cycle by id, so a remainder would always hit the same ones. */
 const turnOf = (id: number, turns: number): number => below(draw32(0, 'variant', id), turns)
 
 /** All amounts of a record grow by the same factor, so that a total still equals the sum of its parts. */
@@ -25,7 +28,7 @@ export const largeAmounts = (input: VariableInput): Variation | undefined =>
     },
   })
 
-/** Half of the records get the value. A number also takes its two neighbours. */
+/** Gives the value to half of the records. For a number, these also include its two neighbours. */
 export const valueNear = (input: VariableInput, path: string, value: string | number): Variation | undefined =>
   ifItChanges(input, {
     changeOf(template, id) {
@@ -35,7 +38,7 @@ export const valueNear = (input: VariableInput, path: string, value: string | nu
     },
   })
 
-/** For each comparison of a field with one value that has kept a write from running. */
+/** Returns a variant for each guard: a comparison of a field with a constant that has kept a write from running. */
 export function guardedValues({ templates }: VariableInput, guards: readonly Guard[]): readonly InputVariant[] {
   const sent = new Map<string, Set<string>>()
   for (const [path, field] of templates.flatMap(template => EXAMINED_IDS.flatMap(id => [...template.fieldsOf(id)])))

@@ -1,4 +1,7 @@
-/** Finds out from runs without faults that a service does not accept a variant, which is no mistake of the service. */
+/**
+ * Decides, from runs without faults, whether an input variant (the user's input with one change) can be used. A service
+ * may reject the changed records, or take them for repeats of one event. That is no bug, so the variant is dropped.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { shortened } from '../../base/shortened.ts'
 import { learnBaseline } from '../baseline/baseline.ts'
@@ -27,7 +30,7 @@ export function whyNotEncoded({ feeds }: ResolvedService, schemas: TopicSchemas)
   }
 }
 
-/** @param run has sent one step at a time */
+/** @param run a run without faults that has sent one record or request at a time */
 export function whyRejected(definition: ResolvedService, run: RunObservation): string | undefined {
   if (run.isStuck) {
     const error = run.errors.at(-1)?.message ?? run.loggedErrors.at(-1)?.text
@@ -52,7 +55,7 @@ export function whyRejected(definition: ResolvedService, run: RunObservation): s
   return undefined
 }
 
-/** What only the variant's baseline has, so that its trials would have no verdict. */
+/** Returns a problem in the variant's baseline that would leave all its trials without a verdict. */
 export function newProblem(definition: ResolvedService, varied: RunObservation): string | undefined {
   const { problem } = learnBaseline(definition, [varied], learnEndpoints([varied]))
   return problem?.isCertain
@@ -61,8 +64,9 @@ export function newProblem(definition: ResolvedService, varied: RunObservation):
 }
 
 /**
- * Records that share an event's own id are one event with several contents, which production never sends. Of such
- * records, a service keeps only the first or the last, and adds up nothing.
+ * Detects that the shared field is the id of an event. Records that share such an id are one event with several
+ * contents, which production never sends. Of such records, a service keeps only the first or the last, and adds up
+ * nothing.
  * @param isOrderedKey the field is the key of a feed whose order matters, so the last record may replace the others
  * @param shares tells whether a step has a shared field that may be the id of its event
  */
@@ -130,7 +134,7 @@ export function hidesLosses(
   })
 }
 
-/** Tells for each updated column whether a number has left the range that it has when each record has its own row. */
+/** Tells for each updated column whether it holds a sum: a number outside the range that it has without shared rows. */
 function sumsOf(sink: string, plain: RunObservation, varied: RunObservation, shares: (id: number) => boolean) {
   // The single records of a mixed input may have large amounts.
   const ofEntities = varied.state.filter(({ text }) => [...idsIn(text)].every(shares))

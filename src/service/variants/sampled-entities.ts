@@ -1,4 +1,7 @@
-/** Reads from the samples how the steps of one entity follow each other, and which of their fields grow. */
+/**
+ * Learns from the user's sample records how the steps of one entity, such as the events of an order, follow each other,
+ * and which of their fields grow, such as a version. Input variants continue these sequences.
+ */
 import { exactNumber } from '../../base/exact-json.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { fieldsOfSample, type FieldValue } from '../feeds/samples/sample-fields.ts'

@@ -1,4 +1,7 @@
-/** Reads and changes the rows of seeds. SQL in a seed only gets the numbers of entities. */
+/**
+ * Reads and changes the rows that a definition's `seed` inserts, so that input variants can share and shrink them. A
+ * seed that is given as SQL has no rows here; variants only replace the ids in its text.
+ */
 import type { Seed, SeedRow } from '../feeds/definition.ts'
 import { FIRST_ID } from '../traces.ts'
 import { hasNumber, plainName, unlikeId } from './field-values.ts'
@@ -9,7 +12,7 @@ export interface TableRow {
   readonly row: SeedRow
 }
 
-/** A smaller number is a flag, a version or a reference more often than a supply. */
+/** A smaller number is more often a flag, a version or a reference than a quantity in stock. */
 const LEAST_QUANTITY = 10
 
 export const rowsOf = (seed: Seed = {}): readonly TableRow[] =>
@@ -27,8 +30,8 @@ export const mapRows = (seed: Seed, change: (one: TableRow) => SeedRow): Seed =>
   typeof seed === 'string' ? seed : seedOfRows(rowsOf(seed).map(one => ({ ...one, row: change(one) })))
 
 /**
- * The columns of a row with numbers that may run out. The first column of a row without an id is taken for its key.
- * @param constant the rows of the service, to which a number may refer
+ * Returns the columns of a row with quantities that may run out, such as a stock or a balance.
+ * @param constant the rows of the service's `seed`; a number in their first column is taken for a key, not a quantity
  */
 export function quantitiesOf({ row }: TableRow, constant: readonly TableRow[]): readonly string[] {
   const keys = constant.map(one => String(Object.values(one.row)[0]))
@@ -43,7 +46,7 @@ export const withQuantities = (seed: Seed, constant: readonly TableRow[], change
     return { ...one.row, ...Object.fromEntries(changed) }
   })
 
-/** The field of a record that has a value of this row. Where several do, as plain numbers all do, names decide. */
+/** Returns the record's field that selects this row by an equal value. If several fields do, their names decide. */
 export function selectorOf(template: Template, id: number, { table, row }: TableRow): string | undefined {
   const identities = [...template.identitiesOf(id)]
   const found = [...Object.entries(row), [table, table.split(':').at(-1)] as const].flatMap(([column, cell]) =>
@@ -56,7 +59,9 @@ export function selectorOf(template: Template, id: number, { table, row }: Table
   return (found.find(({ isCertain }) => isCertain) ?? found[0])?.path
 }
 
-/** Several records of an entity need the same row, each with its own columns. Each number must suffice for all. */
+/**
+ * Merges the seeded rows that several records of an entity need, with all their columns and the largest of each number.
+ */
 export function mergedRows(rows: readonly TableRow[], entity: number): readonly TableRow[] {
   const merged: TableRow[] = []
   for (const next of rows) {

@@ -1,4 +1,7 @@
-/** The variants that decide which records share an entity, and how much its seeded rows hold. */
+/**
+ * Builds the input variants that decide which records share an entity, such as an account or a product: `shared` makes
+ * records share one, `distinct` gives each record a separate one, and `small-seeds` makes seeded quantities run out.
+ */
 import { groupBy } from '../../base/group-by.ts'
 import { below, draw32 } from '../../base/random.ts'
 import { isEntityStep } from '../../config/input.ts'
@@ -13,13 +16,13 @@ import { EXAMINED_IDS, type Fields, type Template } from './template.ts'
 import type { RecordChange, VariableInput, Variation } from './variation.ts'
 
 /**
- * Entities get five and six consecutive records in turn, so that each kind of record is the first of some entity.
+ * Entities alternately get five and six consecutive records, so that each kind of record is the first of some entity.
  * Many small entities repeat the writes that can race: the first insert of a row, and the last item of a stock.
  */
 const RECORDS_PER_ENTITY = 5.5
-/** A larger number in a seeded row is no percentage. */
+/** A seeded number up to this may be a percentage, and is not multiplied. */
 const MAX_RATE = 100
-/** How many records a small quantity serves, in the row of an entity and in a row of the service. */
+/** For how many records a small quantity suffices, in the row of an entity and in a row of the service's `seed`. */
 const SERVED = { entity: 2, service: 4 }
 
 const entityOf = (id: number): number => FIRST_ENTITY + Math.floor((id - FIRST_ID) / RECORDS_PER_ENTITY)
@@ -27,7 +30,7 @@ const entityOf = (id: number): number => FIRST_ENTITY + Math.floor((id - FIRST_I
 export function sharedField(input: VariableInput, path: string): Variation | undefined {
   return ifItChanges(input, {
     changeOf(template, id) {
-      // Samples that took turns would never bring two withdrawals in a row.
+      // The sample is chosen by a hash, because samples that took turns would never bring two withdrawals in a row.
       const model = id + below(draw32(0, 'sample of record', id), template.loaded?.samples.length ?? 1)
       const steps = Math.ceil(RECORDS_PER_ENTITY)
       return stepOfEntity(input, template, path, { id, model, number: entityOf(id), steps })
@@ -40,9 +43,9 @@ interface SharingRecord {
   readonly id: number
   /** The record is a copy of the record with this id. */
   readonly model: number
-  /** The number of its entity. */
+  /** The number of the record's entity. */
   readonly number: number
-  /** The entity has at most so many steps. */
+  /** The most steps that the entity can have. */
   readonly steps: number
 }
 
@@ -61,7 +64,7 @@ export function stepOfEntity(
   return change && { ...change, model, seed: renumbered(change.seed!, model, id) }
 }
 
-/** Records also share the rows with these quantities, so that they compete for the last items. */
+/** Makes the seeded quantities small, and lets records share their rows, so that they compete for the last items. */
 export function smallSeeds(input: VariableInput): Variation | undefined {
   const { definition, templates } = input
   const constant = rowsOf(definition.seed)
@@ -70,7 +73,7 @@ export function smallSeeds(input: VariableInput): Variation | undefined {
       const seed = template.seedOf(id)
       const rows = rowsOf(seed).filter(row => quantitiesOf(row, constant).length > 0)
       if (rows.length === 0) return undefined
-      // Which amount is taken from which column is not known, and a record may take one item, so entities take turns.
+      // It is not known which amount a record takes from which column, or if it takes one item, so entities try each.
       const units = [...template.amountsOf(id).flatMap(amount => [amount, amount]), 1]
       const small = withQuantities(seed, constant, () => Math.ceil(SERVED.entity * units[entityOf(id) % units.length]!))
       const selectors = rows.map(row => template.copiesOf(selectorOf(template, id, row) ?? '', id))
@@ -106,7 +109,10 @@ export function distinctEntities(input: VariableInput): Variation | undefined {
 export const ifItChanges = ({ templates }: VariableInput, variation: Variation): Variation | undefined =>
   templates.some(template => EXAMINED_IDS.some(id => variation.changeOf(template, id))) ? variation : undefined
 
-/** @param seed the rows of the entity, still with the id of this record */
+/**
+ * Returns the change that makes a record share these fields with its entity.
+ * @param seed the rows of the entity, still with the id of this record
+ */
 function sharing(
   template: Template,
   id: number,

@@ -1,4 +1,7 @@
-/** A feed or a kind of request whose data variants may change. Samples and functions are read in the same way. */
+/**
+ * Declares `Template`, a view of a feed or a kind of request whose data the input variants may change. It lists the
+ * fields of each record in the same way whether the user gave samples or functions.
+ */
 import { evaluate } from '../../../workloads/user/input/record-parts.ts'
 import { parseExactly, writtenJsonOf } from '../../base/exact-json.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
@@ -14,10 +17,10 @@ import { hasNumber, isPlain } from './field-values.ts'
 
 export type Fields = ReadonlyMap<string, FieldValue>
 
-/** These records show the kinds of a function, and the numbers that differ within each kind. */
+/** The records with these ids show which kinds a feed's function makes, and which numbers differ within each kind. */
 export const EXAMINED_IDS = Array.from({ length: 48 }, (_, n) => FIRST_ID + n)
 
-/** With the digits that a sample has. */
+/** Returns a sample's data with its numbers exactly as they were written. */
 export function exactData(data: unknown): unknown {
   const json = writtenJsonOf(data)
   return json === undefined ? data : parseExactly(json, 'a sample')
@@ -63,7 +66,10 @@ export class Template {
     return this.loaded?.samples[id % this.loaded.samples.length]
   }
 
-  /** None if a part is an arbitrary or bytes: it could not follow a changed field. A request's path is its `key`. */
+  /**
+   * Returns the fields of a record by path; a request's URL path counts as its `key`. There are none if a part is an
+   * arbitrary or bytes, which could not follow a changed field.
+   */
   fieldsOf(id: number): Fields {
     const { given } = this
     const key = evaluate('path' in given ? given.path : given.key, id, null)
@@ -83,12 +89,15 @@ export class Template {
     return this.amounts.map(path => Number(fields.get(path))).filter(amount => amount > 0)
   }
 
-  /** The fields that have the id. */
+  /** Returns the identifying fields, which are those that contain the id. */
   identitiesOf(id: number): Fields {
     return new Map([...this.fieldsOf(id)].filter(([, field]) => hasNumber(field, id)))
   }
 
-  /** The field and its copies. A key follows it, so that production's partitioning still prevents the same races. */
+  /**
+   * Returns a field and its copies. A key that contains it is included, so that partitioning still prevents the same
+   * races as in production.
+   */
   copiesOf(path: string, id: number): Fields {
     const [identities, sample] = [this.identitiesOf(id), this.sampleOf(id)]
     if (!identities.has(path)) return new Map()
@@ -104,8 +113,9 @@ export class Template {
   }
 
   /**
-   * Whether records that share these fields are still different events. A path names its route, and stays.
-   * @param isSampled the samples have such records
+   * Whether records can share these fields and still be different events. A request's path names its route, so it
+   * cannot be shared.
+   * @param isSampled true if the user's samples share these fields too
    */
   canShare(fields: Fields, id: number, isSampled = false): boolean {
     if (fields.size === 0 || (this.isRequest && fields.has('key'))) return false

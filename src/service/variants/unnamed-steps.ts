@@ -1,6 +1,7 @@
 /**
- * The steps of an entity share its id. If the samples have no id of the event, these steps are unnamed: no side effect
- * shows which step it belongs to. The verdict grants its exceptions by id, so it cannot grant them to such a step.
+ * Keeps an input variant from causing false alarms when its records have no id. A variant replaces a record's id by the
+ * number of its entity. If the samples have no separate id of the event, such a step is unnamed: no side effect shows
+ * which step it belongs to. The verdict grants its exceptions by id, so it cannot grant them to such a step.
  */
 import type { StateEvidence } from '../../../checkers/sinks.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'

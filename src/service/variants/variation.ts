@@ -1,4 +1,7 @@
-/** What a variant changes, and the definition that results from it. */
+/**
+ * Declares `Variation`, which says how an input variant changes each record, and applies it to a service's definition.
+ * A variant is the user's input with one change, such as records that share a key.
+ */
 import { evaluate } from '../../../workloads/user/input/record-parts.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { PlanOperation } from '../../config/workload.ts'
@@ -18,16 +21,16 @@ export interface RecordChange {
   readonly fields: Fields
   /** The record is a copy of the record with this id. */
   readonly model?: number
-  /** Replaces the key that the plan has drawn. */
+  /** Replaces the key that the plan has generated. */
   readonly defaultKey?: string
-  /** Replaces its own rows. */
+  /** Replaces the record's seeded rows. */
   readonly seed?: Seed
-  /** The rows that it shares with other records. */
+  /** The record's entity, and the seeded rows that all records of that entity share. */
   readonly entity?: { readonly number: number; readonly seed: Seed }
 }
 
 export interface Variation {
-  /** It depends on the id alone, so shrinking changes no other record. Undefined: the record stays as it is. */
+  /** Returns the change to a record, if any. It depends on the id alone, so shrinking changes no other record. */
   changeOf(template: Template, id: number): RecordChange | undefined
   /** Replaces `seed` of the service. */
   readonly seed?: Seed | undefined
