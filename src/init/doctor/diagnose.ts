@@ -1,4 +1,7 @@
-/** Says how far a service has got without faults, what has stopped it, and what is likely to help. */
+/**
+ * Builds the diagnosis of `trial doctor` from a run of a service without faults: which stages the service has passed,
+ * what has stopped it, and what is likely to help.
+ */
 import { relative, sep } from 'node:path'
 import { listed } from '../../base/words.ts'
 import type { Checkout } from '../command/found-command.ts'
@@ -15,17 +18,17 @@ import { variablesOf } from './variables.ts'
 import { errorLines, processInQuestion } from './whole-error.ts'
 import type { ServiceDefinition } from '../../service/definition/definition.ts'
 
-/** Its secrets are masked. */
+/** What `trial doctor` reports about one service. Secrets in its texts are masked. */
 export interface Diagnosis {
   readonly service: string
   readonly verdict: Examination['verdict']
-  /** Those that apply to this service. A service may work without one, as without commits: it is then `skipped`. */
+  /** The stages that apply to this service. A stage that it works without, such as committing, is `skipped`. */
   readonly stages: readonly { readonly stage: Stage; readonly state: 'passed' | 'failed' | 'skipped' | 'not reached' }[]
   /** Why the verdict is not valid. */
   readonly reason?: string | undefined
   /** The file and line at which a simulated service does not yield to the event loop. */
   readonly loopsAt?: string
-  /** What the service, its database or its setup has written about that. */
+  /** The error output of the service, its database or its setup. */
   readonly error: readonly string[]
   readonly advice: readonly Advice[]
   /** Variables that the service reads without a default, or that an example of `.env` documents. */
@@ -59,7 +62,7 @@ function checkoutOf(folder: string): Checkout {
 export function diagnose(name: string, { observed, verdict, reason }: Examination): Diagnosis {
   const { service } = observed
   const repeated = errorsOfEveryRecord(observed)
-  // Some of its writes may succeed while others fail.
+  // Some writes of the service may succeed while others fail.
   const hasErrors = repeated.length + observed.failedStatements.length > 0
   const stage = verdict === 'unknown' ? (failedStage(observed) ?? (hasErrors ? 'wrote' : undefined)) : undefined
   const error = verdict === 'unknown' ? errorOf(observed) : []
@@ -107,11 +110,14 @@ export function diagnose(name: string, { observed, verdict, reason }: Examinatio
   }
 }
 
-/** A second field of the same name would silently replace the first, so only its entry is given. */
+/**
+ * Fits the advice to the definition. If that already has the field, only the entry to add is given, because a second
+ * field of the same name would silently replace the first.
+ */
 function forDefinition({ field, text, line, flag }: Advice, definition: ServiceDefinition): Advice {
   const [, name = '', entry] = /^(\w+): [[{] ?(.*?) ?[\]}],$/.exec(line ?? '') ?? []
   const exists = name !== 'command' && Object.keys(Reflect.get(definition, name) ?? {}).length > 0
-  // The names of fields are our words, even if a `.env` has one of them as a value.
+  // Only string literals are masked, so the names of fields stay readable even if a `.env` has one as a value.
   const shown = (exists ? `${entry},` : line)?.replace(/(['`]).*?\1/g, masked)
   return { field, text: masked(text), line: shown, ...(exists && { into: name }), flag: flag && masked(flag) }
 }
@@ -120,14 +126,14 @@ function errorOf({ refusal, processes, failedStatements }: Observed): readonly s
   const process =
     refusal === undefined ? processInQuestion(processes) : { output: [...(refusal.output ?? [])], end: '' }
   const lines = process === undefined ? [] : errorLines(process)
-  // A service may swallow them.
+  // The database's errors are listed too, because a service may swallow them.
   const refused = [...new Set(failedStatements.map(({ fields }) => masked(fields.get('M') ?? '')))]
     .filter(message => !lines.some(line => line.includes(message)))
     .slice(0, MAX_DATABASE_ERRORS)
   return [...lines, ...refused.map(message => `(the database refused a statement: ${message})`)]
 }
 
-/** @param reason that of the check, which ends with the last line of the service. The error says more. */
+/** @param reason the check's reason; the service's last output at its end is cut off, because `error` says more */
 function whyFailed(stage: Stage | undefined, observed: Observed, reason = ''): string {
   const { refusal, ends, topics } = observed
   const inputs = inputsOf(observed)
@@ -163,7 +169,7 @@ function whyFailed(stage: Stage | undefined, observed: Observed, reason = ''): s
   }
 }
 
-/** All that the service and its setup have written. */
+/** Returns all output of the service and its setup, with secrets masked. */
 export function logOf({ processes, refusal, service }: Observed): string {
   const parts = processes.map(({ host, output, end }) => [`== ${host}`, ...output, ...(end ? [`== ${end}`] : [])])
   return masked([...(refusal?.output ?? service?.setup?.output ?? []), ...parts.flat(), ''].join('\n'))
