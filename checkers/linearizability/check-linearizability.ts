@@ -13,7 +13,7 @@ import { InitialValues } from './initial-values.ts'
 import type { Model } from './model.ts'
 import { OperationTable } from './operation-table.ts'
 import { type KeyHistory, partitionsOf } from './partition.ts'
-import { infosOf, type LinearizabilityResult, type Witness, witnessOf } from './result.ts'
+import { type Counterexample, infosOf, type LinearizabilityResult, type Witness, witnessOf } from './result.ts'
 import type { LinearizabilityLimits } from './search-result.ts'
 import { Transitions } from './transitions.ts'
 
@@ -47,6 +47,7 @@ export interface LinearizabilityOptions {
 const DEFAULT_BUDGET = 100_000_000
 const COUNTEREXAMPLES_KEPT = 8
 const OPERATIONS_BETWEEN_LOOKS = 16_384
+const INSPECT = Symbol.for('nodejs.util.inspect.custom')
 
 /**
  * Checks whether one order of the operations that respects real time is legal for the model.
@@ -131,6 +132,10 @@ export class LinearizabilityCheck {
       if (one !== undefined && one.verdict !== 'unknown') engines[one.engine] = (engines[one.engine] ?? 0) + 1
     const counterexamples = decisions.flatMap(one => one?.counterexample ?? [])
     const kept = counterexamples.slice(0, COUNTEREXAMPLES_KEPT)
+    const buildKept = (): readonly Counterexample[] =>
+      kept.map(build => build({ ...limits, budget: Math.floor((budget - steps) / kept.length) }))
+    // A deadline also limits the searches for counterexamples, and it may have passed when the caller reads them.
+    let built = deadline === undefined ? undefined : buildKept()
     const exhausted = counterexamples.length === 0 ? decided.exhausted : null
     const verdict = counterexamples.length > 0 ? 'invalid' : exhausted === null ? 'valid' : 'unknown'
     const orders = (): { readonly key: Json; readonly rows: Int32Array }[] =>
@@ -139,7 +144,7 @@ export class LinearizabilityCheck {
         : decisions.flatMap((one, i) =>
             one?.order === undefined ? [] : [{ key: table.keys.value(partitions[i]!.key), rows: one.order() }],
           )
-    return {
+    const result: LinearizabilityResult = {
       verdict,
       model: model.name,
       engines,
@@ -151,7 +156,9 @@ export class LinearizabilityCheck {
         decidedPartitions: decisions.filter(one => one !== undefined && one.verdict !== 'unknown').length,
         stoppedAt: stoppedAt(partitions, decisions),
       },
-      counterexamples: kept.map(build => build({ ...limits, budget: Math.floor((budget - steps) / kept.length) })),
+      get counterexamples() {
+        return (built ??= buildKept())
+      },
       wrongPartitions: counterexamples.length,
       exhausted,
       witness: () => orders().map(({ key, rows }): Witness => ({ key, order: witnessOf(table, rows) })),
@@ -166,6 +173,8 @@ export class LinearizabilityCheck {
               }
             }),
     }
+    // Without this, `console.log` would print `[Getter]` for the counterexamples.
+    return Object.defineProperty(result, INSPECT, { value: () => ({ ...result }) })
   }
 }
 

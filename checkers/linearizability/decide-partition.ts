@@ -56,7 +56,15 @@ export function decidePartition(
         explained: partition.returned.length,
         ...(verdict.order === undefined ? {} : { order: verdict.order }),
       }
-    if (verdict !== undefined) return byMonitor(partition, buildTransitions, monitor, verdict, limits)
+    if (verdict !== undefined)
+      return {
+        verdict: 'invalid',
+        engine: 'monitor',
+        steps: 0,
+        configurations: 0,
+        explained: 0,
+        counterexample: left => byMonitor(partition, buildTransitions, monitor, verdict, left),
+      }
   }
   if (engine === 'monitor')
     return { verdict: 'unknown', engine: 'monitor', exhausted: 'monitor', steps: 0, configurations: 0, explained: 0 }
@@ -73,7 +81,6 @@ export function decidePartition(
     explained: verdict === 'unknown' ? completedOf(partition.table, order) : 0,
   }
   if (verdict !== 'invalid') return decision
-  const explained = result.isFirst ? found(partition, transitions, result) : { prefix: null, states: [] }
   return {
     ...decision,
     counterexample: left => ({
@@ -84,7 +91,7 @@ export function decidePartition(
         'No order of the concurrent operations explains its result.',
         result.isFirst ? conflictingReads(partition, transitions, result.impossible, left) : [],
       ),
-      ...explained,
+      ...(result.isFirst ? found(partition, transitions, result) : { prefix: null, states: [] }),
     }),
   }
 }
@@ -95,43 +102,26 @@ function byMonitor(
   monitor: ModelMonitor,
   verdict: MonitorVerdict & { readonly valid: false },
   limits: LinearizabilityLimits,
-): PartitionVerdict {
+): Counterexample {
   const { table } = partition
   const exact = verdict.first ? verdict : firstOf(partition, monitor, verdict)
   const until = table.returns[exact.impossible]!
   const basis = common(partition, exact.impossible, exact.first, exact.why, exact.against)
   const explains = exact.order ?? (exact.first ? orderBefore(partition, monitor, until) : undefined)
-  let counterexample: Counterexample = { ...basis, prefix: null, states: [] }
-  let steps = 0
-  if (explains !== undefined) {
-    const order = explains()
-    counterexample = {
-      ...basis,
-      prefix: indicesOf(table, order),
-      states: [describeState(table.model, stateAfter(table, order))],
-    }
-  } else if (exact.first) {
-    const transitions = buildTransitions()
-    const explained = search(searchProblem(partition, transitions, until), transitions, {
-      ...limits,
-      budget: Math.min(limits.budget, PREFIX_BUDGET),
-    })
-    steps = explained.steps
-    if (explained.verdict === 'valid')
-      counterexample = {
-        ...basis,
-        prefix: indicesOf(table, explained.order),
-        states: [describeState(table.model, stateAfter(table, explained.order))],
-      }
-  }
-  return {
-    verdict: 'invalid',
-    engine: 'monitor',
-    steps,
-    configurations: 0,
-    explained: 0,
-    counterexample: () => counterexample,
-  }
+  const order = explains?.() ?? (exact.first ? searchedBefore(partition, buildTransitions(), until, limits) : undefined)
+  if (order === undefined) return { ...basis, prefix: null, states: [] }
+  return { ...basis, prefix: indicesOf(table, order), states: [describeState(table.model, stateAfter(table, order))] }
+}
+
+function searchedBefore(
+  partition: KeyHistory,
+  transitions: Transitions,
+  until: number,
+  limits: LinearizabilityLimits,
+): Int32Array | undefined {
+  const budget = Math.min(limits.budget, PREFIX_BUDGET)
+  const { verdict, order } = search(searchProblem(partition, transitions, until), transitions, { ...limits, budget })
+  return verdict === 'valid' ? order : undefined
 }
 
 function orderBefore(partition: KeyHistory, monitor: ModelMonitor, until: number): (() => Int32Array) | undefined {

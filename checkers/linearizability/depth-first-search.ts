@@ -8,10 +8,12 @@
  * - An operation that changes no state and is legal now is placed now: in any solution it can be moved here.
  * - Of equal open operations the first to return is placed first: they can change places.
  * - Operations of unknown outcome are tried last, and only if they change the state. If the state is one value, such an
- *   operation is placed only directly before an operation that needs this value, and nothing is tried if the target
- *   needs a value that no open operation leaves.
+ *   operation is placed only directly before an operation that needs this value (needed-writes.ts), and nothing is
+ *   tried if the target needs a value that no open operation leaves.
  * - A configuration is not entered twice, nor is a dominated configuration (configurations.ts).
  */
+import { LongestPart } from './longest-part.ts'
+import { NeededWrites } from './needed-writes.ts'
 import type { SearchProblem } from './search-problem.ts'
 import type { LinearizabilityLimits, PassResult } from './search-result.ts'
 import type { SearchSpace } from './search-space.ts'
@@ -22,7 +24,6 @@ const FORCED = -2
 /** A cursor: try the target first. */
 const AT_TARGET = -1
 const STEPS_BETWEEN_LOOKS = 1024
-const STATES_KEPT = 16
 /** The verdict, or the limit that was reached before. */
 type Ending = 'valid' | 'invalid' | 'budget' | 'time'
 
@@ -39,6 +40,12 @@ export class DepthFirstSearch {
   private readonly bits: Int32Array
   /** By kind: the number of placed operations of unknown outcome. */
   private readonly counts: Int32Array
+  /** Undefined if the state is not one value: then any operation of unknown outcome may be needed. */
+  private readonly needed: NeededWrites | undefined
+  /** The furthest position without an excess. */
+  private readonly best: LongestPart
+  /** The cursor when nothing is left to try. */
+  private readonly lastCursor: number
   private depth = 0
   private state = 0
   /** Place in the order of returns of the first unplaced operation. */
@@ -50,21 +57,14 @@ export class DepthFirstSearch {
   private optionalPlaced = 0
   private isCut = false
   /**
-   * What to try next: AT_TARGET, an operation, or `count` plus a kind of unknown outcome (after the last kind:
-   * nothing). `branch`: which state to try, if the operation may lead to several.
+   * What to try next: AT_TARGET, an operation, or `count` plus a kind of unknown outcome, which come twice (see
+   * `placeOptional`). `branch`: which state to try, if the operation may lead to several.
    */
   private cursor = 0
   private branch = 0
   /** The furthest target reached, with or without an excess. */
   private furthest = -1
   private steps = 0
-  // The furthest position without an excess: its target, depth and states. Its path is copied only when the search
-  // leaves it; the first `bestPathGood` steps of the copy are also those of the current path.
-  private best = -1
-  private bestDepth = 0
-  private bestSaved = true
-  private bestStates: number[] = []
-  private bestPathGood = 0
 
   constructor(problem: SearchProblem, transitions: Transitions, counting: boolean) {
     this.problem = problem
@@ -75,6 +75,9 @@ export class DepthFirstSearch {
     this.optionalLimit = counting ? problem.optionalCount : 8 * this.count + problem.optionalCount
     this.bits = new Int32Array(problem.words)
     this.counts = new Int32Array(problem.optional.length)
+    if (transitions.isOneValue) this.needed = new NeededWrites(problem, transitions, kind => this.mayBeThere(kind))
+    this.best = new LongestPart(this.space)
+    this.lastCursor = this.count + 2 * problem.optional.length
     this.space.begin(this.count, this.count + this.optionalLimit + 1)
     this.space.configurations.begin(problem.words, counting ? problem.optional.length : 0)
   }
@@ -89,7 +92,7 @@ export class DepthFirstSearch {
       this.takeReads()
       if (this.target === this.count) return 'valid'
       this.noteProgress()
-      this.cursor = this.isWorthwhile() ? AT_TARGET : this.count + this.problem.optional.length
+      this.cursor = this.isWorthwhile() ? AT_TARGET : this.lastCursor
       this.branch = 0
       while (!this.placeRequired() && !this.placeOptional()) if (!this.goBack()) return 'invalid'
       if (this.steps >= budget) return 'budget'
@@ -119,14 +122,7 @@ export class DepthFirstSearch {
     const { target, state } = this
     if (target > this.furthest) this.furthest = target
     // A position with an excess is not certain to be possible.
-    if (this.excess > 0) return
-    if (target > this.best) {
-      this.best = target
-      this.bestDepth = this.depth
-      this.bestSaved = false
-      this.bestStates = [state]
-    } else if (target === this.best && this.bestStates.length < STATES_KEPT && !this.bestStates.includes(state))
-      this.bestStates.push(state)
+    if (this.excess === 0) this.best.note(target, this.depth, state)
   }
 
   /** False if the search was already here, or if the target can no longer be placed. */
@@ -224,24 +220,36 @@ export class DepthFirstSearch {
     return false
   }
 
+  /**
+   * Tries the needed kinds first. The others cannot lead further. They are only tried before the search leaves its
+   * furthest position, because a counterexample lists the states that were possible there.
+   */
   private placeOptional(): boolean {
-    const {
-      problem: { optional },
-      transitions,
-      count,
-      pending,
-      state,
-    } = this
-    for (; this.cursor - count < optional.length; this.cursor++) {
-      const kind = this.cursor - count
-      const { cls } = optional[kind]!
-      if (this.mayBeThere(kind) && (pending === 0 || transitions.needs[cls]! >= 0)) {
-        const following = transitions.next(state, cls)
+    const { problem, transitions, count, pending, state, needed } = this
+    const kinds = problem.optional.length
+    const hasSecondTurn = needed !== undefined && this.excess === 0 && this.best.keepsStatesAt(this.target)
+    const end = hasSecondTurn ? this.lastCursor : count + kinds
+    if (needed !== undefined && this.cursor < end) this.findNeeded(needed)
+    for (; this.cursor < end; this.cursor++) {
+      const isSecondTurn = this.cursor >= count + kinds
+      const kind = this.cursor - count - (isSecondTurn ? kinds : 0)
+      if ((needed === undefined || needed.has(kind) !== isSecondTurn) && this.mayBeThere(kind)) {
+        const { cls } = problem.optional[kind]!
+        const following = pending === 0 || transitions.needs[cls]! >= 0 ? transitions.next(state, cls) : ILLEGAL
         if (following !== state && this.placeOne(-1 - kind, following, this.cursor + 1)) return true
       }
       this.branch = 0
     }
     return false
+  }
+
+  private findNeeded(needed: NeededWrites): void {
+    const { calls, returns, classes, byReturn } = this.problem
+    const { next } = this.space
+    const limit = returns[byReturn[this.target]!]!
+    needed.clear()
+    for (let x = next[this.count]!; calls[x]! < limit; x = next[x]!)
+      needed.addLeadingTo(this.transitions.needs[classes[x]!]!)
   }
 
   /**
@@ -304,14 +312,13 @@ export class DepthFirstSearch {
   }
 
   private undo(): void {
-    if (!this.bestSaved && this.depth <= this.bestDepth) this.saveBest()
     const {
       space: { next, previous, placed, placedAt, stateAt, targetAt, pendingAt },
       bits,
     } = this
     const depth = --this.depth
     const x = placedAt[depth]!
-    if (depth < this.bestPathGood) this.bestPathGood = depth
+    this.best.beforeUndo(depth)
     this.state = stateAt[depth]!
     this.pending = pendingAt[depth]!
     if (x < 0) {
@@ -329,13 +336,6 @@ export class DepthFirstSearch {
     placed[x] = 0
     next[previous[x]!] = x
     previous[next[x]!] = x
-  }
-
-  private saveBest(): void {
-    const { placedAt, bestPath } = this.space
-    for (let d = this.bestPathGood; d < this.bestDepth; d++) bestPath[d] = placedAt[d]!
-    this.bestPathGood = this.bestDepth
-    this.bestSaved = true
   }
 
   /** True if an unplaced operation of this kind was called before the target returns. */
@@ -358,20 +358,18 @@ export class DepthFirstSearch {
   private resultOf(ending: Ending): PassResult {
     const exhausted = ending === 'budget' || ending === 'time' ? ending : undefined
     const verdict = ending === 'budget' || ending === 'time' ? 'unknown' : ending
-    if (!this.bestSaved) this.saveBest()
     const {
       problem: { rows, byReturn, optional },
-      space: { placedAt, bestPath, configurations },
+      space: { placedAt, configurations },
       count,
       counting,
       excess,
       isCut,
-      best,
+      best: { target: best, states },
       furthest,
-      bestStates,
       steps,
     } = this
-    const path = verdict === 'valid' ? placedAt.subarray(0, this.depth) : bestPath.subarray(0, this.bestDepth)
+    const path = verdict === 'valid' ? placedAt.subarray(0, this.depth) : this.best.path()
     const taken = new Int32Array(optional.length)
     const order = path.map(x => (x >= 0 ? rows[x]! : (optional[-1 - x]!.rows[taken[-1 - x]!++] ?? -1)))
     // A pass without counts is final if its order, or the longest part that it explains, uses no operation more often
@@ -386,7 +384,7 @@ export class DepthFirstSearch {
       ...(exhausted === undefined ? {} : { exhausted }),
       order,
       impossible,
-      states: bestStates,
+      states,
       isFirst: true,
       steps,
       configurations: configurations.size,

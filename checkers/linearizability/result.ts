@@ -81,7 +81,10 @@ export interface LinearizabilityResult {
   readonly engines: { readonly [engine: string]: number }
   readonly operations: number
   readonly explored: Explored
-  /** Only with `invalid`: one for each wrong partition, at most the first 8. */
+  /**
+   * Only with `invalid`: one for each wrong partition, at most the first 8. Without a `deadline` they are built when
+   * they are first read.
+   */
   readonly counterexamples: readonly Counterexample[]
   readonly wrongPartitions: number
   /** Only with `unknown`: the limit that was reached; `monitor`: no monitor can decide, and no search was allowed. */
