@@ -27,7 +27,7 @@ function checkerOf(options: LinearizabilityOptions, deadline?: () => boolean): C
   return {
     add: operation => void check.add(operation),
     finish() {
-      const { verdict, explored, witness, engines, wrongPartitions } = check.finish()
+      const { verdict, explored, witness, engines, wrongPartitions, counterexamples } = check.finish()
       const placed = witness().reduce((sum, { order }) => sum + order.length, 0)
       return {
         verdict,
@@ -36,6 +36,7 @@ function checkerOf(options: LinearizabilityOptions, deadline?: () => boolean): C
           configurations: explored.configurations,
           placed,
           wrong: wrongPartitions,
+          counterexamples: counterexamples.length,
           engines: Object.keys(engines).join(' '),
         },
       }
@@ -201,6 +202,16 @@ export const LINEARIZABILITY_CASES: readonly Case[] = [
       indeterminate,
     }),
   ),
+  caseOf('cas-register/500-timeouts', casRegister, () => smallRegister(5, true), {
+    operations: 10_000,
+    clients: 5,
+    indeterminate: 500,
+  }),
+  caseOf('cas-register/50-values', casRegister, () => smallRegister(50, true), {
+    operations: 5_000,
+    clients: 5,
+    indeterminate: 200,
+  }),
   ...[100, 1_000, 10_000, 100_000].map(operations =>
     caseOf(`cas-register/${operations}-operations`, casRegister, () => smallRegister(5, true), {
       operations,

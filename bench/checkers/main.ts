@@ -5,6 +5,7 @@
  *   --only TEXT      cases with TEXT in their name
  *   --repeats N      number of new processes for each case
  *   --list           names only
+ *   --porcupine      a table of cold and warm times beside Porcupine instead; needs Go
  *
  * Exits with 1 if a verdict is not the expected one. A missed performance aim is shown, but is no failure, because
  * machines differ.
@@ -19,6 +20,7 @@ import type { Case } from './case.ts'
 import { ISOLATION_CASES } from './isolation-cases.ts'
 import { LINEARIZABILITY_CASES } from './linearizability-cases.ts'
 import { type Measured, measureCase, writeCase } from './measure-case.ts'
+import { printSideBySide } from './side-by-side.ts'
 
 const CASES: readonly Case[] = [...LINEARIZABILITY_CASES, ...ISOLATION_CASES]
 
@@ -118,8 +120,10 @@ interface Flags {
   readonly only?: string
   readonly repeats: string
   readonly list?: boolean
+  readonly porcupine?: boolean
   readonly write?: string
   readonly measure?: string
+  readonly checks: number
   readonly limit?: number
 }
 
@@ -129,16 +133,23 @@ const command = new Command('bench:checkers')
   .option('--only <TEXT>', 'cases whose names have this')
   .option('--repeats <N>', 'processes a case', '3')
   .option('--list', 'names of the cases')
+  .option('--porcupine', 'cold and warm times beside Porcupine')
   .option('--write <CASE>', 'write its history to the file')
   .option('--measure <CASE>', 'judge the file as this case')
-  .option('--limit <SECONDS>', 'with --measure: processor time for a check of linearizability', Number)
+  .option('--checks <N>', 'with --measure: checks in this process, each with a line of output', Number, 1)
+  .option('--limit <SECONDS>', 'with --measure or --porcupine: processor time for a check of linearizability', Number)
   .parse()
 const flags = command.opts<Flags>()
 const positionals = command.args
 
 if (flags.write !== undefined) writeCase(caseNamed(flags.write), positionals[0]!)
-else if (flags.measure !== undefined)
-  console.log(JSON.stringify(measureCase(caseNamed(flags.measure), positionals[0]!, flags.limit)))
+else if (flags.measure !== undefined) {
+  for (let i = 0; i < flags.checks; i++) {
+    const measured = measureCase(caseNamed(flags.measure), positionals[0]!, flags.limit)
+    console.log(JSON.stringify(measured))
+    if (measured.verdict === 'unknown') break
+  }
+} else if (flags.porcupine === true) printSideBySide(flags.limit ?? 3)
 else if (flags.list === true) for (const { name } of CASES) console.log(name)
 else {
   const cases = CASES.filter(({ name }) => name.includes(flags.only ?? ''))

@@ -1,6 +1,6 @@
 /**
- * Measures one case in this process, without a warm-up. Reads the file piece by piece and passes each piece to the
- * checker. Reading and checking are timed in turns, so only one piece of the history is in memory at a time.
+ * Measures one check of a case in this process. Reads the file piece by piece and passes each piece to the checker.
+ * Reading and checking are timed in turns, so only one piece of the history is in memory at a time.
  */
 import { closeSync, openSync, writeSync } from 'node:fs'
 import type { Verdict } from '../../checkers/contract.ts'

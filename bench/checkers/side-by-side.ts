@@ -1,6 +1,6 @@
 /**
  * Measures the linearizability checker and Porcupine on the same histories, and prints a table of docs/benchmarks.md.
- * Both start in a new process for each run, and neither time includes parsing.
+ * Each checks a history several times in a new process: first cold, and at last warm. No time includes parsing.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -23,19 +23,37 @@ const ROWS: readonly (readonly [name: string, text: string, independent?: true])
   ['cas-register/10000-operations', 'compare-and-set, 10 clients'],
   ['cas-register/20-timeouts', 'compare-and-set, 5 clients, 20 timeouts'],
   ['cas-register/140-timeouts', 'compare-and-set, 5 clients, 140 timeouts'],
+  ['cas-register/500-timeouts', 'compare-and-set, 5 clients, 500 timeouts'],
+  ['cas-register/50-values', 'compare-and-set, 50 values, 5 clients, 200 timeouts'],
   ['cas-register/100-logs-many-timeouts', 'compare-and-set, 100 keys, 24 timeouts each, wrong reads', true],
 ]
 
-/** The median of three runs. A run that reaches the limit is not repeated. */
-function medianRun({ name, expect }: Case, checker: string, run: () => TimedVerdict): TimedVerdict {
-  const runs: TimedVerdict[] = []
-  while (runs.length < 3) {
-    const answer = run()
-    if (answer.verdict === 'unknown') return answer
-    if (answer.verdict !== expect) throw new Error(`${name} is ${expect}, and ${checker} said ${answer.verdict}`)
-    runs.push(answer)
+const PROCESSES = 3
+const CHECKS = 10
+/** The last checks of a process count as warm. */
+const WARM_CHECKS = 5
+
+interface Times {
+  readonly cold: TimedVerdict
+  readonly warm: TimedVerdict
+}
+
+const median = (all: readonly TimedVerdict[]): TimedVerdict =>
+  all.toSorted((a, b) => a.cpuMs - b.cpuMs)[all.length >> 1]!
+
+/** `inNewProcess` returns the result of each check. The measurement ends at the first check that reaches the limit. */
+function timesOf({ name, expect }: Case, checker: string, inNewProcess: () => readonly TimedVerdict[]): Times {
+  const cold: TimedVerdict[] = []
+  const warm: TimedVerdict[] = []
+  while (cold.length < PROCESSES) {
+    const checks = inNewProcess()
+    const other = checks.find(({ verdict }) => verdict !== expect)
+    if (other?.verdict === 'unknown') return { cold: checks[0]!, warm: other }
+    if (other !== undefined) throw new Error(`${name} is ${expect}, and ${checker} said ${other.verdict}`)
+    cold.push(checks[0]!)
+    warm.push(...checks.slice(-WARM_CHECKS))
   }
-  return runs.toSorted((a, b) => a.cpuMs - b.cpuMs)[1]!
+  return { cold: median(cold), warm: median(warm) }
 }
 
 /** Writes a number as the manual does, with two significant digits unless more are asked for. */
@@ -55,23 +73,27 @@ export function printSideBySide(limitSeconds: number): void {
   const folder = mkdtempSync(join(tmpdir(), 'bench-porcupine-'))
   const path = join(folder, 'history.jsonl')
   const program = fileURLToPath(programFile('bench/checkers/main.js'))
-  console.log('| history | operations | verdict | Kafka Trial | Porcupine | ratio |\n|---|---|---|---|---|---|')
+  const columns = ['cold', 'warm'].flatMap(state => [`Kafka Trial, ${state}`, `Porcupine, ${state}`, 'ratio'])
+  console.log(`| history | operations | verdict | ${columns.join(' | ')} |\n${'|---'.repeat(3 + columns.length)}|`)
   try {
     for (const [name, text, independent = false] of ROWS) {
       const one = LINEARIZABILITY_CASES.find(each => each.name === name)!
       writeCase(one, path)
-      const words = [program, '--measure', name, '--limit', String(limitSeconds), path]
-      const ours = medianRun(
-        one,
-        'Kafka Trial',
-        () => JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' })) as TimedVerdict,
+      const words = [program, '--measure', name, '--checks', String(CHECKS), '--limit', String(limitSeconds), path]
+      const ours = timesOf(one, 'Kafka Trial', () =>
+        execFileSync(process.execPath, words, { encoding: 'utf8' })
+          .trim()
+          .split('\n')
+          .map(line => JSON.parse(line) as TimedVerdict),
       )
-      const theirs = medianRun(
-        one,
-        'Porcupine',
-        () => askPorcupine([[...one.history()]], independent, limitSeconds)[0]!,
-      )
-      const cells = [text, figure(one.operations, 7), one.expect, timeOf(ours), timeOf(theirs), ratioOf(ours, theirs)]
+      const histories = Array.from({ length: CHECKS }, () => [...one.history()])
+      const theirs = timesOf(one, 'Porcupine', () => askPorcupine(histories, independent, limitSeconds))
+      const times = (['cold', 'warm'] as const).flatMap(state => [
+        timeOf(ours[state]),
+        timeOf(theirs[state]),
+        ratioOf(ours[state], theirs[state]),
+      ])
+      const cells = [text, figure(one.operations, 7), one.expect, ...times]
       console.log(`| ${cells.join(' | ')} |`)
     }
   } finally {
