@@ -36,6 +36,23 @@ function defects(): string {
     .join('\n\n')
 }
 
+function runtimes(): string {
+  const capabilities = RUNTIME_CAPABILITIES.map(capability => {
+    const { feature, runtime, text, instead, fields = {}, settings = [], ownSettings = [] } = capability
+    const names = [...Object.keys(fields), ...[...settings, ...ownSettings].map(flagOf)].map(code)
+    const options = names.length === 0 ? '' : `only for ${code(runtime)}: ${names.join(', ')}`
+    return [feature, ...(runtime === 'entry' ? [text, instead] : [instead, text]), options]
+  })
+  const simulated = CATALOGUE.filter(one => !one.runtimes.includes('command')).map(({ name }) => code(name))
+  const conditions = [
+    'conditions',
+    `all ${CATALOGUE.length} conditions`,
+    `${CATALOGUE.length - simulated.length} conditions`,
+    `tried only for \`entry\`: ${simulated.join(', ')}`,
+  ]
+  return table(['feature', '`entry`', '`command`', 'fields and flags'], [...capabilities, conditions])
+}
+
 /** By the name in the marker of a page. */
 export const CATALOGUES: Readonly<Record<string, () => string>> = {
   'known-issues': knownIssuesReference,
@@ -45,23 +62,7 @@ export const CATALOGUES: Readonly<Record<string, () => string>> = {
       ['fault', 'family', 'what happens'],
       FAULT_KINDS.map(definitionOf).map(({ kind, family, summary }) => [code(kind), family, summary]),
     ),
-  runtimes: () =>
-    table(
-      ['`entry`', '`command`', 'fields and flags'],
-      [
-        ...RUNTIME_CAPABILITIES.map(({ runtime, text, instead, fields = {}, settings = [], ownSettings = [] }) => [
-          ...(runtime === 'entry' ? [`**${text}**`, instead] : [instead, `**${text}**`]),
-          [...Object.keys(fields), ...[...settings, ...ownSettings].map(flagOf)].map(code).join(', '),
-        ]),
-        [
-          '**all conditions**',
-          'these conditions are not tried',
-          CATALOGUE.flatMap(({ name, runtimes }) =>
-            runtimes.includes('command') ? [] : code(`conditions.${name}`),
-          ).join(', '),
-        ],
-      ],
-    ),
+  runtimes,
   buggify: () =>
     table(
       ['site', 'what happens'],

@@ -10,8 +10,8 @@ export function conditionsReference(): string {
   const { members } = findDeclared(join(ROOT, 'src/config/conditions.ts'), 'ConditionOptions')!
   const rows = members.map(({ signature, doc }) => {
     const { name, kind, scale } = CATALOGUE.find(one => signature.includes(`${one.name}?`))!
-    const most = scale?.mostFor ? 'by the baseline' : scale ? amountText(scale.unit, scale.most) : ''
+    const most = scale?.mostFor ? 'calculated from the baseline run' : scale ? amountText(scale.unit, scale.most) : ''
     return [`\`${name}\``, kind, doc.text.replace(/\s+/g, ' '), most]
   })
-  return markdownTable(['condition', 'kind', 'meaning', 'tried up to'], rows).join('\n')
+  return markdownTable(['condition', 'kind', 'meaning', 'default maximum'], rows).join('\n')
 }

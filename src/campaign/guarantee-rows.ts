@@ -172,7 +172,9 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
     profile: 'clock-skew',
     beyondBudget: false,
     families: ['clock', 'crash', 'partition'],
-    claim: 'None of the delivery guarantees depends on clocks: skew changes timestamps and retention only.',
+    claim:
+      'Replication does not depend on clocks: a skew of minutes changes timestamps, but loses and reorders no ' +
+      'record, as long as it is well below retention.ms.',
     witnesses: [],
     faces: LOSING_ROWS,
     search: { small: 'two-leaders-crash', operations: 3 },

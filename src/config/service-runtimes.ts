@@ -12,6 +12,8 @@ interface RuntimeCapability {
     | 'simulated-files'
     | 'real-processes'
     | 'long-runs'
+  /** The name of its row in the manual's table of features. */
+  readonly feature: string
   /** The one that has it. */
   readonly runtime: RuntimeName
   readonly text: string
@@ -30,6 +32,7 @@ const VIRTUAL_TIME = 'a simulated service is judged in virtual time; leave it ou
 export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
   {
     id: 'virtual-time',
+    feature: 'time',
     runtime: 'entry',
     text: 'virtual time: a trial takes about a second',
     instead: 'real time: an experiment takes seconds',
@@ -37,6 +40,7 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
   },
   {
     id: 'deterministic',
+    feature: 'replay',
     runtime: 'entry',
     text: 'a seed or token replays a trial exactly, on any machine',
     instead: 'a token repeats the experiment; a recording replays exactly',
@@ -44,6 +48,7 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
   },
   {
     id: 'random-trials',
+    feature: 'faults',
     runtime: 'entry',
     text: 'random combinations of all faults, beside the sweep',
     instead: 'the sweep, and pairs of its faults',
@@ -65,9 +70,10 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
   },
   {
     id: 'loaded-modules',
+    feature: 'source code',
     runtime: 'entry',
     text: 'the trial loads the modules, so reports have lines of your source',
-    instead: 'only messages are seen',
+    instead: 'the trial sees only network messages',
     fields: {
       args: 'put the arguments into `command`',
       preload: "put it into `command`: ['node', '--require', 'dotenv/config', 'main.js']",
@@ -76,6 +82,7 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
   },
   {
     id: 'simulated-files',
+    feature: 'files',
     runtime: 'entry',
     text: 'files are simulated, and lose unsynced writes in a power failure',
     instead: 'files are real, and writes to them are not checked',
@@ -83,12 +90,14 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
   },
   {
     id: 'real-processes',
+    feature: 'languages',
     runtime: 'command',
-    text: 'any program, also with native add-ons',
-    instead: 'JavaScript and TypeScript',
+    text: 'any language, and Node with native add-ons',
+    instead: 'JavaScript and TypeScript, without native add-ons',
   },
   {
     id: 'long-runs',
+    feature: 'process lifetime',
     runtime: 'command',
     text: 'one process runs many experiments, so the trial must be told how long to wait',
     instead: 'each trial starts the service anew, and waits for minutes of virtual time',
