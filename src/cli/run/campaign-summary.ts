@@ -2,7 +2,6 @@
  * Prints the end of a campaign: what the configuration permits or Kafka is known for, the totals, and what keeps the
  * campaign from being passed; with `--marks` also each mark, a count of how often something rare happened.
  */
-import { isClientBug, sourceOf } from '../../../checkers/known-source.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { coreMarksOf, type MarkCounts } from '../../trial/coverage/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/coverage/fault-coverage.ts'
@@ -13,12 +12,12 @@ import { type CampaignOutcome, clusterBugLines } from '../../campaign/campaign-o
 import { unreachedBoundLines } from '../../campaign/campaign-risks.ts'
 import { notesIn, shownFaults } from '../../subjects/totals.ts'
 import { conditionTablesOf } from './condition-tables.ts'
+import { knownLines } from './known-lines.ts'
 import { sweepLines, sweepTablesOf } from './sweep-lines.ts'
 import { printDetails, printField, printServices } from './service-summary.ts'
 import { processSweeps, totalsOf } from './totals-line.ts'
-import { groupBy } from '../../base/group-by.ts'
 import { table } from '../table.ts'
-import { count, timeSpan } from '../../base/words.ts'
+import { timeSpan } from '../../base/words.ts'
 import { campaignWarnings, warningLines } from '../../campaign/campaign-warnings.ts'
 import { type CodeCounts, describeWrite, writesThatNeverRan } from '../../base/code-counts.ts'
 
@@ -40,7 +39,7 @@ export function summarise(outcome: CampaignOutcome, { showsMarks, page }: Summar
   const hasServices = printServices(outcome, output)
   if (page !== undefined && (hasServices || output.verbose)) printField('report', [page], output)
   for (const sentence of campaignWarnings(totals)) output.warn(sentence)
-  for (const line of allowedLines(totals)) output.note(line)
+  for (const line of allowedLines(totals, output.verbose)) output.note(line)
   for (const line of [...lossLines(totals), ...knownLines(outcome, output.verbose), ...clusterBugLines(outcome)])
     output.line(line)
   for (const line of warningLines(outcome)) output.line(output.style('yellow', line))
@@ -48,19 +47,12 @@ export function summarise(outcome: CampaignOutcome, { showsMarks, page }: Summar
   output.line(totalsOf(outcome))
 }
 
-/** `trial explain` has the link of a Kafka issue, but no link for a client's bug. */
-function knownLines({ known, unlistedKnown = {} }: CampaignOutcome, isVerbose: boolean): readonly string[] {
-  return [...groupBy(known, sourceOf)].map(([source, findings]) => {
-    const issues = [...groupBy(findings, ({ mend }) => mend)].map(([mend, same]) => {
-      const link = isVerbose || isClientBug({ mend }) ? `, ${same[0]!.link}` : ''
-      return `${mend} (${count(same.length + (unlistedKnown[mend] ?? 0), 'finding')}${link})`
-    })
-    return `${source}: ${issues.join(', ')}`
-  })
-}
-
-/** Tells apart what the user has accepted, what Kafka did to the user's records, and what it did to others. */
-export function allowedLines({ anomalies, allowedOfUsers = {} }: CampaignOutcome['totals']): readonly string[] {
+/**
+ * Tells apart what the user has accepted, what Kafka did to the user's records, and what it did to others. The last
+ * kind needs no action, so it is listed only with `isVerbose`.
+ */
+export function allowedLines(totals: CampaignOutcome['totals'], isVerbose: boolean): readonly string[] {
+  const { anomalies, allowedOfUsers = {} } = totals
   const names = Object.keys(anomalies).flatMap(name => /^(.*):allowed$/s.exec(name)?.[1] ?? [])
   const accepted = (name: string): number => allowedOfUsers[`${name}:accepted`] ?? 0
   const byKafka = (name: string): number => allowedOfUsers[`${name}:by-kafka`] ?? 0
@@ -72,7 +64,7 @@ export function allowedLines({ anomalies, allowedOfUsers = {} }: CampaignOutcome
     return counted.length === 0 ? [] : [`${heading}: ${counted.join(', ')}`]
   }
   return [
-    ...line('permitted by this configuration', permitted),
+    ...(isVerbose ? line('permitted by this configuration', permitted) : []),
     ...line('accepted by your `allowed`', accepted),
     ...line('caused by Kafka, in trials whose settings let it lose or repeat these records', byKafka),
   ]
