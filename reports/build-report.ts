@@ -7,7 +7,7 @@ import { isClientBug } from '../checkers/known-source.ts'
 import { formatTime } from '../src/base/time.ts'
 import type { Operation } from '../src/history/operation.ts'
 import { needsOf } from '../src/plan/needs.ts'
-import type { Plan } from '../src/plan/plan.ts'
+import type { LateFix, Plan } from '../src/plan/plan.ts'
 import type { RemainingElement } from '../src/plan/shrink/shrink.ts'
 import type { ColumnarTrace } from '../src/trace/columnar-trace.ts'
 import type { Timeline } from '../src/trace/timeline/timeline.ts'
@@ -121,6 +121,10 @@ export function buildReport(input: ReportInput): ReportModel {
 const howFound = ({ checker, title }: Finding): string =>
   `In a trial that harmed no client, the monitor ${checker} saw: ${title} This plan follows that violation.`
 
+const foundWithFixes = (fixes: readonly LateFix[]): string =>
+  `A trial met a known issue of Kafka, and ran again with the fix of ${fixes.map(({ id }) => id).join(' and ')}. ` +
+  'That run has this other violation.'
+
 function verdictSection(input: ReportInput): VerdictSection {
   const { finding, whyUnknown, counterexample, program, causes = [] } = input
   const accept = finding && acceptingEntry(finding, causes)
@@ -151,6 +155,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     ...(settings && { settings }),
     ...(accept !== undefined && { accept }),
     whichFaults: faultSentence(storySection(input), input.firedFaults.length),
+    ...(input.plan.lateFixes && { howFound: foundWithFixes(input.plan.lateFixes) }),
     ...(input.followed === undefined ? {} : { howFound: howFound(input.followed) }),
     ...(notes.length === 0 ? {} : { notes }),
     ...(input.warnings?.length ? { warnings: input.warnings } : {}),

@@ -59,6 +59,12 @@ export interface PlanTiming {
   readonly warmsUp?: boolean
 }
 
+/** The fix of a known issue that is switched on at a virtual time in the middle of a run. */
+export interface LateFix {
+  readonly id: KnownIssueId
+  readonly since: Micros
+}
+
 export interface Plan {
   readonly format: typeof PLAN_FORMAT
   readonly workload: string
@@ -97,6 +103,8 @@ export interface Plan {
   readonly timing: PlanTiming
   readonly defects: readonly DefectId[]
   readonly mends: readonly KnownIssueId[]
+  /** Only in a plan that failed for another reason when it ran again with the fix of a known issue. */
+  readonly lateFixes?: readonly LateFix[]
   /** Rare but legal choices that are forced; absent: none. */
   readonly buggify?: readonly BuggifySite[]
   readonly unusual?: readonly UnusualSetting[]

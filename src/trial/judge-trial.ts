@@ -48,7 +48,8 @@ export async function judgePlan(drawn: Plan, workload: Workload, judge: JudgeOpt
     (await judge.mayShrink?.(result, unshrunk(failed))) !== false
   if (finding === undefined) {
     const due = violationsOf(result).filter(({ anomaly }) => isDue(pace ?? {}, anomaly, plan.seed))
-    const { failed, executions: followUps } = await follow(trial, due, judge)
+    const withFix = await failureWithFix(trial, judge)
+    const { failed, executions: followUps } = withFix ?? (await follow(trial, due, judge))
     if (failed === undefined) return { result, failure: undefined, followUps }
     return {
       result,
@@ -64,6 +65,16 @@ export async function judgePlan(drawn: Plan, workload: Workload, judge: JudgeOpt
   // Campaigns know this trial by `finding`, which need not be the earliest violation.
   const failure = await shrinkWithConditions(failed === undefined ? found : { ...failed, followed: finding }, judge)
   return { result, failure, followUps }
+}
+
+/** The run with the fix of a known issue as a failure of its own, if that run has another violation. */
+async function failureWithFix(trial: CheckedPlan, judge: JudgeOptions): Promise<Followed | undefined> {
+  const { workload, result: first } = trial
+  if (first.violationWithFix === undefined) return undefined
+  const plan = { ...trial.plan, lateFixes: first.violationWithFix.fixes }
+  const result = await runAttributed(plan, workload, { ...judge, situations: false })
+  const finding = (judge.select ?? firstBad)(result)
+  return finding && { executions: 0, failed: { plan, workload, result, finding } }
 }
 
 async function follow(trial: CheckedPlan, violations: readonly Finding[], judge: JudgeOptions): Promise<Followed> {

@@ -32,7 +32,7 @@ import { ClientProcesses } from './client-processes.ts'
 import { ClientEvents } from './users/client-events.ts'
 import { Coverage } from './coverage/coverage.ts'
 import { FaultCoverage } from './coverage/fault-coverage.ts'
-import type { LateFixes } from './attribution/late-fixes.ts'
+import { LateFixes } from './attribution/late-fixes.ts'
 import { LogEnds } from './users/log-ends.ts'
 import { LostBatches } from './users/lost-batches.ts'
 import { SituationRecorder } from './coverage/situations.ts'
@@ -69,7 +69,7 @@ export interface RunOptions extends Pick<WorldOptions, 'trace' | 'flip'> {
   readonly namesPoints?: boolean
   /** Absent: `full`. */
   readonly stateCheck?: StateCheck
-  /** Fixes that are switched on in the middle of this run. */
+  /** Fixes that are switched on in the middle of this run. Absent: those of the plan. */
   readonly lateFixes?: LateFixes
 }
 
@@ -153,7 +153,7 @@ export class RunningTrial {
         ...(options.progress === undefined ? [] : [options.progress]),
       ],
       ...(options.trace === undefined ? {} : { trace: options.trace }),
-      lateFixes: options.lateFixes,
+      lateFixes: options.lateFixes ?? (plan.lateFixes && new LateFixes(plan.lateFixes)),
       ...(options.flip === undefined ? {} : { flip: options.flip }),
     })
     this.world.observeFault = (phase, id, fault, text, recorded): void => {

@@ -3,6 +3,7 @@ import type { CheckResult, Finding, Verdict } from '../../checkers/contract.ts'
 import type { Micros } from '../base/time.ts'
 import type { Operation } from '../history/operation.ts'
 import type { FiredFault } from '../nemesis/injected-faults.ts'
+import type { LateFix } from '../plan/plan.ts'
 import type { MarkCounts } from './coverage/coverage.ts'
 import type { Reached } from './coverage/situations.ts'
 
@@ -44,6 +45,13 @@ export interface TrialResult {
   readonly drained: boolean
   /** Names of the checkers that gave `results`. */
   readonly checkers: readonly string[]
+  /** A violation that is neither permitted nor known, in the run with the fix that proved a known issue of this run. */
+  readonly violationWithFix?: {
+    readonly anomaly: string
+    readonly fixes: readonly LateFix[]
+    /** Replays the run with the fix. Absent if its plan is too large for a token, or contains a credential. */
+    readonly token?: string
+  }
 }
 
 /** The finding that makes a trial fail: the first bad finding. */

@@ -67,13 +67,18 @@ function printRun({ plan, result, finding }: TracedRun, output: CliOutput): void
   const harmless = result.findings.filter(({ status }) => status !== 'bad')
   if (finding === undefined || output.verbose) {
     for (const { status, anomaly, title, known } of harmless.slice(0, MAX_HARMLESS))
-      output.note(`  ${status}: ${anomaly}: ${title}${known === undefined ? '' : ` (${known.link})`}`)
+      output.note(`  ${status}: ${anomaly}: ${title}${known === undefined ? '' : ` (${known.mend}, ${known.link})`}`)
   } else {
     for (const status of new Set(harmless.map(one => one.status))) {
       const anomalies = new Set([finding, ...harmless].filter(one => one.status === status).map(one => one.anomaly))
       const why = status === 'allowed' ? ', which the configuration does not rule out' : ''
       output.note(`${status}: ${[...anomalies].join(', ')}${why}`)
     }
+  }
+  if (result.violationWithFix !== undefined) {
+    const { anomaly, fixes, token } = result.violationWithFix
+    const replay = token === undefined ? '' : `: trial replay ${token}`
+    output.warn(`with the fix of ${fixes.map(({ id }) => id).join(' and ')}, the run fails with ${anomaly}${replay}`)
   }
   if (finding === undefined)
     for (const text of noteTexts(notesOf(result.results))) output.note(`  note         ${text}`)

@@ -163,7 +163,7 @@ export function withoutReport(
   home = homeOf(workload, undefined),
 ): ReportedFailure {
   const { finding, plan, origin, executions, followed } = failure
-  const isNamedBySeed = origin !== undefined && executions === 0 && followed === undefined
+  const isNamedBySeed = origin !== undefined && executions === 0 && (followed ?? plan.lateFixes) === undefined
   const token = isNamedBySeed && (failure.token?.length ?? 0) > LONGEST_UNSHRUNK_TOKEN ? undefined : failure.token
   const { command } = reproduceLines({ home, origin, target: token, anomaly: finding.anomaly, expect: finding.anomaly })
   const summary = summaryOf({ ...failure, token })

@@ -179,9 +179,12 @@ export class SimulatedTrial {
   private failing(result: TrialResult, shrunk: ShrunkFailure): Partial<TrialSummary> {
     const { job, options, workload, turn } = this
     const origin = originOf({ ...job, ...turn, ...this.scheduled }, options, workload)
-    const failure: SeededFailure = { ...shrunk, origin: shrunk.followed ? { ...origin, isFollowed: true } : origin }
-    const beside = options.failOnClusterBug === true ? undefined : besideClusterBugs(result)
-    return beside === undefined ? { failure, ...this.beforeShrinking } : { ...beside, clusterBug: failure }
+    const isWithFix = shrunk.plan.lateFixes !== undefined
+    const isFollowed = isWithFix || shrunk.followed !== undefined
+    const failure: SeededFailure = { ...shrunk, origin: isFollowed ? { ...origin, isFollowed } : origin }
+    const beside = options.failOnClusterBug === true ? undefined : besideClusterBugs(isWithFix ? shrunk.result : result)
+    if (beside !== undefined) return { ...beside, clusterBug: failure }
+    return { failure, ...this.beforeShrinking, ...(isWithFix && { verdict: 'invalid' }) }
   }
 
   private async mayShrink(result: TrialResult, failure: ShrunkFailure): Promise<boolean> {

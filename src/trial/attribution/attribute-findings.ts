@@ -2,7 +2,8 @@
  * Attributes findings to known issues of Kafka. An issue is a suspect if the run shows its harm, and the finding
  * depends on that harm (checkers/known-issues). It is the cause if the plan runs again with the fix switched on where
  * its mechanism began, equals the original until then, is drained and decided, and no longer has the anomaly. What is
- * left of the anomaly may be attributed to a second issue by the same rule.
+ * left of the anomaly may be attributed to a second issue by the same rule. Any other violation in the run with the fix
+ * is reported too, because the known issue may have hidden it.
  */
 import type { CheckResult, Finding } from '../../../checkers/contract.ts'
 import {
@@ -18,9 +19,10 @@ import { offsetsOf } from '../../../checkers/known-issues/subjects.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { backendOf } from '../../backend/backend.ts'
 import type { KnownIssueId } from '../../config/known-issues/known-issues.ts'
-import type { Plan } from '../../plan/plan.ts'
+import type { LateFix, Plan } from '../../plan/plan.ts'
+import { tokenOf } from '../input/resolve-token.ts'
 import { furtherSubjects, withTimes } from './finding-subjects.ts'
-import { type LateFix, LateFixes } from './late-fixes.ts'
+import { LateFixes } from './late-fixes.ts'
 import { runMasked } from '../users/masked-run.ts'
 import { type RunOptions, runUnmasked } from '../run-plan.ts'
 import { sameAnomaly, type TrialResult } from '../trial-result.ts'
@@ -37,7 +39,7 @@ interface ObservedRun {
 }
 
 interface FixedRun extends ObservedRun {
-  /** Fixes beyond those of the plan. */
+  /** The late fixes of the plan, followed by those that the attribution has added. */
   readonly fixes: readonly LateFix[]
 }
 
@@ -66,15 +68,16 @@ export async function attributeRun(
   workload: Workload,
   options: AttributedRunOptions = {},
 ): Promise<TrialResult> {
-  const { result } = run
-  if (result.verdict !== 'invalid' || !backendOf(run.plan, options).isDeterministic) return result
+  if (run.result.verdict !== 'invalid' || !backendOf(run.plan, options).isDeterministic) return run.result
   const attribution = new Attribution(workload, options)
-  const findings = await attribution.attribute({ ...run, fixes: [] })
-  if (findings.some(({ status }) => status === 'bad')) return { ...result, findings }
-  const { undecided } = attribution
-  if (undecided !== undefined) {
+  const findings = await attribution.attribute({ ...run, fixes: run.plan.lateFixes ?? [] })
+  if (findings.some(isBad)) return { ...run.result, findings }
+  const violationWithFix = await otherViolation(attribution.provingRuns, workload, options)
+  const result = { ...run.result, ...(violationWithFix && { violationWithFix }) }
+  const { unknownCheck } = attribution
+  if (unknownCheck !== undefined) {
     const results = result.results.map(one =>
-      one.checker === undecided.checker && one.verdict !== 'invalid' ? undecided : one,
+      one.checker === unknownCheck.checker && one.verdict !== 'invalid' ? unknownCheck : one,
     )
     return { ...result, results, findings, verdict: 'unknown' }
   }
@@ -82,6 +85,30 @@ export async function attributeRun(
   const isUnknown = result.drained && result.results.some(({ reason }) => reason !== undefined)
   return { ...result, findings, verdict: isUnknown ? 'unknown' : 'valid' }
 }
+
+const isBad = ({ status }: Finding): boolean => status === 'bad'
+
+/** Attributes the findings of each run with a fix as a replay of its token would, and returns the first that is left. */
+async function otherViolation(
+  runs: Iterable<FixedRun>,
+  workload: Workload,
+  options: AttributedRunOptions,
+): Promise<TrialResult['violationWithFix']> {
+  for (const run of runs) {
+    // Recorded clients cannot react to the other responses of a fixed cluster, so their anomalies prove nothing.
+    if (run.plan.served !== undefined || run.result.verdict !== 'invalid') continue
+    const { fixes } = run
+    const plan = { ...run.plan, lateFixes: fixes }
+    const finding = (await new Attribution(workload, options).attribute({ ...run, plan })).find(isBad)
+    if (finding === undefined) continue
+    const token = tokenOf(plan, run.result.digests, finding)
+    return { anomaly: finding.anomaly, fixes, ...(token !== undefined && { token }) }
+  }
+  return undefined
+}
+
+/** The fixes that the attribution has added to those of the plan. */
+const addedFixes = ({ plan, fixes }: FixedRun): readonly LateFix[] => fixes.slice(plan.lateFixes?.length ?? 0)
 
 async function runObserved(plan: Plan, workload: Workload, options: AttributedRunOptions): Promise<ObservedRun> {
   const recorder = new MechanismRecorder()
@@ -99,7 +126,9 @@ interface Proof {
 
 class Attribution {
   /** The user's check, if it could not decide even with a fix. The known issue does not explain that. */
-  undecided: CheckResult | undefined
+  unknownCheck: CheckResult | undefined
+  /** The runs with fixes in which an anomaly was gone. */
+  readonly provingRuns = new Set<FixedRun>()
   private readonly workload: Workload
   private readonly options: AttributedRunOptions
   /** By their fixes. Undefined: the run parted from its original before the fix could act. */
@@ -131,10 +160,11 @@ class Attribution {
     for (const suspect of likeliestFirst(suspects)) {
       const fixed = await this.runWith(suspect, run)
       if (fixed === undefined) continue
-      const undecided = this.undecidedUserCheck(finding, fixed.result)
-      const results = fixed.result.results.filter(one => one !== undecided)
+      const unknownCheck = this.unknownUserCheck(finding, fixed.result)
+      const results = fixed.result.results.filter(one => one !== unknownCheck)
       if (isFreeOf(finding, { ...fixed.result, results })) {
-        this.undecided ??= undecided
+        this.unknownCheck ??= unknownCheck
+        this.provingRuns.add(fixed)
         return { suspect, others: [] }
       }
       tried.push([suspect, fixed])
@@ -142,7 +172,7 @@ class Attribution {
     for (const [suspect, fixed] of tried) {
       // A run that is free of the anomaly, but stuck, may get one more fix so that it can be drained.
       const isOnlyStuck = !fixed.result.findings.some(other => sameAnomaly(finding, other))
-      if (fixed.fixes.length >= MAX_FIXES + Number(isOnlyStuck)) continue
+      if (addedFixes(fixed).length >= MAX_FIXES + Number(isOnlyStuck)) continue
       const others = await this.explainRest(finding, fixed)
       if (others !== undefined) return { suspect, others: others.filter(other => other !== suspect.issue) }
     }
@@ -150,7 +180,7 @@ class Attribution {
   }
 
   /** A checker of Kafka can decide although the user's check cannot, for example because the clients did nothing. */
-  private undecidedUserCheck(finding: Finding, { results }: TrialResult): CheckResult | undefined {
+  private unknownUserCheck(finding: Finding, { results }: TrialResult): CheckResult | undefined {
     const { name, userCode } = this.workload
     const isCheckedByOther = finding.checker !== name && results.some(({ checker }) => checker === finding.checker)
     if (userCode === undefined || !isCheckedByOther) return undefined
@@ -174,13 +204,14 @@ class Attribution {
   }
 
   /** All instances of an anomaly must disappear, so each fix begins at the first mechanism behind any of them. */
-  private suspectsOf(finding: Finding, { plan, result, seen, fixes }: FixedRun): readonly Suspect[] {
+  private suspectsOf(finding: Finding, run: FixedRun): readonly Suspect[] {
+    const { plan, result, seen, fixes } = run
     const { findings } = result
     const { workload } = this
     const of = (one: Finding): readonly Suspect[] =>
       suspectsFor(one, seen, {
         metadata: plan.cluster.metadata,
-        after: fixes.at(-1)?.id,
+        after: addedFixes(run).at(-1)?.id,
         subjects: furtherSubjects(one, { plan, workload, findings, coordinators: seen.coordinators }),
       })
     const own = of(finding)

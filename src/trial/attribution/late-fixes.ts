@@ -2,21 +2,11 @@
  * Fixes of known issues that are switched on in the middle of a run. Until then the run equals the one without them, so
  * an anomaly that disappears has not just been missed by another interleaving from the start.
  */
-import type { Micros } from '../../base/time.ts'
-import {
-  type FixSwitch,
-  type KnownIssueId,
-  type Fixes,
-  switchWhileRunning,
-} from '../../config/known-issues/known-issues.ts'
+import { type FixSwitch, type Fixes, switchWhileRunning } from '../../config/known-issues/known-issues.ts'
+import type { LateFix } from '../../plan/plan.ts'
 import { CHECKPOINT_EVERY } from '../../sim/digest.ts'
 import type { Simulation } from '../../sim/simulation.ts'
 import type { TrialResult } from '../trial-result.ts'
-
-export interface LateFix {
-  readonly id: KnownIssueId
-  readonly since: Micros
-}
 
 /** Serves one trial. Further runs that its checks need get the same fixes. */
 export class LateFixes {

@@ -245,6 +245,7 @@ const PLAN = {
   }),
   defects: isListOf(isNameIn('defect', isDefectId)),
   mends: isListOf(isNameIn('fix', isKnownIssueId)),
+  lateFixes: isOptional(isListOf(isShaped({ id: isNameIn('fix', isKnownIssueId), since: isTime }))),
   buggify: isOptional(isListOf(isOneOf(...BUGGIFY_SITES.map(({ id }) => id)))),
   unusual: isOptional(
     isListOf(isShaped({ of: isText, part: isOptional(isText), name: isText, former: isOptional(isCount) })),

@@ -1,9 +1,11 @@
 /** Tests that a finding is attributed to a known issue of Kafka only on evidence. */
 import { describe, expect, it } from 'vitest'
 import type { CheckResult, Finding } from '../../../checkers/contract.ts'
+import { decodeToken } from '../../../src/plan/token/token.ts'
 import { runAttributed } from '../../../src/trial/attribution/attribute-findings.ts'
 import { LateFixes } from '../../../src/trial/attribution/late-fixes.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { judgePlan } from '../../../src/trial/judge-trial.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import type { Workload } from '../../../workloads/contract.ts'
@@ -93,6 +95,24 @@ describe('a duplicate by KAFKA-14359', () => {
   it('leaves a trial unknown that another check could not decide', LONG, async () => {
     const result = await runAttributed(plan, checked({ verdict: 'unknown', reason: 'out of time' }, {}), {})
     expect([result.verdict, statuses(result, 'duplicate')]).toEqual(['unknown', [FIX]])
+  })
+
+  it('does not hide another violation of the run with the fix, which gets its own token', LONG, async () => {
+    const duplicate = (await runTrial(plan, plain)).findings.find(({ anomaly }) => anomaly === 'duplicate')!
+    const other: Finding = { ...duplicate, checker: 'own', anomaly: 'lost-write', key: 'other-0' }
+    const original = (await runTrial(plan, plain)).history.length
+    const workload: Workload = {
+      ...plain,
+      check: history => result(history.length === original ? {} : { verdict: 'invalid', findings: [other] }),
+    }
+    const { result: first, failure } = await judgePlan(plan, workload, { shrinkBudget: 0 })
+    expect([statuses(first, 'duplicate'), first.violationWithFix?.anomaly]).toEqual([[FIX], 'lost-write'])
+    const token = decodeToken(failure!.token!)
+    expect(decodeToken(first.violationWithFix!.token!).eventBits).toBe(token.eventBits)
+    const replayed = await runAttributed(token.plan, workload, {})
+    expect([replayed.verdict, replayed.digests]).toEqual(['invalid', failure!.result.digests])
+    expect([statuses(replayed, 'duplicate'), statuses(replayed, 'lost-write')]).toEqual([[], ['bad']])
+    expect(await judgePlan(plan, plain, { shrinkBudget: 0 })).toMatchObject({ failure: undefined })
   })
 
   it('is a failure if the run with the fix is not read back to its end', LONG, async () => {
