@@ -16,8 +16,8 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     title: 'Input without an output',
     checker: 'exactly-once',
     definition:
-      'An input of a pipeline was acknowledged, but has no committed output, although all faults have ended and the ' +
-      'pipeline has caught up.',
+      'An input of a pipeline, or the commit of its output, was acknowledged, but there is no output, although all ' +
+      'faults have ended and the pipeline has caught up.',
     forbiddenBy: [],
     promise: 'Exactly once: each input has one committed output. At-most-once delivery allows it.',
     link: EOS,
@@ -36,7 +36,7 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     id: 'duplicate-output',
     title: 'Input with two outputs',
     checker: 'exactly-once',
-    definition: 'One input has two committed outputs.',
+    definition: 'One input has two committed outputs. An acknowledged commit counts, even if its output is not read.',
     forbiddenBy: [],
     promise: 'Exactly once: each input has one committed output. At-least-once delivery allows it.',
     link: EOS,
@@ -55,7 +55,8 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     title: 'Output that was aborted or never written',
     checker: 'exactly-once',
     definition:
-      'An input has a committed output, although every attempt to write one was aborted, or there was no attempt.',
+      'An input has a committed output, although every attempt to write one was aborted, there was no attempt, ' +
+      'or every write of the input failed.',
     forbiddenBy: [],
     promise: 'Atomicity: consumers never read the output of an aborted transaction.',
     link: EOS,

@@ -9,36 +9,23 @@
  *                                              has several. Only the last read, after everything has settled, is
  *                                              judged.
  *
- * `exactly-once` owes one output for each input that was acknowledged before the last read began, `at-least-once` one
- * or more, `at-most-once` one or none. An output is always wrong if all its attempts were aborted, or if there was no
- * attempt.
+ * `exactly-once` owes one output if the input or an attempt was acknowledged before the last read began,
+ * `at-least-once` one or more, `at-most-once` one or none. An acknowledged attempt counts as committed, even if the
+ * read lacks its output. An output is always wrong if every write of its input failed, if all its attempts were
+ * aborted, or if there was no attempt. A history may leave out all attempts; each output then needs a recorded input.
  */
-import type { History, Json, Process } from '../../src/history/operation.ts'
+import type { History, Json } from '../../src/history/operation.ts'
 import type { Checker, CheckContext, CheckResult, ExplanationStep } from '../contract.ts'
-import { FindingCollector } from '../finding-collector.ts'
+import { type FindingBody, FindingCollector } from '../finding-collector.ts'
 import { show } from '../show.ts'
-import { ValueTable } from '../value-table.ts'
-import { elementsOf, unknownFunction } from './recorded-values.ts'
+import { PIPELINE_FUNCTIONS, PipelineHistory } from './pipeline-history.ts'
 
 export const DELIVERY_SEMANTICS = ['exactly-once', 'at-least-once', 'at-most-once'] as const
 export type DeliverySemantics = (typeof DELIVERY_SEMANTICS)[number]
 
-interface Input {
-  readonly value: Json
-  /** Place of the acknowledgement; -1: not acknowledged. */
-  acknowledged: number
-  /**
-   * Places in the history: where each attempt begins that may have committed (`attempts`), and where each other attempt
-   * ends, which certainly aborted (`aborted`).
-   */
-  readonly attempts: number[]
-  readonly aborted: number[]
-  outputs: number
-}
-
 /** Passed to `FindingCollector#add`: the finding is allowed here, so it is counted but fails nothing. */
 const ONLY_COUNTED = 'never'
-const FUNCTIONS: readonly string[] = ['input', 'output', 'read-outputs']
+const STEPS_SHOWN = 4
 const OWED: Readonly<Record<DeliverySemantics, string>> = {
   'exactly-once': 'one committed output',
   'at-least-once': 'at least one committed output',
@@ -65,70 +52,111 @@ export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'
   return {
     name: semantics,
     describes: `a consume-transform-produce pipeline: ${OWED[semantics]} for every input`,
-    concerns: ({ f }) => FUNCTIONS.includes(f),
+    concerns: ({ f }) => PIPELINE_FUNCTIONS.includes(f),
     check(history: History, context: CheckContext): CheckResult {
       const found = new FindingCollector(semantics, context.guarantees)
-      const { inputs, read, readInvoked } = readPipeline(history)
-      if (read === -1) return found.result('The outputs were never read.')
-      const step = (at: number, text: string): ExplanationStep => ({
-        text,
-        operation: history[at]!.index,
-        time: history[at]!.time,
-      })
-      for (const { value, acknowledged, attempts, aborted, outputs } of inputs) {
-        const name = inputName(value)
-        const attemptSteps = [
-          ...attempts.slice(0, 4).map(at => step(at, `An attempt to write the output for ${name} begins.`)),
-          ...aborted.slice(0, 4).map(at => step(at, `An attempt to write the output for ${name} is aborted.`)),
-        ]
-        const evidence = {
-          input: value,
-          outputs,
-          attempts: attempts.map(at => history[at]!.index),
-          aborted: aborted.map(at => history[at]!.index),
-        }
-        const begun = attempts.some(at => at < read)
-        if (outputs > 0 && !begun) {
-          found.add('unexpected-output', () => ({
-            title:
-              aborted.length > 0
-                ? `There is an output for ${name}, although every attempt to write it was aborted.`
-                : `There is an output for ${name}, but no attempt to write one.`,
-            evidence,
-            steps: [...attemptSteps, step(read, `The final read finds an output for ${name}.`)],
-            contradiction: 'An output that was aborted, or never written, must not be read.',
-          }))
-        } else if (outputs > 1) {
-          found.add(
-            'duplicate-output',
-            () => ({
-              title: `There are ${outputs} committed outputs for ${name}.`,
-              evidence,
-              steps: [...attemptSteps, step(read, `The final read finds ${outputs} outputs for ${name}.`)],
-              contradiction: REPEATS[semantics],
-            }),
-            semantics === 'at-least-once' ? ONLY_COUNTED : undefined,
-          )
-        } else if (outputs === 0 && acknowledged !== -1 && acknowledged < readInvoked) {
-          found.add(
-            'missing-output',
-            () => ({
-              title: `There is no committed output for ${name}.`,
-              evidence,
-              steps: [
-                step(acknowledged, `The write of ${name} is acknowledged.`),
-                ...attemptSteps,
-                step(read, `The final read finds no output for ${name}.`),
-              ],
-              contradiction: 'The reader has processed this input; however, its output is missing.',
-            }),
-            // At-most-once may lose outputs. Without a drain the pipeline may not have read this input.
-            semantics === 'at-most-once' || !context.drained ? ONLY_COUNTED : undefined,
-          )
+      const pipeline = new PipelineHistory(history)
+      if (pipeline.read === -1) return found.result('The outputs were never read.')
+      for (let input = 0; input < pipeline.size; input++) {
+        const commits = pipeline.commitsOf(input)
+        if (commits > 0 && !pipeline.mayExist(input))
+          found.add('unexpected-output', () => withoutInput(new InputStory(pipeline, input)))
+        else if (pipeline.outputsOf(input) > 0 && !pipeline.mayBeWritten(input))
+          found.add('unexpected-output', () => withoutAttempt(new InputStory(pipeline, input)))
+        else {
+          if (commits > 1)
+            found.add(
+              'duplicate-output',
+              () => repeated(new InputStory(pipeline, input), commits, semantics),
+              semantics === 'at-least-once' ? ONLY_COUNTED : undefined,
+            )
+          if (pipeline.outputsOf(input) === 0 && pipeline.isOwed(input))
+            found.add(
+              'missing-output',
+              () => missing(new InputStory(pipeline, input)),
+              // At-most-once may lose outputs. Without a drain the pipeline may not have read this input.
+              semantics === 'at-most-once' || !context.drained ? ONLY_COUNTED : undefined,
+            )
         }
       }
-      return found.result(context.isRecorded === true ? whyNotFinal(history, read) : undefined)
+      return found.result(context.isRecorded === true ? whyNotFinal(history, pipeline.read) : undefined)
     },
+  }
+}
+
+/** The evidence and the steps of a finding about one input. It costs a pass over the history. */
+class InputStory {
+  readonly name: string
+  readonly evidence: FindingBody<'missing-output'>['evidence']
+  readonly acknowledgement: ExplanationStep[]
+  readonly failures: ExplanationStep[]
+  /** The attempts, and then the final read. */
+  readonly steps: ExplanationStep[]
+
+  constructor(pipeline: PipelineHistory, input: number) {
+    const { history } = pipeline
+    const { value, acknowledged, failed, attempts, aborted } = pipeline.placesOf(input)
+    const [name, outputs] = [inputName(value), pipeline.outputsOf(input)]
+    const indexes = (places: readonly number[]): number[] => places.map(at => history[at]!.index)
+    const steps = (places: readonly number[], text: string): ExplanationStep[] =>
+      places.slice(0, STEPS_SHOWN).map(at => ({ text, operation: history[at]!.index, time: history[at]!.time }))
+    const found = outputs === 0 ? 'no output' : outputs === 1 ? 'an output' : `${outputs} outputs`
+    this.name = name
+    this.evidence = { input: value, outputs, attempts: indexes(attempts), aborted: indexes(aborted) }
+    this.acknowledgement = steps(acknowledged.slice(0, 1), `The write of ${name} is acknowledged.`)
+    this.failures = steps(failed, `The write of ${name} fails.`)
+    this.steps = [
+      ...steps(attempts, `An attempt to write the output for ${name} begins.`),
+      ...steps(aborted, `An attempt to write the output for ${name} is aborted.`),
+      ...steps([pipeline.read], `The final read finds ${found} for ${name}.`),
+    ]
+  }
+}
+
+function withoutInput({ name, evidence, failures, steps }: InputStory): FindingBody<'unexpected-output'> {
+  return {
+    title:
+      failures.length > 0
+        ? `There is an output for ${name}, although every write of that input failed.`
+        : `There is an output for ${name}, but no such input.`,
+    evidence,
+    steps: [...failures, ...steps],
+    contradiction: 'An input that was never written must have no output.',
+  }
+}
+
+function withoutAttempt({ name, evidence, steps }: InputStory): FindingBody<'unexpected-output'> {
+  return {
+    title:
+      evidence.aborted.length > 0
+        ? `There is an output for ${name}, although every attempt to write it was aborted.`
+        : `There is an output for ${name}, but no attempt to write one.`,
+    evidence,
+    steps,
+    contradiction: 'An output that was aborted, or never written, must not be read.',
+  }
+}
+
+function repeated(
+  { name, evidence, steps }: InputStory,
+  commits: number,
+  semantics: DeliverySemantics,
+): FindingBody<'duplicate-output'> {
+  const unread = commits > evidence.outputs ? `, of which the final read finds ${evidence.outputs}` : ''
+  return {
+    title: `There are ${commits} committed outputs for ${name}${unread}.`,
+    evidence,
+    steps,
+    contradiction: REPEATS[semantics],
+  }
+}
+
+function missing({ name, evidence, acknowledgement, steps }: InputStory): FindingBody<'missing-output'> {
+  return {
+    title: `There is no committed output for ${name}.`,
+    evidence,
+    steps: [...acknowledgement, ...steps],
+    contradiction: 'The reader has processed this input; however, its output is missing.',
   }
 }
 
@@ -136,42 +164,4 @@ export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'
 function whyNotFinal(history: History, read: number): string | undefined {
   const goesOn = history.some(({ f, type }, at) => at > read && type === 'invoke' && (f === 'input' || f === 'output'))
   return goesOn ? 'The outputs were not read at the end: the pipeline went on afterwards.' : undefined
-}
-
-function readPipeline(history: History): {
-  readonly inputs: readonly Input[]
-  readonly read: number
-  readonly readInvoked: number
-} {
-  const table = new ValueTable()
-  const inputs: Input[] = []
-  const open = new Map<Process, number>()
-  let [read, readInvoked] = [-1, -1]
-  const inputOf = (value: Json): Input =>
-    (inputs[table.numberOf(value)] ??= { value, acknowledged: -1, attempts: [], aborted: [], outputs: 0 })
-  for (let at = 0; at < history.length; at++) {
-    const operation = history[at]!
-    const { process, type, f } = operation
-    if (process === 'nemesis') continue
-    if (!FUNCTIONS.includes(f)) throw unknownFunction(operation, 'exactly-once', FUNCTIONS)
-    if (type === 'invoke') {
-      open.set(process, at)
-      continue
-    }
-    const invoked = open.get(process)!
-    open.delete(process)
-    if (f === 'read-outputs') {
-      if (type === 'ok') [read, readInvoked] = [at, invoked]
-      continue
-    }
-    const input = inputOf(history[invoked]!.value)
-    if (f === 'input') {
-      if (type === 'ok' && input.acknowledged === -1) input.acknowledged = at
-    } else if (type === 'fail') input.aborted.push(at)
-    else input.attempts.push(invoked)
-  }
-  for (const invoked of open.values())
-    if (history[invoked]!.f === 'output') inputOf(history[invoked]!.value).attempts.push(invoked)
-  if (read !== -1) for (const value of elementsOf(history[read]!)) inputOf(value).outputs++
-  return { inputs, read, readInvoked }
 }
