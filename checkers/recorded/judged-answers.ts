@@ -1,9 +1,13 @@
 /**
  * Detects histories that hold nothing for a checker to judge: no operation completed with ok, or the checker does not
- * know those that did. Such a history contradicts nothing, but the verdict must be `unknown`, not `valid`.
+ * know those that did, or no read could have contradicted a write. Such a history contradicts nothing, but the verdict
+ * must be `unknown`, not `valid`.
  */
 import type { CheckResult } from '../contract.ts'
 import type { Operation } from '../../src/history/operation.ts'
+import { LINEARIZABLE } from '../linearizability/linearizability-checker.ts'
+import { OPERATION_ROLES } from './operation-roles.ts'
+import { ReadsAndWrites } from './reads-and-writes.ts'
 import type { RunningCheck } from './running-check.ts'
 
 /** Limit of operation names in the message. */
@@ -17,12 +21,19 @@ export class JudgedAnswers {
    */
   private readonly idle: Set<RunningCheck>
   private readonly functions = new Set<string>()
+  private readonly accesses = new Map<RunningCheck, ReadsAndWrites>()
 
-  constructor(checks: readonly RunningCheck[]) {
+  /** @param model that of the checker `linearizable` */
+  constructor(checks: readonly RunningCheck[], model: string | undefined) {
     this.idle = new Set(checks)
+    for (const check of checks) {
+      const roles = OPERATION_ROLES[check.name === LINEARIZABLE ? model! : check.name]
+      if (roles) this.accesses.set(check, new ReadsAndWrites(roles))
+    }
   }
 
   add(operation: Operation): void {
+    for (const accesses of this.accesses.values()) accesses.add(operation)
     if (this.idle.size === 0 || operation.type !== 'ok' || operation.process === 'nemesis') return
     this.answered = true
     if (this.functions.size < MAX_NAMED) this.functions.add(operation.f)
@@ -30,12 +41,16 @@ export class JudgedAnswers {
   }
 
   /** Returns the result of a checker, but `unknown` instead of `valid` when the checker had nothing to judge. */
-  resultOf(check: RunningCheck, result: CheckResult): CheckResult {
-    if (result.verdict !== 'valid' || !this.idle.has(check)) return result
-    const reason = this.answered
+  resultOf(check: RunningCheck, result: CheckResult, independent: boolean): CheckResult {
+    if (result.verdict !== 'valid') return result
+    const reason = this.idle.has(check) ? this.whyIdle(check) : this.accesses.get(check)?.whyUntested(independent)
+    return reason === undefined ? result : { ...result, verdict: 'unknown', reason }
+  }
+
+  private whyIdle(check: RunningCheck): string {
+    return this.answered
       ? `Nothing was checked: ${check.name} knows none of the completed operations ` +
-        `(${[...this.functions].join(', ')}). Select a checker or model that does: --checkers, --model.`
+          `(${[...this.functions].join(', ')}). Select a checker or model that does: --checkers, --model.`
       : 'Nothing was checked: no operation completed with ok.'
-    return { ...result, verdict: 'unknown', reason }
   }
 }

@@ -64,7 +64,7 @@ export class RecordedCheck {
     this.report = report
     this.checks = selected.map(one => beginCheck(one, context, settings.independent))
     this.usesKeys = selected.some(({ keys }) => keys !== 'none')
-    this.judged = new JudgedAnswers(this.checks)
+    this.judged = new JudgedAnswers(this.checks, settings.model)
   }
 
   get needsHistory(): boolean {
@@ -107,7 +107,7 @@ export class RecordedCheck {
       if (this.expired()) return cutShort(doing)
       results.push(
         this.hasClients
-          ? this.judged.resultOf(check, check.finish(independent, this.history))
+          ? this.judged.resultOf(check, check.finish(independent, this.history), independent)
           : nothingToJudge(check.name),
       )
     }

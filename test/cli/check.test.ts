@@ -201,13 +201,14 @@ const CASES: Readonly<Record<string, Case>> = {
   'a file cut off in the middle of a line': {
     file: STALE.slice(0, -20),
     args: ['--model', 'register'],
-    code: 0,
-    says: /^valid: 3 operations[^\n]*\n {2}note: Line 6 holds only the beginning of an operation, as in a file that is still/,
+    code: 2,
+    says: /^unknown: 3 operations[^\n]*\n {2}note: Line 6 holds only the beginning of an operation, as in a file that is still/,
   },
   'a file cut off between two lines': {
     file: GOOD.slice(0, GOOD.lastIndexOf('{')),
     args: ['--model', 'register'],
-    code: 0,
+    code: 2,
+    says: /No read succeeded/,
   },
   'EDN cut off': {
     file: KNOSSOS.replace('READ', '4').slice(0, -5),

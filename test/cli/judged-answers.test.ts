@@ -165,6 +165,8 @@ it('one answer is enough', () => {
       { process: 0, type: 'ok', f: 'write', value: 1 },
       { process: 0, type: 'invoke', f: 'read', value: null },
       { process: 0, type: 'fail', f: 'read', value: null },
+      { process: 0, type: 'invoke', f: 'read', value: null },
+      { process: 0, type: 'ok', f: 'read', value: 1 },
     ]),
   ).toMatchObject({ verdict: 'valid' })
   expect(
