@@ -64,7 +64,7 @@ export class ReadsAndWrites {
     // A write with an unknown outcome may have happened.
     const unfailed = [...this.open.values()].reduce((all, kinds) => all | kinds, this.unfailed)
     const failed = roles.writes.find((_, kind) => (invoked & ~unfailed & (1 << kind)) !== 0)
-    if (failed !== undefined) return `Every write failed (${failed.join(', ')}), so the reads had nothing to find.`
+    if (failed !== undefined) return `Every write failed (${failed.join(', ')}), so no successful write was checked.`
     if (invoked !== 0 && roles.allowsNoValue !== true && !this.written.holds(independent))
       return `The values of all writes are missing. ${SPELLING}`
     if (roles.readsCollections === true && this.isReadInvokedAfterWrite && !this.returned.holds(independent))
