@@ -113,7 +113,7 @@ const lists = { checkers: ['list-append'], consistencyModel: 'snapshot-isolation
 const misspelled = (events: HistoryEvent[]) => events.map(({ value, ...rest }) => ({ ...rest, val: value }))
 const INPUT = ['orders-0', 1]
 
-it.each<readonly [string, string, CheckHistoryOptions, ...HistoryEvent[][]]>([
+it.each<[string, string, CheckHistoryOptions, ...HistoryEvent[][]]>([
   ['every read fails', 'No read succeeded', register, call('write', 1), call('read', null, 'fail')],
   ['nothing is read', 'No read succeeded', register, call('write', 1)],
   ['every write fails', 'Every write failed', register, call('write', 1, 'fail'), read(null)],
@@ -147,7 +147,7 @@ it.each<readonly [string, string, CheckHistoryOptions, ...HistoryEvent[][]]>([
 
 const concurrent = ([a, b]: HistoryEvent[], [c, d]: HistoryEvent[]) => [a!, c!, b!, d!]
 
-it.each<readonly [string, CheckHistoryOptions, ...HistoryEvent[][]]>([
+it.each<[string, CheckHistoryOptions, ...HistoryEvent[][]]>([
   ['a lock', { model: 'mutex' }, call('acquire', null), call('release', null)],
   ['increments without a value', { model: 'counter' }, call('increment', null), read(1)],
   ['a register that is only read as null', register, read(null), call('write', 1)],
