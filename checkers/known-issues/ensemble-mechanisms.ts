@@ -26,11 +26,14 @@ export function ensembleMechanisms(registrations: PartitionRegistrations): Detec
   const history = new WriteHistory()
   /** By running follower. */
   const unlogged = new Map<string, UnloggedDiff>()
-  const dropped: UnloggedDiff[] = []
+  /** By server: the last write that it is known to have stored. */
+  const stored = new Map<string, number>()
+  const dropped: (UnloggedDiff & { readonly storedZxid: number })[] = []
   const follow = (event: Observation, node: string, time: number): Detection | undefined => {
     history.observe(event, node, time)
     const [first] = history.lost
-    const diff = first && dropped.find(({ zxid }) => zxid >= first.zxid)
+    // The loss of a write that the follower had on its disk has another cause.
+    const diff = first && dropped.find(({ zxid, storedZxid }) => storedZxid < first.zxid && first.zxid <= zxid)
     if (first === undefined || diff === undefined) return undefined
     return {
       issue: 'ZOOKEEPER-4785',
@@ -53,10 +56,15 @@ export function ensembleMechanisms(registrations: PartitionRegistrations): Detec
       node: host,
       text: 'has a log or snapshot with damage that no checksum covers: it may start without some of its writes',
     }),
-    'zk-logged': ({ zxid }, node) => void (zxid >= (unlogged.get(node)?.zxid ?? Infinity) && unlogged.delete(node)),
+    // A snapshot of the leader is not on the disk yet.
+    'zk-state-loaded': ({ source, lastZxid }, node) => void stored.set(node, source === 'SNAP' ? 0 : lastZxid),
+    'zk-logged': ({ zxid }, node) => {
+      stored.set(node, zxid)
+      if (zxid >= (unlogged.get(node)?.zxid ?? Infinity)) unlogged.delete(node)
+    },
     'process-stopped': (_event, node) => {
       const diff = unlogged.get(node)
-      if (diff !== undefined) dropped.push(diff)
+      if (diff !== undefined) dropped.push({ ...diff, storedZxid: stored.get(node) ?? 0 })
       unlogged.delete(node)
     },
   }

@@ -4,27 +4,39 @@
  */
 import { type Detectors, keyOf } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
+import { ReaderPreconditions } from './reader-preconditions.ts'
 
 export function readerMechanisms(registrations: PartitionRegistrations): Detectors {
+  const run = new ReaderPreconditions()
   return {
-    'client-epoch-ignored': event => ({
-      issue: 'validation-ignores-epoch',
-      offsets: [event.position, event.position],
-      keys: [keyOf(event)],
-      text:
-        `has read up to offset ${event.position - 1} in leader epoch ${event.epoch}, gets from the new leader that ` +
-        `epoch ${event.found} ends at ${event.endOffset}, and checks only the offset,`,
-    }),
-    'timestamp-hidden': event => ({
-      issue: 'timestamp-below-log-start',
-      keys: [keyOf(event)],
-      text:
-        `finds timestamp ${event.timestamp} only below its log start in the first matching segment, and does not ` +
-        'search later segments,',
-    }),
+    ...run.detectors,
+    ...shareGroupMechanisms(run, registrations),
+    'client-epoch-ignored': event => {
+      if (!run.hasDiverged(event)) return undefined
+      return {
+        issue: 'validation-ignores-epoch',
+        offsets: [event.position, event.position],
+        keys: [keyOf(event)],
+        text:
+          `has read up to offset ${event.position - 1} in leader epoch ${event.epoch}, gets from the new leader that ` +
+          `epoch ${event.found} ends at ${event.endOffset}, and checks only the offset,`,
+      }
+    },
+    'timestamp-hidden': (event, node) => {
+      if (!run.matchesBelowLogStart(event, node)) return undefined
+      return {
+        issue: 'timestamp-below-log-start',
+        keys: [keyOf(event)],
+        text:
+          `finds timestamp ${event.timestamp} only below its log start in the first matching segment, and does not ` +
+          'search later segments,',
+      }
+    },
     'read-beyond-end': event => {
       const leaderEpoch = registrations.leaderEpochOf(event)
       if (event.leaderEpoch >= leaderEpoch) return undefined
+      // A position that no leader has ever reached is rightly refused.
+      if (event.offset < 0 ? event.epoch > leaderEpoch : !run.wasAppended(event, event.offset - 1)) return undefined
       const what = event.offset < 0 ? `epoch ${event.epoch} is unknown` : `offset ${event.offset} is out of range`
       return {
         issue: 'deposed-leader-resets-readers',
@@ -35,7 +47,13 @@ export function readerMechanisms(registrations: PartitionRegistrations): Detecto
           `${leaderEpoch} has another leader,`,
       }
     },
+  }
+}
+
+function shareGroupMechanisms(run: ReaderPreconditions, registrations: PartitionRegistrations): Detectors {
+  return {
     'share-records': event => {
+      run.followShare(event)
       if (event.change !== 'acquired') return undefined
       const leaderEpoch = registrations.leaderEpochOf(event)
       if (event.leaderEpoch >= leaderEpoch) return undefined
@@ -48,23 +66,32 @@ export function readerMechanisms(registrations: PartitionRegistrations): Detecto
           `although epoch ${leaderEpoch} has another leader,`,
       }
     },
-    'share-record-given-up': event => ({
-      issue: 'lost-deliveries-count',
-      offsets: [event.offset, event.offset],
-      keys: [keyOf(event)],
-      text:
-        `gives up offset ${event.offset} for share group ${event.groupId}, because it counts deliveries to which no ` +
-        'client has responded,',
-    }),
-    'share-state-emptied': event => ({
-      issue: 'late-initialization-resets',
-      keys: [keyOf(event)],
-      text: `initializes the state of share group ${event.groupId} a second time`,
-    }),
-    'share-partition-added': event => ({
-      issue: 'KAFKA-20742',
-      keys: [keyOf(event)],
-      text: `lets share group ${event.groupId} begin by share.auto.offset.reset in a topic that it reads already,`,
-    }),
+    'share-record-given-up': event => {
+      if (!run.countsRealDeliveries(event)) return undefined
+      return {
+        issue: 'lost-deliveries-count',
+        offsets: [event.offset, event.offset],
+        keys: [keyOf(event)],
+        text:
+          `gives up offset ${event.offset} for share group ${event.groupId}, because it counts deliveries to which ` +
+          'no client has responded,',
+      }
+    },
+    'share-state-emptied': event => {
+      if (!run.isLateRequest(event)) return undefined
+      return {
+        issue: 'late-initialization-resets',
+        keys: [keyOf(event)],
+        text: `initializes the state of share group ${event.groupId} a second time`,
+      }
+    },
+    'share-partition-added': event => {
+      if (!run.isAddedPartition(event)) return undefined
+      return {
+        issue: 'KAFKA-20742',
+        keys: [keyOf(event)],
+        text: `lets share group ${event.groupId} begin by share.auto.offset.reset in a topic that it reads already,`,
+      }
+    },
   }
 }

@@ -109,6 +109,14 @@ export class ZooKeeperTrace {
       .see(id, { kind: 'zk-session-state', state: 'connected', sessionId: this.sessions.get(id)!, server: '' })
   }
 
+  expire(id: number): this {
+    return this.see(id, { kind: 'zk-session-state', state: 'expired', sessionId: this.sessions.get(id)!, server: '' })
+  }
+
+  repeats(id: number, path: string): this {
+    return this.see(id, { kind: 'zk-write-repeated', path })
+  }
+
   register(id: number): this {
     this.put(id, `/brokers/ids/${id}`, null, 'create').epochs.set(id, this.zxid)
     return this
@@ -124,8 +132,8 @@ export class ZooKeeperTrace {
       .see(id, { kind: 'controller-active', epoch })
   }
 
-  assign(replicas: readonly number[]): this {
-    return this.put(1, '/brokers/topics/orders', { topic_id: ORDERS.topicId, partitions: { 0: replicas } })
+  assign(replicas: readonly number[], rest: object = {}): this {
+    return this.put(1, '/brokers/topics/orders', { topic_id: ORDERS.topicId, partitions: { 0: replicas }, ...rest })
   }
 
   state(leader: number, leaderEpoch: number, isr: readonly number[], controllerEpoch = 1): this {

@@ -140,6 +140,13 @@ export type BrokerObservation =
    * Known issue lost-deliveries-count: a record is archived because of deliveries that no client has responded to.
    */
   | (Replica & { readonly kind: 'share-record-given-up'; readonly groupId: string; readonly offset: number })
+  /** A group coordinator asks for the first state of a share-partition. Repeats of the request are not published. */
+  | (Replica & {
+      readonly kind: 'share-state-requested'
+      readonly groupId: string
+      readonly coordinatorPartition: number
+      readonly coordinatorEpoch: number
+    })
   /** Known issue late-initialization-resets: a share coordinator empties a state that is in use. */
   | (Replica & { readonly kind: 'share-state-emptied'; readonly groupId: string })
   /** Known issue KAFKA-20742: a new partition of a share group's topic does not begin at its first record. */

@@ -178,6 +178,12 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
       'count as failed, although no client has responded to them',
     label: label(`gives up offset ${event.offset}`, 'gives up a record'),
   }),
+  'share-state-requested': event => ({
+    kind: 'group',
+    weight: 0,
+    text: `asks for a state of ${placeOf(event)} for share group ${shown(event.groupId)}`,
+    label: 'asks for a share state',
+  }),
   'share-state-emptied': event => ({
     kind: 'group',
     weight: 2,

@@ -196,34 +196,33 @@ const trusts: Events = t =>
     .see(1, { kind: 'unclean-replica-trusted', ...ORDERS, brokerId: 2 })
     .unfence(2)
 const refused = (t: ZooKeeperTrace, owner: 'unknown-session' | 'registered-session') =>
-  t.remove('/brokers/ids/3').see(3, { kind: 'zk-registration-refused', brokerId: 3, owner }).settle()
+  t
+    .repeats(3, '/brokers/ids/3')
+    .expire(3)
+    .remove('/brokers/ids/3')
+    .see(3, { kind: 'zk-registration-refused', brokerId: 3, owner })
+    .settle()
 const setsBack = (t: ZooKeeperTrace, isLate: boolean) =>
   tellAll(newEpoch(t), 1, 2, 3).request(3, 'UpdateMetadata', { leader: 1, leaderEpoch: 0 }, { isLate }).settle()
 const meets = (t: ZooKeeperTrace, partition: number) =>
   t
     .state(1, 0, [1])
+    .repeats(1, STATE)
     .see(1, { kind: 'isr-change-met-own-write', ...ORDERS, partition, brokerId: 1 })
     .settle()
-/** The trace's controller has epoch 1. */
-const refusesUnknown = (t: ZooKeeperTrace, epoch: number) =>
-  t
-    .state(1, 0, [1])
-    .see(2, {
-      kind: 'isr-change-of-unknown-partition',
-      id: ORDERS.topicId,
-      index: ORDERS.partition,
-      brokerId: 1,
-      epoch,
-    })
-    .settle()
+/** Broker 2 was the controller in `epoch`, and the trace's controller has created the partition in epoch 1. */
+const refusesUnknown = (t: ZooKeeperTrace, epoch: number) => {
+  const refusal = { id: ORDERS.topicId, index: ORDERS.partition, brokerId: 1, epoch }
+  t.state(1, 0, [1]).recorder.observe({ kind: 'controller-active', epoch }, 'broker-2', 0, t.time)
+  return t.see(2, { kind: 'isr-change-of-unknown-partition', ...refusal }).settle()
+}
 const joins: Events = t => t.replicate().assign([1, 2, 3]).state(1, 0, [1, 2, 3])
-const staleJoin = {
-  kind: 'stale-replica-joined-isr',
-  ...ORDERS,
-  brokerId: 3,
-  brokerEpoch: 1,
-  registeredEpoch: 2,
-} as const
+const staleJoin: Events = t => {
+  const brokerEpoch = t.epochs.get(3)!
+  t.see(1, { kind: 'isr-proposed', ...ORDERS, leaderEpoch: 0, isr: [1, 2, 3], committed: [1, 2], change: 'expand' })
+  t.wipe(3).register(3).unfence(3)
+  return t.see(1, { kind: 'stale-replica-joined-isr', ...ORDERS, brokerId: 3, brokerEpoch, registeredEpoch: t.zxid })
+}
 
 function suspects(events: Events, change: Partial<Finding> = {}, metadata: MetadataMode = 'zookeeper'): string[] {
   const trace = events(new ZooKeeperTrace())
@@ -240,13 +239,14 @@ describe('a known issue of ZooKeeper mode is a suspect only with its whole mecha
       t => loses(unlogged(t).stop(202)),
       t => loses(unlogged(t).see(202, { kind: 'zk-logged', zxid: t.zxid, asLeader: false }).stop(202)),
     ],
-    ['isr-ignores-broker-epoch', t => joins(t.see(1, staleJoin)), t => joins(t).see(1, staleJoin)],
+    ['isr-ignores-broker-epoch', t => joins(staleJoin(t)), t => staleJoin(joins(t))],
     ['last-replica-standing', t => trusts(t.replicate().wipe(2)), t => t.replicate().wipe(2).register(2).unfence(2)],
     ['alter-partition-meets-own-write', t => meets(t, 0), t => meets(t, 1)],
     [
       'new-partition-meets-own-write',
       t =>
         t
+          .repeats(1, STATE)
           .see(1, { kind: 'partition-creation-met-own-write', ...ORDERS })
           .remove(STATE)
           .settle(),
@@ -268,15 +268,19 @@ describe('a known issue of ZooKeeper mode is a suspect only with its whole mecha
 
   it('late-control-request: not for a late StopReplica that the leader epoch must stop', () => {
     const late = (leaderEpoch: number) =>
-      new ZooKeeperTrace().request(2, 'StopReplica', { leaderEpoch, deletes: true }, { isLate: true }).recorder.seen
-        .list
+      new ZooKeeperTrace()
+        .request(2, 'StopReplica', { leaderEpoch, deletes: true })
+        .request(2, 'LeaderAndIsr', { leader: 1, leaderEpoch: 0 })
+        .request(2, 'StopReplica', { leaderEpoch, deletes: true }, { isLate: true }).recorder.seen.list
     expect([late(-2).length, late(0).length]).toEqual([1, 0])
   })
 
   it('unconditional-znode-write: for the znode that holds the lost change', () => {
     const overwrites: Events = t =>
       t
-        .see(2, { kind: 'zk-update-overwritten', path: '/config/topics/orders', topic: 'orders', ageUs: 1 })
+        .put(1, '/config/topics/orders', 'a')
+        .put(2, '/config/topics/orders', 'b')
+        .see(2, { kind: 'zk-update-overwritten', path: '/config/topics/orders', topic: 'orders', ageUs: 2 })
         .put(1, '/a')
         .lead(202, 2, t.zxid - 1)
     const lost = (evidence: Finding['evidence']) => suspects(overwrites, { anomaly: 'lost-metadata', evidence })

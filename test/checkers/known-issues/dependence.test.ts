@@ -56,6 +56,20 @@ describe('a loss of committed records', () => {
     expectOnlyFirst('pending-isr-overwritten', [loses(unsafe(), 1), LOST], harmless)
   })
 
+  /** Broker 3 registers in epoch 1, is proposed for the ISR, and stops. */
+  const restarted = (recorded: Recorded): Recorded =>
+    recorded
+      .see({ kind: 'zk-session-state', state: 'connected', sessionId: 3, server: '' }, 'broker-3')
+      .see({
+        kind: 'zk-proposed',
+        zxid: 1,
+        sessionId: 3,
+        changes: [{ op: 'create', path: '/brokers/ids/3' }],
+        history: 0,
+      })
+      .see({ kind: 'isr-proposed', ...WHERE, leaderEpoch: 0, isr: [1, 2, 3], committed: [1, 2], change: 'expand' })
+      .see({ kind: 'process-stopped', how: 'machine-crash', reason: '' }, 'broker-3')
+
   it.each<[string, Observation]>([
     [
       'isr-ignores-broker-epoch',
@@ -64,7 +78,7 @@ describe('a loss of committed records', () => {
     ['shorter-copy-replaces-log', { kind: 'shorter-copy-kept', ...WHERE, endOffset: 0, previousEnd: 1 }],
   ])('is not explained by %s once the replica has caught up', (issue, event) => {
     const trusted = (): Recorded =>
-      cluster()
+      restarted(cluster())
         .inMode(issue.startsWith('isr') ? 'zookeeper' : 'kraft')
         .see(event)
     const finding = at('lost-write', 0)
@@ -166,7 +180,10 @@ it('a late marker explains only the transaction that it ended', () => {
 })
 
 it('a record that a share group gave up explains no other record', () => {
-  const recorded = new Recorded().see({ kind: 'share-record-given-up', ...WHERE, groupId: 'billing', offset: 3 })
+  const delivery = { memberId: 'm', leaderEpoch: 0, firstOffset: 3, lastOffset: 4, deliveryCount: 1, startOffset: 3 }
+  const recorded = new Recorded()
+    .see({ kind: 'share-records', ...WHERE, groupId: 'billing', change: 'acquired', ...delivery })
+    .see({ kind: 'share-record-given-up', ...WHERE, groupId: 'billing', offset: 3 })
   expectOnlyFirst(
     'lost-deliveries-count',
     [recorded, at('undelivered-record', 3)],

@@ -12,28 +12,29 @@ describe('a reader that was told that its position is out of range', () => {
     offset: 3,
     epoch: -1,
   })
+  const deposed = (): Recorded => new Recorded().see(ledIn(0)).see(ledIn(1)).wrote(2)
   const twice: Partial<Finding> = { anomaly: 'duplicate-output' }
 
   it('may process again if a deposed leader said so, in that partition only', () => {
-    expect(new Recorded().see(ledIn(0)).see(ledIn(1)).see(told(0)).issues(twice)).toEqual([
-      'deposed-leader-resets-readers',
-    ])
+    expect(deposed().see(told(0)).issues(twice)).toEqual(['deposed-leader-resets-readers'])
     expect(
-      new Recorded()
-        .see(ledIn(0))
-        .see(ledIn(1))
+      deposed()
         .see(told(0))
         .issues({ ...twice, key: 'orders-1' }),
     ).toEqual([])
   })
 
   it('may not if the leader did', () => {
-    expect(new Recorded().see(ledIn(0)).see(ledIn(1)).see(told(1)).issues(twice)).toEqual([])
+    expect(deposed().see(told(1)).issues(twice)).toEqual([])
+  })
+
+  it('may not if no leader has reached the position', () => {
+    expect(new Recorded().see(ledIn(0)).see(ledIn(1)).wrote(1).see(told(0)).issues(twice)).toEqual([])
   })
 })
 
 it('a consumer that looks at the offset alone may read on in another log, and nothing else', () => {
-  const recorded = new Recorded().see({
+  const ignored: Observation = {
     kind: 'client-epoch-ignored',
     topic: 'orders',
     partition: 0,
@@ -41,7 +42,11 @@ it('a consumer that looks at the offset alone may read on in another log, and no
     epoch: 6,
     found: 2,
     endOffset: 12,
-  })
+  }
+  const read = (): Recorded => new Recorded().wrote(10, { leaderEpoch: 6 })
+  // The logs do not differ, so the leader has named a wrong epoch.
+  expect(read().see(ignored).seen.list).toEqual([])
+  const recorded = read().wrote(10, { leaderEpoch: 2 }).see(ignored)
   expect([recorded.issues({ anomaly: 'missed-truncation' }), recorded.issues({ anomaly: 'poll-skip' })]).toEqual([
     ['validation-ignores-epoch'],
     [],
@@ -50,6 +55,20 @@ it('a consumer that looks at the offset alone may read on in another log, and no
     'broker-1 has read up to offset 10 in leader epoch 6, gets from the new leader that epoch 2 ends at 12, and ' +
       'checks only the offset, on orders-0.',
   )
+})
+
+it('a timestamp is hidden only by a matching record in a segment that remains below the log start', () => {
+  const detected = (timestamp: number, isDeleted = false) => {
+    const removed = isDeleted ? [{ baseOffset: 0, nextOffset: 1, largestTimestamp: 50, sizeInBytes: 1 }] : []
+    const unused = { highWatermark: 2, wallClock: 0, retentionMs: -1, retentionBytes: -1, sizeBefore: 2 }
+    return new Recorded()
+      .wrote(0, { maxTimestamp: 50 })
+      .wrote(1, { maxTimestamp: 60 })
+      .see({ kind: 'log-start', ...WHERE, offset: 1, previous: 0, reason: 'delete-records', removed, ...unused })
+      .see({ kind: 'timestamp-hidden', ...WHERE, timestamp })
+      .seen.list.map(({ issue }) => issue)
+  }
+  expect([detected(50), detected(51), detected(50, true)]).toEqual([['timestamp-below-log-start'], [], []])
 })
 
 describe('a share group', () => {
@@ -79,25 +98,48 @@ describe('a share group', () => {
     ).toEqual([])
   })
 
-  it.each([
-    ['share-state-emptied', 'redelivered-record', 'late-initialization-resets'],
-    ['share-partition-added', 'undelivered-record', 'KAFKA-20742'],
-  ] as const)('is attributed to %s for a %s in that partition only', (kind, anomaly, issue) => {
-    const issuesAt = (partition: number) =>
-      new Recorded().see({ kind, groupId: 'g', ...WHERE, partition }).issues({ anomaly, evidence: {}, offset: 4 })
-    expect([issuesAt(WHERE.partition), issuesAt(WHERE.partition + 1)]).toEqual([[issue], []])
+  const requested = (partition: number, coordinatorEpoch = 1): Observation => ({
+    kind: 'share-state-requested',
+    groupId: 'g',
+    ...WHERE,
+    partition,
+    coordinatorPartition: 0,
+    coordinatorEpoch,
+  })
+  const after = (...events: readonly Observation[]): Recorded =>
+    events.reduce((recorded, event) => recorded.see(event), new Recorded())
+
+  it('is known to lose its state by an old request, but not by one that its coordinator makes anew', () => {
+    const inUse: Observation[] = [
+      { kind: 'coordinator-loaded', topic: '__consumer_offsets', partition: 0, coordinatorEpoch: 1, lastOffset: -1 },
+      requested(0),
+      handsOut(0),
+    ]
+    const emptied: Observation = { kind: 'share-state-emptied', groupId: 'g', ...WHERE }
+    expect(after(...inUse, emptied).issues(again)).toEqual(['late-initialization-resets'])
+    expect(after(...inUse, requested(0, 0), emptied).issues(again)).toEqual(['late-initialization-resets'])
+    expect(after(...inUse, emptied).issues({ ...again, key: 'orders-1' })).toEqual([])
+    expect(after(...inUse, requested(0), emptied).issues(again)).toEqual([])
   })
 
-  it('is known to give up what nobody has seen', () => {
-    expect(
-      new Recorded()
-        .see({ kind: 'share-record-given-up', groupId: 'g', ...WHERE, offset: 4 })
-        .issues({ anomaly: 'undelivered-record', evidence: {}, offset: 4 }),
-    ).toEqual(['lost-deliveries-count'])
-    expect(
-      new Recorded()
-        .see({ kind: 'share-record-given-up', groupId: 'g', ...WHERE, partition: 1, offset: 4 })
-        .issues({ anomaly: 'undelivered-record', evidence: {}, offset: 4 }),
-    ).toEqual([])
+  it('is known to skip records only of a partition that was added to a topic which it reads', () => {
+    const created = (partitions: number): Observation => ({ kind: 'topic-created', ...WHERE, partitions })
+    const added = { kind: 'share-partition-added', groupId: 'g', ...WHERE, partition: 1 } as const
+    const skipped = { anomaly: 'undelivered-record', evidence: {}, offset: 4, key: 'orders-1' }
+    expect(after(created(1), requested(0), added).issues(skipped)).toEqual(['KAFKA-20742'])
+    expect(after(created(1), requested(0), added).issues({ ...skipped, key: 'orders-0' })).toEqual([])
+    expect(after(created(2), requested(0), added).issues(skipped)).toEqual([])
+    expect(after(created(1), added).issues(skipped)).toEqual([])
+    const read = { ...handsOut(0), partition: 1 } as Observation
+    expect(after(created(1), requested(0), read, added).issues(skipped)).toEqual([])
+  })
+
+  it('is known to give up what nobody has seen, if it was sent as often as counted', () => {
+    const givenUp: Observation = { kind: 'share-record-given-up', groupId: 'g', ...WHERE, offset: 4 }
+    const second = { ...handsOut(0), deliveryCount: 2 } as Observation
+    const missing = { anomaly: 'undelivered-record', evidence: {}, offset: 4 }
+    expect(after(handsOut(0), second, givenUp).issues(missing)).toEqual(['lost-deliveries-count'])
+    expect(after(handsOut(0), second, givenUp).issues({ ...missing, key: 'orders-1' })).toEqual([])
+    expect([after(second, givenUp).issues(missing), after(givenUp).issues(missing)]).toEqual([[], []])
   })
 })

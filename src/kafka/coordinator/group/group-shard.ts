@@ -120,6 +120,9 @@ export class GroupScope {
   }
 
   beginInitializing(id: SharePartitionId): void {
+    const { env, partition: coordinatorPartition, coordinatorEpoch } = this.shard
+    const topic = this.image.topics.get(id.topicId)?.name ?? id.topicId
+    env.observe({ kind: 'share-state-requested', ...id, topic, coordinatorPartition, coordinatorEpoch })
     this.initializing.add(sharePartitionKey(id))
   }
 
