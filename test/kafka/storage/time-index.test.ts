@@ -3,6 +3,7 @@
  * result must be the first record with this timestamp or a later one, as a scan of the whole log finds it.
  */
 import { describe, expect, it } from 'vitest'
+import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
 import { below, draw32 } from '../../../src/base/random.ts'
 import { baseOffsetOf, batchPositions, readRecords } from '../../../src/kafka/protocol/records/record-batch.ts'
 import type { Log } from '../../../src/kafka/storage/log.ts'
@@ -24,6 +25,13 @@ function walk(log: Log, timestamp: number): number | undefined {
     }
   }
   return undefined
+}
+
+/** How often the observations of the log show the known issue timestamp-below-log-start. */
+function detections(env: FakeEnv): number {
+  const recorder = new MechanismRecorder()
+  for (const event of env.observations) recorder.observe(event, 'broker-1', 0, 0)
+  return recorder.seen.list.filter(({ issue }) => issue === 'timestamp-below-log-start').length
 }
 
 function expectRight(log: Log): void {
@@ -83,10 +91,7 @@ describe('the time index', () => {
         log.appendAsLeader(batch(['a'], { timestamp }), 0, 'client')
       log.updateHighWatermark(4)
       log.maybeIncrementLogStartOffset(1, 'delete-records')
-      return [
-        log.offsetForTimestamp(EPOCH + 5)?.offset,
-        env.observations.filter(({ kind }) => kind === 'timestamp-hidden').length,
-      ]
+      return [log.offsetForTimestamp(EPOCH + 5)?.offset, detections(env)]
     }
     expect([found([]), found(['timestamp-below-log-start'])]).toEqual([
       [undefined, 1],
@@ -101,11 +106,7 @@ describe('the time index', () => {
       for (let record = 0; record < 4; record++) log.appendAsLeader(batch(['a'], { timestamp: EPOCH + 9 }), 0, 'client')
       log.updateHighWatermark(4)
       log.maybeIncrementLogStartOffset(3, 'delete-records')
-      return [
-        log.segments.length,
-        log.offsetForTimestamp(EPOCH + 5)?.offset,
-        env.observations.filter(({ kind }) => kind === 'timestamp-hidden').length,
-      ]
+      return [log.segments.length, log.offsetForTimestamp(EPOCH + 5)?.offset, detections(env)]
     }
     expect([found([]), found(['timestamp-below-log-start'])]).toEqual([
       [4, undefined, 1],
