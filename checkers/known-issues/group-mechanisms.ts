@@ -4,48 +4,67 @@
  */
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
+import { GroupPreconditions } from './group-preconditions.ts'
+import { joinDetectors, onlyIf } from './join-detectors.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 import { groupKey } from './subjects.ts'
 
 export function groupMechanisms(registrations: PartitionRegistrations): Detectors {
-  /** New ids that static members got from a coordinator before the log had them. */
-  const unrecordedJoins = new Set<string>()
+  const known = new GroupPreconditions(registrations)
+  return joinDetectors(known.detectors, marks(known, registrations))
+}
+
+function marks(known: GroupPreconditions, registrations: PartitionRegistrations): Detectors {
   return {
-    'static-member-joined': event => void unrecordedJoins.add(event.memberId),
-    'stranger-fenced': event => unrecordedJoin(event, unrecordedJoins, registrations),
-    'static-member-reverted': event => ({
-      issue: 'static-member-reverted',
-      keys: [groupKey(event.groupId)],
-      text:
-        `restores the old member id of ${event.instanceId}, a static member of group ${event.groupId}, although it ` +
-        'has already joined with a new id,',
-    }),
-    'late-join-taken': event => ({
-      issue: 'late-join-fences',
-      keys: [groupKey(event.groupId)],
-      text: `accepts a delayed request of ${event.instanceId}, a static member of group ${event.groupId}, to join,`,
-    }),
-    'late-commit-taken': event => ({
-      issue: 'late-commit-wins',
-      keys: [groupKey(event.groupId)],
-      text:
-        `accepts a delayed commit of group ${event.groupId} that ${event.committer} sent before a commit that it ` +
-        'has already accepted,',
-    }),
-    'former-member-commit-taken': event => ({
-      issue: 'former-member-commits',
-      keys: [groupKey(event.groupId), ...event.partitions.map(keyOf)],
-      text: `accepts a commit of a former member of group ${event.groupId}, which has no members now,`,
-    }),
-    'client-took-withdrawn': (event, client) => ({
-      issue: 'withdrawn-partitions-taken',
-      until: {
-        'client-rebalance': ({ change }, node) => node === client && change !== 'assigned',
-        'process-stopped': (_event, node) => node === client,
-      },
-      keys: [groupKey(event.groupId), ...event.partitions.map(keyOf)],
-      text: `takes over an assignment that group ${event.groupId} has withdrawn meanwhile,`,
-    }),
+    'stranger-fenced': event => unrecordedJoin(event, known, registrations),
+    'static-member-reverted': onlyIf(
+      (event, node) => known.hasRebalancedSinceJoin(event, node),
+      event => ({
+        issue: 'static-member-reverted',
+        keys: [groupKey(event.groupId)],
+        text:
+          `restores the old member id of ${event.instanceId}, a static member of group ${event.groupId}, although it ` +
+          'has already joined with a new id,',
+      }),
+    ),
+    'late-join-taken': onlyIf(
+      event => known.isLateJoin(event),
+      event => ({
+        issue: 'late-join-fences',
+        keys: [groupKey(event.groupId)],
+        text: `accepts a delayed request of ${event.instanceId}, a static member of group ${event.groupId}, to join,`,
+      }),
+    ),
+    'late-commit-taken': onlyIf(
+      (event, node) => known.isLateCommit(event, node),
+      event => ({
+        issue: 'late-commit-wins',
+        keys: [groupKey(event.groupId)],
+        text:
+          `accepts a delayed commit of group ${event.groupId} that ${event.committer} sent before a commit that it ` +
+          'has already accepted,',
+      }),
+    ),
+    'former-member-commit-taken': onlyIf(
+      (event, node) => known.isOfFormerMember(event, node),
+      event => ({
+        issue: 'former-member-commits',
+        keys: [groupKey(event.groupId), ...event.partitions.map(keyOf)],
+        text: `accepts a commit of a former member of group ${event.groupId}, which has no members now,`,
+      }),
+    ),
+    'client-took-withdrawn': onlyIf(
+      event => known.withdrawnOf(event).length > 0,
+      (event, client) => ({
+        issue: 'withdrawn-partitions-taken',
+        until: {
+          'client-rebalance': ({ change }, node) => node === client && change !== 'assigned',
+          'process-stopped': (_event, node) => node === client,
+        },
+        keys: [groupKey(event.groupId), ...known.withdrawnOf(event)],
+        text: `takes over an assignment that group ${event.groupId} has withdrawn meanwhile,`,
+      }),
+    ),
     'client-offset-by-name': offsetsByName(registrations),
     'coordinator-read': event => {
       const leaderEpoch = registrations.leaderEpochOf(event)
@@ -59,14 +78,17 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
           `${event.coordinatorEpoch}, although epoch ${leaderEpoch} has another coordinator,`,
       }
     },
-    'coordinator-read-stale': event => ({
-      issue: 'coordinator-reads-stale-watermark',
-      keys: [keyOf(event)],
-      affectsCoordinator: true,
-      text:
-        `responds from ${keyOf(event)} only up to its high watermark, although it has loaded offset ` +
-        `${event.loadedOffset}, too: what its predecessor acknowledged last is missing from the response`,
-    }),
+    'coordinator-read-stale': onlyIf(
+      (event, node) => known.isBehindLoadedRecords(event, node),
+      event => ({
+        issue: 'coordinator-reads-stale-watermark',
+        keys: [keyOf(event)],
+        affectsCoordinator: true,
+        text:
+          `responds from ${keyOf(event)} only up to its high watermark, although it has loaded offset ` +
+          `${event.loadedOffset}, too: what its predecessor acknowledged last is missing from the response`,
+      }),
+    ),
   }
 }
 
@@ -95,12 +117,12 @@ function offsetsByName(registrations: PartitionRegistrations): NonNullable<Detec
 
 function unrecordedJoin(
   event: ObservationOf<'stranger-fenced'>,
-  unrecordedJoins: ReadonlySet<string>,
+  known: GroupPreconditions,
   registrations: PartitionRegistrations,
 ): Detection | undefined {
   const { groupId, memberId, partition, coordinatorEpoch } = event
   const isDeposed = coordinatorEpoch < registrations.leaderEpochOf({ topic: '__consumer_offsets', partition })
-  if (!isDeposed && !unrecordedJoins.has(memberId)) return undefined
+  if (!isDeposed && !known.hasJoinedElsewhere(event)) return undefined
   const admission = isDeposed ? 'the next coordinator' : 'another coordinator that wrote no record of it'
   return {
     issue: 'unrecorded-join',

@@ -4,135 +4,135 @@
  * sentence, see `Detection`.
  */
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
-import { type Detection, type Detectors, type InPartition, keyOf } from './detector.ts'
+import { type Detection, type Detectors, keyOf } from './detector.ts'
+import { joinDetectors, onlyIf } from './join-detectors.ts'
 import type { Mechanisms } from './mechanisms.ts'
-import { BATCHES_TO_RETAIN, RememberedBatches } from './remembered-batches.ts'
+import { type ProducerInPartition, ProducerPreconditions } from './producer-preconditions.ts'
+import { BATCHES_TO_RETAIN } from './remembered-batches.ts'
 
 export function producerMechanisms(seen: Mechanisms): Detectors {
-  return { ...batchesOfReplicas(seen), ...reportedLosses(seen), ...FORGOTTEN_OR_RENUMBERED }
+  const logs = new ProducerPreconditions()
+  // The detectors of a truncation need the batches from before it.
+  return joinDetectors(truncations(seen, logs), logs.detectors, batchesOfReplicas(seen, logs), marks(seen, logs))
 }
 
-const FORGOTTEN_OR_RENUMBERED: Detectors = {
-  'first-sequence-accepted': event => ({
-    issue: 'KAFKA-14359',
-    sequence: event.firstSequence,
-    producerEpoch: event.producerEpoch,
-    keys: [keyOf(event)],
-    producerId: event.producerId,
-    text: `accepts sequence ${event.firstSequence} as the first of producer ${event.producerId}`,
-  }),
-  'producer-epoch-skipped': event => ({
-    issue: 'empty-marker-forgets-epoch',
-    keys: [keyOf(event)],
-    producerId: event.producerId,
-    text: `ignores epoch ${event.producerEpoch} of the empty marker of producer ${event.producerId},`,
-  }),
-  'client-renumbered': event => ({
-    issue: 'KAFKA-14034',
-    producerEpoch: event.fromEpoch,
-    keys: [keyOf(event)],
-    producerId: event.producerId,
-    text:
-      `renumbers a batch of producer ${event.producerId} that may already be in the log: epoch ${event.fromEpoch} ` +
-      `sequence ${event.fromSequence} becomes epoch ${event.toEpoch} sequence ${event.toSequence}`,
-  }),
-}
-
-/**
- * Follows the batches in the log of each replica, to separate wrong rejections from rejections that Kafka makes too.
- */
-function batchesOfReplicas(seen: Mechanisms): Detectors {
-  const remembered = new RememberedBatches()
-  /** By replica. */
-  const logStarts = new Map<string, number>()
-  /** By replica that has just loaded its log: its log start. */
-  const loadedFrom = new Map<string, number>()
-  /** By replica and expired producer: the offset up to which the replica no longer recognises its batches. */
-  const expired = new Map<string, number>()
+function marks(seen: Mechanisms, logs: ProducerPreconditions): Detectors {
   return {
-    'producer-expired': (event, node) => {
-      const offsets = remembered.of(node, keyOf(event), event.producerId).map(({ lastOffset }) => lastOffset)
-      expired.set(`${node} ${keyOf(event)} ${event.producerId}`, Math.max(-1, ...offsets))
-      return expiredProducer(event)
-    },
-    'log-append': (event, node, time) => {
-      const { batch } = event
-      if (batch.producerId < 0) return
-      const key = keyOf(event)
-      const { baseOffset, lastOffset, producerId, producerEpoch, baseSequence: sequence } = batch
-      if (event.asLeader)
-        seen.addBatch(key, { baseOffset, lastOffset, producerId, producerEpoch, sequence, node, time })
-      remembered.append(node, key, batch)
-    },
-    'log-start': (event, node) => void logStarts.set(`${node} ${keyOf(event)}`, event.offset),
+    'producer-expired': onlyIf((event, node) => logs.expire(event, node), expiredProducer),
+    'dedup-window-shrunk': onlyIf(
+      (event, node) => logs.isOlderThanSnapshot(event, node),
+      event => shrunkWindow(event, seen),
+    ),
+    'first-sequence-accepted': onlyIf(
+      (event, node) => logs.isUnknownProducer(event, node),
+      event => ({
+        issue: 'KAFKA-14359',
+        sequence: event.firstSequence,
+        producerEpoch: event.producerEpoch,
+        keys: [keyOf(event)],
+        producerId: event.producerId,
+        text: `accepts sequence ${event.firstSequence} as the first of producer ${event.producerId}`,
+      }),
+    ),
+    'producer-epoch-skipped': onlyIf(
+      event => logs.hasEmptyMarker(event),
+      event => ({
+        issue: 'empty-marker-forgets-epoch',
+        keys: [keyOf(event)],
+        producerId: event.producerId,
+        text: `ignores epoch ${event.producerEpoch} of the empty marker of producer ${event.producerId},`,
+      }),
+    ),
+    'client-renumbered': onlyIf(
+      (_event, client) => logs.hasReasonToRenumber(client),
+      event => ({
+        issue: 'KAFKA-14034',
+        producerEpoch: event.fromEpoch,
+        keys: [keyOf(event)],
+        producerId: event.producerId,
+        text:
+          `renumbers a batch of producer ${event.producerId} that may already be in the log: epoch ${event.fromEpoch} ` +
+          `sequence ${event.fromSequence} becomes epoch ${event.toEpoch} sequence ${event.toSequence}`,
+      }),
+    ),
+  }
+}
+
+function truncations(seen: Mechanisms, logs: ProducerPreconditions): Detectors {
+  return {
     'log-truncate': (event, node, time) => {
-      const key = keyOf(event)
-      if (event.reason === 'full') {
-        // A full truncation removes every batch (-1), and the log continues at `endOffset`
-        // (Partition#truncateFullyAndStartAt).
-        remembered.truncate(node, key, -1)
-        return producersBelowNewStart(event, seen, node, time)
-      }
-      const cut = producersCutOff(event, logStarts.get(`${node} ${key}`) ?? 0, id => remembered.of(node, key, id), seen)
-      remembered.truncate(node, key, event.endOffset)
-      return cut
+      if (event.reason === 'full') return producersBelowNewStart(event, seen, node, time)
+      const batchesOf = (producerId: number) => logs.remembered.of(node, keyOf(event), producerId)
+      return producersCutOff(event, logs.logStartOf(event, node), batchesOf, seen)
         .filter(producer => !isKnownForgotten(producer, seen, node, time))
         .map(one =>
           forgottenProducer(one, seen, `truncates the last batches of producer ${one.producerId} above its log start`),
         )
     },
+  }
+}
+
+/** Finds the producers that a load loses, and separates wrong rejections from rejections that Kafka makes too. */
+function batchesOfReplicas(seen: Mechanisms, logs: ProducerPreconditions): Detectors {
+  /** By replica that has just loaded its log: its log start. */
+  const loadedFrom = new Map<string, number>()
+  return {
+    'log-append': (event, node, time) => {
+      const { baseOffset, lastOffset, producerId, producerEpoch, baseSequence: sequence } = event.batch
+      if (event.asLeader && producerId >= 0)
+        seen.addBatch(keyOf(event), { baseOffset, lastOffset, producerId, producerEpoch, sequence, node, time })
+    },
     'log-loaded': (event, node, time) => {
-      remembered.load(node, keyOf(event), event.batches)
-      logStarts.set(`${node} ${keyOf(event)}`, event.logStartOffset)
       loadedFrom.set(`${node} ${keyOf(event)}`, event.logStartOffset)
       // The log is empty, but its end offset is not 0: retention or a crash has removed every record.
       const isEmptied = event.batches.count === 0 && event.endOffset > 0
       return isEmptied ? producersBelowNewStart(event, seen, node, time) : undefined
     },
+    'producer-forgotten': (event, node, time) => {
+      const key = keyOf(event)
+      const [first] = seen.batchesOf(key, event.producerId)
+      if (first === undefined || seen.logTimes.removedAt(key, first) === undefined) return undefined
+      // In a truncation this mark comes first, so the batches that remain are known only in a load.
+      if (loadedFrom.has(`${node} ${key}`) && logs.isAboveLogStart(event, node)) return undefined
+      if (isKnownForgotten(event, seen, node, time)) return undefined
+      return forgottenProducer(
+        event,
+        seen,
+        `forgets producer ${event.producerId}, whose batches lie below its log start`,
+      )
+    },
     'producer-state': (event, node, time) => {
       const replica = `${node} ${keyOf(event)}`
       const logStart = loadedFrom.get(replica) ?? 0
       loadedFrom.delete(replica)
-      return logStart === 0 ? undefined : producersNotLoaded(event, logStart, seen, node, time)
+      return logStart === 0 ? undefined : producersNotLoaded(event, logs, seen, node, time)
     },
     'sequence-rejected': (event, node) => {
-      const key = keyOf(event)
-      const expiredTo = expired.get(`${node} ${key} ${event.producerId}`) ?? -1
-      const batches = remembered.of(node, key, event.producerId).filter(({ lastOffset }) => lastOffset > expiredTo)
+      const batches = logs.batchesOf(event, node)
       const isHeld = batches.some(
         batch => batch.producerEpoch === event.producerEpoch && batch.baseSequence === event.firstSequence,
       )
       // A broker that knows a later producer epoch fences all batches of this epoch, repeated batches too. That is no
       // wrong rejection.
       if (isHeld && batches.every(batch => batch.producerEpoch <= event.producerEpoch))
-        seen.wronglyRefused.add(`${key} ${event.producerId}`)
+        seen.wronglyRefused.add(`${keyOf(event)} ${event.producerId}`)
     },
   }
 }
 
-/** Losses of producer state that replicas report themselves. */
-function reportedLosses(seen: Mechanisms): Detectors {
+function shrunkWindow(event: ObservationOf<'dedup-window-shrunk'>, seen: Mechanisms): Detection {
+  // This event follows the rejection directly. It shows that the rejection is Kafka's own behaviour, not a wrong one.
+  seen.wronglyRefused.delete(`${keyOf(event)} ${event.producerId}`)
+  const [oldest = 0] = seen.batchesOf(keyOf(event), event.producerId).slice(-BATCHES_TO_RETAIN)
   return {
-    'dedup-window-shrunk': event => {
-      // This event follows the rejection directly. It shows that the rejection is Kafka's own behaviour, not a wrong
-      // one.
-      seen.wronglyRefused.delete(`${keyOf(event)} ${event.producerId}`)
-      const [oldest = 0] = seen.batchesOf(keyOf(event), event.producerId).slice(-BATCHES_TO_RETAIN)
-      return {
-        issue: 'KAFKA-5494-snapshot',
-        // The snapshot was written after the batches that it lacks.
-        since: seen.logTimes.appendedAt(keyOf(event), oldest),
-        keys: [keyOf(event)],
-        producerId: event.producerId,
-        text:
-          `knows only ${event.keptBatches} batch of producer ${event.producerId} after loading a snapshot, and a ` +
-          'repeated batch is older,',
-      }
-    },
-    'producer-forgotten': (event, node, time) =>
-      isKnownForgotten(event, seen, node, time)
-        ? undefined
-        : forgottenProducer(event, seen, `forgets producer ${event.producerId}, whose batches lie below its log start`),
+    issue: 'KAFKA-5494-snapshot',
+    // The snapshot was written after the batches that it lacks.
+    since: seen.logTimes.appendedAt(keyOf(event), oldest),
+    keys: [keyOf(event)],
+    producerId: event.producerId,
+    text:
+      `knows only ${event.keptBatches} batch of producer ${event.producerId} after loading a snapshot, and a ` +
+      'repeated batch is older,',
   }
 }
 
@@ -180,15 +180,15 @@ function producersCutOff(
  */
 function producersNotLoaded(
   { topic, partition, producers }: ObservationOf<'producer-state'>,
-  logStart: number,
+  logs: ProducerPreconditions,
   seen: Mechanisms,
   node: string,
   time: number,
 ): readonly Detection[] {
-  return [...seen.producersBelow(keyOf({ topic, partition }), logStart)]
+  return [...seen.producersBelow(keyOf({ topic, partition }), logs.logStartOf({ topic, partition }, node))]
     .filter(id => !producers.some(({ producerId }) => producerId === id))
     .map(producerId => ({ topic, partition, producerId }))
-    .filter(producer => !isKnownForgotten(producer, seen, node, time))
+    .filter(producer => !logs.isAboveLogStart(producer, node) && !isKnownForgotten(producer, seen, node, time))
     .map(producer =>
       forgottenProducer(
         producer,
@@ -196,10 +196,6 @@ function producersNotLoaded(
         `loads its log without producer ${producer.producerId}, which wrote below its start,`,
       ),
     )
-}
-
-interface ProducerInPartition extends InPartition {
-  readonly producerId: number
 }
 
 function expiredProducer(producer: ProducerInPartition): Detection {

@@ -3,7 +3,7 @@
  * with the batches that a broker rejects: a broker must recognise a repeated batch that it remembers, not reject it.
  */
 import type { BatchColumns } from '../../src/sim-api/batch-columns.ts'
-import type { BatchSummary } from '../../src/sim-api/observation.ts'
+import type { BatchSummary, ObservationOf } from '../../src/sim-api/observation.ts'
 
 /** Number of batches that a leader keeps for each producer (ProducerStateEntry.NUM_BATCHES_TO_RETAIN). */
 export const BATCHES_TO_RETAIN = 5
@@ -31,6 +31,14 @@ export class RememberedBatches {
   truncate(node: string, key: string, endOffset: number): void {
     for (const batches of this.replica(node, key).values())
       while (batches.length > 0 && batches[batches.length - 1]!.lastOffset >= endOffset) batches.pop()
+  }
+
+  /** Removes the batches that the cleaner has removed. */
+  clean(node: string, key: string, { from, to, batches: kept }: ObservationOf<'log-cleaned'>): void {
+    const replica = this.replica(node, key)
+    const isKept = ({ lastOffset }: RememberedBatch): boolean =>
+      lastOffset < from || lastOffset >= to || kept.some(batch => batch.lastOffset === lastOffset)
+    for (const [producerId, batches] of replica) replica.set(producerId, batches.filter(isKept))
   }
 
   /**

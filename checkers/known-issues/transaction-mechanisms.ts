@@ -8,12 +8,15 @@ import { OperatorAborts } from '../operator-aborts.ts'
 import { onAbandonedBatch } from './dependence.ts'
 import { harm, WRONG_OUTCOME_OF_OFFSETS } from './harms.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
+import { joinDetectors, onlyIf } from './join-detectors.ts'
 import { LostDecisions } from './lost-decisions.ts'
 import { transactionKey } from './subjects.ts'
 import { TransactionDecisions } from './transaction-decisions.ts'
+import { TransactionPreconditions } from './transaction-preconditions.ts'
 
 export function transactionMechanisms(): Detectors {
-  return { ...lateRecords(), ...decisionsAndTimeouts(), ...COORDINATORS }
+  const known = new TransactionPreconditions()
+  return joinDetectors(known.detectors, lateRecords(), decisionsAndTimeouts(known), coordinators(known))
 }
 
 /**
@@ -21,11 +24,25 @@ export function transactionMechanisms(): Detectors {
  * arrive, and then becomes part of the client's next transaction. The next record may also get its sequence number.
  */
 function lateRecords(): Detectors {
-  /** By partition and producer: the client that gave up a record and kept its producer epoch. */
+  /** By partition, producer id and epoch: the client that gave up a record and kept this epoch. */
   const keptEpochs = new Map<string, string>()
+  /** By producer id: the epoch of its client's latest transaction. */
+  const epochs = new Map<number, number>()
+  /** The producer ids whose latest transaction follows transaction.version 2, which never keeps an epoch. */
+  const ofVersion2 = new Set<number>()
   return {
+    'client-transaction': ({ phase, producerId, producerEpoch }) => {
+      if (phase === 'begin') epochs.set(producerId, producerEpoch)
+    },
+    'transaction-state': ({ state, producerId, clientVersion }) => {
+      if (state !== 'Ongoing') return
+      if (clientVersion >= 2) ofVersion2.add(producerId)
+      else ofVersion2.delete(producerId)
+    },
     'client-epoch-kept': (event, client) => {
-      keptEpochs.set(`${keyOf(event)} ${event.producerId}`, client)
+      const epoch = epochs.get(event.producerId)
+      if (epoch === undefined || ofVersion2.has(event.producerId)) return undefined
+      keptEpochs.set(`${keyOf(event)} ${event.producerId} ${epoch}`, client)
       if (event.freesSequence !== true) return undefined
       return {
         issue: 'KAFKA-17754',
@@ -35,7 +52,7 @@ function lateRecords(): Detectors {
       }
     },
     'transaction-opened': event => {
-      const client = keptEpochs.get(`${keyOf(event)} ${event.producerId}`)
+      const client = keptEpochs.get(`${keyOf(event)} ${event.producerId} ${event.producerEpoch}`)
       // If the leader does not verify transactions with the coordinator (`guarded` is false), it accepts late records
       // anyway, and KAFKA-17754 is not the cause.
       if (client === undefined || !event.guarded) return undefined
@@ -49,7 +66,7 @@ function lateRecords(): Detectors {
   }
 }
 
-function decisionsAndTimeouts(): Detectors {
+function decisionsAndTimeouts(known: TransactionPreconditions): Detectors {
   const decisions = new TransactionDecisions()
   const operatorAborts = new OperatorAborts()
   const lostDecisions = new LostDecisions()
@@ -76,7 +93,7 @@ function decisionsAndTimeouts(): Detectors {
     'transaction-timed-out': (event, _node, time) => {
       const since = ongoing.get(event.transactionalId)
       const isEarly = since !== undefined && time - since < msToUs(event.timeoutMs)
-      if (!isEarly || event.isForced === true) return undefined
+      if (!isEarly || event.isForced === true || !known.hasWrongClock(event.wallClock, time)) return undefined
       return {
         issue: 'transaction-timeout-by-wall-clock',
         keys: [transactionKey(event.transactionalId)],
@@ -97,41 +114,59 @@ function withCommittedOffsets(detection: Detection | undefined): Detection | und
   return hasOffsets ? { ...detection, affectsCoordinator: true, alsoCauses: WRONG_OUTCOME_OF_OFFSETS } : detection
 }
 
-const COORDINATORS: Detectors = {
-  'coordinator-half-loaded': (event, node) => withCommittedOffsets(halfLoadedCoordinator(event, node)),
-  'transaction-begins-in-future': event => ({
-    issue: 'transaction-timeout-by-wall-clock',
-    keys: [...event.partitions, transactionKey(event.transactionalId)],
-    until: {
-      'transaction-state': ({ transactionalId, state }) =>
-        transactionalId === event.transactionalId && state.startsWith('Complete'),
-    },
-    text:
-      `coordinates a transaction of ${event.transactionalId} that began ${event.aheadMs} ms in the future of its ` +
-      'clock',
-  }),
-  'late-init-taken': event => ({
-    issue: 'late-init-fences',
-    keys: [transactionKey(event.transactionalId)],
-    text:
-      `accepts a delayed InitProducerId request for the transactional id ${event.transactionalId} as that of a ` +
-      'newer producer,',
-  }),
-  'late-add-taken': event => ({
-    issue: 'late-add-opens-transaction',
-    keys: [transactionKey(event.transactionalId)],
-    text: `opens a transaction of ${event.transactionalId} for a delayed request of a transaction that has ended,`,
-  }),
-  'epoch-retry-fenced': event => ({
-    issue: 'last-epoch-not-stored',
-    keys: [transactionKey(event.transactionalId)],
-    text: `does not recognise the repeated request of ${event.transactionalId} for the next epoch after loading it,`,
-  }),
-  'stale-epoch-taken': event => ({
-    issue: 'stale-epoch-fences',
-    keys: [transactionKey(event.transactionalId)],
-    text: `aborts a transaction of ${event.transactionalId} because a fenced producer requests the next epoch,`,
-  }),
+function coordinators(known: TransactionPreconditions): Detectors {
+  return {
+    'coordinator-half-loaded': (event, node) =>
+      known.hasLostLog(event, node) ? withCommittedOffsets(halfLoadedCoordinator(event, node)) : undefined,
+    'transaction-begins-in-future': onlyIf(
+      (event, _node, time) => known.hasWrongClock(event.wallClock, time),
+      event => ({
+        issue: 'transaction-timeout-by-wall-clock',
+        keys: [...event.partitions, transactionKey(event.transactionalId)],
+        until: {
+          'transaction-state': ({ transactionalId, state }) =>
+            transactionalId === event.transactionalId && state.startsWith('Complete'),
+        },
+        text:
+          `coordinates a transaction of ${event.transactionalId} that began ${event.aheadMs} ms in the future of its ` +
+          'clock',
+      }),
+    ),
+    'late-init-taken': onlyIf(
+      event => known.isLateInit(event),
+      event => ({
+        issue: 'late-init-fences',
+        keys: [transactionKey(event.transactionalId)],
+        text:
+          `accepts a delayed InitProducerId request for the transactional id ${event.transactionalId} as that of a ` +
+          'newer producer,',
+      }),
+    ),
+    'late-add-taken': onlyIf(
+      (event, node) => known.isLateAdd(event, node),
+      event => ({
+        issue: 'late-add-opens-transaction',
+        keys: [transactionKey(event.transactionalId)],
+        text: `opens a transaction of ${event.transactionalId} for a delayed request of a transaction that has ended,`,
+      }),
+    ),
+    'epoch-retry-fenced': onlyIf(
+      (event, node) => known.isRetryAfterLoad(event, node),
+      event => ({
+        issue: 'last-epoch-not-stored',
+        keys: [transactionKey(event.transactionalId)],
+        text: `does not recognise the repeated request of ${event.transactionalId} for the next epoch after loading it,`,
+      }),
+    ),
+    'stale-epoch-taken': onlyIf(
+      (event, node) => known.isStaleEpoch(event, node),
+      event => ({
+        issue: 'stale-epoch-fences',
+        keys: [transactionKey(event.transactionalId)],
+        text: `aborts a transaction of ${event.transactionalId} because a fenced producer requests the next epoch,`,
+      }),
+    ),
+  }
 }
 
 function halfLoadedCoordinator(event: ObservationOf<'coordinator-half-loaded'>, coordinator: string): Detection {

@@ -27,7 +27,7 @@ const LETS_THREADS_RUN: ReadonlySet<string> = new Set([
   'alter-client-quota',
   'bad-requests',
 ])
-const KEEPS_FILES: ReadonlySet<string> = new Set([...LETS_THREADS_RUN, 'pause', 'stall'])
+export const KEEPS_FILES: ReadonlySet<string> = new Set([...LETS_THREADS_RUN, 'pause', 'stall'])
 
 export interface ObservedFaults {
   hasAny: boolean

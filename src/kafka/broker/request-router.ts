@@ -74,6 +74,7 @@ import {
 import { handleStreamsGroupDescribe, handleStreamsGroupHeartbeat } from './handlers/streams-groups.ts'
 import { handleGetTelemetrySubscriptions, handlePushTelemetry } from './handlers/telemetry.ts'
 import { handleWriteTxnMarkers } from './handlers/write-txn-markers.ts'
+import { observed } from './observed-requests.ts'
 
 export type Handler<Api extends ApiName = ApiName, Result = void> = (
   context: BrokerContext,
@@ -96,10 +97,10 @@ export const OWN_HANDLERS = byKey({
   ListOffsets: handleListOffsets,
   Metadata: handleMetadata,
   OffsetForLeaderEpoch: handleOffsetForLeaderEpoch,
-  InitProducerId: handleInitProducerId,
+  InitProducerId: observed('InitProducerId', handleInitProducerId),
   DeleteRecords: asTask('delete-records', handleDeleteRecords),
-  AddPartitionsToTxn: asTask('add-partitions-to-txn', handleAddPartitionsToTxn),
-  AddOffsetsToTxn: asTask('add-offsets-to-txn', handleAddOffsetsToTxn),
+  AddPartitionsToTxn: observed('AddPartitionsToTxn', asTask('add-partitions-to-txn', handleAddPartitionsToTxn)),
+  AddOffsetsToTxn: observed('AddOffsetsToTxn', asTask('add-offsets-to-txn', handleAddOffsetsToTxn)),
   EndTxn: asTask('end-txn', handleEndTxn),
   DescribeTransactions: handleDescribeTransactions,
   ListTransactions: handleListTransactions,
@@ -113,14 +114,14 @@ export const OWN_HANDLERS = byKey({
   DescribeClientQuotas: handleDescribeClientQuotas,
   ListConfigResources: handleListConfigResources,
   FindCoordinator: handleFindCoordinator,
-  JoinGroup: asTask('join-group', handleJoinGroup),
+  JoinGroup: observed('JoinGroup', asTask('join-group', handleJoinGroup)),
   SyncGroup: asTask('sync-group', handleSyncGroup),
   Heartbeat: asTask('heartbeat', handleHeartbeat),
   LeaveGroup: asTask('leave-group', handleLeaveGroup),
   ConsumerGroupHeartbeat: asTask('consumer-group-heartbeat', handleConsumerGroupHeartbeat),
-  OffsetCommit: asTask('offset-commit', handleOffsetCommit),
+  OffsetCommit: observed('OffsetCommit', asTask('offset-commit', handleOffsetCommit)),
   OffsetFetch: asTask('offset-fetch', handleOffsetFetch),
-  TxnOffsetCommit: asTask('txn-offset-commit', handleTxnOffsetCommit),
+  TxnOffsetCommit: observed('TxnOffsetCommit', asTask('txn-offset-commit', handleTxnOffsetCommit)),
   OffsetDelete: asTask('offset-delete', handleOffsetDelete),
   DescribeGroups: handleDescribeGroups,
   ConsumerGroupDescribe: handleConsumerGroupDescribe,

@@ -25,13 +25,13 @@ import { ErrorCode } from '../protocol/errors.ts'
 /** `committer` identifies one member or producer. `sendOrder`: see `Frame`. */
 export function checkLateCommit(env: Env, groupId: string, committer: string, sendOrder: number): void {
   if (acceptsLate(env, 'late-commit-wins', [groupId, committer], sendOrder))
-    env.observe({ kind: 'late-commit-taken', groupId, committer })
+    env.observe({ kind: 'late-commit-taken', groupId, committer, sendOrder })
 }
 
 /** For a static member that joins without a member id. */
 export function checkLateJoin(env: Env, groupId: string, instanceId: string, sendOrder: number): void {
   if (acceptsLate(env, 'late-join-fences', [groupId, instanceId], sendOrder))
-    env.observe({ kind: 'late-join-taken', groupId, instanceId })
+    env.observe({ kind: 'late-join-taken', groupId, instanceId, sendOrder })
 }
 
 export interface ProducerSender {
@@ -42,7 +42,7 @@ export interface ProducerSender {
 
 export function checkLateInit(env: Env, transactionalId: string, { peer, sendOrder }: ProducerSender): void {
   if (acceptsLate(env, 'late-init-fences', [transactionalId, peer], sendOrder))
-    env.observe({ kind: 'late-init-taken', transactionalId })
+    env.observe({ kind: 'late-init-taken', transactionalId, sendOrder })
 }
 
 /** For partitions that a producer adds itself. A late request is harmless if a transaction is open anyway. */
@@ -50,7 +50,7 @@ export function checkLateAdd(env: Env, transactionalId: string, sender: Producer
   const series = [transactionalId, sender.peer]
   if (isOngoing) recordOrder(env, 'late-add-opens-transaction', series, sender.sendOrder)
   else if (acceptsLate(env, 'late-add-opens-transaction', series, sender.sendOrder))
-    env.observe({ kind: 'late-add-taken', transactionalId })
+    env.observe({ kind: 'late-add-taken', transactionalId, sendOrder: sender.sendOrder })
 }
 
 /** KAFKA-17754: an EndTxn that a later one has overtaken. */

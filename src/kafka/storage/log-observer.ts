@@ -233,9 +233,10 @@ export class LogObserver {
   }
 
   /** Reports the known issue expired-producer-repeats. */
-  expired(producerIds: readonly number[]): void {
+  expired(producerIds: readonly number[], expirationMs: number, isReload: boolean): void {
     for (const producerId of producerIds) {
-      this.env.observe({ kind: 'producer-expired', ...this.identity, producerId })
+      const expiry = { producerId, wallClock: this.env.wallClock(), expirationMs, isReload }
+      this.env.observe({ kind: 'producer-expired', ...this.identity, ...expiry })
       this.env.observe({ kind: 'mark', name: 'producer-expired' })
     }
   }

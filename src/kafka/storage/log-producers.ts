@@ -87,7 +87,7 @@ export class LogProducers {
   }
 
   removeExpired(): void {
-    this.observer?.expired(this.state.removeExpired())
+    this.observer?.expired(this.state.removeExpired(), this.state.server.producerIdExpirationMs, false)
   }
 
   // ---- appends ----
@@ -196,7 +196,7 @@ export class LogProducers {
   observeReload(): void {
     const { lost, producers } = this.state
     this.observer?.forgotten(lost.takeBelow(producerId => producers.has(producerId)))
-    this.observer?.expired(lost.takeExpired())
+    this.observer?.expired(lost.takeExpired(), this.state.server.producerIdExpirationMs, true)
     this.observeSkipped()
   }
 

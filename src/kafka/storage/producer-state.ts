@@ -41,7 +41,7 @@ export class ProducerState {
   readonly lost: LostProducers
   readonly snapshots: SnapshotFiles
   private readonly env: Env
-  private readonly server: ProducerSettings
+  readonly server: ProducerSettings
   private readonly ringSize: number
   private readonly entries = new Map<number, ProducerEntry>()
   /** Open transactions by first offset, ascending. */

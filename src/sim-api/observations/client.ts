@@ -215,5 +215,6 @@ export type ClientObservation =
   | {
       readonly kind: 'client-took-withdrawn'
       readonly groupId: string
+      readonly memberId: string
       readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
     }

@@ -11,6 +11,24 @@ export type CoordinatorObservation =
       readonly coordinatorEpoch: number
       readonly lastOffset: number
     }
+  /**
+   * A broker has read a request for a coordinator. Marks of known issues name it by its `sendOrder` (see `Frame`).
+   *
+   * `init` (InitProducerId) and `add` (AddPartitionsToTxn of a client, AddOffsetsToTxn): `subject` is the transactional
+   * id, `sender` the client's host, and `epoch` the producer epoch. `static-join` (JoinGroup with an instance id and
+   * without a member id) and `commit`: `subject` is the group, `sender` the instance, member or producer, and `epoch`
+   * the generation or member epoch. `epoch` is -1 if the request has none.
+   */
+  | {
+      readonly kind: 'coordinator-request'
+      readonly action: 'init' | 'add' | 'static-join' | 'commit'
+      readonly subject: string
+      readonly sender: string
+      readonly epoch: number
+      /** Only for `init`. */
+      readonly producerId?: number
+      readonly sendOrder: number
+    }
   /** A coordinator answered from its state without an append, so it has no confirmation that it still leads. */
   | {
       readonly kind: 'coordinator-read'
@@ -109,7 +127,12 @@ export type CoordinatorObservation =
       readonly owned: readonly string[]
     }
   /** Known issue late-join-fences: a delayed JoinGroup of a static member is treated as new. */
-  | { readonly kind: 'late-join-taken'; readonly groupId: string; readonly instanceId: string }
+  | {
+      readonly kind: 'late-join-taken'
+      readonly groupId: string
+      readonly instanceId: string
+      readonly sendOrder: number
+    }
   /**
    * Known issue unrecorded-join. `static-member-joined`: a static member got a new id before the log has it.
    * `stranger-fenced`: a coordinator fenced a static member because its id is unknown.
@@ -148,10 +171,16 @@ export type CoordinatorObservation =
    * Known issue late-commit-wins: a coordinator is about to write an offset commit that was sent before an already
    * accepted commit of the same `committer` (a member or a producer).
    */
-  | { readonly kind: 'late-commit-taken'; readonly groupId: string; readonly committer: string }
+  | {
+      readonly kind: 'late-commit-taken'
+      readonly groupId: string
+      readonly committer: string
+      readonly sendOrder: number
+    }
   /** Known issue former-member-commits: an empty or deleted group accepts a commit of a former member. */
   | {
       readonly kind: 'former-member-commit-taken'
+      readonly sendOrder: number
       readonly groupId: string
       readonly memberId: string
       readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
@@ -204,6 +233,7 @@ export type CoordinatorObservation =
       readonly kind: 'transaction-begins-in-future'
       readonly transactionalId: string
       readonly aheadMs: number
+      readonly wallClock?: number
       readonly partitions: readonly string[]
     }
   /** A transaction is aborted, because by its coordinator's clock it has exceeded its timeout. */
@@ -211,19 +241,20 @@ export type CoordinatorObservation =
       readonly kind: 'transaction-timed-out'
       readonly transactionalId: string
       readonly timeoutMs: number
+      readonly wallClock?: number
       /** The trial has not waited for the timeout, because the producer is dead or paused. */
       readonly isForced?: true
     }
   /**
    * Known issue late-init-fences: a delayed InitProducerId request is treated as that of a newer producer instance.
    */
-  | { readonly kind: 'late-init-taken'; readonly transactionalId: string }
+  | { readonly kind: 'late-init-taken'; readonly transactionalId: string; readonly sendOrder: number }
   /** Known issue late-add-opens-transaction: a delayed request to add partitions opens a new transaction. */
-  | { readonly kind: 'late-add-taken'; readonly transactionalId: string }
+  | { readonly kind: 'late-add-taken'; readonly transactionalId: string; readonly sendOrder: number }
   /**
    * Known issue stale-epoch-fences: a fenced producer requests the next epoch, which aborts its successor's
    * transaction.
    */
-  | { readonly kind: 'stale-epoch-taken'; readonly transactionalId: string }
+  | { readonly kind: 'stale-epoch-taken'; readonly transactionalId: string; readonly sendOrder: number }
   /** Known issue last-epoch-not-stored: a new coordinator fences the retry of a request for the next epoch. */
-  | { readonly kind: 'epoch-retry-fenced'; readonly transactionalId: string }
+  | { readonly kind: 'epoch-retry-fenced'; readonly transactionalId: string; readonly sendOrder: number }

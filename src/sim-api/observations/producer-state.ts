@@ -91,7 +91,14 @@ export type ProducerStateObservation =
    * Known issue expired-producer-repeats: a producer was silent for producer.id.expiration.ms, so a duplicate of
    * its batches would be accepted as new.
    */
-  | (Replica & { readonly kind: 'producer-expired'; readonly producerId: number })
+  | (Replica & {
+      readonly kind: 'producer-expired'
+      readonly producerId: number
+      readonly wallClock: number
+      readonly expirationMs: number
+      /** The replica has dropped the entry of a snapshot while it rebuilt its state. */
+      readonly isReload: boolean
+    })
   /** Known issue empty-marker-forgets-epoch: a reload takes no producer epoch from an emptied marker batch. */
   | (Replica & { readonly kind: 'producer-epoch-skipped'; readonly producerId: number; readonly producerEpoch: number })
   /**

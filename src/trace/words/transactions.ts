@@ -18,6 +18,8 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
       (event.lastOffset < 0 ? 'an empty state' : `its records up to offset ${event.lastOffset}`),
     label: label(`coordinates ${placeOf(event)}`, 'becomes coordinator'),
   }),
+  // For the detectors of known issues.
+  'coordinator-request': ({ subject }) => unlisted(() => `reads a request for the coordinator of ${subject}`),
   // For the checker that compares reads of old and new coordinators.
   'coordinator-read': event => unlisted(() => `responds from its state of ${placeOf(event)}`),
   'coordinator-unloaded': event => ({

@@ -303,7 +303,8 @@ export class ConsumerMembership implements GroupMembership {
     const withdrawn = without(without(partitions, assignment.partitions), this.names.resolve(this.target).partitions)
     if (withdrawn.length === 0) return partitions
     if (!env.fixes.has('withdrawn-partitions-taken')) {
-      env.observe({ kind: 'client-took-withdrawn', groupId: coordinator.groupId, partitions: withdrawn })
+      const { groupId } = coordinator
+      env.observe({ kind: 'client-took-withdrawn', groupId, memberId: this.memberId, partitions: withdrawn })
       return partitions
     }
     return without(partitions, withdrawn)

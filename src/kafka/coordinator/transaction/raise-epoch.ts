@@ -7,13 +7,14 @@ import type { Millis } from '../../../base/time.ts'
 import type { Env } from '../../../sim-api/env.ts'
 import { NO_EPOCH, type TransactionFields, type TransactionMetadata } from './transaction-metadata.ts'
 
-/** @throws ApiError as `prepareIncrementEpoch` */
+/** `sendOrder`: of the request. @throws ApiError as `prepareIncrementEpoch` */
 export function raiseEpoch(
   env: Env,
   metadata: TransactionMetadata,
   timeoutMs: Millis,
   expectedEpoch: number | undefined,
   now: Millis,
+  sendOrder: number,
 ): TransactionFields {
   const { producerId, producerEpoch, lastProducerEpoch, state } = metadata.fields
   // The simulation remembers what the log would have to contain.
@@ -21,7 +22,7 @@ export function raiseEpoch(
   const isForgotten = state === 'Empty' && lastProducerEpoch === NO_EPOCH && expectedEpoch !== undefined
   if (isForgotten && env.newestRequests.get(keyOf(producerEpoch)) === expectedEpoch) {
     if (env.fixes.has('last-epoch-not-stored')) metadata.restoreLastEpoch(expectedEpoch)
-    else env.observe({ kind: 'epoch-retry-fenced', transactionalId: metadata.transactionalId })
+    else env.observe({ kind: 'epoch-retry-fenced', transactionalId: metadata.transactionalId, sendOrder })
   }
   const next = metadata.prepareIncrementEpoch(timeoutMs, expectedEpoch, now)
   env.newestRequests.set(keyOf(next.producerEpoch), next.lastProducerEpoch)

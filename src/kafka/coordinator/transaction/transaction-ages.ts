@@ -29,7 +29,8 @@ export class TransactionAges {
   /** Age of an ongoing transaction. Must be called regularly, because the fix counts from the first call. */
   ageMs(metadata: TransactionMetadata): Millis {
     const { startedMs, partitions } = metadata.fields
-    const age = this.env.wallClock() - startedMs
+    const wallClock = this.env.wallClock()
+    const age = wallClock - startedMs
     let firstSeen = this.firstSeen.get(metadata)
     if (firstSeen?.startedMs !== startedMs)
       this.firstSeen.set(metadata, (firstSeen = { startedMs, since: this.env.now(), wasInFuture: false }))
@@ -40,6 +41,7 @@ export class TransactionAges {
         kind: 'transaction-begins-in-future',
         transactionalId: metadata.transactionalId,
         aheadMs: -age,
+        wallClock,
         partitions: [...partitions.keys()],
       })
     }

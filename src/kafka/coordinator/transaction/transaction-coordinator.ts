@@ -141,6 +141,7 @@ export class TransactionCoordinator implements ElectedCoordinator {
       // An expected epoch shows whether the request is outdated. Without it only the order of the requests does.
       if (expected === undefined && sender !== undefined) checkLateInit(this.env, transactionalId, sender)
       const now = this.env.wallClock()
+      const sendOrder = sender?.sendOrder ?? 0
       const { coordinatorEpoch, metadata } =
         this.states.find(transactionalId) ??
         this.states.findOrCreate(transactionalId, newTransaction(this.newProducerId(), timeoutMs, now))
@@ -150,7 +151,7 @@ export class TransactionCoordinator implements ElectedCoordinator {
         throw new ApiError(ErrorCode.PRODUCER_FENCED)
       if (isPrepared(fields.state)) throw new ApiError(ErrorCode.CONCURRENT_TRANSACTIONS)
       if (fields.state === 'Ongoing') {
-        if (expected !== undefined) this.checkEpoch(expected, metadata)
+        if (expected !== undefined) this.checkEpoch(expected, metadata, sendOrder)
         this.env.observe({ kind: 'mark', name: 'ongoing-transaction-fenced-by-new-instance' })
         // Defect: delayed writes of the old instance have the same epoch as the marker, so they are not fenced.
         const epoch = metadata.prepareFence({ raisesEpoch: !this.env.defects.has('KAFKA-9600') })
@@ -159,7 +160,7 @@ export class TransactionCoordinator implements ElectedCoordinator {
         // The caller retries, and then gets an epoch that is one higher.
         throw new ApiError(aborted.errorCode === ErrorCode.NONE ? ErrorCode.CONCURRENT_TRANSACTIONS : aborted.errorCode)
       }
-      const next = this.prepareInit({ coordinatorEpoch, metadata }, timeoutMs, expected, now)
+      const next = this.prepareInit({ coordinatorEpoch, metadata }, timeoutMs, expected, now, sendOrder)
       const errorCode = yield* this.states.write(transactionalId, coordinatorEpoch, next)
       return errorCode === ErrorCode.NONE
         ? { errorCode, producerId: next.producerId, producerEpoch: next.producerEpoch }
@@ -188,10 +189,11 @@ export class TransactionCoordinator implements ElectedCoordinator {
   private checkEpoch(
     { producerId, producerEpoch }: ProducerIdAndEpoch,
     { transactionalId, fields }: TransactionMetadata,
+    sendOrder: number,
   ): void {
     if (producerId === fields.producerId && producerEpoch === fields.producerEpoch) return
     if (this.env.fixes.has('stale-epoch-fences')) throw new ApiError(ErrorCode.PRODUCER_FENCED)
-    this.env.observe({ kind: 'stale-epoch-taken', transactionalId })
+    this.env.observe({ kind: 'stale-epoch-taken', transactionalId, sendOrder })
   }
 
   private prepareInit(
@@ -199,6 +201,7 @@ export class TransactionCoordinator implements ElectedCoordinator {
     timeoutMs: Millis,
     expected: ProducerIdAndEpoch | undefined,
     now: Millis,
+    sendOrder: number,
   ): TransactionFields {
     if (
       metadata.isEpochExhausted &&
@@ -207,7 +210,7 @@ export class TransactionCoordinator implements ElectedCoordinator {
       this.env.observe({ kind: 'mark', name: 'producer-epochs-exhausted' })
       return metadata.prepareRotation(this.newProducerId(), timeoutMs, now, expected !== undefined)
     }
-    return raiseEpoch(this.env, metadata, timeoutMs, expected?.producerEpoch, now)
+    return raiseEpoch(this.env, metadata, timeoutMs, expected?.producerEpoch, now, sendOrder)
   }
 
   private newProducerId(): number {
@@ -353,7 +356,8 @@ export class TransactionCoordinator implements ElectedCoordinator {
       if (metadata.pendingState !== undefined || metadata.fields.state !== 'Ongoing') continue
       this.env.observe({ kind: 'mark', name: 'transaction-timed-out' })
       const { timeoutMs } = metadata.fields
-      this.env.observe({ kind: 'transaction-timed-out', transactionalId, timeoutMs, ...(forced && { isForced: true }) })
+      const timeout = { transactionalId, timeoutMs, wallClock: this.env.wallClock() }
+      this.env.observe({ kind: 'transaction-timed-out', ...timeout, ...(forced && { isForced: true }) })
       // Defect: the producer does not notice the abort. It continues in its epoch with what looks like a new
       // transaction.
       const epoch = metadata.prepareFence({ raisesEpoch: !this.env.defects.has('KAFKA-6119') })

@@ -61,7 +61,7 @@ export function commitOffsets(
     },
     partitionsOf(scope, request.topics),
   )
-  checkFormerMember(scope, request)
+  checkFormerMember(scope, request, sender.sendOrder)
   if (memberId !== '') checkLateCommit(scope.shard.env, groupId, memberId, sender.sendOrder)
   // As in Kafka, a commit also counts as a heartbeat in these two states.
   const group = scope.classic.find(groupId)
@@ -98,7 +98,7 @@ export function commitTransactionalOffsets(
  * commit has passed the validation if the group is empty, was deleted, or has become a simple group since.
  * @throws ApiError UNKNOWN_MEMBER_ID with the fix
  */
-function checkFormerMember(scope: GroupScope, request: OffsetCommitRequest): void {
+function checkFormerMember(scope: GroupScope, request: OffsetCommitRequest, sendOrder: number): void {
   const { groupId, memberId, generationIdOrMemberEpoch, topics } = request
   if (generationIdOrMemberEpoch >= 0 || memberId === '' || scope.state.consumerGroup(groupId)?.isEmpty === false) return
   const { env } = scope.shard
@@ -106,7 +106,7 @@ function checkFormerMember(scope: GroupScope, request: OffsetCommitRequest): voi
   const partitions = topics.flatMap(({ name, partitions: committed }) =>
     committed.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
   )
-  env.observe({ kind: 'former-member-commit-taken', groupId, memberId, partitions })
+  env.observe({ kind: 'former-member-commit-taken', groupId, memberId, partitions, sendOrder })
 }
 
 function partitionsOf(
