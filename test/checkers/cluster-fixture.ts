@@ -3,7 +3,7 @@
  * their metadata quorum, `batch-text.ts` the notation of batches.
  */
 import { BatchColumns } from '../../src/sim-api/batch-columns.ts'
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { Observation, ObservationOf } from '../../src/sim-api/observation.ts'
 import { NOBODY, summaries, type Writer } from './batch-text.ts'
 import { hostOf, ServerTrace, type Surroundings } from './server-trace.ts'
 
@@ -114,7 +114,14 @@ export class ClusterTrace extends ServerTrace {
   }
 
   forget(id: number, producerId: number, kind: 'producer-expired' | 'producer-forgotten' = 'producer-expired'): this {
-    return this.see(id, { kind, ...this.where(), producerId })
+    return this.see(id, {
+      kind,
+      ...this.where(),
+      producerId,
+      wallClock: 0,
+      expirationMs: 0,
+      isReload: false,
+    } as Observation)
   }
 
   /** Appends the same batches on all three brokers. */

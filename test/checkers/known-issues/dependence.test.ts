@@ -5,6 +5,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { Observation } from '../../../src/sim-api/observation.ts'
+import { LATE_COMMIT, lateAdd, seeing } from './coordinator-events.ts'
 import { accepted, committed, elected, forgotten, ledIn, PRODUCER, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 type Case = readonly [Recorded, Partial<Finding>]
@@ -100,11 +101,18 @@ it('a wrong epoch start needs two records at one offset of the gap', () => {
 })
 
 it('a forgotten producer explains only the repetition of a forgotten batch, by that replica', () => {
-  const expired: Observation = { kind: 'producer-expired', ...WHERE, producerId: PRODUCER }
+  const expired: Observation = {
+    kind: 'producer-expired',
+    ...WHERE,
+    producerId: PRODUCER,
+    wallClock: 1,
+    expirationMs: 1,
+    isReload: false,
+  }
   expectOnlyFirst(
     'expired-producer-repeats',
     [new Recorded().wrote(4).see(expired).wrote(5), {}],
-    [new Recorded().see(expired).wrote(4).wrote(5), {}],
+    [new Recorded().wrote(3).see(expired).wrote(4).wrote(5), {}],
     [new Recorded().wrote(4).see(expired, 'broker-2').wrote(5), {}],
   )
 })
@@ -122,7 +130,7 @@ it('a stall explains missing progress only while it lasts', () => {
 
 it('a late commit explains no regression that began after it', () => {
   const from = (start: number): Case => [
-    new Recorded().see({ kind: 'late-commit-taken', groupId: 'billing', committer: 'a' }),
+    seeing(LATE_COMMIT),
     {
       anomaly: 'commit-regression',
       evidence: { group: 'billing' },
@@ -140,8 +148,7 @@ it('a late commit explains a later duplicate only of a record whose commit it ha
     producerId: -1,
     offsets: [{ topic: 'orders', partition: 0, offset }],
   })
-  const late = (): Recorded =>
-    new Recorded().see(commit(10)).see({ kind: 'late-commit-taken', groupId: 'billing', committer: 'a' })
+  const late = (): Recorded => seeing([commit(10), ...LATE_COMMIT])
   const ofInput = (offset: number): Partial<Finding> => ({
     anomaly: 'duplicate-output',
     evidence: { group: 'billing', input: ['orders-0', offset] },
@@ -161,9 +168,7 @@ it('a late commit explains a later duplicate only of a record whose commit it ha
 it('a late request has not fenced a producer that committed another transaction', () => {
   const producer = { transactionalId: 'copier', producerId: PRODUCER, producerEpoch: 0 }
   const begun = (): Recorded =>
-    new Recorded()
-      .see({ kind: 'late-add-taken', ...producer })
-      .see({ kind: 'client-transaction', ...producer, phase: 'begin' })
+    seeing(lateAdd('copier')).see({ kind: 'client-transaction', ...producer, phase: 'begin' })
   const finding = { anomaly: 'fenced-living-producer', evidence: producer }
   const survived = begun().see({ kind: 'client-transaction', ...producer, phase: 'commit' })
   expectOnlyFirst('late-add-opens-transaction', [begun(), finding], [survived, finding])

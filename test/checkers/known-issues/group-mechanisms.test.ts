@@ -1,6 +1,7 @@
 /** Tests the detection of mechanisms of group coordinators, with similar events that must not be detected. */
 import { describe, expect, it } from 'vitest'
 import type { Observation } from '../../../src/sim-api/observation.ts'
+import { groupState, LATE_COMMIT, overtaken, seeing } from './coordinator-events.ts'
 import { ledIn, Recorded } from './recorded-mechanisms.ts'
 
 describe('a coordinator that answers from memory', () => {
@@ -23,7 +24,8 @@ describe('a coordinator that answers from memory', () => {
     ['deposed-coordinator-answers', read(0)],
     ['coordinator-reads-stale-watermark', { kind: 'coordinator-read-stale', ...INTERNAL, loadedOffset: 4 } as const],
   ])('%s explains the offset of a partition, but only for the groups of that coordinator', (issue, event) => {
-    const recorded = new Recorded().see(ledIn(0, INTERNAL)).see(ledIn(1, INTERNAL)).see(event)
+    const loaded = { kind: 'coordinator-loaded', ...INTERNAL, coordinatorEpoch: 1, lastOffset: 4 } as const
+    const recorded = seeing([ledIn(0, INTERNAL), ledIn(1, INTERNAL), loaded, event])
     const regression = (group: string) => recorded.issues({ anomaly: 'commit-regression', evidence: { group } })
     // Of two partitions, the second one holds 'a' and the first one 'b'.
     expect([regression('a'), regression('b')]).toEqual([[issue], []])
@@ -38,7 +40,7 @@ describe('a coordinator that answers from memory', () => {
 
 describe('a commit that was held up', () => {
   it('may have made the next owner process again, and takes a committed offset back; nothing else', () => {
-    const recorded = new Recorded().see({ kind: 'late-commit-taken', groupId: 'billing', committer: 'client-3' })
+    const recorded = seeing(LATE_COMMIT)
     const issues = (anomaly: string, group = 'billing'): readonly string[] => recorded.issuesAbout(anomaly, { group })
     expect(issues('duplicate-output', 'analytics')).toEqual([])
     expect([issues('duplicate-output'), issues('commit-regression'), issues('duplicate')]).toEqual([
@@ -47,7 +49,7 @@ describe('a commit that was held up', () => {
       [],
     ])
     expect(recorded.seen.list[0]!.text).toBe(
-      'broker-1 accepts a delayed commit of group billing that client-3 sent before a commit that it has ' +
+      'broker-1 accepts a delayed commit of group billing that a sent before a commit that it has ' +
         'already accepted.',
     )
   })
@@ -59,6 +61,7 @@ it('a static member may be fenced by a coordinator that cannot know its id, and 
     const recorded = new Recorded()
       .see(ledIn(0, INTERNAL))
       .see(ledIn(1, INTERNAL))
+      .see(groupState('PreparingRebalance'))
       .see({ kind: 'static-member-joined', groupId: 'billing', memberId: 'client-1-x' })
       .see({ kind: 'stranger-fenced', groupId: 'billing', memberId, partition: 1, coordinatorEpoch })
     return recorded.issuesAbout('fenced-living-member', { group: 'billing' })
@@ -74,7 +77,12 @@ it.each([
   ['gets its former id back', 'static-member-reverted', 'static-member-reverted'],
   ['is taken for a newer instance of itself', 'late-join-taken', 'late-join-fences'],
 ] as const)('a static member that %s may be fenced', (_, kind, issue) => {
-  const recorded = new Recorded().see({ kind, groupId: 'billing', instanceId: 'client-1' })
+  const recorded = seeing([
+    ...overtaken('static-join', 'billing'),
+    { kind: 'member-left', groupId: 'billing', memberId: 'a-1', protocol: 'classic', isReplaced: true },
+    groupState('PreparingRebalance'),
+    { kind, groupId: 'billing', instanceId: 'a', sendOrder: 1 } as Observation,
+  ])
   expect([
     recorded.issuesAbout('fenced-living-member', { group: 'billing' }),
     recorded.issuesAbout('duplicate-output', { group: 'billing' }),

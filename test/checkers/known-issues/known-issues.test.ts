@@ -25,7 +25,14 @@ describe('an attribution', () => {
     ['KAFKA-5494-snapshot', shrunk, 'knows only 1 batch of producer 7'],
     [
       'expired-producer-repeats',
-      { kind: 'producer-expired', ...WHERE, producerId: PRODUCER } satisfies Observation,
+      {
+        kind: 'producer-expired',
+        ...WHERE,
+        producerId: PRODUCER,
+        wallClock: 1,
+        expirationMs: 1,
+        isReload: false,
+      } satisfies Observation,
       'forgets producer 7, which has not written',
     ],
     [

@@ -3,10 +3,19 @@ import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { suspectedIssues } from '../../../checkers/known-issues/known-issues.ts'
 import type { Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
+import { fault, lateAdd, overtaken, request } from './coordinator-events.ts'
 import { DUPLICATE, ledIn, PRODUCER, Recorded, WHERE } from './recorded-mechanisms.ts'
 
+const BEGIN: Observation = {
+  kind: 'client-transaction',
+  transactionalId: 'x',
+  phase: 'begin',
+  producerId: 3,
+  producerEpoch: 0,
+}
+
 it('transaction-timeout-by-wall-clock concerns the partitions of the transaction, and progress as a whole', () => {
-  const recorded = new Recorded().see({
+  const recorded = new Recorded().see(fault('clock-step')).see({
     kind: 'transaction-begins-in-future',
     transactionalId: 'copier',
     aheadMs: 5_000,
@@ -74,6 +83,7 @@ describe('markers-before-replication', () => {
 it('a record that was given up may show in a later transaction, in its partition and in totals, if the leader asked whether there is one', () => {
   const issues = (guarded: boolean): readonly (readonly string[])[] => {
     const recorded = new Recorded()
+      .see(BEGIN)
       .see({ kind: 'client-epoch-kept', topic: 'orders', partition: 0, producerId: 3 })
       .see({ kind: 'transaction-opened', ...WHERE, producerId: 3, producerEpoch: 0, firstOffset: 7, guarded })
     return [
@@ -97,7 +107,9 @@ it.each([
   ['explains no other anomaly', { anomaly: 'aborted-read' }, true, []],
 ])('a sequence number that a failed commit has freed %s', (_, differences, isFreed, expected) => {
   const kept = { kind: 'client-epoch-kept', topic: 'orders', partition: 0, producerId: 3 } as const
-  const recorded = new Recorded().see(isFreed ? { ...kept, freesSequence: true } : kept, 'client-1')
+  const recorded = new Recorded()
+    .see(BEGIN, 'client-1')
+    .see(isFreed ? { ...kept, freesSequence: true } : kept, 'client-1')
   const steps = [0, 5].map(time => ({ text: '', time }))
   const finding = { anomaly: 'sequence-reused', evidence: { node: 'client-1' }, steps, ...differences }
   expect(recorded.harmfulIssues(finding)).toEqual(expected)
@@ -105,7 +117,7 @@ it.each([
 
 describe('a producer that is fenced though no other has its transactional id', () => {
   const issues = (...events: readonly Observation[]): readonly string[] => {
-    const recorded = events.reduce((all, event) => all.see(event), new Recorded())
+    const recorded = events.reduce((all, event) => all.see(event), new Recorded().see(fault('clock-step')))
     expect(recorded.issuesAbout('fenced-living-producer', { transactionalId: 'y' })).toEqual([])
     return recorded.issuesAbout('fenced-living-producer', { transactionalId: 'x' })
   }
@@ -130,13 +142,17 @@ describe('a producer that is fenced though no other has its transactional id', (
 
   it('may have been fenced by an old wish of its own, or by a producer that was fenced before', () => {
     expect([
-      issues({ kind: 'late-init-taken', transactionalId: 'x' }),
-      issues({ kind: 'stale-epoch-taken', transactionalId: 'x' }),
+      issues(...overtaken('init', 'x'), { kind: 'late-init-taken', transactionalId: 'x', sendOrder: 1 }),
+      issues(state('Ongoing'), request('init', 'x', 1, { epoch: 5 }), {
+        kind: 'stale-epoch-taken',
+        transactionalId: 'x',
+        sendOrder: 1,
+      }),
     ]).toEqual([['late-init-fences'], ['stale-epoch-fences']])
   })
 
   it('or by the timeout of a transaction that a late request has opened', () => {
-    expect(issues({ kind: 'late-add-taken', transactionalId: 'x' })).toEqual(['late-add-opens-transaction'])
+    expect(issues(...lateAdd('x'))).toEqual(['late-add-opens-transaction'])
   })
 
   it('or by a clock, if its transaction has not taken as long as it may', () => {

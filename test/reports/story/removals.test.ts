@@ -122,7 +122,14 @@ describe('a story tells of expired', () => {
   })
 
   it('producer ids before a repeated record', () => {
-    const event: Observation = { kind: 'producer-expired', ...REPLICA, producerId: 4 }
+    const event: Observation = {
+      kind: 'producer-expired',
+      ...REPLICA,
+      producerId: 4,
+      wallClock: 1,
+      expirationMs: 1,
+      isReload: false,
+    }
     const repeated = finding('Record 1 lies at offsets 1 and 2.', { key: 'orders-0', evidence: { offsets: [1, 2] } })
     expect(told(event, repeated)).toEqual([expect.stringContaining('after producer.id.expiration.ms')])
     expect(told(event, { ...repeated, key: 'orders-1' })).toEqual([])
