@@ -47,7 +47,7 @@ export class GroupPreconditions {
       if (state !== undefined && isRebalance(state.to)) this.unrecordedJoins.set(memberId, state.coordinatorEpoch)
       else joined.push({ memberId, time })
     },
-    'member-assigned': event => this.followAssignment(event),
+    'member-assigned': (event, node) => this.followAssignment(event, node),
     'became-leader': (event, node) => void this.highWatermarks.set(`${node} ${keyOf(event)}`, event.highWatermark),
     'high-watermark': (event, node) => {
       if (event.asLeader && event.topic.startsWith('__'))
@@ -87,7 +87,7 @@ export class GroupPreconditions {
   isOfFormerMember(event: ObservationOf<'former-member-commit-taken'>, node: string): boolean {
     const request = this.requests.find('commit', event.groupId, event.sendOrder)
     if (request === undefined || request.sender === '' || request.epoch >= 0) return false
-    return (this.group(node, event.groupId).state?.members ?? 0) === 0
+    return (this.group(node, event.groupId).state?.members ?? 0) <= 0
   }
 
   /** unrecorded-join: the member got its id in a rebalance at a coordinator of another epoch. */
@@ -123,8 +123,12 @@ export class GroupPreconditions {
     group.joined = []
   }
 
-  private followAssignment({ protocol, memberId, partitions }: ObservationOf<'member-assigned'>): void {
+  private followAssignment(event: ObservationOf<'member-assigned'>, node: string): void {
+    const { protocol, groupId, memberId, epoch, partitions } = event
     if (protocol !== 'consumer') return
+    // A KIP-848 group reports no state after it has removed a member whose session has expired.
+    const group = this.group(node, groupId)
+    if (epoch < 0 && group.state !== undefined) group.state = { ...group.state, members: group.state.members - 1 }
     for (const name of this.assigned.get(memberId) ?? []) {
       if (partitions.includes(name)) continue
       const dash = name.lastIndexOf('-')

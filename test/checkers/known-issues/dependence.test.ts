@@ -137,7 +137,7 @@ it('a late commit explains no regression that began after it', () => {
       steps: [start, 9].map(time => ({ text: '', time })),
     },
   ]
-  expectOnlyFirst('late-commit-wins', from(0), from(2))
+  expectOnlyFirst('late-commit-wins', from(0), from(4))
 })
 
 it('a late commit explains a later duplicate only of a record whose commit it has undone', () => {

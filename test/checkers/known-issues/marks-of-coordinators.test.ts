@@ -270,6 +270,14 @@ verifies(
   [ledIn(0), assigned()],
 )
 
+const sessionExpires = { ...assigned(), epoch: -1 } as Observation
+verifies(
+  'former-member-commits',
+  { kind: 'former-member-commit-taken', ...billing, memberId: 'a', partitions: [] },
+  [groupState('Stable', { from: '' }), sessionExpires, request('commit', 'billing', 1)],
+  [groupState('Stable', { from: '', members: 2 }), sessionExpires, request('commit', 'billing', 1)],
+)
+
 const OFFSETS = { ...WHERE, topic: '__consumer_offsets' }
 const takesOver: Events = [
   elected(OFFSETS, 5),
