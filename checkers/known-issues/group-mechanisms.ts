@@ -11,10 +11,15 @@ import { groupKey } from './subjects.ts'
 
 export function groupMechanisms(registrations: PartitionRegistrations): Detectors {
   const known = new GroupPreconditions(registrations)
-  return joinDetectors(known.detectors, marks(known, registrations))
+  return joinDetectors(
+    known.detectors,
+    staticMembers(known, registrations),
+    commitsAndAssignments(known, registrations),
+    laggingCoordinators(known, registrations),
+  )
 }
 
-function marks(known: GroupPreconditions, registrations: PartitionRegistrations): Detectors {
+function staticMembers(known: GroupPreconditions, registrations: PartitionRegistrations): Detectors {
   return {
     'stranger-fenced': event => unrecordedJoin(event, known, registrations),
     'static-member-reverted': onlyIf(
@@ -35,6 +40,11 @@ function marks(known: GroupPreconditions, registrations: PartitionRegistrations)
         text: `accepts a delayed request of ${event.instanceId}, a static member of group ${event.groupId}, to join,`,
       }),
     ),
+  }
+}
+
+function commitsAndAssignments(known: GroupPreconditions, registrations: PartitionRegistrations): Detectors {
+  return {
     'late-commit-taken': onlyIf(
       (event, node) => known.isLateCommit(event, node),
       event => ({
@@ -66,6 +76,11 @@ function marks(known: GroupPreconditions, registrations: PartitionRegistrations)
       }),
     ),
     'client-offset-by-name': offsetsByName(registrations),
+  }
+}
+
+function laggingCoordinators(known: GroupPreconditions, registrations: PartitionRegistrations): Detectors {
+  return {
     'coordinator-read': event => {
       const leaderEpoch = registrations.leaderEpochOf(event)
       if (event.coordinatorEpoch >= leaderEpoch) return undefined

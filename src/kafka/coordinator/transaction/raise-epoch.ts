@@ -7,14 +7,13 @@ import type { Millis } from '../../../base/time.ts'
 import type { Env } from '../../../sim-api/env.ts'
 import { NO_EPOCH, type TransactionFields, type TransactionMetadata } from './transaction-metadata.ts'
 
-/** `sendOrder`: of the request. @throws ApiError as `prepareIncrementEpoch` */
+/** @throws ApiError as `prepareIncrementEpoch` */
 export function raiseEpoch(
   env: Env,
   metadata: TransactionMetadata,
   timeoutMs: Millis,
-  expectedEpoch: number | undefined,
+  { expectedEpoch, sendOrder }: { readonly expectedEpoch: number | undefined; readonly sendOrder: number },
   now: Millis,
-  sendOrder: number,
 ): TransactionFields {
   const { producerId, producerEpoch, lastProducerEpoch, state } = metadata.fields
   // The simulation remembers what the log would have to contain.

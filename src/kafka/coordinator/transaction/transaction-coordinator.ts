@@ -210,7 +210,7 @@ export class TransactionCoordinator implements ElectedCoordinator {
       this.env.observe({ kind: 'mark', name: 'producer-epochs-exhausted' })
       return metadata.prepareRotation(this.newProducerId(), timeoutMs, now, expected !== undefined)
     }
-    return raiseEpoch(this.env, metadata, timeoutMs, expected?.producerEpoch, now, sendOrder)
+    return raiseEpoch(this.env, metadata, timeoutMs, { expectedEpoch: expected?.producerEpoch, sendOrder }, now)
   }
 
   private newProducerId(): number {
