@@ -198,7 +198,7 @@ function producersNotLoaded(
     )
 }
 
-function expiredProducer(producer: ProducerInPartition): Detection {
+function expiredProducer(producer: ObservationOf<'producer-expired'>): Detection {
   return {
     issue: 'expired-producer-repeats',
     keys: [keyOf(producer)],
