@@ -51,8 +51,9 @@ function marks(seen: Mechanisms, logs: ProducerPreconditions): Detectors {
         keys: [keyOf(event)],
         producerId: event.producerId,
         text:
-          `renumbers a batch of producer ${event.producerId} that may already be in the log: epoch ${event.fromEpoch} ` +
-          `sequence ${event.fromSequence} becomes epoch ${event.toEpoch} sequence ${event.toSequence}`,
+          `renumbers a batch of producer ${event.producerId} that may already be in the log: epoch ` +
+          `${event.fromEpoch} sequence ${event.fromSequence} becomes epoch ${event.toEpoch} sequence ` +
+          `${event.toSequence}`,
       }),
     ),
   }

@@ -155,7 +155,9 @@ function coordinators(known: TransactionPreconditions): Detectors {
       event => ({
         issue: 'last-epoch-not-stored',
         keys: [transactionKey(event.transactionalId)],
-        text: `does not recognise the repeated request of ${event.transactionalId} for the next epoch after loading it,`,
+        text:
+          `does not recognise the repeated request of ${event.transactionalId} for the next epoch ` +
+          'after loading it,',
       }),
     ),
     'stale-epoch-taken': onlyIf(
