@@ -288,6 +288,8 @@ export interface CheckContext {
   readonly drained: boolean
   /** A send that completes without an offset counts as acknowledged, because the clients do not always tell offsets. */
   readonly mayOmitOffsets?: boolean
+  /** A send may have begun before its invocation was recorded, so offsets are not compared with real time. */
+  readonly hasLateInvocations?: boolean
   /** Whether consumers must pass over this offset, although the drain may have read an aborted record there. */
   readonly isHidden?: (key: string, offset: number) => boolean
   /** By partition, the offset below which retention, DeleteRecords or compaction may have removed records. */

@@ -83,7 +83,9 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
     id: 'vanished-read',
     title: 'A record that was read is gone',
     checker: CHECKER,
-    definition: 'A consumer read a record, but the final read of the whole partition does not contain it.',
+    definition:
+      'A consumer read a record, but a final read of the whole partition does not contain it. Each final reader that ' +
+      'began at the earliest offset is judged alone, and subscribers together.',
     forbiddenBy: ['read-stays'],
     example: [
       'client 2: poll orders-0                  ok, [4: 17]',
@@ -154,7 +156,7 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
     checker: CHECKER,
     definition:
       'A producer sent A before B to a partition, but the offset acknowledged for B is smaller than the offset for ' +
-      'A.',
+      'A. Or any producer sent B after A had been acknowledged or read, but B got a smaller offset.',
     forbiddenBy: ['send-order', 'no-loss'],
     example: [
       'client 1: send 17 to orders-0            ok, offset 9',
@@ -313,7 +315,8 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
       'client 2: poll orders-0                  ok, [3: 16] [4: 17]',
       'client 2: poll orders-0                  ok, [4: 17] [5: 18]',
     ],
-    falseAlarm: 'A seek, a reset by the consumer itself, a new assignment or a rebalance.',
+    falseAlarm:
+      'A seek, a reset by the consumer itself, a new assignment or a rebalance, which a history may not record.',
   },
   {
     id: 'int-nonmonotonic-poll',

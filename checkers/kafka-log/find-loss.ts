@@ -18,7 +18,7 @@ import { drainOf, isAcknowledgedAtAll, UnjudgedLoss } from './unjudged-loss.ts'
 import type { PartitionReads } from './partition-reads.ts'
 import { PassedOffsets } from './passed-offsets.ts'
 import type { Scan } from './scan.ts'
-import { DRAINED, READ, type SendRecord, UNCONFIRMED } from './send-table.ts'
+import { READ, type SendRecord, UNCONFIRMED } from './send-table.ts'
 import type { Story } from './story.ts'
 import { topicOf } from './values.ts'
 
@@ -62,6 +62,7 @@ class LossFinder {
   private findUnread(isRead: boolean, unjudged: UnjudgedLoss): void {
     const { scan, context } = this
     const { sends } = scan
+    const read = isRead ? scan.finals.proofs.read : READ
     let passed: PassedOffsets | undefined
     for (const partition of scan.partitions.values()) {
       if (!scan.isJudged(partition.key)) continue
@@ -71,7 +72,7 @@ class LossFinder {
       for (let i = 0; i < acknowledged.length; i++) {
         const send = acknowledged.at(i)
         const offset = sends.offsets.at(send)
-        if ((sends.flags[send]! & READ) !== 0) continue
+        if ((sends.flags[send]! & read) !== 0) continue
         if (offset < start) {
           if (offset >= earlyFrom) this.addExpired(partition, sends.record(send), start)
           continue
@@ -95,8 +96,9 @@ class LossFinder {
   private findWithoutOffset(): void {
     const { sends } = this.scan
     const moved = topicsWithMovedStart(this.context)
+    const { read } = this.scan.finals.proofs
     for (let send = 0; send < sends.count; send++) {
-      if (sends.outcomes[send] === UNCONFIRMED && (sends.flags[send]! & READ) === 0)
+      if (sends.outcomes[send] === UNCONFIRMED && (sends.flags[send]! & read) === 0)
         this.judgeWithoutOffset(sends.record(send), moved)
     }
   }
@@ -112,8 +114,9 @@ class LossFinder {
 
   private findVanished(): void {
     const { sends } = this.scan
+    const { drained } = this.scan.finals.proofs
     for (let send = 0; send < sends.count; send++) {
-      if ((sends.flags[send]! & (READ | DRAINED)) === READ) this.judgeVanished(sends.record(send))
+      if ((sends.flags[send]! & (READ | drained)) === READ) this.judgeVanished(sends.record(send))
     }
   }
 

@@ -15,7 +15,8 @@ export function findPollOrder(scan: Scan, story: Story, context: CheckContext, f
   const { polls } = scan
   if (polls.mayReturn) {
     polls.forEach((key, from, to, passage, isFirst) => {
-      if (to <= from && scan.judges(key)) addReturn(polls.moveOf(from, to, passage, isFirst), story, found)
+      if (to <= from && scan.judges(key) && !polls.mayBeRebalance(passage, isFirst))
+        addReturn(polls.moveOf(from, to, passage, isFirst), story, found)
     })
   }
   // Skips in a compacted topic prove nothing: a record may be gone on one replica and still be there on another.
@@ -28,7 +29,7 @@ export function findPollOrder(scan: Scan, story: Story, context: CheckContext, f
     : undefined
   polls.forEach((key, from, to, passage, isFirst) => {
     const partition = to <= from || !scan.judges(key) ? undefined : scan.partitionOf(key)
-    if (partition === undefined) return
+    if (partition === undefined || polls.mayBeRebalance(passage, isFirst)) return
     let skipped = partition.firstReadBetween(from, to)
     while (skipped !== undefined && context.isHidden?.(partition.key, skipped) === true)
       skipped = partition.firstReadBetween(skipped, to)

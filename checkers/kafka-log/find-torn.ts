@@ -7,7 +7,7 @@ import type { FindingCollector } from '../finding-collector.ts'
 import { show } from '../show.ts'
 import { logStartOf } from './find-loss.ts'
 import type { Scan } from './scan.ts'
-import { ACKNOWLEDGED, FAILED, OPEN, READ, type SendRecord } from './send-table.ts'
+import { ACKNOWLEDGED, FAILED, OPEN, READ_COMMITTED, type SendRecord } from './send-table.ts'
 import type { Story } from './story.ts'
 import { drainOf } from './unjudged-loss.ts'
 
@@ -16,17 +16,18 @@ export function findTorn(scan: Scan, story: Story, context: CheckContext, found:
   const drain = drainOf(scan, context)
   if (drain === 'none' || context.guarantees.config.cleanup === 'compact') return
   const { sends } = scan
+  const { read } = scan.finals.proofs
   // The drain reads every partition to its end, so it shows what is in the log. If the history does not mark the polls
   // of the drain, every record that any poll returned counts as present.
   const isThere = (send: number): boolean =>
-    drain === 'marked' ? sends.drainAt[send] !== -1 : (sends.flags[send]! & READ) !== 0
+    drain === 'marked' ? sends.drainAt[send] !== -1 : (sends.flags[send]! & read) !== 0
   for (let first = 0, end = 0; first < sends.count; first = end) {
     end = scan.endOfSends(sends.transactions[first]!)
     if (
       end - first < 2 ||
       scan.transactions.isBatch(sends.transactions[first]!) ||
       sends.outcomes[first] === FAILED ||
-      mayBeHalfWritten(scan, context, first)
+      mayBeHalfWritten(scan, context, first, end)
     )
       continue
     let there = 0
@@ -39,8 +40,15 @@ export function findTorn(scan: Scan, story: Story, context: CheckContext, found:
  * True if a recorded history does not show the outcome of the transaction, and readers are read_uncommitted: if only a
  * part of the transaction was sent, they get this part.
  */
-function mayBeHalfWritten({ sends }: Scan, { isRecorded, guarantees }: CheckContext, first: number): boolean {
-  return isRecorded === true && sends.outcomes[first] === OPEN && guarantees.config.isolation === 'read_uncommitted'
+function mayBeHalfWritten(
+  { sends }: Scan,
+  { isRecorded, guarantees }: CheckContext,
+  first: number,
+  end: number,
+): boolean {
+  if (isRecorded !== true || sends.outcomes[first] !== OPEN) return false
+  const isCommitted = sends.flags.subarray(first, end).some(flags => (flags & READ_COMMITTED) !== 0)
+  return guarantees.config.isolation === 'read_uncommitted' || !isCommitted
 }
 
 /** Sends of one transaction, from `first` to before `end`. Some are in the log and others are not. */

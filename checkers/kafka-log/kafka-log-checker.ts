@@ -12,11 +12,13 @@ import { FindingCollector } from '../finding-collector.ts'
 import { show } from '../show.ts'
 import { EqualValuesCheck } from './equal-values.ts'
 import { findTransactionCycles } from './find-cycles.ts'
+import { findFinalReads } from './find-final-reads.ts'
 import { findLoss } from './find-loss.ts'
 import { findLostMetadata } from './find-lost-metadata.ts'
 import { findMissedTruncation } from './find-missed-truncation.ts'
 import { findOffsetRegression } from './find-offset-regression.ts'
 import { findPollOrder, findSendOrder } from './find-order.ts'
+import { findRealtimeOrder } from './find-realtime-order.ts'
 import { findTorn } from './find-torn.ts'
 import { findValues, isOneSided } from './find-values.ts'
 import { OWED, OwedByTopic } from './owed-by-topic.ts'
@@ -72,6 +74,7 @@ export class KafkaLogCheck implements HistoryCheck {
     const unread = findLoss(scan, story, context, found)
     // Polls without a result may have read these records, and `--drained` would not help.
     const unjudged = scan.missingResults.reason ?? unread
+    findFinalReads(scan, story, context, found)
     findValues(scan, story, context, found)
     findSendOrder(scan, story, context, found)
     findPollOrder(scan, story, context, found)
@@ -80,6 +83,7 @@ export class KafkaLogCheck implements HistoryCheck {
     findLostMetadata(scan.timeline.others, story, found)
     findTorn(scan, story, context, found)
     const unfinished = findTransactionCycles(scan, context, found)
+    findRealtimeOrder(scan, story, context, found)
     const reasons = [
       ...(unjudged === undefined ? [] : [unjudged]),
       ...(isOneSided(scan, context)

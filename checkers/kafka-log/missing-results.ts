@@ -32,7 +32,7 @@ export class MissingResults {
   }
 }
 
-function lacksResult(operation: Operation): boolean {
+export function lacksResult(operation: Operation): boolean {
   const micros = microsOf(operation)
   if (operation.f === 'poll' && !Array.isArray(operation.value)) return true
   return micros.some(micro => Array.isArray(micro) && micro[0] === 'poll' && (micro[1] ?? null) === null)

@@ -16,6 +16,9 @@ import type { PollOrder } from './poll-order.ts'
 export function moveReader(polls: PollOrder, operation: Operation): void {
   const { f, type, value } = operation
   const reader = readerOf(operation)
+  // A `subscribe` of unknown outcome may have subscribed the reader.
+  if (f !== 'seek' && f !== 'reset' && (type === 'ok' || (type === 'info' && f === 'subscribe')))
+    polls.subscribe(reader, f === 'subscribe')
   if (f === 'assign' && Array.isArray(value)) {
     if (type !== 'ok' && type !== 'info') return
     const keys = (value as readonly Json[]).map(String)

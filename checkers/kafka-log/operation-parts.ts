@@ -26,12 +26,14 @@ export function readerOf(operation: Operation): string | number {
   return typeof consumer === 'string' || typeof consumer === 'number' ? consumer : operation.process
 }
 
-/**
- * Partitions that a rebalance moved during the operation, from our field `rebalances` or Jepsen's `rebalance-log`:
- * lists of {keys: [...]}.
- */
+/** Our field `rebalances` or Jepsen's `rebalance-log`: a list of {keys: [...]}. */
+export function rebalancesOf(operation: Operation): Json | undefined {
+  return operation['rebalances'] ?? operation['rebalance-log']
+}
+
+/** Partitions that a rebalance moved during the operation. */
 export function rebalancedKeys(operation: Operation): Set<string> | undefined {
-  const log = operation['rebalances'] ?? operation['rebalance-log']
+  const log = rebalancesOf(operation)
   if (!Array.isArray(log) || log.length === 0) return undefined
   const keys = new Set<string>()
   for (const event of log as readonly Json[]) {

@@ -34,8 +34,9 @@ export class OwedByTopic implements HistoryCheck {
 
   /** `operation`: what was owed. `begin`: begins the check of one part. */
   constructor(operation: Operation, context: CheckContext, begin: (context: CheckContext) => HistoryCheck) {
-    // The history has everything that a trial knows.
-    const whole = { ...context, isRecorded: false, drained: context.drained && operation['drained'] !== false }
+    const drained = context.drained && operation['drained'] !== false
+    // The history has everything that a trial knows. Its equal values are numbered already.
+    const whole = { ...context, isRecorded: false, hasEqualValues: true, drained }
     this.none = begin(whole)
     this.parts = (operation.value as unknown as readonly OwedTopics[]).map(({ topics, config, logStart }) => {
       const guarantees = guaranteesFor(config)

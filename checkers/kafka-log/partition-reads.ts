@@ -35,7 +35,7 @@ export class PartitionReads {
   highestAt = NONE
   /** The last poll of the drain that returned records of this partition. */
   drainHighestAt = NONE
-  /** Acknowledged sends, in order of invocation. */
+  /** Acknowledged sends, in order of completion. */
   readonly acknowledged = new IntList(FIRST_CAPACITY)
   count = 0
   private readonly sends: SendTable
@@ -97,6 +97,11 @@ export class PartitionReads {
 
   offset(slot: number): number {
     return this.offsets.at(slot)
+  }
+
+  /** The position of the poll that first returned the slot's offset. It never falls from one slot to the next. */
+  readAt(slot: number): number {
+    return this.firstAt[slot]!
   }
 
   first(slot: number): FoundValue {

@@ -56,6 +56,7 @@ interface Reader {
   recentFrom: number
   recentTo: number
   recentLate: LateBegin[]
+  isSubscriber: boolean
 }
 
 /** Replaces the partition of a passage if a reset explains its moves. */
@@ -78,6 +79,9 @@ export class PollOrder {
   private readonly far = new NumberColumn()
   private readonly readers = new Map<string | number, Reader>()
   private readonly names: NameTable
+  private readonly passagesOfSubscribers = new Set<number>()
+  /** True if some operation lists its rebalances, even as an empty list. */
+  hasRebalances = false
   /** Readers that got their first record beyond their starting position. */
   readonly lateBegins = new Set<LateBegin>()
 
@@ -122,6 +126,16 @@ export class PollOrder {
     const { positions, begins } = this.reader(id)
     const numbers = new Set(keys.map(key => this.names.number(key)))
     for (const held of [positions, begins]) for (const key of held.keys()) if (!numbers.has(key)) held.delete(key)
+  }
+
+  subscribe(id: string | number, isSubscriber: boolean): void {
+    this.reader(id).isSubscriber = isSubscriber
+  }
+
+  /** True for a subscriber's move between two operations, if the history would not show a rebalance there. */
+  mayBeRebalance(passage: number, isFirst: boolean): boolean {
+    if (!isFirst || this.hasRebalances || !this.passagesOfSubscribers.has(passage)) return false
+    return this.fromAt.at(passage) !== this.at.at(passage)
   }
 
   /**
@@ -212,6 +226,7 @@ export class PollOrder {
     }
     if (isConsecutive) this.used = first
     else {
+      if (reader.isSubscriber) this.passagesOfSubscribers.add(this.keys.length)
       this.keys.push(key)
       this.from.push(before)
       this.fromAt.push(last === undefined ? at : last.at)
@@ -244,7 +259,14 @@ export class PollOrder {
   private reader(id: string | number): Reader {
     let reader = this.readers.get(id)
     if (reader === undefined) {
-      reader = { positions: new Map(), begins: new Map(), recentFrom: 0, recentTo: 0, recentLate: [] }
+      reader = {
+        positions: new Map(),
+        begins: new Map(),
+        recentFrom: 0,
+        recentTo: 0,
+        recentLate: [],
+        isSubscriber: false,
+      }
       this.readers.set(id, reader)
     }
     return reader

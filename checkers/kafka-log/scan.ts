@@ -20,26 +20,17 @@
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { History, Json, Operation } from '../../src/history/operation.ts'
 import { IntList } from '../isolation/int-list.ts'
+import { FinalReads } from './final-reads.ts'
 import { MissingResults } from './missing-results.ts'
 import { moveReader } from './move-reader.ts'
 import { NameTable } from './name-table.ts'
 import { isOffset, noOffset } from '../offset.ts'
-import { microsOf, readerOf, rebalancedKeys, topicIdsOf } from './operation-parts.ts'
+import { microsOf, readerOf, rebalancedKeys, rebalancesOf, topicIdsOf } from './operation-parts.ts'
 import { PartitionReads } from './partition-reads.ts'
 import { type PlacedSend, placedSend } from './placed-send.ts'
 import { PollOrder } from './poll-order.ts'
 import { type PolledRecords, ReadBuffer, type Records } from './polled-records.ts'
-import {
-  ACKNOWLEDGED,
-  ANSWERED,
-  DRAINED,
-  FAILED,
-  READ,
-  READ_COMMITTED,
-  type SendRecord,
-  SendTable,
-  UNCONFIRMED,
-} from './send-table.ts'
+import { ACKNOWLEDGED, ANSWERED, FAILED, type SendRecord, SendTable, UNCONFIRMED } from './send-table.ts'
 import { type PlacedOperation, OperationOrder } from './timeline.ts'
 import { TopicDeletions } from './topic-deletions.ts'
 import { TransactionLog } from './transaction-log.ts'
@@ -77,6 +68,7 @@ export class Scan {
   /** Sends of unknown outcome that got an offset. */
   readonly placed: PlacedSend[] = []
   readonly polls = new PollOrder(this.names)
+  readonly finals = new FinalReads(this.names)
   readonly missingResults = new MissingResults()
   /** Reads that no send explains: the value was not sent before the read, or was sent to another partition. */
   readonly strange: StrangeRead[] = []
@@ -175,6 +167,7 @@ export class Scan {
       case 'seek':
       case 'reset':
         moveReader(this.polls, operation)
+        this.finals.move(operation, at)
         break
       case 'delete-topic':
         this.deletions.take(operation)
@@ -221,10 +214,9 @@ export class Scan {
     if (drain) this.drained = true
     const isUncommitted = operation['isolation'] === 'read_uncommitted'
     const { polled } = this
+    const invoked = transaction === NONE ? at : this.transactions.table.invocation(transaction)
+    const flags = this.finals.poll(operation, invoked, at, polled)
     if (polled.count > 0) {
-      // `replica`: the poll went to this follower, which may lag behind the leader.
-      const isOrdinary = !isUncommitted && operation['replica'] === undefined
-      const flags = (isUncommitted ? 0 : READ_COMMITTED) | (isOrdinary ? READ : 0) | (isOrdinary && drain ? DRAINED : 0)
       const poll: Poll = {
         at,
         index: operation.index,
@@ -239,6 +231,7 @@ export class Scan {
         if (drain) this.takeDrained(polled.keys[i]!, polled.records[i]!, at)
       }
     }
+    this.polls.hasRebalances ||= Array.isArray(rebalancesOf(operation))
     const moved = rebalancedKeys(operation)
     if (moved === undefined) this.follow(operation, at, polled)
     else this.followRebalance(operation, at, moved)

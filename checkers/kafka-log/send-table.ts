@@ -32,6 +32,11 @@ export const DRAINED = 2
 export const READ_COMMITTED = 4
 /** The completion of its operation contains the send. */
 export const ANSWERED = 8
+/** As READ and DRAINED, but under either isolation level. */
+export const READ_AT_ALL = 16
+export const DRAINED_AT_ALL = 32
+/** A subscriber got the record. */
+export const READ_BY_GROUP = 64
 
 const FIRST_CAPACITY = 1_024
 const NONE = -1
@@ -62,7 +67,7 @@ export class SendTable {
   seenAt = new Int32Array(FIRST_CAPACITY)
   readonly drainOffsets = new NumberColumn()
   drainAt = new Int32Array(FIRST_CAPACITY)
-  /** A sum of READ, DRAINED, READ_COMMITTED and ANSWERED. */
+  /** A sum of READ and the other flags above. */
   flags = new Uint8Array(FIRST_CAPACITY)
   /** By send: reads at other offsets than in `seenOffsets`. They show copies of the record. */
   readonly elsewhere = new Map<number, SeenAt[]>()

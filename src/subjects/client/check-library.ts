@@ -26,7 +26,13 @@ export function checkLibrary(
   const found = new FindingCollector(CHECKER, guarantees)
   // Lines that cannot be read would look like lost records.
   if (problem !== undefined) return found.result(problem)
-  const ofLog = kafkaLogChecker.check(history, { ...context, guarantees, mayOmitOffsets: true, isHidden })
+  const ofLog = kafkaLogChecker.check(history, {
+    ...context,
+    guarantees,
+    mayOmitOffsets: true,
+    hasLateInvocations: true,
+    isHidden,
+  })
   // A program that never prints a record fails the baseline, which leaves the verdict unknown.
   if (reported.delivered.size > 0) findUndelivered(reported, logStarts, found)
   findAborted(reported, found)

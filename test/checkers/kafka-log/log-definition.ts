@@ -15,8 +15,17 @@ export interface TinyHistory {
 }
 
 /** What the checker does not judge. The manual states each of these limits. */
-export const LIMITS = [] as const
-export type Limit = string
+export const LIMITS = [
+  // Before its first record, a reader that is not final passes over records that others got: retention may be why.
+  'late-first-record',
+  // The first record lies below the offset that the reader was assigned: the consumer may have reset its position.
+  'early-first-record',
+  // A poll during a rebalance, and the first record after it, may have any offsets.
+  'poll-with-rebalance',
+  // Records of a transaction that was not acknowledged lie in another order than they were sent.
+  'order-of-unacknowledged',
+] as const
+export type Limit = (typeof LIMITS)[number]
 
 interface Call {
   readonly operation: Operation
@@ -103,7 +112,9 @@ class Search {
     const known = acknowledged ?? read
     return (known === undefined ? ANY_OFFSET : [known]).some(offset => {
       const entry = { key, value, offset, write, isCommitted }
-      return log.every(earlier => this.fits(earlier, entry)) && this.place([...log, entry], next, micro + 1, isCommitted)
+      return (
+        log.every(earlier => this.fits(earlier, entry)) && this.place([...log, entry], next, micro + 1, isCommitted)
+      )
     })
   }
 
@@ -145,7 +156,8 @@ class Search {
         let position = start === 'earliest' ? 0 : typeof start === 'number' ? start : undefined
         let isFirst = true
         for (const poll of reading.polls) {
-          if ((poll.operation['rebalances'] as unknown[] | undefined)?.length) position = undefined
+          const isMoved = Boolean((poll.operation['rebalances'] as unknown[] | undefined)?.length)
+          if (isMoved) position = undefined
           for (const [index, [offset, value]] of (resultOf(poll)[key] ?? []).entries()) {
             const entry = log.find(one => one.key === key && one.offset === offset && one.value === value)
             if (entry === undefined || entry.write.invoked > poll.completed || !this.shows(poll, entry)) return false
@@ -153,11 +165,13 @@ class Search {
             const passed = this.owed(log, poll, key).filter(one => one.offset >= from && one.offset < offset)
             // After a rebalance that the history does not show, a subscriber goes on where another reader stopped.
             const mayMove = index === 0 && isSubscriber(reading) && !hasRebalances
-            if (offset < from && !mayMove) return false
+            if (offset < from && !mayMove && !(isFirst && this.limits.includes('early-first-record'))) return false
             const isExcused = (one: Entry): boolean =>
-              (isFirst && one.offset < logStart) || (mayMove && (one.offset < logStart || this.isRead(one)))
+              (isFirst && one.offset < logStart) ||
+              (isFirst && this.limits.includes('late-first-record') && this.isRead(one)) ||
+              (mayMove && (one.offset < logStart || this.isRead(one)))
             if (!passed.every(isExcused)) return false
-            position = offset + 1
+            position = isMoved && this.limits.includes('poll-with-rebalance') ? undefined : offset + 1
             isFirst = false
           }
         }
@@ -174,15 +188,22 @@ class Search {
     return KEYS.every(key => {
       const gets = (polls: readonly Call[], last: Call, by = last.invoked): boolean =>
         this.owed(log, last, key)
-          .filter(entry => entry.offset >= (logStart[key] ?? 0) && this.isDue(entry, log, last, by))
+          .filter(entry => entry.offset >= (logStart[key] ?? 0))
+          .filter(entry => this.isDue(entry, log, last, by) || offsetsOf(polls, key).some(at => at > entry.offset))
           .every(({ offset }) => offsetsOf(polls, key).includes(offset))
       const group = this.readings.filter(one => isSubscriber(one) && startOf(one, key) !== undefined)
-      const ends = drain === 'marked' ? group.flatMap(({ polls }) => polls.slice(-1)).filter(one => finals.includes(one)) : []
+      const ends =
+        drain === 'marked' ? group.flatMap(({ polls }) => polls.slice(-1)).filter(one => finals.includes(one)) : []
       const together = finals.find(poll => poll.operation['isolation'] === undefined) ?? finals[0]
       return (
         (together === undefined || gets(finals, together, Infinity)) &&
         this.finalReadings(key).every(({ polls }) => gets(polls, polls.at(-1)!)) &&
-        (ends.length === 0 || !ends.every(isOk) || gets(group.flatMap(({ polls }) => polls), ends.reduce((a, b) => (a.invoked < b.invoked ? a : b))))
+        (ends.length === 0 ||
+          !ends.every(isOk) ||
+          gets(
+            group.flatMap(({ polls }) => polls),
+            ends.reduce((a, b) => (a.invoked < b.invoked ? a : b)),
+          ))
       )
     })
   }
@@ -198,7 +219,7 @@ class Search {
     const fromStart = this.readings.filter(one => startOf(one, key) === 'earliest')
     return fromStart.filter(({ start, polls }) => {
       const last = polls.at(-1)
-      if (last === undefined || !polls.every(isOk)) return false
+      if (last === undefined || !isOk(last)) return false
       if (this.history.drain === 'marked') return last.operation['drain'] === true
       return (
         this.writes.every(({ invoked }) => invoked < start.invoked) &&

@@ -108,7 +108,11 @@ class Model {
     const isCommitted = (extra['isolation'] ?? this.isolation) === 'read_committed'
     const polled: Polled = {}
     for (const key of Object.keys(positions)) {
-      for (let slot; (slot = this.logs[key]![positions[key]!]) && (polled[key]?.length ?? 0) < most; positions[key]!++) {
+      for (
+        let slot;
+        (slot = this.logs[key]![positions[key]!]) && (polled[key]?.length ?? 0) < most;
+        positions[key]!++
+      ) {
         if (isCommitted && slot.writer.state === 'open') break
         if (slot.value !== undefined && !(isCommitted && slot.writer.state === 'aborted'))
           (polled[key] ??= []).push([positions[key]!, slot.value])
@@ -169,7 +173,9 @@ const pollsOf = ({ drafts }: Model): Draft[] => drafts.filter(({ f, type }) => f
 const writesOf = ({ drafts }: Model): Draft[] => drafts.filter(({ producer, type }) => producer && type !== 'invoke')
 const polledBy = ({ value }: Draft): Polled => (value as [['poll', Polled]])[0][1]
 const listsOf = (polls: readonly Draft[], key?: string): Pair[][] =>
-  polls.flatMap(poll => (key === undefined ? KEYS : [key]).map(one => polledBy(poll)[one] ?? [])).filter(list => list.length > 0)
+  polls
+    .flatMap(poll => (key === undefined ? KEYS : [key]).map(one => polledBy(poll)[one] ?? []))
+    .filter(list => list.length > 0)
 const acknowledgedOf = (model: Model, key: string): Pair[] =>
   writesOf(model).flatMap(({ type, value }) =>
     type === 'ok' ? (value as Send[]).filter(send => send[1] === key).map(send => send[2] as Pair) : [],
@@ -183,7 +189,10 @@ function remove(lists: readonly Pair[][], isGone: (pair: Pair) => boolean): void
 /** The lists of one reader, from the partition with most records. */
 function someReader(model: Model): Pair[][] {
   const process = model.pick(pollsOf(model))?.process
-  return listsOf(pollsOf(model).filter(poll => poll.process === process), 'x')
+  return listsOf(
+    pollsOf(model).filter(poll => poll.process === process),
+    'x',
+  )
 }
 
 const CHANGES: { readonly [name: string]: (model: Model) => void } = {
@@ -219,12 +228,16 @@ const CHANGES: { readonly [name: string]: (model: Model) => void } = {
       pair[0] = pair[0] === a ? b : pair[0] === b ? a : pair[0]
     // Each reader still gets its records in the order of their offsets.
     for (const process of new Set(pollsOf(model).map(poll => poll.process))) {
-      const own = listsOf(pollsOf(model).filter(poll => poll.process === process), 'x')
+      const own = listsOf(
+        pollsOf(model).filter(poll => poll.process === process),
+        'x',
+      )
       const sorted = own.flat().sort((one, other) => one[0] - other[0])
       for (const list of own) list.splice(0, list.length, ...sorted.splice(0, list.length))
     }
   },
-  'an acknowledgement has another offset': model => void model.pick(acknowledgedOf(model, 'x'))?.splice(0, 1, model.below(6)),
+  'an acknowledgement has another offset': model =>
+    void model.pick(acknowledgedOf(model, 'x'))?.splice(0, 1, model.below(6)),
   'a write has another outcome': model => {
     const write = model.pick(writesOf(model))
     const sends = model.drafts.find(({ process }) => process === write.process)!.value as Send[]

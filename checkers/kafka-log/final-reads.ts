@@ -1,0 +1,155 @@
+/**
+ * Follows what each reader got since it began at the earliest offset, and what subscribers got together, to find the
+ * final readers of a history. `find-final-reads.ts` compares each of them with the log.
+ */
+import type { Json, Operation } from '../../src/history/operation.ts'
+import { lacksResult } from './missing-results.ts'
+import type { NameTable } from './name-table.ts'
+import { keysOf, readerOf, rebalancedKeys } from './operation-parts.ts'
+import type { PolledRecords } from './polled-records.ts'
+import { DRAINED, DRAINED_AT_ALL, READ, READ_AT_ALL, READ_BY_GROUP, READ_COMMITTED } from './send-table.ts'
+
+/** The lowest and the highest offset that were returned from a partition. */
+interface Range {
+  lowest: number
+  highest: number
+}
+
+/** `invoked` and `at`: the positions of its invocation and its completion in the history. */
+interface LastPoll {
+  readonly operation: Operation
+  readonly invoked: number
+  readonly at: number
+  readonly isEmpty: boolean
+}
+
+interface Reader {
+  /** By partition name: where the reader began at the earliest offset, and has not been moved since. */
+  readonly readings: Map<number, Range & { readonly began: number }>
+  /** The names of the topics or partitions; undefined: it is no subscriber. */
+  subscription: readonly string[] | undefined
+  last: LastPoll | undefined
+}
+
+/** A read of a whole partition by one reader, or by all subscribers together (`isOfGroup`). */
+export interface FinalRead extends Readonly<Range> {
+  readonly last: LastPoll
+  readonly isOfGroup: boolean
+}
+
+export const isUncommitted = (operation: Operation): boolean => operation['isolation'] === 'read_uncommitted'
+
+export class FinalReads {
+  private readonly names: NameTable
+  private readonly readers = new Map<string | number, Reader>()
+  /** By partition name: the last position at which a reader began at its earliest offset. */
+  private readonly lastBegins = new Map<number, number>()
+  /** By partition name. */
+  private readonly ofGroup = new Map<number, Range>()
+  private endsUncommitted = false
+  private hasOrdinaryDrain = false
+
+  constructor(names: NameTable) {
+    this.names = names
+  }
+
+  /**
+   * The flags of a send which show that a poll, and that the drain, found its record. Polls under read_uncommitted count
+   * only if the history ends with such polls alone; otherwise a record that only they get is lost to other consumers.
+   */
+  get proofs(): { readonly read: number; readonly drained: number } {
+    return this.endsUncommitted && !this.hasOrdinaryDrain
+      ? { read: READ_AT_ALL, drained: DRAINED_AT_ALL }
+      : { read: READ, drained: DRAINED }
+  }
+
+  /** Takes an `assign`, `subscribe`, `unsubscribe`, `seek` or `reset`. */
+  move(operation: Operation, at: number): void {
+    const { f, type, value } = operation
+    // The completion may lack the partitions, so the invocation counts. Jepsen's form may have its flag on either.
+    if (operation['replica'] !== undefined || (type === 'ok' && operation['seek-to-beginning?'] !== true)) return
+    const id = readerOf(operation)
+    const reader = this.readers.get(id) ?? { readings: new Map(), subscription: undefined, last: undefined }
+    this.readers.set(id, reader)
+    const keys = Array.isArray(value) ? (value as readonly Json[]).map(String) : keysOf(value)
+    const hasFailed = type === 'fail' || type === 'info'
+    const isMove = f === 'seek' || f === 'reset'
+    if (!isMove) reader.subscription = f === 'subscribe' && !hasFailed ? (keys ?? []) : undefined
+    if (!isMove || hasFailed || keys === undefined) reader.readings.clear()
+    reader.last = undefined
+    for (const key of hasFailed || !(isMove || f === 'assign') ? [] : (keys ?? [])) {
+      const name = this.names.number(key)
+      const where = operation['seek-to-beginning?'] === true ? 'earliest' : (value as Record<string, Json>)[key]
+      if (f !== 'reset' && where === 'earliest') {
+        reader.readings.set(name, { began: at, lowest: Infinity, highest: -1 })
+        this.lastBegins.set(name, at)
+      } else reader.readings.delete(name)
+    }
+  }
+
+  /** Takes the completion of a poll or a transaction. Returns the flags for the sends of its records. */
+  poll(operation: Operation, invoked: number, at: number, { keys, records, count }: PolledRecords): number {
+    const isCommitted = !isUncommitted(operation)
+    const committed = isCommitted ? READ_COMMITTED : 0
+    // `replica`: the poll went to this follower, which may lag behind the leader.
+    if (operation['replica'] !== undefined || (operation.f !== 'poll' && count === 0)) return committed
+    const isDrain = operation['drain'] === true
+    this.endsUncommitted = !isCommitted
+    this.hasOrdinaryDrain ||= isDrain && isCommitted
+    const drained = isDrain ? DRAINED_AT_ALL | (isCommitted ? DRAINED : 0) : 0
+    const flags = committed | drained | READ_AT_ALL | (isCommitted ? READ : 0)
+    const reader = this.readers.get(readerOf(operation))
+    if (reader === undefined) return flags
+    reader.last = { operation, invoked, at, isEmpty: count === 0 }
+    const mayHaveMoved = operation.type === 'info' || (operation.type === 'ok' && lacksResult(operation))
+    if (mayHaveMoved || rebalancedKeys(operation) !== undefined) reader.readings.clear()
+    const isSubscriber = reader.subscription !== undefined
+    for (let i = 0; i < count; i++) {
+      const key = keys[i]!
+      if (isSubscriber && !this.ofGroup.has(key)) this.ofGroup.set(key, { lowest: 0, highest: -1 })
+      const range = (isSubscriber ? this.ofGroup : reader.readings).get(key)
+      if (range === undefined) continue
+      // The scan rejects malformed records afterwards.
+      range.lowest = Math.min(range.lowest, records[i]![0]?.[0] ?? 0)
+      range.highest = Math.max(range.highest, records[i]!.at(-1)?.[0] ?? 0)
+    }
+    return isSubscriber ? flags | READ_BY_GROUP : flags
+  }
+
+  /** By partition name: the reads that end with a successful poll of the drain. `partitions`: all their names. */
+  marked(partitions: readonly number[]): Map<number, FinalRead[]> {
+    const reads = this.select(({ operation }) => operation['drain'] === true)
+    const members = [...this.readers.values()].filter(one => one.subscription && one.last?.operation['drain'] === true)
+    if (members.some(({ last }) => last!.operation.type !== 'ok')) return reads
+    members.sort((a, b) => a.last!.invoked - b.last!.invoked)
+    for (const name of partitions) {
+      const own = [name, this.names.topic(name)].map(one => this.names.text(one))
+      const last = members.find(({ subscription }) => own.some(one => subscription!.includes(one)))?.last
+      const highest = this.ofGroup.get(name)?.highest ?? -1
+      if (last !== undefined) listOf(reads, name).push({ lowest: 0, highest, last, isOfGroup: true })
+    }
+    return reads
+  }
+
+  /**
+   * As `marked`, for a history without marks. A final read begins after the last send and ends with an empty poll. A
+   * reader that stopped before another one began may have given up, as Jepsen's clients do every ten seconds.
+   */
+  declared(lastSend: number): Map<number, FinalRead[]> {
+    return this.select(({ isEmpty, at }, began, name) => isEmpty && began > lastSend && at > this.lastBegins.get(name)!)
+  }
+
+  private select(isFinal: (last: LastPoll, began: number, name: number) => boolean): Map<number, FinalRead[]> {
+    const reads = new Map<number, FinalRead[]>()
+    for (const { readings, last } of this.readers.values()) {
+      if (last?.operation.type !== 'ok') continue
+      for (const [name, { began, lowest, highest }] of readings)
+        if (isFinal(last, began, name)) listOf(reads, name).push({ lowest, highest, last, isOfGroup: false })
+    }
+    return reads
+  }
+}
+
+function listOf(reads: Map<number, FinalRead[]>, name: number): FinalRead[] {
+  return reads.get(name) ?? reads.set(name, []).get(name)!
+}
