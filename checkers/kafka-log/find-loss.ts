@@ -63,7 +63,10 @@ class LossFinder {
     const { scan, context } = this
     const { sends } = scan
     const read = isRead ? scan.finals.proofs.read : READ
-    let passed: PassedOffsets | undefined
+    let gaps: PassedOffsets | undefined
+    // In a history that was recorded outside a trial, offsets between the starting position of a reader and its first
+    // record count as passed, too.
+    const passed = () => (gaps ??= new PassedOffsets(scan.polls, context.isRecorded === true))
     for (const partition of scan.partitions.values()) {
       if (!scan.isJudged(partition.key)) continue
       const start = logStartOf(context, partition.key)
@@ -72,18 +75,17 @@ class LossFinder {
       for (let i = 0; i < acknowledged.length; i++) {
         const send = acknowledged.at(i)
         const offset = sends.offsets.at(send)
-        if ((sends.flags[send]! & read) !== 0) continue
+        if ((sends.flags[send]! & READ) !== 0) continue
+        // Only read_uncommitted readers got the record, so it is lost only if another reader passed over it.
+        const isThere = (sends.flags[send]! & read) !== 0
+        if (isThere && passed().over(partition.number, offset) === undefined) continue
         if (offset < start) {
           if (offset >= earlyFrom) this.addExpired(partition, sends.record(send), start)
           continue
         }
         // Only the drain can tell whether a record is at an offset that consumers must pass over.
         if (!isRead && context.isHidden?.(partition.key, offset) === true) continue
-        // In a history that was recorded outside a trial, offsets between the starting position of a reader and its
-        // first record count as passed, too.
-        const at = isRead
-          ? partition.highestAt
-          : (passed ??= new PassedOffsets(scan.polls, context.isRecorded === true)).over(partition.number, offset)
+        const at = isRead ? partition.highestAt : passed().over(partition.number, offset)
         if (isRead && offset > partition.highest) this.addUnseen(partition, sends.record(send))
         else if (at !== undefined) this.addLost(partition, sends.record(send), at)
         // If a reader found another record at the offset, find-values.ts reports it as `inconsistent-offsets`.

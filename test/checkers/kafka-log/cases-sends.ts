@@ -32,7 +32,7 @@ export const SEND_CASES: Cases = {
       },
       {
         name: 'one request in flight and nothing lost: it is owed without idempotence',
-        history: h => h.send(1, 'a', 5).send(1, 'b', 'info').poll(2, '4:b 5:a'),
+        history: h => h.begin(1, 'a', 'p').begin(3, 'b', 'p').answer(1, 5).answer(3, 'info').poll(2, '4:b 5:a'),
         config: oneInFlight,
         counts: { reorder: 1 },
       },
@@ -189,7 +189,7 @@ export const SEND_CASES: Cases = {
       },
       {
         name: 'several requests in flight without idempotence',
-        history: h => h.send(1, 'a', 9).send(1, 'b', 6),
+        history: h => h.begin(1, 'a', 'p').begin(2, 'b', 'p').answer(1, 9).answer(2, 6),
         config: pipelining,
         counts: { 'nonmonotonic-send': 1 },
         allowed: ['nonmonotonic-send'],
@@ -206,7 +206,7 @@ export const SEND_CASES: Cases = {
       },
       {
         name: 'a later one that was read there was not acknowledged there',
-        history: h => h.begin(1, 'a', 'p').answer(1, 9).begin(2, 'b', 'p').answer(2, 'info').poll(3, '6:b'),
+        history: h => h.begin(1, 'a', 'p').begin(2, 'b', 'p').answer(1, 9).answer(2, 'info').poll(3, '6:b'),
       },
       {
         name: 'one in between hides nothing',
@@ -254,7 +254,7 @@ export const SEND_CASES: Cases = {
     shows: [
       {
         name: 'somebody else lies between',
-        history: h => h.compound(1, 'ok', ['a', 4], ['b', 6]).send(2, 'x', 5).poll(3, '4:a 5:x 6:b'),
+        history: h => h.begin(2, 'x').compound(1, 'ok', ['a', 4], ['b', 6]).answer(2, 5).poll(3, '4:a 5:x 6:b'),
         counts: { 'int-send-skip': 1, G0: 1 },
         allowed: ['int-send-skip', 'G0'],
         says: ['offset 5 between them'],
@@ -263,9 +263,11 @@ export const SEND_CASES: Cases = {
         name: 'twice in one operation',
         history: h =>
           h
+            .begin(2, 'x', 'p')
+            .begin(4, 'y', 'p')
             .compound(1, 'ok', ['a', 4], ['b', 6], ['c', 8])
-            .send(2, 'x', 5)
-            .send(2, 'y', 7)
+            .answer(2, 5)
+            .answer(4, 7)
             .poll(3, '4:a 5:x 6:b 7:y 8:c'),
         counts: { 'int-send-skip': 2, G0: 1 },
         allowed: ['int-send-skip', 'G0'],
@@ -289,7 +291,7 @@ export const SEND_CASES: Cases = {
       { name: 'a marker lies between', history: h => h.compound(1, 'ok', ['a', 4], ['b', 6]).poll(3, '4:a 6:b') },
       {
         name: 'between two operations',
-        history: h => h.send(1, 'a', 4).send(1, 'b', 6).send(2, 'x', 5).poll(3, '4:a 5:x 6:b'),
+        history: h => h.send(1, 'a', 4).send(2, 'x', 5).send(1, 'b', 6).poll(3, '4:a 5:x 6:b'),
       },
       {
         name: 'in another partition',
@@ -326,7 +328,7 @@ export const SEND_CASES: Cases = {
       },
       {
         name: 'a record of unknown fate between two known ones',
-        history: h => h.compound(1, 'ok', ['a', 4], ['b', 6]).send(2, 'x', 'info').poll(3, '4:a 5:x 6:b'),
+        history: h => h.send(2, 'x', 'info').compound(1, 'ok', ['a', 4], ['b', 6]).poll(3, '4:a 5:x 6:b'),
         counts: { 'int-send-skip': 1, G0: 1 },
         allowed: ['int-send-skip', 'G0'],
       },

@@ -24,6 +24,10 @@ export const LIMITS = [
   'poll-with-rebalance',
   // Records of a transaction that was not acknowledged lie in another order than they were sent.
   'order-of-unacknowledged',
+  // A reader passes over an unacknowledged record that only polls marked read_uncommitted returned.
+  'only-read-uncommitted',
+  // A reader skips an unread record below the log start, or a transaction of unknown outcome was read only there.
+  'below-log-start',
 ] as const
 export type Limit = (typeof LIMITS)[number]
 
@@ -139,11 +143,23 @@ class Search {
 
   /** The records of a partition that a poll may not pass over. */
   private owed(log: readonly Entry[], poll: Call, key: string): Entry[] {
-    return log.filter(entry => entry.key === key && this.shows(poll, entry))
+    const isSpared = (entry: Entry): boolean =>
+      entry.write.operation.f === 'send' && poll.operation['isolation'] === undefined && this.isSpared(entry)
+    return log.filter(entry => entry.key === key && this.shows(poll, entry) && !isSpared(entry))
   }
 
+  private isSpared(entry: Entry): boolean {
+    const isSeen = this.polls.some(poll => returns(poll, entry))
+    return this.limits.includes('only-read-uncommitted') && !isOk(entry.write) && isSeen && !this.isRead(entry)
+  }
+
+  /** True if a poll with the isolation level of the history returned the record. */
   private isRead(entry: Entry): boolean {
-    return this.polls.some(poll => returns(poll, entry))
+    return this.polls.some(poll => returns(poll, entry) && poll.operation['isolation'] === undefined)
+  }
+
+  private isRetained({ key, offset }: Entry): boolean {
+    return offset >= (this.history.logStart[key] ?? 0)
   }
 
   /** Each poll returns the next records that its isolation level shows. */
@@ -152,7 +168,6 @@ class Search {
     return this.readings.every(reading =>
       KEYS.every(key => {
         const start = startOf(reading, key)
-        const logStart = this.history.logStart[key] ?? 0
         let position = start === 'earliest' ? 0 : typeof start === 'number' ? start : undefined
         let isFirst = true
         for (const poll of reading.polls) {
@@ -167,10 +182,10 @@ class Search {
             const mayMove = index === 0 && isSubscriber(reading) && !hasRebalances
             if (offset < from && !mayMove && !(isFirst && this.limits.includes('early-first-record'))) return false
             const isExcused = (one: Entry): boolean =>
-              (isFirst && one.offset < logStart) ||
-              (isFirst && this.limits.includes('late-first-record') && this.isRead(one)) ||
-              (mayMove && (one.offset < logStart || this.isRead(one)))
-            if (!passed.every(isExcused)) return false
+              this.isRead(one)
+                ? mayMove || (isFirst && (!this.isRetained(one) || this.limits.includes('late-first-record')))
+                : !this.isRetained(one) && (mayMove || isFirst || this.limits.includes('below-log-start'))
+            if (!passed.every(one => isExcused(one) || this.isSpared(one))) return false
             position = isMoved && this.limits.includes('poll-with-rebalance') ? undefined : offset + 1
             isFirst = false
           }
@@ -182,21 +197,24 @@ class Search {
 
   /** The final polls get every retained record: all together, each reader from the earliest offset, and the group. */
   private explainsFinalReads(log: readonly Entry[]): boolean {
-    const { drain, logStart } = this.history
+    const { drain } = this.history
     if (drain === 'none') return true
     const finals = drain === 'marked' ? this.polls.filter(({ operation }) => operation['drain']) : this.polls
     return KEYS.every(key => {
       const gets = (polls: readonly Call[], last: Call, by = last.invoked): boolean =>
         this.owed(log, last, key)
-          .filter(entry => entry.offset >= (logStart[key] ?? 0))
+          .filter(entry => this.isRetained(entry))
           .filter(entry => this.isDue(entry, log, last, by) || offsetsOf(polls, key).some(at => at > entry.offset))
           .every(({ offset }) => offsetsOf(polls, key).includes(offset))
       const group = this.readings.filter(one => isSubscriber(one) && startOf(one, key) !== undefined)
       const ends =
         drain === 'marked' ? group.flatMap(({ polls }) => polls.slice(-1)).filter(one => finals.includes(one)) : []
-      const together = finals.find(poll => poll.operation['isolation'] === undefined) ?? finals[0]
+      const ordinary = finals.filter(({ operation }) => operation['isolation'] === undefined)
+      const together = ordinary[0] ?? finals[0]
+      // If the history ends with read_committed polls, what other polls got does not count.
+      const all = (drain === 'marked' ? ordinary.length > 0 : ordinary.at(-1) === finals.at(-1)) ? ordinary : finals
       return (
-        (together === undefined || gets(finals, together, Infinity)) &&
+        (together === undefined || gets(all, together, Infinity)) &&
         this.finalReadings(key).every(({ polls }) => gets(polls, polls.at(-1)!)) &&
         (ends.length === 0 ||
           !ends.every(isOk) ||
@@ -210,7 +228,10 @@ class Search {
 
   /** A write of unknown outcome may take effect after a final read, unless the history shows that it did before. */
   private isDue(entry: Entry, log: readonly Entry[], poll: Call, by: number): boolean {
-    if (by === Infinity) return this.knownAt(entry) < by || entry.isCommitted
+    const isProof = (one: Entry): boolean =>
+      one.write === entry.write &&
+      (!this.limits.includes('below-log-start') || (this.isRetained(one) && this.knownAt(one) < by))
+    if (by === Infinity) return this.knownAt(entry) < by || (entry.isCommitted && log.some(isProof))
     return this.owed(log, poll, entry.key).some(one => one.offset >= entry.offset && this.knownAt(one) < by)
   }
 

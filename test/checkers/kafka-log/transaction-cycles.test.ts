@@ -199,7 +199,7 @@ describe('cycles between transactions', () => {
           true,
         ),
       ),
-    ).toEqual({ counts: { 'G0-realtime': 1 }, bad: {} })
+    ).toEqual({ counts: { 'G0-realtime': 1, 'nonmonotonic-send': 1 }, bad: { 'nonmonotonic-send': 1 } })
     expect(
       summary(
         cyclesOf(
