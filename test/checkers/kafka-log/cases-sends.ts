@@ -32,7 +32,7 @@ export const SEND_CASES: Cases = {
       },
       {
         name: 'one request in flight and nothing lost: it is owed without idempotence',
-        history: h => h.begin(1, 'a', 'p').begin(3, 'b', 'p').answer(1, 5).answer(3, 'info').poll(2, '4:b 5:a'),
+        history: h => h.send(1, 'a', 5).send(1, 'b', 'info').poll(2, '4:b 5:a'),
         config: oneInFlight,
         counts: { reorder: 1 },
       },
@@ -85,7 +85,7 @@ export const SEND_CASES: Cases = {
       },
       {
         name: 'several requests in flight without idempotence',
-        history: h => h.send(1, 'a', 5).send(1, 'b', 'info').poll(2, '4:b 5:a'),
+        history: h => h.begin(1, 'a', 'p').begin(3, 'b', 'p').answer(1, 5).answer(3, 'info').poll(2, '4:b 5:a'),
         config: pipelining,
         counts: { reorder: 1 },
         allowed: ['reorder'],
