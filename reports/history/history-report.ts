@@ -13,6 +13,8 @@ export interface HistoryReport {
   readonly judged: string
   /** Number of operations of clients. */
   readonly operations: number
+  /** What `operations` counts in a check of dumps. */
+  readonly unit?: 'record'
   /** What is unusual about the file, and what could not be judged. */
   readonly notes: readonly string[]
   /** Violations first. */
@@ -29,7 +31,7 @@ interface AnomalyCount {
   readonly isBad: boolean
 }
 
-type Known = Pick<HistoryReport, 'file' | 'verdict' | 'judged' | 'operations' | 'notes'>
+type Known = Pick<HistoryReport, 'file' | 'verdict' | 'judged' | 'operations' | 'unit' | 'notes'>
 
 export function historyReport(known: Known, results: readonly CheckResult[]): HistoryReport {
   const findings = results.flatMap(result => result.findings)

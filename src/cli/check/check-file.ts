@@ -5,6 +5,7 @@
 import { type CheckProgress, RecordedCheck } from '../../../checkers/recorded/recorded-check.ts'
 import { withHistoryFile } from '../../history/history-file.ts'
 import type { CheckOutcome, CheckRequest } from './check-request.ts'
+import { checkDumps } from './dumps/check-dumps.ts'
 import { canReadAgain, operationsOfPage, pageOf } from './page-of.ts'
 import { refuseTooLarge } from './refuse-too-large.ts'
 
@@ -13,6 +14,7 @@ export function checkFile(
   expired: () => boolean,
   report: (progress: CheckProgress) => void,
 ): CheckOutcome {
+  if (request.dumps !== undefined) return checkDumps(request, request.dumps, report)
   const check = new RecordedCheck(request, expired, report)
   const { path, format, times } = request
   const keepsHistory = check.needsHistory || (request.page && !canReadAgain(path))

@@ -4,8 +4,22 @@ import type { CheckedHistory, CheckProgress } from '../../../checkers/recorded/r
 import type { TrialErrorCode } from '../../base/trial-error.ts'
 import type { ReadFormat } from '../../history/history-format.ts'
 
-export interface CheckRequest extends CheckSettings {
+export interface DumpFile {
   readonly path: string
+  /** The field that identifies a record, such as `value.id`. */
+  readonly id: string
+}
+
+export type DumpFiles = Readonly<Record<'input' | 'output', DumpFile>>
+
+/** `records` were compared. They include the tombstones that have an id. */
+type DumpCounts = Readonly<Record<'records' | 'tombstones', number>>
+
+export interface CheckRequest extends CheckSettings {
+  /** Of the history, or of the input's dump. */
+  readonly path: string
+  /** Absent: a history is checked. */
+  readonly dumps?: DumpFiles
   readonly format: ReadFormat | undefined
   /** Also make an HTML report of the findings. */
   readonly page: boolean
@@ -13,6 +27,7 @@ export interface CheckRequest extends CheckSettings {
 
 export interface CheckOutcome extends CheckedHistory {
   readonly page?: string
+  readonly dumps?: { readonly input: DumpCounts; readonly output: DumpCounts; readonly inFlight: number }
 }
 
 export type FromCheckWorker =

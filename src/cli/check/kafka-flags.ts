@@ -46,7 +46,8 @@ export function withKafkaFlags(command: Command): Command {
     )
     .option(
       '--drained',
-      'the history ends with a read of every partition to its end; default: if polls have "drain": true',
+      'the history ends with a read of every partition to its end; default: if polls have "drain": true. ' +
+        'Dumps: the pipeline had caught up',
     )
     .option('--no-drained', 'the history has no such read, or the queue was not drained')
     .option('--equal-values', 'Kafka: clients sent equal values, which offsets tell apart')

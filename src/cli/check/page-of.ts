@@ -19,9 +19,11 @@ export function pageOf(
   { verdict, operations: total, results, cut, notes = [] }: CheckOutcome,
   shown: Shown = { operations: [] },
 ): string {
+  const { path, dumps } = request
   const report = historyReport(
     {
-      file: basename(request.path),
+      file: dumps === undefined ? basename(path) : `${basename(path)} → ${basename(dumps.output.path)}`,
+      ...(dumps !== undefined && { unit: 'record' }),
       verdict,
       operations: total,
       notes: [

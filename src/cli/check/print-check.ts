@@ -26,6 +26,7 @@ export function outcomeOfCheck(request: CheckRequest, checked: CheckOutcome): Ou
     json: () => ({
       verdict,
       operations,
+      dumps: checked.dumps,
       owed: requiredGuarantees(request, results),
       model: request.model,
       independent,
@@ -42,7 +43,11 @@ function requiredGuarantees({ checkers, guarantees }: CheckRequest, results: rea
   return results.find(({ owed }) => owed !== undefined)?.owed ?? [...guaranteesFor(guarantees).owed]
 }
 
-function scopeOf(request: CheckRequest, { verdict, operations, results, independent }: CheckOutcome): string {
+function scopeOf(request: CheckRequest, { verdict, operations, results, independent, dumps }: CheckOutcome): string {
+  if (request.dumps !== undefined) {
+    const sides = dumps && `${count(dumps.input.records, 'input')}, ${count(dumps.output.records, 'output')}`
+    return `${sides ?? count(operations, 'record')}, checker ${request.semantics}`
+  }
   const required = requiredGuarantees(request, results)
   const checker = request.model === undefined ? `checker ${request.checkers.join(', ')}` : `model ${request.model}`
   const rules = required && `guarantees ${verdict === 'unknown' ? 'required' : 'enforced'}: ${required.join(', ')}`

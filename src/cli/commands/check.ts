@@ -1,4 +1,4 @@
-/** `trial check HISTORY`: runs checkers over a recorded history, from a trial or from a real cluster. */
+/** `trial check HISTORY`: runs checkers over a recorded history, or over the dumps of a pipeline's topics. */
 import { type Command, Option } from 'commander'
 import { DELIVERY_SEMANTICS, type DeliverySemantics } from '../../../checkers/collections/exactly-once-checker.ts'
 import { DEFAULT_MODEL } from '../../../checkers/isolation/consistency-models.ts'
@@ -13,7 +13,16 @@ import { historyPath } from '../../history/history-file.ts'
 import { READ_FORMATS, type ReadFormat } from '../../history/history-format.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import type { Outcome } from '../../base/outcome.ts'
-import type { CheckRequest } from '../check/check-request.ts'
+import type { CheckRequest, DumpFiles } from '../check/check-request.ts'
+import {
+  type DumpFlags,
+  dumpsCommand,
+  dumpsOf,
+  fileOf,
+  NOT_FOR_DUMPS,
+  semanticsOfDumps,
+  withDumpFlags,
+} from '../check/dumps/dump-flags.ts'
 import { initialValue } from '../check/initial-value.ts'
 import { type KafkaFlags, kafkaOptions, withKafkaFlags } from '../check/kafka-flags.ts'
 import { pageOf } from '../check/page-of.ts'
@@ -32,7 +41,7 @@ import { duration, oneOf, wholeNumber } from '../suggest.ts'
 import { addAlias } from '../aliases.ts'
 import { checkFlags, NO_CONFIG } from '../given-flags.ts'
 
-interface CheckFlags extends CommonFlags, KafkaFlags, ReporterFlags {
+interface CheckFlags extends CommonFlags, DumpFlags, KafkaFlags, ReporterFlags {
   readonly checkers?: string[]
   readonly model?: string
   readonly engine?: string
@@ -68,6 +77,7 @@ const SHORT_HELP: ShortHelp = {
     'history.jsonl --acks 1',
     'history.edn --model cas-register --reporter html=history.html',
     'history.edn --checkers list-append',
+    '--input in.jsonl --output out.jsonl --id value.id',
   ],
 }
 
@@ -77,6 +87,7 @@ Examples:
   ${trialCommand('check', 'history.edn', '--checkers', 'list-append')}     cycles of transactions, as Elle finds them
   ${trialCommand('check', 'history.jsonl', '--acks', 'all')}               Kafka: loss, duplicates, order (the default checker)
   ${trialCommand('check', 'history.edn', '--checkers', 'bank', '--total', '100', '--reporter', 'html=bank.html')}
+  ${dumpsCommand()}
 
 Exit codes: 0 valid, 1 invalid, 2 unknown. Histories are JSON, one object a line or a list of them:
   {"index":0,"time":0,"process":0,"type":"invoke","f":"write","value":1}
@@ -90,7 +101,7 @@ const REPORTERS = [...FORMATS, textReporter<Outcome & { readonly page: () => str
 
 export function defineCheck(command: Command): void {
   withKafkaFlags(
-    command
+    withDumpFlags(command)
       .addOption(
         new ValueOption(
           '--checkers <NAME...>',
@@ -132,21 +143,23 @@ export function defineCheck(command: Command): void {
       .option('--total <N>', 'bank: total of all balances; default: the total that most reads show')
       .option('--accounts <NAME...>', 'bank: names of the accounts; default: the accounts that most reads show')
       .option('--negative-balances', 'bank: accounts may be overdrawn'),
-  ).action((path: string, flags: CheckFlags) => runAction(flags, output => check(command, path, flags, output)))
+  ).action((_: unknown, flags: CheckFlags) => runAction(flags, output => check(command, flags, output)))
   withReporters(command, '--json', REPORTERS)
   addAlias(command, '--checker <NAME...>', '--checkers')
   addAlias(command, '--format <FORMAT>', '--input-format')
   addShortHelp(command, SHORT_HELP, EXAMPLES)
 }
 
-async function check(command: Command, path: string, flags: CheckFlags, output: CliOutput): Promise<ExitCode> {
+async function check(command: Command, flags: CheckFlags, output: CliOutput): Promise<ExitCode> {
   const aliases = flags.report === undefined ? [] : [`html=${flags.report}`]
-  const history = path === '-' ? '/dev/stdin' : historyPath(path)
-  const reporters = openReporters(flags, output, [history], { definitions: REPORTERS, aliases })
-  const request = requestOf(path, flags, reporters)
+  const dumps = dumpsOf(command.args, flags)
+  const path = dumps?.input.path ?? command.args[0]!
+  const files = dumps === undefined ? [historyPath(path)] : [path, dumps.output.path]
+  const reporters = openReporters(flags, output, files.map(fileOf), { definitions: REPORTERS, aliases })
+  const request = requestOf(path, dumps, flags, reporters)
   // Report unknown names before reading the file. Whether its keys are independent (`false`) does not matter for that.
   for (const { make } of selectCheckers(request)) make(false)
-  checkFlags(command, output, [NO_CONFIG, ...unusedFlags(request)])
+  checkFlags(command, output, [NO_CONFIG, dumps !== undefined && NOT_FOR_DUMPS, ...unusedFlags(request)])
   const timeMs = flags.time === undefined ? undefined : duration('--time', flags.time)
   const interrupt = onInterrupt(output, reporters.hasData ? '' : 'interrupted: the partial result follows')
   try {
@@ -164,7 +177,12 @@ async function check(command: Command, path: string, flags: CheckFlags, output: 
 }
 
 /** @throws TrialError('usage') */
-function requestOf(path: string, flags: CheckFlags, { hasData, names }: Reporters): CheckRequest {
+function requestOf(
+  path: string,
+  dumps: DumpFiles | undefined,
+  flags: CheckFlags,
+  { hasData, names }: Reporters,
+): CheckRequest {
   const named = (flags.checkers ?? []).flatMap(text => text.split(',')).filter(name => name !== '')
   const { total } = flags
   if (total !== undefined && !/^-?\d{1,1000}$/.test(total))
@@ -173,7 +191,7 @@ function requestOf(path: string, flags: CheckFlags, { hasData, names }: Reporter
     throw new TrialError('usage', '--initial needs a model', 'for example --model register --initial 0')
   const settings = settingsOf({
     ...kafkaOptions(flags),
-    checkers: named,
+    checkers: dumps === undefined ? named : ['exactly-once'],
     model: flags.model,
     initial: flags.initial === undefined ? undefined : initialValue(flags.initial),
     engine: flags.engine === undefined ? undefined : oneOf('engine', flags.engine, ENGINES),
@@ -181,7 +199,7 @@ function requestOf(path: string, flags: CheckFlags, { hasData, names }: Reporter
     budget: flags.budget === undefined ? undefined : wholeNumber('--budget', flags.budget, ...OPTION_RANGES.budget),
     independent: flags.independent,
     anyTimes: flags.anyTimes,
-    semantics: flags.semantics,
+    semantics: (dumps && semanticsOfDumps(named)) ?? flags.semantics,
     consistencyModel: flags.consistencyModel,
     versionOrders: flags.versionOrders
       ?.flatMap(text => text.split(','))
@@ -195,6 +213,7 @@ function requestOf(path: string, flags: CheckFlags, { hasData, names }: Reporter
   return {
     ...settings,
     path,
+    ...(dumps !== undefined && { dumps }),
     format: flags.inputFormat as ReadFormat | undefined,
     explainedUpTo: hasData || flags.quiet === true ? 0 : SHORT_HISTORY,
     page: names.includes('html'),

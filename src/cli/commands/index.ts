@@ -60,10 +60,11 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./client.ts')).defineClient,
   },
   {
-    usage: 'check <history>',
+    usage: 'check [history]',
     task: TASKS.test,
-    describes: 'check a recorded history (JSON, EDN or a log of Jepsen) of a trial or a real cluster',
-    summary: 'check a recorded history of a trial or a real cluster',
+    describes:
+      'check a recorded history (JSON, EDN or a log of Jepsen) of a trial or a real cluster, or two topic dumps',
+    summary: 'check a recorded history, or two topic dumps',
     load: async () => (await import('./check.ts')).defineCheck,
   },
   {

@@ -32,10 +32,11 @@ export class PastedJson {
   private readonly file: string
   private readonly isCut: boolean
   private at = 0
-  private line = 1
+  private line: number
 
   /** @param isCut the text is only the start of the file, so its last value may be incomplete */
-  constructor(text: string, file: string, isCut: boolean) {
+  constructor(text: string, file: string, isCut: boolean, firstLine = 1) {
+    this.line = firstLine
     this.text = text
     this.file = file
     this.isCut = isCut
@@ -48,7 +49,7 @@ export class PastedJson {
     if (first === undefined) return
     const second: PastedValue | undefined = values.next().value
     if (second === undefined && first.json.startsWith('[') && first.columns.length === 0)
-      return yield* new PastedJson(first.json, this.file, this.isCut).items(first.line)
+      return yield* new PastedJson(first.json, this.file, this.isCut, first.line).items()
     let last = first
     for (let next = second; next !== undefined; next = values.next().value) {
       yield last
@@ -101,8 +102,7 @@ export class PastedJson {
     return columns?.split('\t') ?? []
   }
 
-  private *items(firstLine: number): Generator<PastedValue> {
-    this.line = firstLine
+  private *items(): Generator<PastedValue> {
     this.take(1)
     for (this.skip(BETWEEN_ITEMS); this.text[this.at] !== ']'; this.skip(BETWEEN_ITEMS)) {
       const { line } = this

@@ -38,6 +38,8 @@ const REQUEST = ['method', 'path', 'headers', 'body']
 /** The columns of Kafka's `DefaultMessageFormatter` that precede headers and key. */
 const METADATA = /^(?:(?:CreateTime|LogAppendTime|Partition|Offset|Delivery|Epoch):(?:-?\d+|NOT_PRESENT)|NO_TIMESTAMP)$/
 
+export const isMetadataColumn = (column: string): boolean => METADATA.test(column)
+
 /**
  * Tombstones are left out, since they cannot be told from lost records.
  * @param last the position after which it stops reading
@@ -85,18 +87,32 @@ function ofColumns(columns: readonly string[], value: unknown): Omit<Sample, 'nu
 export const printedHeaders = (column: string): Sample['headers'] =>
   headersOf(column.split(/,(?=[\w.-]+:)/).flatMap(header => /^([^:]+):(.*)/.exec(header)?.slice(1) ?? []))
 
+const hasOnly = (item: Fields, names: readonly string[]): boolean =>
+  Object.keys(item).every(name => names.includes(name))
+
+/** The fields of a record that a tool has printed as JSON. Undefined: the item is a value. */
+export function envelopeOf(item: unknown): Fields | undefined {
+  if (!isObject(item)) return undefined
+  if ('payload' in item && 'topic' in item && 'partition' in item && 'offset' in item) {
+    const { topic, partition, offset, key = null, headers, payload } = item
+    return { topic, partition, offset, key, headers, value: payload }
+  }
+  if (!('value' in item)) return undefined
+  // `{ "key": "a", "value": 1 }` may be a value by itself.
+  if (hasOnly(item, ENVELOPE) && ('topic' in item || 'headers' in item)) return item
+  // Each tool adds fields of its own.
+  return OF_RECORD.filter(name => name in item).length >= 2 ? item : undefined
+}
+
 function partsOf(item: unknown): Omit<Sample, 'number'> {
   if (!isObject(item)) return { headers: {}, value: item }
-  const hasOnly = (names: readonly string[]): boolean => Object.keys(item).every(name => names.includes(name))
-  if ('payload' in item && 'topic' in item && 'partition' in item && 'offset' in item)
-    return recordOf({ key: null, ...item, value: item['payload'] })
-  // `{ "key": "a", "value": 1 }` may be a value by itself.
-  if (hasOnly(ENVELOPE) && 'value' in item && ('topic' in item || 'headers' in item)) return recordOf(item)
-  // Each tool adds fields of its own.
-  if ('value' in item && OF_RECORD.filter(name => name in item).length >= 2)
-    return { ...recordOf(item), envelope: item }
+  const envelope = envelopeOf(item)
+  if (envelope !== undefined) {
+    const isCertain = hasOnly(envelope, ENVELOPE) && ('topic' in envelope || 'headers' in envelope)
+    return isCertain ? recordOf(envelope) : { ...recordOf(envelope), envelope }
+  }
   const { method = 'POST', path, headers, body } = item
-  if (hasOnly(REQUEST) && 'body' in item && typeof path === 'string' && path.startsWith('/'))
+  if (hasOnly(item, REQUEST) && 'body' in item && typeof path === 'string' && path.startsWith('/'))
     return { route: `${String(method).toUpperCase()} ${path}`, headers: headersOf(headers), value: decoded(body) }
   return { headers: {}, value: item }
 }
@@ -115,7 +131,7 @@ export const decoded = (part: unknown): unknown =>
     : part
 
 /** kcat prints names and values in turn, and older versions print an object. rpk prints a list of pairs. */
-function headersOf(given: unknown): Sample['headers'] {
+export function headersOf(given: unknown): Sample['headers'] {
   const pairs = Array.isArray(given)
     ? given.flatMap((one, at) => (isObject(one) ? [[one['key'], one['value']]] : at % 2 ? [] : [[one, given[at + 1]]]))
     : Object.entries(isObject(given) ? given : {})

@@ -1,0 +1,87 @@
+/** Checks the dumps of a pipeline's input and output topics. Runs in the worker thread, which a stop terminates. */
+import { guaranteesFor } from '../../../../checkers/guarantees.ts'
+import type { CheckProgress } from '../../../../checkers/recorded/recorded-check.ts'
+import { count, listed } from '../../../base/words.ts'
+import type { CheckOutcome, CheckRequest, DumpFile, DumpFiles } from '../check-request.ts'
+import { pageOf } from '../page-of.ts'
+import { type ComparedDumps, dumpFindings, placeOf } from './dump-findings.ts'
+import { judgePairs } from './judge-pairs.ts'
+import { Pairing } from './pair-records.ts'
+import { type Dump, IdTable, readDump } from './read-dump.ts'
+
+/** @throws TrialError('input') */
+export function checkDumps(request: CheckRequest, files: DumpFiles, report: (progress: CheckProgress) => void) {
+  const { semantics } = request
+  const table = new IdTable()
+  // Otherwise the tombstones of one side would have no counterparts.
+  const keepsTombstones = ![files.input, files.output].some(({ id }) => id.startsWith('value'))
+  const read = (file: DumpFile, before: number): Dump =>
+    readDump(file, table, keepsTombstones, records =>
+      report({ operations: before + records, doing: `reading '${file.path}'`, results: [] }),
+    )
+  const input = read(files.input, 0)
+  const output = read(files.output, input.records)
+  const operations = input.records + output.records
+  report({ operations, doing: 'comparing the dumps', results: [] })
+
+  const pairing = new Pairing(input, output, table.ids.length)
+  const dumps = { input, output, ids: table.ids, pairing }
+  // An empty input is more likely a dump that has failed than a pipeline that has invented every output.
+  const pairs = input.records === 0 ? [] : pairing.pairs(request.drained === true, semantics)
+  const context = { guarantees: guaranteesFor(request.guarantees), drained: true, logStart: {} }
+  const { counts, bad, found, reason: ofChecker } = judgePairs(pairs, semantics, context)
+  const isInvalid = Object.values(bad).some(instances => instances > 0)
+  const reason = ofChecker ?? whyUnknown(dumps, isInvalid)
+  const verdict = isInvalid ? 'invalid' : reason === undefined ? 'valid' : 'unknown'
+  const findings = dumpFindings(found, dumps)
+  const outcome: CheckOutcome = {
+    verdict,
+    operations,
+    independent: false,
+    notes: [...input.notes, ...output.notes, ...notesOf(dumps, 'unexpected-output' in counts)],
+    results: [{ checker: semantics, verdict, findings, counts, bad, ...(reason !== undefined && { reason }) }],
+    dumps: {
+      input: { records: input.records, tombstones: input.tombstones },
+      output: { records: output.records, tombstones: output.tombstones },
+      inFlight: pairing.inFlight.count,
+    },
+  }
+  return request.page ? { ...outcome, page: pageOf(request, outcome) } : outcome
+}
+
+function whyUnknown({ input, output, pairing }: ComparedDumps, isInvalid: boolean): string | undefined {
+  const { count: inFlight, first } = pairing.inFlight
+  if (input.records === 0) return `'${input.path}' has no record to compare.`
+  if (first !== undefined) {
+    const why =
+      first.of.partition === undefined ? 'the dump names no partitions' : 'no later input of the partition has one'
+    return (
+      `${count(inFlight, 'input')} without an output may be in flight, because ${why}; the first is at ` +
+      `${placeOf(first, input)}. If the pipeline had caught up before the dumps, give --drained.`
+    )
+  }
+  if (output.records === 0 && !isInvalid) return `'${output.path}' has no record to compare.`
+  if (input.digest === output.digest && input.topics.length > 0)
+    return `Both dumps are equal byte for byte, as if ${listed(input.topics)} was dumped twice.`
+  return undefined
+}
+
+function notesOf({ input, output, pairing: { inputs, outputs } }: ComparedDumps, hasUnexpected: boolean): string[] {
+  const shared = input.topics.filter(topic => output.topics.includes(topic))
+  const repeated = inputs.reduce((sum, times) => sum + Number(times > 1), 0)
+  const late = input.partitions.find(({ records }) => (records[0]!.offset ?? 0) > 0)?.records[0]
+  const hasMatch = inputs.some((times, id) => times > 0 && outputs[id]! > 0)
+  return [
+    shared.length > 0 && `Both dumps have the topic ${listed(shared)}, which is right only for two clusters.`,
+    input.digest === output.digest &&
+      input.records > 0 &&
+      shared.length === 0 &&
+      'Both dumps are equal byte for byte. Make sure that they are of different topics.',
+    repeated > 0 &&
+      `The input repeats ${count(repeated, 'id')}. A loss and a duplicate with the same id hide each other.`,
+    hasUnexpected && !hasMatch && `No ${output.id} of the output is a ${input.id} of the input. Check both fields.`,
+    hasUnexpected &&
+      late !== undefined &&
+      `The input begins at ${placeOf(late, input)}. Retention or compaction may have removed earlier records.`,
+  ].filter(note => note !== false)
+}
