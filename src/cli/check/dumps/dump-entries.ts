@@ -2,6 +2,7 @@
 import { checkLimit } from '../../../base/input-limits.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { isMetadataColumn } from '../../../service/feeds/samples/read-samples.ts'
+import { structureOf } from './structure-of.ts'
 
 export interface DumpEntry {
   text: string
@@ -9,6 +10,8 @@ export interface DumpEntry {
   readonly line: number
   /** It begins with columns such as `Partition:0`. */
   readonly hasMetadata: boolean
+  /** If the entry is one line of JSON: its data, from `structureOf`. */
+  readonly data?: object | undefined
   /** No line break follows it, so it may be cut off. */
   isUnterminated: boolean
 }
@@ -39,10 +42,10 @@ export function* dumpEntries(lines: Iterable<string>, path: string, other: Other
   for (const raw of lines) {
     const text = raw.startsWith('\ufeff') ? raw.slice(1) : raw
     line++
+    if (entry !== undefined) entry.isUnterminated = false
     const message = MESSAGE.exec(text)
     if (message?.[1] !== undefined) other.total = (other.total ?? 0) + Number(message[1])
     if (message !== null || text.trim() === '') {
-      if (entry !== undefined) entry.isUnterminated = false
       if (message === null) emptyLines++
       continue
     }
@@ -54,12 +57,18 @@ export function* dumpEntries(lines: Iterable<string>, path: string, other: Other
       entry.isUnterminated = true
     } else {
       if (depth > 0) throw incomplete(path, entry!.line)
-      if (entry !== undefined) yield { ...entry, isUnterminated: false }
-      entry = { text, line, hasMetadata, isUnterminated: true }
+      if (entry !== undefined) yield entry
+      entry = {
+        text,
+        line,
+        hasMetadata,
+        data: text.endsWith('}') ? structureOf(text) : undefined,
+        isUnterminated: true,
+      }
       other.empty += emptyLines
     }
     emptyLines = 0
-    if (!entry.hasMetadata) depth = depthAfter(text, depth)
+    if (!entry.hasMetadata && entry.data === undefined) depth = depthAfter(text, depth)
     if (Number.isNaN(depth)) throw incomplete(path, entry.line)
   }
   if (depth > 0) throw incomplete(path, entry!.line)

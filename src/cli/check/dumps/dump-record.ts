@@ -1,11 +1,14 @@
 /** Reads the records in the text of a dump: the JSON of kcat and similar tools, columns, or bare values. */
-import { parseExactly } from '../../../base/exact-json.ts'
 import { PastedJson } from '../../../service/feeds/samples/pasted-json.ts'
 import { envelopeOf, isMetadataColumn, printedHeaders } from '../../../service/feeds/samples/read-samples.ts'
 import { type DumpEntry, incomplete } from './dump-entries.ts'
 
 export interface DumpRecord {
   readonly line: number
+  /** As the dump has it. */
+  readonly text: string
+  /** Its numbers have all their digits, except in strings that hold JSON. */
+  readonly isExact?: true
   /** All records of a dump have the same. `columns` begin with metadata, and `values` have at most headers and a key. */
   readonly format: 'json' | 'columns' | 'values'
   readonly topic?: unknown
@@ -17,38 +20,29 @@ export interface DumpRecord {
   readonly value: unknown
 }
 
-/** A double holds every number of fewer digits. */
-const LONG_NUMBER = /[\d.]{16}/
-const OPENING = /^\s*[{[]/
-
-/** The object or list in a text, with all digits of its numbers. Undefined: it is none. @throws LimitError */
-export function structureOf(text: string, path: string): object | undefined {
-  if (!OPENING.test(text)) return undefined
-  if (LONG_NUMBER.test(text)) return parseExactly(text, path) as object | undefined
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
+/** How the records of one dump are read. */
+export interface Reading {
+  readonly path: string
+  /** A single column before the value holds the headers, and not the key. */
+  readonly wantsHeaders: boolean
+  readonly parse: (text: string) => object | undefined
 }
 
-/**
- * @param wantsHeaders whether a single column before the value holds the headers, and not the key
- * @throws TrialError('input')
- */
-export function recordsOf(entry: DumpEntry, path: string, wantsHeaders: boolean): readonly DumpRecord[] {
+/** @throws TrialError('input') */
+export function recordsOf(entry: DumpEntry, reading: Reading): readonly DumpRecord[] {
   const { text, line, hasMetadata } = entry
-  const data = structureOf(text, path)
-  if (data !== undefined && !Array.isArray(data)) return [ofJson(data, line)]
-  if (hasMetadata || (data === undefined && /^[^\n]*\S\t/.test(text))) return [ofColumns(entry, path, wantsHeaders)]
-  return pastedRecords(entry, path) ?? [ofColumns(entry, path, wantsHeaders)]
+  if (hasMetadata) return [ofColumns(entry, reading)]
+  const data = entry.data ?? reading.parse(text)
+  if (data !== undefined && !Array.isArray(data)) return [ofJson(data, line, text)]
+  if (data === undefined && /^[^\n]*\S\t/.test(text)) return [ofColumns(entry, reading)]
+  return pastedRecords(entry, reading.path) ?? [ofColumns(entry, reading)]
 }
 
-function ofJson(data: unknown, line: number): DumpRecord {
+function ofJson(data: unknown, line: number, text: string): DumpRecord {
   const envelope = envelopeOf(data)
-  if (envelope === undefined) return { line, format: 'values', value: data }
+  if (envelope === undefined) return { line, text, format: 'values', value: data }
   const { topic, partition, offset, headers, key, value } = envelope
-  return { line, format: 'json', topic, partition, offset, headers, key, value }
+  return { line, text, format: 'json', topic, partition, offset, headers, key, value }
 }
 
 /** A list of records, several in one line, or a value after a key and its separator. Undefined: it is other text. */
@@ -57,8 +51,8 @@ function pastedRecords({ text, line }: DumpEntry, path: string): DumpRecord[] | 
   const pasted = new PastedJson(text, path, false, line)
   const records = Array.from(pasted.values(), (found): DumpRecord => {
     const [data, [key]] = [pasted.parse(found), found.columns]
-    if (key === undefined) return ofJson(data, found.line)
-    return { line: found.line, format: 'values', key: key === 'null' ? null : key, value: data }
+    if (key === undefined) return { ...ofJson(data, found.line, found.json), isExact: true }
+    return { line: found.line, text, isExact: true, format: 'values', key: key === 'null' ? null : key, value: data }
   })
   // Brackets that hold no JSON have joined lines that may be records of their own.
   if (pasted.skipped.length > 0 && text.includes('\n')) throw incomplete(path, line)
@@ -66,29 +60,30 @@ function pastedRecords({ text, line }: DumpEntry, path: string): DumpRecord[] | 
 }
 
 /** The console consumer prints metadata, headers, key and value, with tabs between them. A value may have tabs, too. */
-function ofColumns({ text, line, hasMetadata, isUnterminated }: DumpEntry, path: string, wantsHeaders: boolean) {
+function ofColumns({ text, line, hasMetadata, isUnterminated }: DumpEntry, { path, wantsHeaders, parse }: Reading) {
   const columns = text.split('\t')
-  const metadata = new Map<string, string>()
-  while (columns.length > 1 && isMetadataColumn(columns[0]!))
-    metadata.set(...(columns.shift()!.split(':') as [string, string]))
+  const metadata = [] as string[]
+  while (columns.length > 1 && isMetadataColumn(columns[0]!)) metadata.push(columns.shift()!)
+  const numberOf = (name: string) => metadata.find(column => column.startsWith(name))?.slice(name.length)
   const most = Math.min(columns.length - 1, /^NO_HEADERS$|^[^{[].*:/.test(columns[0]!) ? 2 : 1)
   let [before, data] = [most, undefined as object | undefined]
-  while (before >= 0 && (data = structureOf(columns.slice(before).join('\t'), path)) === undefined) before--
+  while (before >= 0 && (data = parse(columns.slice(before).join('\t'))) === undefined) before--
   if (data === undefined) before = most
-  const value = columns.slice(before).join('\t')
+  const value = data === undefined ? columns.slice(before).join('\t') : ''
   const isText = data === undefined && value !== 'null'
   if (isText && (isUnterminated || (!hasMetadata && text.includes('\n')))) throw incomplete(path, line)
   // A message of a tool after a complete value would pass for a further line of that value.
   const [firstLine, ...more] = isText ? value.split('\n') : []
-  if (more.length > 0 && (firstLine === 'null' || structureOf(firstLine!, path) !== undefined))
+  if (more.length > 0 && (firstLine === 'null' || parse(firstLine!) !== undefined))
     throw incomplete(path, line + 1 + more.findIndex(one => one !== ''))
   const hasHeaders = before === 2 || (before === 1 && (wantsHeaders || columns[0] === 'NO_HEADERS'))
   const key = before > Number(hasHeaders) ? columns[before - 1] : undefined
   return {
     line,
+    text,
     format: hasMetadata ? 'columns' : 'values',
-    partition: metadata.get('Partition'),
-    offset: metadata.get('Offset'),
+    partition: numberOf('Partition:'),
+    offset: numberOf('Offset:'),
     headers: hasHeaders && wantsHeaders ? headersOfColumn(columns[0]!) : undefined,
     key: key === 'null' ? null : key,
     value: data ?? (isText ? value : null),

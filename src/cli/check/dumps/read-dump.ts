@@ -63,13 +63,13 @@ export class IdTable {
  */
 export function readDump(file: DumpFile, table: IdTable, keepsTombstones: boolean, report: (n: number) => void): Dump {
   const { path } = file
-  const [field, hash, wantsHeaders] = [new IdField(file), createHash('sha1'), file.id.startsWith('headers.')]
+  const [field, hash] = [new IdField(file), createHash('sha1')]
   const other: OtherLines = { empty: 0, total: undefined }
   const byName = new Map<string, DumpPartition>()
   let [seen, tombstones, leftOut, joined] = [0, 0, 0, 0]
   let first: DumpRecord | undefined
   for (const entry of dumpEntries(dumpLines(path, hash), path, other))
-    for (const record of recordsOf(entry, path, wantsHeaders)) {
+    for (const record of recordsOf(entry, field.reading)) {
       const { line, format, value } = record
       if (format !== (first ??= record).format) {
         const problem = `line ${line} of '${path}' has another format than line ${first.line}`

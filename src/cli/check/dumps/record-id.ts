@@ -2,18 +2,21 @@
 import { createHash } from 'node:crypto'
 import { isObject } from '../../../../workloads/user/input/record-parts.ts'
 import { exactJson, WrittenNumber } from '../../../base/exact-json.ts'
-import { withinDepth } from '../../../base/input-limits.ts'
 import { shortened } from '../../../base/shortened.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { headersOf } from '../../../service/feeds/samples/read-samples.ts'
 import type { DumpFile } from '../check-request.ts'
-import { type DumpRecord, structureOf } from './dump-record.ts'
+import { type DumpRecord, type Reading, recordsOf } from './dump-record.ts'
+import { exactStructureOf, structureOf } from './structure-of.ts'
 
 /** A longer id is kept as its beginning and its hash. */
 const LONGEST_ID = 80
 const LISTED_FIELDS = 8
+const NUMBER = /-?\d[\d.eE+-]*/g
 
 export class IdField {
+  readonly reading: Reading
+  private readonly exactReading: Reading
   private readonly file: DumpFile
   private readonly part: 'value' | 'key' | 'headers'
   private readonly names: readonly string[]
@@ -23,16 +26,17 @@ export class IdField {
     this.file = file
     this.part = part as IdField['part']
     this.names = names
+    this.reading = { path: file.path, wantsHeaders: part === 'headers', parse: structureOf }
+    this.exactReading = { ...this.reading, parse: text => exactStructureOf(text, file.path) }
   }
 
   /** Undefined: the field is absent, null or empty. @throws LimitError */
   idOf(record: DumpRecord): string | undefined {
-    const found = this.fieldOf(this.partOf(record), this.names)
+    const field = fieldOf(this.partOf(record), this.names, this.reading)
+    const found = field instanceof WrittenNumber ? Number(field) : field
     if (found === undefined || found === null || found === '') return undefined
-    // One tool prints JSON as a string, and another as it is.
-    const data = this.decoded(found)
-    const isScalar = typeof data !== 'object' || data instanceof WrittenNumber
-    const text = isScalar ? String(data) : exactJson(withinDepth(data, this.file.path))
+    const isExact = typeof found === 'string' || Number.isSafeInteger(found)
+    const text = isExact ? String(found) : (digitsOf(found, record.text) ?? this.exactId(record))
     if (text.length <= LONGEST_ID) return text
     return `${text.slice(0, LONGEST_ID / 2)}…${createHash('sha256').update(text, 'utf16le').digest('base64')}`
   }
@@ -40,7 +44,7 @@ export class IdField {
   /** The hint names fields, but no values, which may be confidential. */
   missingIn(record: DumpRecord): TrialError {
     const { part, file } = this
-    const data = this.decoded(this.partOf(record))
+    const data = decoded(this.partOf(record), this.reading)
     const fields = isObject(data) ? Object.keys(data).map(name => `${part}.${shortened(name, 40)}`) : []
     const hint =
       fields.length > 0
@@ -52,24 +56,43 @@ export class IdField {
     return new TrialError('input', `the record in line ${record.line} of '${file.path}' has no ${file.id}`, hint)
   }
 
+  /** Reads the record again, with all digits of its numbers. */
+  private exactId(record: DumpRecord): string {
+    const entry = {
+      text: record.text,
+      line: record.line,
+      hasMetadata: record.format === 'columns',
+      isUnterminated: false,
+    }
+    const exact = record.isExact ? record : recordsOf(entry, this.exactReading)[0]!
+    return exactJson(fieldOf(this.partOf(exact), this.names, this.exactReading))
+  }
+
   private partOf(record: DumpRecord): unknown {
     return this.part === 'headers' ? headersOf(record.headers) : record[this.part]
   }
+}
 
-  /** The name of a field may have dots itself, as those of headers often do. */
-  private fieldOf(outer: unknown, names: readonly string[]): unknown {
-    if (names.length === 0) return outer
-    const data = this.decoded(outer)
-    if (typeof data !== 'object' || data === null) return undefined
-    for (let length = 1; length <= names.length; length++) {
-      const name = length === 1 ? names[0]! : names.slice(0, length).join('.')
-      const found = Object.hasOwn(data, name) ? this.fieldOf(Reflect.get(data, name), names.slice(length)) : undefined
-      if (found !== undefined) return found
-    }
-    return undefined
+/** The name of a field may have dots itself, as those of headers often do. */
+function fieldOf(outer: unknown, names: readonly string[], reading: Reading): unknown {
+  const data = decoded(outer, reading)
+  if (names.length === 0) return data
+  if (typeof data !== 'object' || data === null) return undefined
+  for (let length = 1; length <= names.length; length++) {
+    const name = length === 1 ? names[0]! : names.slice(0, length).join('.')
+    const found = Object.hasOwn(data, name) ? fieldOf(Reflect.get(data, name), names.slice(length), reading) : undefined
+    if (found !== undefined) return found
   }
+  return undefined
+}
 
-  private decoded(data: unknown): unknown {
-    return typeof data === 'string' ? (structureOf(data, this.file.path) ?? data) : data
-  }
+/** One tool prints JSON as a string, and another as it is. */
+const decoded = (data: unknown, { parse }: Reading): unknown =>
+  typeof data === 'string' ? (parse(data) ?? data) : data
+
+/** The digits from which a number was rounded, unless the text has several numbers that round to it. */
+function digitsOf(rounded: unknown, text: string): string | undefined {
+  if (typeof rounded !== 'number') return undefined
+  const [first, ...others] = text.match(NUMBER)?.filter(digits => Number(digits) === rounded) ?? []
+  return others.every(digits => digits === first) ? first : undefined
 }
