@@ -1,0 +1,152 @@
+/** Tests `trial check --input --output`. kcat 1.7.1 and Kafka 4.3.1's console consumer took `dumps/` from `trial serve`. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { gzipSync } from 'node:zlib'
+import { afterAll, describe, expect, it } from 'vitest'
+import type { CheckHistoryOptions } from '../../checkers/recorded/check-options.ts'
+import { settingsOf } from '../../checkers/recorded/check-settings.ts'
+import { checkDumps } from '../../src/cli/check/dumps/check-dumps.ts'
+import { LONG } from '../long.ts'
+import { emptyFolder, removeFolders, trial } from './run-cli.ts'
+
+afterAll(removeFolders)
+
+const DUMPS = fileURLToPath(new URL('dumps', import.meta.url))
+const real = (name: string): string => readFileSync(join(DUMPS, name), 'utf8')
+type Options = CheckHistoryOptions & { readonly id?: string; readonly outputId?: string }
+
+function check(input: string | Buffer, output: string | Buffer, options: Options = {}) {
+  const { id = 'value.id', outputId = id } = options
+  const folder = emptyFolder()
+  const files = { input: { path: join(folder, 'in'), id }, output: { path: join(folder, 'out'), id: outputId } }
+  writeFileSync(files.input.path, input)
+  writeFileSync(files.output.path, output)
+  const request = { ...settingsOf(options), path: files.input.path, format: undefined, page: false }
+  const { verdict, dumps, results } = checkDumps(request, files, () => {})
+  return { verdict, ...dumps, counts: results[0]!.counts, findings: results[0]!.findings }
+}
+
+/** Each word is a partition, and each of its letters the id of a record. */
+const kcat = (topic: string, words: string): string =>
+  words
+    .split(' ')
+    .flatMap((ids, partition) =>
+      [...ids].map((id, offset) => `${JSON.stringify({ topic, partition, offset, payload: `{"id":"${id}"}` })}\n`),
+    )
+    .join('')
+
+describe.each(['kcat-%.jsonl', 'console-%.txt'])('the real dumps %s', name => {
+  const of = (topic: string): string => real(name.replace('%', topic))
+  const options = { outputId: 'value.orderId' }
+
+  it('are valid for a correct pipeline', () => {
+    const expected = { verdict: 'valid', input: { records: 8, tombstones: 1 }, output: { records: 8 } }
+    expect(check(of('orders'), of('invoices'), options)).toMatchObject(expected)
+  })
+
+  it.each<[string, (text: string) => string | Buffer]>([
+    ['as they are', text => text],
+    ['from PowerShell', text => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')],
+    ['in gzip', text => gzipSync(text)],
+    ['reversed, without a last line break', text => text.trimEnd().split('\n').reverse().join('\n')],
+    ['with messages', text => `% Reached end of topic a [0] at offset 4\n${text}Processed a total of 9 messages\n`],
+  ])('show a loss and a duplicate among ids above 2^53, %s', (_, change) => {
+    expect(check(change(of('orders')), of('faulty'), options).findings).toMatchObject([
+      { anomaly: 'missing-output', evidence: { id: '9007199254740992', inputRecords: [{ partition: 0, offset: 1 }] } },
+      { anomaly: 'duplicate-output', evidence: { outputRecords: [2, 3].map(offset => ({ partition: 1, offset })) } },
+    ])
+  })
+
+  it('may have line breaks in values', () => {
+    expect(check(of('pretty'), '{"id":1}\n{\n"id":"2"\n}\n').verdict).toBe('valid')
+  })
+
+  it('may have ids in keys and headers', () => {
+    const lostTombstone = [{ anomaly: 'missing-output', offset: 4 }]
+    expect(check(of('orders'), of('invoices'), { id: 'key', drained: true }).findings).toMatchObject(lostTombstone)
+    const traces = '{"id":"t0"}\n{"id":"t1"}\n'.repeat(4)
+    expect(check(of('orders'), traces, { id: 'headers.trace', outputId: 'value.id' }).verdict).toBe('valid')
+  })
+
+  it('are refused if the last line is cut off', () => {
+    expect(() => check(of('orders'), of('invoices').slice(0, -9), { id: 'key' })).toThrow(/line 8 /)
+  })
+})
+
+describe('the verdict on two dumps', () => {
+  it.each<[string, string, Options, string, Record<string, number>, number]>([
+    ['abc', 'a', {}, 'unknown', {}, 2],
+    ['abc', 'a', { drained: true }, 'invalid', { 'missing-output': 2 }, 0],
+    ['abc de', 'b d', {}, 'invalid', { 'missing-output': 1 }, 2],
+    ['ab', 'abx', {}, 'invalid', { 'unexpected-output': 1 }, 0],
+    ['aba', 'aab', {}, 'valid', {}, 0],
+    ['aba', 'aaab', {}, 'invalid', { 'duplicate-output': 1 }, 0],
+    ['aab', 'ab', {}, 'invalid', { 'missing-output': 1 }, 0],
+    ['bca a', 'a', {}, 'unknown', {}, 3],
+    ['aba', 'aa', {}, 'invalid', { 'missing-output': 1 }, 0],
+    ['aba', 'aa', { semantics: 'at-least-once' }, 'unknown', {}, 1],
+    ['ab', 'aab', { semantics: 'at-least-once' }, 'valid', { 'duplicate-output': 1 }, 0],
+    ['a', '', { semantics: 'at-most-once', drained: true }, 'unknown', { 'missing-output': 1 }, 0],
+    ['a', '', { drained: true }, 'invalid', { 'missing-output': 1 }, 0],
+    ['', '', { drained: true }, 'unknown', {}, 0],
+    ['', 'a', {}, 'unknown', {}, 0],
+  ])('%j to %j with %j is %s', (input, output, options, verdict, counts, inFlight) => {
+    const result = check(kcat('in', input), kcat('out', output), options)
+    expect([result.verdict, result.counts, result.inFlight]).toEqual([verdict, counts, inFlight])
+  })
+
+  it('counts all findings of long dumps', () => {
+    const { counts, findings } = check(kcat('in', 'a'.repeat(1200)), kcat('out', 'a'), { drained: true })
+    expect([counts, findings.length]).toEqual([{ 'missing-output': 1199 }, 8])
+  })
+
+  it('is unknown for one topic that was dumped twice, and for a loss without partitions', () => {
+    expect(check(kcat('in', 'ab'), kcat('in', 'ab')).verdict).toBe('unknown')
+    expect(check('{"id":1}\n{"id":2}\n', '{"id":2}\n').verdict).toBe('unknown')
+  })
+
+  it('counts an offset once in each topic', () => {
+    expect(check(kcat('in', 'ab'), kcat('out', 'ab').repeat(2)).verdict).toBe('valid')
+    expect(check(kcat('in', 'a'), kcat('out', 'a') + kcat('dead', 'a')).verdict).toBe('invalid')
+  })
+
+  it('tells apart ids that differ only in a byte, a late digit or a late character', () => {
+    const binary = (byte: string): Buffer => Buffer.from(`{"id":"${byte}"}\n`, 'latin1')
+    expect(check(binary('\xff'), binary('\xfe')).verdict).toBe('invalid')
+    const [a, b] = ['9007199254740992', '9007199254740993']
+    expect(check(`{"n":${a},"id":${b}}\n`, `{"id":${a}}\n`).verdict).toBe('invalid')
+    expect(check(`{"id":{"n":${a}}}\n`, `{"id":{"n":${b}}}\n`).verdict).toBe('invalid')
+    expect(check(`{"id":"${'x'.repeat(99)}a"}\n`, `{"id":"${'x'.repeat(99)}b"}\n`).verdict).toBe('invalid')
+  })
+
+  it.each([
+    ['{"id":1}\n{"id":null}\n', /line 2 /],
+    [`${kcat('in', 'a')}% ERROR: Broker transport failure\n`, /line 2 /],
+    ['Partition:0\tOffset:0\t{"id":1}\nWARN lost the connection\n', /line 2 /],
+    ['Partition:0\tOffset:0\t{"id":1}\n'.repeat(2), /lines 1 and 2 /],
+    [kcat('in', 'a') + kcat('in', 'b'), /lines 1 and 2 /],
+    ['{"id":1}\nProcessed a total of 2 messages\n', /counted 2/],
+  ])('is refused for %j', (input, message) => {
+    expect(() => check(input, '')).toThrow(message)
+  })
+})
+
+describe('the command', () => {
+  const dumps = ['--input', 'kcat-orders.jsonl', '--output', 'kcat-faulty.jsonl']
+
+  it('reports findings as JSON and HTML', async () => {
+    const page = join(emptyFolder(), 'page.html')
+    const { code, stdout } = await trial(DUMPS, 'check', ...dumps, '--id', 'key', '--reporter', `json,html=${page}`)
+    expect([code, JSON.parse(stdout).results[0].findings[0].key]).toEqual([1, 'orders-0'])
+    expect(readFileSync(page, 'utf8')).toContain('offset 1 of orders-0')
+  })
+
+  it('refuses wrong arguments', LONG, async () => {
+    const twoFiles = await trial(DUMPS, 'check', 'a', 'b')
+    expect([twoFiles.code, twoFiles.stderr.includes('--input a --output b --id')]).toEqual([64, true])
+    const same = ['--input', 'kcat-orders.jsonl', '--output', './kcat-orders.jsonl', '--id', 'key']
+    for (const args of [dumps, [...dumps, '--id', 'id'], same])
+      expect((await trial(DUMPS, 'check', ...args)).code).toBe(64)
+  })
+})
