@@ -76,7 +76,6 @@ const SHORT_HELP: ShortHelp = {
   examples: [
     'history.jsonl --acks 1',
     'history.edn --model cas-register --reporter html=history.html',
-    'history.edn --checkers list-append',
     '--input in.jsonl --output out.jsonl --id value.id',
   ],
 }
