@@ -21,7 +21,7 @@ export interface DumpRecord {
 }
 
 /** How the records of one dump are read. */
-export interface Reading {
+export interface DumpReading {
   readonly path: string
   /** A single column before the value holds the headers, and not the key. */
   readonly wantsHeaders: boolean
@@ -29,7 +29,7 @@ export interface Reading {
 }
 
 /** @throws TrialError('input') */
-export function recordsOf(entry: DumpEntry, reading: Reading): readonly DumpRecord[] {
+export function recordsOf(entry: DumpEntry, reading: DumpReading): readonly DumpRecord[] {
   const { text, line, hasMetadata } = entry
   if (hasMetadata) return [ofColumns(entry, reading)]
   const data = entry.data ?? reading.parse(text)
@@ -60,7 +60,7 @@ function pastedRecords({ text, line }: DumpEntry, path: string): DumpRecord[] | 
 }
 
 /** The console consumer prints metadata, headers, key and value, with tabs between them. A value may have tabs, too. */
-function ofColumns({ text, line, hasMetadata, isUnterminated }: DumpEntry, { path, wantsHeaders, parse }: Reading) {
+function ofColumns({ text, line, hasMetadata, isUnterminated }: DumpEntry, { path, wantsHeaders, parse }: DumpReading) {
   const columns = text.split('\t')
   const metadata = [] as string[]
   while (columns.length > 1 && isMetadataColumn(columns[0]!)) metadata.push(columns.shift()!)

@@ -3,17 +3,21 @@ import { type DeliverySemantics, exactlyOnceChecker } from '../../../../checkers
 import type { CheckContext, CheckResult, Finding } from '../../../../checkers/contract.ts'
 import { KEPT_INSTANCES } from '../../../../checkers/finding-collector.ts'
 import type { History, Json, Operation, OperationType } from '../../../history/operation.ts'
-import type { Pair } from './pair-records.ts'
+import type { PairedRecord } from './pair-records.ts'
 
 export interface JudgedPairs extends Pick<CheckResult, 'counts' | 'reason'> {
   readonly bad: Readonly<Record<string, number>>
-  readonly found: readonly { readonly finding: Finding; readonly pair: Pair }[]
+  readonly found: readonly { readonly finding: Finding; readonly pair: PairedRecord }[]
 }
 
 /** The checker judges each input by itself, so short histories give the same result as one long one in less memory. */
 const PAIRS_OF_HISTORY = 512
 
-export function judgePairs(pairs: Iterable<Pair>, semantics: DeliverySemantics, context: CheckContext): JudgedPairs {
+export function judgePairs(
+  pairs: Iterable<PairedRecord>,
+  semantics: DeliverySemantics,
+  context: CheckContext,
+): JudgedPairs {
   const checker = exactlyOnceChecker(semantics)
   const [counts, bad]: [Record<string, number>, Record<string, number>] = [{}, {}]
   const found: JudgedPairs['found'][number][] = []
@@ -32,8 +36,8 @@ export function judgePairs(pairs: Iterable<Pair>, semantics: DeliverySemantics, 
   return { counts, bad, found, ...(reason !== undefined && { reason }) }
 }
 
-function* batchesOf(pairs: Iterable<Pair>): Generator<readonly Pair[]> {
-  let batch: Pair[] = []
+function* batchesOf(pairs: Iterable<PairedRecord>): Generator<readonly PairedRecord[]> {
+  let batch: PairedRecord[] = []
   for (const pair of pairs) {
     if (batch.push(pair) < PAIRS_OF_HISTORY) continue
     yield batch
@@ -43,7 +47,7 @@ function* batchesOf(pairs: Iterable<Pair>): Generator<readonly Pair[]> {
 }
 
 /** Each input is named by its position in `pairs`. Each of its outputs in the dump was a commit that succeeded. */
-function historyOf(pairs: readonly Pair[]): History {
+function historyOf(pairs: readonly PairedRecord[]): History {
   const history: Operation[] = []
   const add = (type: OperationType, f: string, value: Json): void =>
     void history.push({ index: history.length, time: 0, process: 0, type, f, value })

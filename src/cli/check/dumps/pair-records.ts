@@ -2,7 +2,7 @@
 import type { DeliverySemantics } from '../../../../checkers/collections/exactly-once-checker.ts'
 import type { Dump, DumpPartition, KeptRecord } from './read-dump.ts'
 
-export interface Pair {
+export interface PairedRecord {
   /** An input, or an output whose id no input has. */
   readonly record: KeptRecord
   readonly isInput: boolean
@@ -29,7 +29,7 @@ export class Pairing {
    * Inputs with one id get one output each, first those that the pipeline has certainly reached. The last of them gets
    * the surplus.
    */
-  *pairs(isDrained: boolean, semantics: DeliverySemantics): Generator<Pair> {
+  *pairs(isDrained: boolean, semantics: DeliverySemantics): Generator<PairedRecord> {
     const [inputsLeft, outputsLeft] = [this.inputs.slice(), this.outputs.slice()]
     const { partitions } = this.input
     const ends = partitions.map(one => (isDrained ? one.records.length : this.reachedIn(one, semantics)))

@@ -1,12 +1,11 @@
 /** Finds the id of a record in a dump. Ids are compared as text, since keys and headers cannot hold numbers. */
 import { createHash } from 'node:crypto'
-import { isObject } from '../../../../workloads/user/input/record-parts.ts'
 import { exactJson, WrittenNumber } from '../../../base/exact-json.ts'
 import { shortened } from '../../../base/shortened.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { headersOf } from '../../../service/feeds/samples/read-samples.ts'
 import type { DumpFile } from '../check-request.ts'
-import { type DumpRecord, type Reading, recordsOf } from './dump-record.ts'
+import { type DumpRecord, type DumpReading, recordsOf } from './dump-record.ts'
 import { exactStructureOf, structureOf } from './structure-of.ts'
 
 /** A longer id is kept as its beginning and its hash. */
@@ -15,8 +14,8 @@ const LISTED_FIELDS = 8
 const NUMBER = /-?\d[\d.eE+-]*/g
 
 export class IdField {
-  readonly reading: Reading
-  private readonly exactReading: Reading
+  readonly reading: DumpReading
+  private readonly exactReading: DumpReading
   private readonly file: DumpFile
   private readonly part: 'value' | 'key' | 'headers'
   private readonly names: readonly string[]
@@ -45,7 +44,8 @@ export class IdField {
   missingIn(record: DumpRecord): TrialError {
     const { part, file } = this
     const data = decoded(this.partOf(record), this.reading)
-    const fields = isObject(data) ? Object.keys(data).map(name => `${part}.${shortened(name, 40)}`) : []
+    const fields =
+      typeof data === 'object' && data !== null ? Object.keys(data).map(name => `${part}.${shortened(name, 40)}`) : []
     const hint =
       fields.length > 0
         ? `--id and --output-id must name a field that is never null or empty; this record has ` +
@@ -74,7 +74,7 @@ export class IdField {
 }
 
 /** The name of a field may have dots itself, as those of headers often do. */
-function fieldOf(outer: unknown, names: readonly string[], reading: Reading): unknown {
+function fieldOf(outer: unknown, names: readonly string[], reading: DumpReading): unknown {
   const data = decoded(outer, reading)
   if (names.length === 0) return data
   if (typeof data !== 'object' || data === null) return undefined
@@ -87,7 +87,7 @@ function fieldOf(outer: unknown, names: readonly string[], reading: Reading): un
 }
 
 /** One tool prints JSON as a string, and another as it is. */
-const decoded = (data: unknown, { parse }: Reading): unknown =>
+const decoded = (data: unknown, { parse }: DumpReading): unknown =>
   typeof data === 'string' ? (parse(data) ?? data) : data
 
 /** The digits from which a number was rounded, unless the text has several numbers that round to it. */

@@ -1,7 +1,6 @@
 /** Reads a file of sample records or requests: JSON values, or the output of `kcat -J` or of the console consumer. */
 import { parseExactly } from '../../../base/exact-json.ts'
 import { LimitError } from '../../../base/input-limits.ts'
-import { isObject } from '../../../../workloads/user/input/record-parts.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { PastedJson } from './pasted-json.ts'
 import type { SampleText } from './sample-text.ts'
@@ -30,6 +29,8 @@ export interface SampleFile {
 }
 
 type Fields = Readonly<Record<string, unknown>>
+
+const isObject = (data: unknown): data is Fields => typeof data === 'object' && data !== null && !Array.isArray(data)
 
 const FORMATS = 'give JSON values, a list of them, or the output of `kcat -C -J -e` or of the console consumer'
 const OF_RECORD = ['topic', 'partition', 'offset', 'key', 'headers']
