@@ -1,21 +1,35 @@
 /**
  * Detects the known issue fetch-without-broker-epoch. Many replicas join the ISR without a broker epoch and without
- * harm, so a join counts only if the replica has loaded a shorter log than its fetch had claimed.
+ * harm, so a join counts only if the replica has loaded a shorter log than its fetch had claimed. A broker lacks its
+ * epoch only while it starts, so the replica must have reached the offset of that fetch by then.
  */
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
+import type { ObservedCluster } from './observed-cluster.ts'
 
 type Join = ObservationOf<'joins-without-broker-epoch'> & { readonly time: number }
 
-export function brokerEpochMechanisms(): Detectors {
-  const hosts = new Map<number, string>()
+export function brokerEpochMechanisms({ replicas, logs }: ObservedCluster): Detectors {
+  const starting = new Set<string>()
+  /** By `host topic-partition`: the highest end of the log while its broker was starting. */
+  const earlyEnds = new Map<string, number>()
+  const reach = (replica: string, end: number): void =>
+    void earlyEnds.set(replica, Math.max(end, earlyEnds.get(replica) ?? 0))
   /** By `host topic-partition`: the end of the log when the broker last loaded or created it. */
   const loadedEnds = new Map<string, number>()
   /** By partition: the latest ISR change, if it adds a replica without a broker epoch and is not registered yet. */
   const proposed = new Map<string, Join>()
   return {
-    'broker-started': (event, node) => void hosts.set(event.brokerId, node),
-    'log-loaded': (event, node) => void loadedEnds.set(`${node} ${keyOf(event)}`, event.endOffset),
+    'process-started': (_event, node) => void starting.add(node),
+    'broker-started': (_event, node) => void starting.delete(node),
+    'log-loaded': (event, node) => {
+      loadedEnds.set(`${node} ${keyOf(event)}`, event.endOffset)
+      if (starting.has(node)) reach(`${node} ${keyOf(event)}`, event.endOffset)
+    },
+    'log-start': (event, node) => (starting.has(node) ? reach(`${node} ${keyOf(event)}`, event.offset) : undefined),
+    'log-append': (event, node) => {
+      if (starting.has(node)) reach(`${node} ${keyOf(event)}`, event.batch.lastOffset + 1)
+    },
     'isr-proposed': event => void proposed.delete(keyOf(event)),
     'joins-without-broker-epoch': (event, _node, time) => void proposed.set(keyOf(event), { ...event, time }),
     'partition-registered': event => {
@@ -23,8 +37,10 @@ export function brokerEpochMechanisms(): Detectors {
       const join = proposed.get(key)
       if (join === undefined || !event.isr.includes(join.brokerId)) return undefined
       proposed.delete(key)
-      const loadedEnd = loadedEnds.get(`${hosts.get(join.brokerId)} ${key}`)
-      return loadedEnd !== undefined && loadedEnd < join.offset ? joined(join, loadedEnd) : undefined
+      const host = replicas.hostOf(join.brokerId)
+      const loadedEnd = loadedEnds.get(`${host} ${key}`) ?? Infinity
+      const isShorter = Math.max(loadedEnd, logs.logOf(event, host).end) < join.offset
+      return isShorter && (earlyEnds.get(`${host} ${key}`) ?? 0) >= join.offset ? joined(join, loadedEnd) : undefined
     },
   }
 }

@@ -1,6 +1,9 @@
 /**
  * How the mechanisms of known issues are detected: a table names the detector for each kind of observation. Each
  * family of mechanisms has a file `...-mechanisms.ts` with its table; MechanismRecorder joins the tables.
+ *
+ * Some observations name a known issue. The code under test publishes them, and a new bug nearby would publish them
+ * too, so they only say where to look. The detector verifies the precondition of the issue from other observations.
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'

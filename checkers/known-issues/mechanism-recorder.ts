@@ -1,17 +1,20 @@
 /** Records the mechanisms of known issues (known-issues.ts) that nodes report while a trial runs. */
 import type { Observation, ObservationKind, Observer } from '../../src/sim-api/observation.ts'
 import { brokerEpochMechanisms } from './broker-epoch-mechanisms.ts'
+import { controllerMechanisms } from './controller-mechanisms.ts'
 import type { AnyDetector, Detection, Detectors } from './detector.ts'
 import { ensembleMechanisms } from './ensemble-mechanisms.ts'
 import { groupMechanisms } from './group-mechanisms.ts'
 import { cleanerMechanisms, indexMechanisms, logMechanisms } from './log-mechanisms.ts'
 import { type Mechanism, Mechanisms } from './mechanisms.ts'
+import { MinIsrChanges } from './min-isr-changes.ts'
 import { PartitionRegistrations } from './partition-registrations.ts'
 import { producerMechanisms } from './producer-mechanisms.ts'
 import { quorumMechanisms } from './quorum-mechanisms.ts'
 import { readerMechanisms } from './reader-mechanisms.ts'
 import { RecordLosses } from './record-losses.ts'
-import { replicationMechanisms } from './replication-mechanisms.ts'
+import { ReplicaStates } from './replica-states.ts'
+import { replicationMechanisms, watermarkMechanisms } from './replication-mechanisms.ts'
 import { transactionMechanisms } from './transaction-mechanisms.ts'
 import {
   lastReplicaMechanisms,
@@ -31,22 +34,29 @@ export class MechanismRecorder implements Observer {
 
   constructor() {
     const registrations = new PartitionRegistrations()
-    this.losses = new RecordLosses(registrations, this.seen)
+    const replicas = new ReplicaStates()
+    const minIsr = new MinIsrChanges(registrations)
+    this.losses = new RecordLosses(registrations, replicas, this.seen)
+    const cluster = { registrations, replicas, minIsr, logs: this.losses }
     const tables: readonly Detectors[] = [
       { 'partition-registered': event => registrations.follow(event) },
       this.seen.coordinators.detectors,
       this.seen.logTimes.detectors,
       this.seen.facts.detectors,
-      replicationMechanisms(registrations),
+      replicas.detectors,
+      minIsr.detectors,
+      controllerMechanisms(registrations, minIsr),
+      replicationMechanisms(cluster),
+      watermarkMechanisms(cluster),
       quorumMechanisms(registrations),
-      logMechanisms(registrations, this.seen.logTimes),
-      indexMechanisms(registrations, this.losses),
-      cleanerMechanisms(this.seen.logTimes),
+      logMechanisms(cluster, this.seen),
+      indexMechanisms(cluster),
+      cleanerMechanisms(cluster, this.seen.logTimes),
       readerMechanisms(registrations),
       producerMechanisms(this.seen),
       groupMechanisms(registrations),
       transactionMechanisms(),
-      brokerEpochMechanisms(),
+      brokerEpochMechanisms(cluster),
       ensembleMechanisms(registrations),
       zookeeperMechanisms(registrations),
       lateRequestMechanisms(registrations),

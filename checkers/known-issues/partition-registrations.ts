@@ -6,11 +6,14 @@ export class PartitionRegistrations {
   /** Partitions with eligible leader replicas (ELR): the controller considers their ISR too small to commit records. */
   readonly withElr = new Map<string, { readonly leaderEpoch: number; readonly elr: readonly number[] }>()
   private readonly latest = new Map<string, ObservationOf<'partition-registered'>>()
+  /** By partition and leader epoch. */
+  private readonly leaders = new Map<string, number>()
   private readonly topicIds = new Map<string, string>()
 
   follow(event: ObservationOf<'partition-registered'>): void {
     const key = keyOf(event)
     this.latest.set(key, event)
+    this.leaders.set(`${key} ${event.leaderEpoch}`, event.leader)
     this.topicIds.set(event.topic, event.topicId)
     if (event.elr.length > 0) this.withElr.set(key, event)
     else this.withElr.delete(key)
@@ -19,6 +22,16 @@ export class PartitionRegistrations {
   /** The latest leader epoch; 0 for a partition that is not registered. */
   leaderEpochOf(event: InPartition): number {
     return this.latest.get(keyOf(event))?.leaderEpoch ?? 0
+  }
+
+  /** The leaders of the epochs between these two; -1: none; undefined: no registration was observed. */
+  leadersBetween(event: InPartition, first: number, last: number): readonly (number | undefined)[] {
+    return Array.from({ length: last - first - 1 }, (_, i) => this.leaders.get(`${keyOf(event)} ${first + 1 + i}`))
+  }
+
+  /** An offset at or after the metadata record of the latest registration. */
+  metadataOffsetOf(event: InPartition): number {
+    return this.latest.get(keyOf(event))?.metadataOffset ?? Infinity
   }
 
   replicasOf(event: InPartition): readonly number[] {

@@ -8,8 +8,10 @@
  * its own, which may explain findings about them (`LOSS_OF_COORDINATOR_STATE`).
  */
 import type { Observation, ObservationOf } from '../../src/sim-api/observation.ts'
+import type { Replica } from '../../src/sim-api/observations/replica.ts'
 import { ClusterShadow } from '../invariants/cluster-shadow.ts'
 import type { PartitionShadow } from '../invariants/partition-shadow.ts'
+import { ShadowLog } from '../invariants/shadow-log.ts'
 import { canLoseCommitted, harmsOf, losesCommitted } from './consequences.ts'
 import { onUnsafeCommit } from './dependence.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
@@ -17,6 +19,7 @@ import { LOSS_OF_COORDINATOR_STATE } from './harms.ts'
 import type { Mechanism, Mechanisms } from './mechanisms.ts'
 import { ALL_OFFSETS, includes, type OffsetRange } from './offset-range.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
+import type { ReplicaStates } from './replica-states.ts'
 
 /** What became of the records that one mechanism put at risk. */
 export interface LossRisk {
@@ -49,16 +52,15 @@ export class RecordLosses {
   /** The same model of the committed log as the monitors use. It gets only observations of logs. */
   private readonly cluster = new ClusterShadow([])
   private readonly progress = new Map<PartitionShadow, Progress>()
-  private readonly hosts = new Map<number, string>()
   /** By partition. */
   private readonly open = new Map<string, OpenRisk[]>()
   private readonly registrations: PartitionRegistrations
+  private readonly replicas: ReplicaStates
   private readonly seen: Mechanisms
   private readonly follow = (event: Observation, node: string, time: number): void =>
     this.cluster.observe(event, node, time)
 
   readonly detectors: Detectors = {
-    'broker-started': ({ brokerId }, node) => void this.hosts.set(brokerId, node),
     'process-started': this.follow,
     'log-append': this.follow,
     'log-start': this.follow,
@@ -77,7 +79,8 @@ export class RecordLosses {
     'isr-committed': (event, _node, time) => this.endRisks(event, event.maximalIsr, time),
   }
 
-  constructor(registrations: PartitionRegistrations, seen: Mechanisms) {
+  constructor(registrations: PartitionRegistrations, replicas: ReplicaStates, seen: Mechanisms) {
+    this.replicas = replicas
     this.registrations = registrations
     this.seen = seen
   }
@@ -94,8 +97,8 @@ export class RecordLosses {
     this.open.set(key, [...(this.open.get(key) ?? []), { mechanism, risk, isOfCommits, cause }])
   }
 
-  logEndOf(replica: ObservationOf<'index-write-failed'>, node: string): number {
-    return this.cluster.partitionOf(replica)?.replica(node).log.end ?? 0
+  logOf(replica: Replica, node: string): Readonly<ShadowLog> {
+    return this.cluster.partitionOf(replica)?.replica(node).log ?? new ShadowLog()
   }
 
   private elected(event: ObservationOf<'became-leader'>, node: string, time: number): readonly Detection[] | void {
@@ -140,7 +143,7 @@ export class RecordLosses {
     if (event.leaderEpoch < Math.max(partition.leaderEpoch, this.registrations.leaderEpochOf(event))) return
     const { committedEnd } = this.progressOf(partition)
     const isComplete = (brokerId: number): boolean => {
-      const { log } = partition.replica(this.hosts.get(brokerId) ?? '')
+      const { log } = partition.replica(this.replicas.hostOf(brokerId))
       return log.end >= committedEnd && partition.committed.verify(log, committedEnd) === undefined
     }
     if (![...isr, ...this.registrations.candidatesOf(event)].every(isComplete)) return

@@ -1,101 +1,132 @@
 /**
- * Detects known issues of Kafka in elections, in the ISR, in the eligible leader replicas (ELR, KIP-966) and in the
- * high watermark. `issue`: the switch (`--fix`) that corrects the behaviour. `text`: a part of a sentence, see
- * `Detection`.
+ * Detects known issues of Kafka's partition leaders, in the ISR and in the high watermark. `issue`: the switch (`--fix`)
+ * that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
  */
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { type Detection, type Detectors, type InPartition, keyOf, type Until } from './detector.ts'
-import type { PartitionRegistrations } from './partition-registrations.ts'
+import type { ObservedCluster } from './observed-cluster.ts'
 
-export function replicationMechanisms(registrations: PartitionRegistrations): Detectors {
-  /** By partition: its last registration before the change that left a last known leader who is no replica. */
-  const consistentAt = new Map<string, number>()
+export function watermarkMechanisms(cluster: ObservedCluster): Detectors {
+  const { minIsr, replicas, registrations, logs } = cluster
+  /** By host and partition: the metadata that the leader had applied when it last checked its high watermark. */
+  const checkedWith = new Map<string, number>()
+  /** By host and partition: the leader's ISR, and those who have left it since the log reached `end`. */
+  const isrs = new Map<string, { isr: readonly number[]; left: readonly number[]; end: number }>()
+  const check = (event: InPartition, node: string): void => {
+    if (!minIsr.isEmpty) checkedWith.set(`${node} ${keyOf(event)}`, replicas.metadataOffsetOf(node))
+  }
+  const follow = (event: ObservationOf<'became-leader' | 'isr-committed'>, node: string): void => {
+    const before = isrs.get(`${node} ${keyOf(event)}`)
+    const { end } = logs.logOf(event, node)
+    const members = [...(before?.isr ?? []), ...(before?.end === end ? before.left : [])]
+    const left = event.kind === 'became-leader' ? [] : members.filter(id => !event.isr.includes(id))
+    isrs.set(`${node} ${keyOf(event)}`, { isr: event.isr, left, end })
+  }
+  /** A leader also waits for a follower that is catching up outside the ISR, and does not check again if that stops. */
+  const hasWaitedForOutsider = (event: ObservationOf<'watermark-left-behind'>, node: string): boolean => {
+    const known = isrs.get(`${node} ${keyOf(event)}`)
+    if (known === undefined) return false
+    const left = known.end === logs.logOf(event, node).end ? known.left : []
+    return registrations.replicasOf(event).some(id => !known.isr.includes(id) && !left.includes(id))
+  }
   return {
-    ...unsafeCommits(registrations),
-    'partition-registered': (event, _node, time) => {
-      if (event.lastKnownElr.every(broker => event.replicas.includes(broker))) consistentAt.set(keyOf(event), time)
+    'isr-committed': follow,
+    'became-leader': (event, node) => {
+      check(event, node)
+      follow(event, node)
     },
-    'elr-cleared-without-leader': event => ({
-      issue: 'elr-cleared-without-leader',
-      until: untilIsrHasGrown(event, registrations),
-      keys: [keyOf(event)],
-      text: 'clears the ELR of a partition whose ISR is too small, because min.insync.replicas has changed,',
-    }),
-    'watermark-left-behind': event => ({
-      issue: 'watermark-waits-for-write',
-      until: {
-        'high-watermark': (next, _node, key) => next.asLeader && keyOf(next) === key && next.offset > event.offset,
-      },
-      keys: [keyOf(event)],
-      text: `keeps its high watermark at ${event.offset} although the ISR has more records and is now large enough`,
-    }),
-    'truncated-append-acknowledged': event => ({
-      issue: 'truncated-append-acknowledged',
-      offsets: [event.offset, event.offset],
-      keys: [keyOf(event)],
-      text: `acknowledges offset ${event.offset} for a record that it has truncated since,`,
-    }),
-    'unfenced-after-shutdown': event => ({
-      issue: 'late-heartbeat-unfences',
-      until: { 'broker-unfenced': next => next.brokerId === event.brokerId && next.brokerEpoch > event.brokerEpoch },
-      // The controller may elect the stopping broker as the leader of any partition.
-      keys: registrations.keys(),
-      text: `unfences broker ${event.brokerId} because of a heartbeat from before its shutdown, and may elect it,`,
-    }),
-    'joins-with-deleted-records': event => ({
-      issue: 'deleted-records-return',
-      offsets: [0, event.leaderStart],
-      keys: [keyOf(event)],
-      text:
-        `adds broker ${event.brokerId} to the ISR before the broker knows that everything below offset ` +
-        `${event.leaderStart} is deleted,`,
-    }),
-    'elr-kept-removed-replica': event => ({
-      issue: 'elr-outlives-replica',
-      until: {
-        'partition-registered': (next, _node, key) =>
-          keyOf(next) === key && next.leader >= 0 && !event.brokers.some(id => next.elr.includes(id)),
-      },
-      keys: [keyOf(event)],
-      text: `keeps [${event.brokers.join(' ')}] in the ELR, although they are no longer replicas,`,
-    }),
-    'unassigned-replica-considered': event => ({
-      issue: 'last-leader-outlives-replica',
-      until: {
-        'became-leader': next => keyOf(next) === keyOf(event) && next.leaderEpoch >= registrations.leaderEpochOf(next),
-      },
-      since: consistentAt.get(keyOf(event)),
-      // Without an active controller no partition makes progress.
-      keys: [...registrations.keys()],
-      text:
-        `resigns as active controller, because its election for ${keyOf(event)} fails at broker ${event.broker}, ` +
-        'which is no longer a replica,',
-    }),
+    'log-append': (event, node) => (event.asLeader ? check(event, node) : undefined),
+    'high-watermark': (event, node) => minIsrAppliedLate(event, node, cluster),
+    'watermark-left-behind': (event, node) => {
+      const hasNewMinIsr = minIsr.hasChangeAfter(event.topic, checkedWith.get(`${node} ${keyOf(event)}`) ?? -1)
+      if (!hasNewMinIsr && !hasWaitedForOutsider(event, node)) return undefined
+      return {
+        issue: 'watermark-waits-for-write',
+        until: {
+          'high-watermark': (next, _node, key) => next.asLeader && keyOf(next) === key && next.offset > event.offset,
+        },
+        keys: [keyOf(event)],
+        text: `keeps its high watermark at ${event.offset} although the ISR has more records and is now large enough`,
+      }
+    },
+  }
+}
+
+export function replicationMechanisms(cluster: ObservedCluster): Detectors {
+  const { replicas, logs } = cluster
+  /** By host: when a request handler was first held up between its append and the purgatory. */
+  const stalledAt = new Map<string, number>()
+  return {
+    ...unsafeCommits(cluster),
+    'thread-stalled': ({ point }, node, time) => {
+      if (point === 'produce-appended' && !stalledAt.has(node)) stalledAt.set(node, time)
+    },
+    // A request that already waits in the purgatory fails when its broker becomes a follower.
+    'truncated-append-acknowledged': (event, node) => {
+      const isTruncated = replicas
+        .of(event, node)
+        .truncations.some(
+          ({ endOffset, previousEnd, time }) =>
+            endOffset <= event.offset && event.offset < previousEnd && time >= (stalledAt.get(node) ?? Infinity),
+        )
+      if (!isTruncated) return undefined
+      return {
+        issue: 'truncated-append-acknowledged',
+        offsets: [event.offset, event.offset],
+        keys: [keyOf(event)],
+        text: `acknowledges offset ${event.offset} for a record that it has truncated since,`,
+      }
+    },
+    'joins-with-deleted-records': (event, node) => {
+      const follower = logs.logOf(event, replicas.hostOf(event.brokerId))
+      if (follower.logStart >= event.leaderStart || logs.logOf(event, node).logStart < event.leaderStart)
+        return undefined
+      return {
+        issue: 'deleted-records-return',
+        offsets: [0, event.leaderStart],
+        keys: [keyOf(event)],
+        text:
+          `adds broker ${event.brokerId} to the ISR before the broker knows that everything below offset ` +
+          `${event.leaderStart} is deleted,`,
+      }
+    },
   }
 }
 
 /** A leader commits records without a replica that the controller may elect. */
-function unsafeCommits(registrations: PartitionRegistrations): Detectors {
-  /** By host and partition: the latest partition epoch that a leader knows. */
-  const knownEpochs = new Map<string, number>()
-  const learn = (event: ObservationOf<'isr-committed' | 'became-leader'>, node: string): void =>
-    void knownEpochs.set(`${node} ${keyOf(event)}`, event.partitionEpoch)
+function unsafeCommits({ registrations, replicas }: ObservedCluster): Detectors {
+  /** By host and partition: an offset at or after the metadata record of the ISR that the leader knows. */
+  const recordOffsets = new Map<string, number>()
+  const learn = (event: InPartition, node: string): void =>
+    void recordOffsets.set(`${node} ${keyOf(event)}`, registrations.metadataOffsetOf(event))
   return {
     'isr-committed': learn,
     'became-leader': learn,
-    'isr-proposal-forgotten': (event, node) => ({
-      issue: 'pending-isr-overwritten',
-      until: untilIsrIsKnown(event.proposed, node, knownEpochs.get(`${node} ${keyOf(event)}`) ?? 0),
-      keys: [keyOf(event)],
-      text: `drops its pending ISR [${event.proposed.join(' ')}] when it applies metadata that it already knew,`,
-    }),
-    'follower-offsets-kept': (event, node) => ({
-      issue: 'follower-offsets-outlive-epoch',
-      until: untilOldRecordsAreCommitted(node),
-      keys: [keyOf(event)],
-      text: `has missed a leader epoch, and keeps the old end offsets of the followers [${event.followers.join(' ')}]`,
-    }),
-    'high-watermark': event => minIsrAppliedLate(event, registrations),
+    // The leader must have learned its ISR from the controller's response, and read the record of that ISR only now.
+    'isr-proposal-forgotten': (event, node) => {
+      const { proposed, partitionEpoch } = replicas.of(event, node)
+      const isAhead = (recordOffsets.get(`${node} ${keyOf(event)}`) ?? Infinity) > replicas.metadataOffsetOf(node)
+      if (!isAhead || proposed?.join() !== event.proposed.join()) return undefined
+      return {
+        issue: 'pending-isr-overwritten',
+        until: untilIsrIsKnown(event.proposed, node, partitionEpoch),
+        keys: [keyOf(event)],
+        text: `drops its pending ISR [${event.proposed.join(' ')}] when it applies metadata that it already knew,`,
+      }
+    },
+    'follower-offsets-kept': (event, node) => {
+      const { role, leaderEpoch } = replicas.of(event, node)
+      const missed = registrations.leadersBetween(event, leaderEpoch, event.leaderEpoch)
+      // Followers truncate only for another leader. With ZooKeeper, a controller may crash before it reports one.
+      const isReplaced = missed.some(id => id === undefined || (id >= 0 && replicas.hostOf(id) !== node))
+      if (role !== 'leader' || !isReplaced) return undefined
+      return {
+        issue: 'follower-offsets-outlive-epoch',
+        until: untilOldRecordsAreCommitted(node),
+        keys: [keyOf(event)],
+        text: `has missed a leader epoch, and keeps the old end offsets of the followers [${event.followers.join(' ')}]`,
+      }
+    },
   }
 }
 
@@ -124,16 +155,6 @@ function untilOldRecordsAreCommitted(leader: string): Until {
   }
 }
 
-/** Until the ISR is full, or has grown and commits records. The ELR would then be empty anyway. */
-function untilIsrHasGrown(partition: InPartition, registrations: PartitionRegistrations): Until {
-  const size = Math.max(1, registrations.isrOf(partition).length)
-  return {
-    'partition-registered': (event, _node, key) => keyOf(event) === key && event.isr.length >= event.replicas.length,
-    'high-watermark': (event, _node, key) =>
-      event.asLeader && keyOf(event) === key && registrations.isrOf(event).length > size,
-  }
-}
-
 /**
  * The controller keeps an ELR only while the ISR is smaller than min.insync.replicas. The leader must not advance its
  * high watermark then, unless its maximal ISR includes the whole ELR and is therefore large enough. A leader that
@@ -141,14 +162,16 @@ function untilIsrHasGrown(partition: InPartition, registrations: PartitionRegist
  */
 function minIsrAppliedLate(
   event: ObservationOf<'high-watermark'>,
-  { withElr }: PartitionRegistrations,
+  node: string,
+  { registrations: { withElr }, minIsr, replicas }: ObservedCluster,
 ): Detection | undefined {
   if (withElr.size === 0 || !event.asLeader) return undefined
   const registered = withElr.get(keyOf(event))
   if (
     registered === undefined ||
     registered.leaderEpoch !== event.leaderEpoch ||
-    registered.elr.every(id => event.maximalIsr.includes(id))
+    registered.elr.every(id => event.maximalIsr.includes(id)) ||
+    !minIsr.hasChangeAfter(event.topic, replicas.metadataOffsetOf(node))
   )
     return undefined
   return {

@@ -4,6 +4,7 @@ import { CLUSTER_DEFAULT } from '../metadata/effective-config.ts'
 import type { MetadataDelta } from '../metadata/metadata-delta.ts'
 import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
 import { BROKER_RESOURCE, resourceKey, TOPIC_RESOURCE } from '../metadata/metadata-image.ts'
+import type { MetadataRecord } from '../protocol/metadata-records.ts'
 
 /**
  * Call after each batch. Publishes created and deleted topics, fenced and unfenced brokers, and changed partitions.
@@ -14,6 +15,7 @@ export function observeChanges(
   image: MetadataImage,
   brokersBefore: ReadonlyMap<number, BrokerRegistration>,
   delta: MetadataDelta,
+  records: readonly MetadataRecord[],
 ): void {
   for (const { id, name } of delta.deletedTopics.values())
     env.observe({ kind: 'topic-deleted', topic: name, topicId: id })
@@ -21,7 +23,7 @@ export function observeChanges(
     const topic = image.topics.get(id)!
     env.observe({ kind: 'topic-created', topic: topic.name, topicId: id, partitions: topic.partitions.size })
   }
-  for (const key of delta.changedConfigs) observeConfigs(env, key, image)
+  for (const key of delta.changedConfigs) observeConfigs(env, key, image, records)
   for (const [id, indexes] of delta.changedTopics) {
     const topic = image.topics.get(id)!
     for (const index of indexes) observePartition(env, topic, index, topic.partitions.get(index)!, image)
@@ -39,12 +41,15 @@ export function observeChanges(
   }
 }
 
-function observeConfigs(env: Env, key: string, image: MetadataImage): void {
+function observeConfigs(env: Env, key: string, image: MetadataImage, records: readonly MetadataRecord[]): void {
   const configs = Object.fromEntries(image.configs.get(key) ?? [])
-  if (key.startsWith(TOPICS)) env.observe({ kind: 'configs-changed', topic: key.slice(TOPICS.length), configs })
-  else if (key === CLUSTER_DEFAULTS) env.observe({ kind: 'configs-changed', topic: null, configs })
-  else if (key.startsWith(BROKERS))
-    env.observe({ kind: 'configs-changed', topic: null, brokerId: Number(key.slice(BROKERS.length)), configs })
+  const names = records.flatMap(({ type, data }) =>
+    type === 'ConfigRecord' && resourceKey(data.resourceType, data.resourceName) === key ? [data.name] : [],
+  )
+  const change = { kind: 'configs-changed', topic: null, configs, batch: { lastOffset: image.offset, names } } as const
+  if (key.startsWith(TOPICS)) env.observe({ ...change, topic: key.slice(TOPICS.length) })
+  else if (key === CLUSTER_DEFAULTS) env.observe(change)
+  else if (key.startsWith(BROKERS)) env.observe({ ...change, brokerId: Number(key.slice(BROKERS.length)) })
 }
 
 const TOPICS = resourceKey(TOPIC_RESOURCE, '')

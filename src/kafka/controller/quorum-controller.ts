@@ -290,7 +290,7 @@ export class QuorumController {
         heartbeats.remove(record.data.brokerId)
       }
     }
-    observeChanges(this.env, state.image, before, delta)
+    observeChanges(this.env, state.image, before, delta, records)
     return true
   }
 

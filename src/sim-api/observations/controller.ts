@@ -31,6 +31,8 @@ export type ControllerObservation =
       readonly topic: string | null
       readonly brokerId?: number
       readonly configs: { readonly [name: string]: string }
+      /** The batch of metadata records, and the settings of this resource that it writes. Absent with ZooKeeper. */
+      readonly batch?: { readonly lastOffset: number; readonly names: readonly string[] }
     }
   /** A partition's registration after the active controller has applied a record (uncommitted). */
   | (Replica & {

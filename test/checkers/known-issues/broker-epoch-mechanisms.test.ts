@@ -1,9 +1,8 @@
 /** Tests the known issue fetch-without-broker-epoch: what the leader reports, the fix, and which joins count. */
 import { expect, it } from 'vitest'
-import { BatchColumns } from '../../../src/sim-api/batch-columns.ts'
 import type { Observation } from '../../../src/sim-api/observation.ts'
 import { brokerEpochOf, Fixture } from '../../kafka/broker/replication/partition-fixture.ts'
-import { committed, elected, ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
+import { committed, elected, ledIn, loaded, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 const ISSUE = 'fetch-without-broker-epoch'
 const OFFSETS = { ...WHERE, topic: '__consumer_offsets' }
@@ -33,13 +32,13 @@ it.each([
 )
 
 /** Broker 2 is proposed because of a fetch at offset 4, and restarts with a log that ends at `endOffset`. */
-function restarted(endOffset: number, where: typeof OFFSETS = WHERE): Recorded {
-  const log = { cleanShutdown: false, logStartOffset: 0, highWatermark: 0, bytesDropped: 0 }
+function restarted(endOffset: number, where: typeof OFFSETS = WHERE, endAtStart = 4): Recorded {
   return new Recorded()
     .see(ledIn(0, { ...WHERE, partition: 1 }))
+    .see([{ kind: 'process-started', wiped: false }, loaded(endAtStart, where)], 'broker-2')
     .see({ kind: 'broker-started', brokerId: 2, cleanShutdown: true }, 'broker-2')
     .see({ kind: 'joins-without-broker-epoch', ...where, brokerId: 2, offset: 4 })
-    .see({ kind: 'log-loaded', ...where, ...log, endOffset, batches: new BatchColumns() }, 'broker-2')
+    .see(loaded(endOffset, where), 'broker-2')
 }
 
 it('counts a join with a shorter log, for its partition only', () => {
@@ -67,4 +66,8 @@ it('does not count a complete log, a change that was not accepted, or a later pr
   expect(restarted(4).see(ledIn(1)).seen.list).toEqual([])
   expect(restarted(0).see({ ...ledIn(1), isr: [1] } as Observation).seen.list).toEqual([])
   expect(restarted(0).see(again).see(ledIn(1)).seen.list).toEqual([])
+})
+
+it('does not count a fetch that the broker sent after it had started, when it knew its epoch', () => {
+  expect(restarted(0, WHERE, 3).see(ledIn(1)).seen.list).toEqual([])
 })

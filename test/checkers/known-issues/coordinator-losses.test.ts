@@ -1,7 +1,17 @@
 /** Tests when a known issue that loses committed records explains the anomalies of coordinators. */
 import { expect, it } from 'vitest'
 import type { Observation } from '../../../src/sim-api/observation.ts'
-import { committed, elected, forgotten, ledIn, Recorded, type Where, WHERE } from './recorded-mechanisms.ts'
+import {
+  committed,
+  elected,
+  faulted,
+  forgottenIn,
+  ledIn,
+  type Observed,
+  Recorded,
+  type Where,
+  WHERE,
+} from './recorded-mechanisms.ts'
 
 const ISSUE = 'pending-isr-overwritten'
 const TRANSACTIONS = { ...WHERE, topic: '__transaction_state' }
@@ -27,12 +37,14 @@ const registered = (): Recorded =>
     .transacted('copier')
     .see(SHARED)
 
-const mechanism = (where: Where): Observation => ({ ...forgotten, ...where }) as Observation
-const after = (...events: Observation[]): Recorded =>
-  events.reduce(
-    (recorded, event) => recorded.see(event, event.kind === 'became-leader' ? 'broker-2' : 'broker-1'),
-    registered(),
-  )
+const mechanism = forgottenIn
+const after = (...events: Observed[]): Recorded =>
+  events
+    .flat()
+    .reduce(
+      (recorded, event) => recorded.see(event, event.kind === 'became-leader' ? 'broker-2' : 'broker-1'),
+      registered(),
+    )
 
 function lossIn(topic: string): Recorded {
   const where = { ...WHERE, topic }
@@ -112,6 +124,8 @@ it('needs the mechanism before the loss, on the same partition', () => {
 
 it('counts a failed index write at once, but only in an internal topic', () => {
   const issues = (where: Where): readonly string[] =>
-    after({ kind: 'index-write-failed', ...where, index: 'offset', offset: 4 }).issues({ anomaly: 'two-outcomes' })
+    after(faulted('index-write-error'), { kind: 'index-write-failed', ...where, index: 'offset', offset: 4 }).issues({
+      anomaly: 'two-outcomes',
+    })
   expect([issues(TRANSACTIONS), issues(WHERE)]).toEqual([['failed-index-repeats-offsets'], []])
 })

@@ -6,7 +6,21 @@ import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { Observation } from '../../../src/sim-api/observation.ts'
 import { LATE_COMMIT, lateAdd, seeing } from './coordinator-events.ts'
-import { accepted, committed, elected, forgotten, ledIn, PRODUCER, Recorded, WHERE } from './recorded-mechanisms.ts'
+import {
+  accepted,
+  batch,
+  cleaned,
+  committed,
+  elected,
+  forgotten,
+  ledIn,
+  leftBehind,
+  loaded,
+  type Observed,
+  PRODUCER,
+  Recorded,
+  WHERE,
+} from './recorded-mechanisms.ts'
 
 type Case = readonly [Recorded, Partial<Finding>]
 
@@ -71,12 +85,15 @@ describe('a loss of committed records', () => {
       .see({ kind: 'isr-proposed', ...WHERE, leaderEpoch: 0, isr: [1, 2, 3], committed: [1, 2], change: 'expand' })
       .see({ kind: 'process-stopped', how: 'machine-crash', reason: '' }, 'broker-3')
 
-  it.each<[string, Observation]>([
+  it.each<[string, Observed]>([
     [
       'isr-ignores-broker-epoch',
       { kind: 'stale-replica-joined-isr', ...WHERE, brokerId: 3, brokerEpoch: 1, registeredEpoch: 2 },
     ],
-    ['shorter-copy-replaces-log', { kind: 'shorter-copy-kept', ...WHERE, endOffset: 0, previousEnd: 1 }],
+    [
+      'shorter-copy-replaces-log',
+      [loaded(1, WHERE, [batch(0)]), { kind: 'shorter-copy-kept', ...WHERE, endOffset: 0, previousEnd: 1 }],
+    ],
   ])('is not explained by %s once the replica has caught up', (issue, event) => {
     const trusted = (): Recorded =>
       restarted(cluster())
@@ -94,7 +111,10 @@ describe('a loss of committed records', () => {
 it('a wrong epoch start needs two records at one offset of the gap', () => {
   const gap: Observation = { kind: 'epoch-behind-gap', ...WHERE, leaderEpoch: 2, earliest: 1, offset: 2 }
   const rewritten = (offset: number): Case => [
-    cluster().wrote(offset).wrote(offset, { leaderEpoch: 2 }).see(gap),
+    cluster()
+      .wrote(offset)
+      .wrote(offset, { leaderEpoch: 2 })
+      .see([cleaned('value', 1), gap]),
     at('inconsistent-offsets', offset),
   ]
   expectOnlyFirst('epoch-start-behind-gap', rewritten(1), rewritten(5))
@@ -123,7 +143,7 @@ it('an unchecked first sequence does harm only if the batch was out of order', (
 })
 
 it('a stall explains missing progress only while it lasts', () => {
-  const stalled = (): Recorded => cluster().see({ kind: 'watermark-left-behind', ...WHERE, offset: 1 })
+  const stalled = (): Recorded => cluster().see(leftBehind(1))
   const finding = { anomaly: 'no-progress' }
   expectOnlyFirst('watermark-waits-for-write', [stalled(), finding], [replicate(stalled(), 1), finding])
 })

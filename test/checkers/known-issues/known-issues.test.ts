@@ -9,7 +9,20 @@ import type { Finding } from '../../../checkers/contract.ts'
 import { asKnown, suspectsFor, suspectedIssues } from '../../../checkers/known-issues/known-issues.ts'
 import { KNOWN_ISSUES, type KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import type { Observation } from '../../../src/sim-api/observation.ts'
-import { accepted, DUPLICATE, forgotten, PRODUCER, Recorded, shrunk, WHERE, written } from './recorded-mechanisms.ts'
+import {
+  accepted,
+  DUPLICATE,
+  elrCleared,
+  elrOutlived,
+  forgotten,
+  leftBehind,
+  type Observed,
+  PRODUCER,
+  Recorded,
+  shrunk,
+  WHERE,
+  written,
+} from './recorded-mechanisms.ts'
 
 describe('an attribution', () => {
   it('is not what an earlier fix has brought about: refused by a broker that KAFKA-14359 fixes, a client renumbers', () => {
@@ -129,10 +142,10 @@ describe('no attribution', () => {
 describe('a duplicate at offsets 4 and 5 after a mechanism that loses committed records', () => {
   const rewritten = (offset: number): Recorded => written().wrote(offset, { leaderEpoch: 2, producerId: 8 })
 
-  it.each<[KnownIssueId, Observation]>([
+  it.each<[KnownIssueId, Observed]>([
     ['pending-isr-overwritten', forgotten],
-    ['elr-cleared-without-leader', { kind: 'elr-cleared-without-leader', ...WHERE }],
-    ['elr-outlives-replica', { kind: 'elr-kept-removed-replica', ...WHERE, brokers: [3] }],
+    ['elr-cleared-without-leader', elrCleared],
+    ['elr-outlives-replica', elrOutlived],
   ])('is attributed to %s only if leaders wrote the lower offset twice', (issue, event) => {
     expect(rewritten(4).see(event).issues()).toEqual([issue])
     expect(rewritten(5).see(event).issues()).toEqual([])
@@ -146,7 +159,7 @@ describe('a duplicate at offsets 4 and 5 after a mechanism that loses committed 
   })
 
   it('is not attributed to a mechanism that loses nothing', () => {
-    const recorded = rewritten(4).see({ kind: 'watermark-left-behind', ...WHERE, offset: 4 })
+    const recorded = rewritten(4).see(leftBehind(4))
     expect(recorded.issues()).toEqual([])
   })
 })

@@ -2,13 +2,16 @@
 import { describe, expect, it } from 'vitest'
 import { RULE_BOOKS } from '../../../checkers/invariants/rules/rule-books.ts'
 import type { Finding } from '../../../checkers/contract.ts'
+import { BatchColumns } from '../../../src/sim-api/batch-columns.ts'
 import type { Observation } from '../../../src/sim-api/observation.ts'
 import type { Json } from '../../../src/history/operation.ts'
-import { ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
+import { cleaned, faulted, ledIn, loaded, logStart, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 it('metadata-log-start-forgotten concerns the server that dies of it, then', () => {
   const recorded = new Recorded()
     .see(ledIn(0))
+    .see({ kind: 'raft-log-start', offset: 24, snapshotEnd: 24, segments: 0, snapshots: 1 }, 'controller-103')
+    .see({ kind: 'raft-recovered', endOffset: 30, batches: new BatchColumns() }, 'controller-103')
     .see({ kind: 'raft-epochs-lost', startOffset: 20, endOffset: 24 }, 'controller-103')
   const { time } = recorded.seen.list[0]!
   const issues = (evidence: Json, anomaly = 'broker-assertion') => recorded.issuesAbout(anomaly, evidence)
@@ -22,7 +25,9 @@ it('metadata-log-start-forgotten concerns the server that dies of it, then', () 
 })
 
 it('a replica that remembers whose records it had below the log start of its leader may acknowledge them', () => {
-  const recorded = new Recorded().see({ kind: 'kept-below-leader-start', ...WHERE, offset: 15 })
+  const recorded = new Recorded()
+    .see(logStart(15), 'broker-2')
+    .see([loaded(15), { kind: 'kept-below-leader-start', ...WHERE, offset: 15 }])
   expect([recorded.issues({ anomaly: 'inconsistent-offsets' }), recorded.issues({ anomaly: 'aborted-read' })]).toEqual([
     ['diverged-below-log-start'],
     [],
@@ -55,26 +60,6 @@ describe('damage that no CRC covers', () => {
 })
 
 describe('a cleaner', () => {
-  const cleaned = (what: 'value' | 'tombstone' | 'marker', offset: number, partition = 0): Observation => ({
-    kind: 'log-cleaned',
-    ...WHERE,
-    partition,
-    from: 0,
-    to: 9,
-    batches: [],
-    changed: [],
-    removed: [{ offset, what, key: 'a', horizon: 1, newer: -1, older: -1, data: -1 }],
-    stamped: [],
-    altered: [],
-    needless: [],
-    forgotten: [],
-    firstDirty: 9,
-    highWatermark: 12,
-    lastStableOffset: 12,
-    activeBase: 9,
-    wallClock: 2,
-    deleteRetentionMs: 1,
-  })
   const copied = (from: number, to: number): Observation => ({ kind: 'copied-past-gap', ...WHERE, from, to })
   const issues = (...events: readonly Observation[]): readonly string[] =>
     events.reduce((recorded, event) => recorded.see(event), new Recorded()).issues({ anomaly: 'aborted-read' })
@@ -107,7 +92,9 @@ describe('a cleaner', () => {
 
 describe('a failed index write', () => {
   const failed = (index: 'offset' | 'transaction'): Recorded =>
-    new Recorded().see(ledIn(0)).see({ kind: 'index-write-failed', ...WHERE, index, offset: 4 })
+    new Recorded()
+      .see([ledIn(0), faulted('index-write-error')])
+      .see({ kind: 'index-write-failed', ...WHERE, index, offset: 4 })
 
   it('explains repeated offsets only if it was not to the transaction index', () => {
     const issues = (anomaly: string) => [
@@ -130,7 +117,7 @@ describe('a failed index write', () => {
     anomaly => {
       expect(failed('transaction').issues({ anomaly })).toEqual(['failed-index-loses-abort'])
       const elsewhere = new Recorded()
-        .see(ledIn(0))
+        .see([ledIn(0), faulted('index-write-error')])
         .see({ kind: 'index-write-failed', ...WHERE, topic: '__consumer_offsets', index: 'transaction', offset: 4 })
         .see({ kind: 'mark', name: 'markers-abandoned' })
       expect(elsewhere.issues({ anomaly })).toEqual([])
@@ -139,7 +126,9 @@ describe('a failed index write', () => {
   )
 
   it('concerns other partitions only after a coordinator has abandoned markers because of it', () => {
-    const other = new Recorded().see(ledIn(0)).see({ kind: 'mark', name: 'markers-abandoned' })
+    const other = new Recorded()
+      .see([ledIn(0), faulted('index-write-error')])
+      .see({ kind: 'mark', name: 'markers-abandoned' })
     expect(other.issues({ anomaly: 'no-progress' })).toEqual([])
     other.see({ kind: 'index-write-failed', ...WHERE, partition: 1, index: 'transaction', offset: 4 })
     expect(other.issues({ anomaly: 'no-progress' })).toEqual([])

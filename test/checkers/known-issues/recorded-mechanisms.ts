@@ -5,12 +5,15 @@
 import type { Finding } from '../../../checkers/contract.ts'
 import { suspectedIssues, suspectsFor, withHarm } from '../../../checkers/known-issues/known-issues.ts'
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
+import { BatchColumns } from '../../../src/sim-api/batch-columns.ts'
 import type { MetadataMode } from '../../../src/config/cluster.ts'
 import type { BatchSummary, Observation, ObservationOf } from '../../../src/sim-api/observation.ts'
 import type { Json } from '../../../src/history/operation.ts'
 
 export const WHERE = { topicId: 'id', topic: 'orders', partition: 0 } as const
 export const PRODUCER = 7
+
+export type Observed = Observation | readonly Observation[]
 
 export function batch(baseOffset: number, o: Partial<BatchSummary> = {}): BatchSummary {
   return {
@@ -39,8 +42,10 @@ export class Recorded extends MechanismRecorder {
     return this
   }
 
-  see(event: Observation, node = 'broker-1'): this {
-    this.observe(event, node, 0, ++this.time)
+  /** Several events happen at the same time. */
+  see(events: Observed, node = 'broker-1'): this {
+    this.time++
+    for (const event of [events].flat()) this.observe(event, node, 0, this.time)
     return this
   }
 
@@ -165,5 +170,87 @@ export const shrunk: Observation = {
   producerEpoch: 0,
   keptBatches: 1,
 }
-export const forgotten: Observation = { kind: 'isr-proposal-forgotten', ...WHERE, leaderEpoch: 1, proposed: [1, 2, 3] }
+
+export const registration = (change: Partial<ObservationOf<'partition-registered'>>): Observation =>
+  ({ ...ledIn(0), ...change }) as Observation
+export const configured = (name: string, value: string, lastOffset = 10, topic = 'orders'): Observation => ({
+  kind: 'configs-changed',
+  topic,
+  configs: { 'min.insync.replicas': '2', [name]: value },
+  batch: { lastOffset, names: [name] },
+})
+export const applied = (offset: number, brokerId = 1): Observation => ({
+  kind: 'broker-metadata-applied',
+  brokerId,
+  offset,
+  epoch: 1,
+})
+export const faulted = (fault: string, phase: 'start' | 'stop' = 'start'): Observation => ({
+  kind: 'fault',
+  phase,
+  id: 1,
+  fault,
+  text: '',
+})
+export function loaded(endOffset: number, where: Where = WHERE, batches: readonly BatchSummary[] = []): Observation {
+  const log = { cleanShutdown: false, logStartOffset: 0, highWatermark: 0, bytesDropped: 0 }
+  return { kind: 'log-loaded', ...where, ...log, endOffset, batches: BatchColumns.of(batches) }
+}
+export function logStart(offset: number): Observation {
+  const retention = { removed: [], wallClock: 0, retentionMs: -1, retentionBytes: -1, sizeBefore: 0 }
+  return {
+    kind: 'log-start',
+    ...WHERE,
+    offset,
+    previous: 0,
+    highWatermark: offset,
+    reason: 'delete-records',
+    ...retention,
+  }
+}
+/** A cleaner removes one record at the wall clock time 2. */
+export const cleaned = (
+  what: 'value' | 'tombstone' | 'marker',
+  offset: number,
+  partition = 0,
+  horizon = 1,
+): Observation => ({
+  kind: 'log-cleaned',
+  ...WHERE,
+  partition,
+  from: offset,
+  to: offset,
+  batches: [],
+  changed: [],
+  removed: [{ offset, what, key: 'a', horizon, newer: -1, older: -1, data: -1 }],
+  stamped: [],
+  altered: [],
+  needless: [],
+  forgotten: [],
+  firstDirty: 9,
+  highWatermark: 12,
+  lastStableOffset: 12,
+  activeBase: 9,
+  wallClock: 2,
+  deleteRetentionMs: 1,
+})
+
+// Mechanisms with their preconditions.
+export const forgottenIn = (where: Where): readonly Observation[] => [
+  { kind: 'isr-proposed', ...where, leaderEpoch: 1, isr: [1, 2, 3], committed: [1, 2], change: 'expand' },
+  { kind: 'isr-proposal-forgotten', ...where, leaderEpoch: 1, proposed: [1, 2, 3] },
+]
+export const forgotten = forgottenIn(WHERE)
+export const elrClearedBy = (change: Observation): readonly Observation[] => [
+  registration({ leader: -1, isr: [], elr: [2] }),
+  change,
+  registration({ leader: -1, isr: [] }),
+]
+export const elrCleared = elrClearedBy(configured('min.insync.replicas', '1'))
+export const elrOutlived = [registration({ replicas: [1, 2, 3], isr: [1, 3] }), registration({ isr: [1], elr: [3] })]
+export const leftBehind = (offset: number): readonly Observation[] => [
+  ledIn(0),
+  configured('min.insync.replicas', '1'),
+  { kind: 'watermark-left-behind', ...WHERE, offset },
+]
 export const written = (): Recorded => new Recorded().wrote(4).wrote(5)

@@ -1,7 +1,7 @@
 /** Tests the detection of mechanisms of elections, the ISR and the high watermark, with similar events that must not be detected. */
 import { expect, it } from 'vitest'
 import type { Observation } from '../../../src/sim-api/observation.ts'
-import { forgotten, Recorded, WHERE } from './recorded-mechanisms.ts'
+import { configured, elrCleared, elrOutlived, forgotten, Recorded, registration, WHERE } from './recorded-mechanisms.ts'
 
 it('pending-isr-overwritten concerns every producer of the partition, even none', () => {
   const recorded = new Recorded().see(forgotten)
@@ -12,7 +12,7 @@ it('pending-isr-overwritten concerns every producer of the partition, even none'
 })
 
 it('elr-cleared-without-leader concerns that partition, and who waits for it, whatever that is told by', () => {
-  const recorded = new Recorded().see({ kind: 'elr-cleared-without-leader', ...WHERE }, 'controller-101')
+  const recorded = new Recorded().see(elrCleared, 'controller-101')
   expect(recorded.issues({ anomaly: 'no-progress', evidence: null })).toEqual(['elr-cleared-without-leader'])
   // Records that only the removed ELR member held may also be lost.
   expect(recorded.issues({ anomaly: 'lost-write' })).toEqual(['elr-cleared-without-leader'])
@@ -39,6 +39,7 @@ it('last-leader-outlives-replica concerns whoever waits for a controller', () =>
   }
   const recorded = new Recorded()
     .see(registered)
+    .see(registration({ replicas: [1], lastKnownElr: [2] }), 'controller-101')
     .see({ kind: 'unassigned-replica-considered', ...WHERE, broker: 2 }, 'controller-101')
   expect([
     recorded.issues({ anomaly: 'no-progress', key: 'orders-1' }),
@@ -63,6 +64,7 @@ it('min-isr-applied-late concerns whatever a member of the ELR has not got on th
     metadataOffset: 0,
     inactive: [],
   } as const
+  const raised = configured('min.insync.replicas', '2')
   const moved = {
     kind: 'high-watermark',
     ...WHERE,
@@ -74,13 +76,13 @@ it('min-isr-applied-late concerns whatever a member of the ELR has not got on th
   } as const
   expect(
     new Recorded()
-      .see(registered, 'controller-101')
+      .see([registered, raised], 'controller-101')
       .see({ ...moved, maximalIsr: [1, 2] })
       .see({ ...moved, leaderEpoch: 2 })
       .see({ ...registered, elr: [] }, 'controller-101')
       .see(moved).seen.list,
   ).toEqual([])
-  const recorded = new Recorded().see(registered, 'controller-101').see(moved)
+  const recorded = new Recorded().see([registered, raised], 'controller-101').see(moved)
   expect(recorded.issues({ anomaly: 'candidate-completeness' })).toEqual(['min-isr-applied-late'])
   expect(recorded.issues({ anomaly: 'lost-write', key: 'orders-1' })).toEqual([])
   expect(recorded.issues({ anomaly: 'duplicate' })).toEqual([])
@@ -91,7 +93,7 @@ it('min-isr-applied-late concerns whatever a member of the ELR has not got on th
 })
 
 it('elr-outlives-replica concerns whoever the empty replica could have led', () => {
-  const recorded = new Recorded().see({ kind: 'elr-kept-removed-replica', ...WHERE, brokers: [3] }, 'controller-101')
+  const recorded = new Recorded().see(elrOutlived, 'controller-101')
   expect(recorded.issues({ anomaly: 'candidate-completeness' })).toEqual(['elr-outlives-replica'])
   expect(recorded.issues({ anomaly: 'candidate-completeness', key: 'orders-1' })).toEqual([])
   expect(recorded.issues({ anomaly: 'duplicate' })).toEqual([])

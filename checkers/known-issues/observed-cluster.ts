@@ -1,0 +1,12 @@
+/** The views from which detectors verify preconditions. None of them reads an observation that names a known issue. */
+import type { MinIsrChanges } from './min-isr-changes.ts'
+import type { PartitionRegistrations } from './partition-registrations.ts'
+import type { RecordLosses } from './record-losses.ts'
+import type { ReplicaStates } from './replica-states.ts'
+
+export interface ObservedCluster {
+  readonly registrations: PartitionRegistrations
+  readonly replicas: ReplicaStates
+  readonly minIsr: MinIsrChanges
+  readonly logs: Pick<RecordLosses, 'logOf'>
+}
