@@ -3,6 +3,7 @@
  * working.
  */
 import { describe, expect, test } from 'vitest'
+import { MechanismRecorder } from '../../checkers/known-issues/mechanism-recorder.ts'
 import type { Task } from '../../src/base/task.ts'
 import type { LogDirDescription } from '../../src/kafka/client/cluster-calls.ts'
 import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
@@ -173,6 +174,9 @@ describe('a broker that stops between the consent of the controller and the chan
     const { acknowledged, left, cluster } = stoppedInBetween(1, [])
     expect(left).toBeLessThan(acknowledged)
     expect(cluster.of('shorter-copy-kept')).toMatchObject([{ endOffset: left, previousEnd: acknowledged }])
+    const recorder = new MechanismRecorder()
+    for (const { event, node, time } of cluster.events) recorder.observe(event, node, 0, time)
+    expect(recorder.seen.list.map(({ issue }) => issue)).toContain('shorter-copy-replaces-log')
     expect(cluster.violations(true)).toContain('leader-completeness')
   })
 

@@ -230,7 +230,9 @@ const CASES: readonly (readonly [KnownIssueId, claim: Observed, real: Run, ...ot
   ],
 ]
 
-it.each(CASES)('%s is detected only with its precondition', (issue, claim, real, ...others) => {
+const NAMED = CASES.map(([issue, claim, real, ...others]) => ({ issue, claim, real, others }))
+
+it.each(NAMED)('$issue is detected only with its precondition', ({ issue, claim, real, others }) => {
   const isDetected = (run: Run): boolean => {
     const recorded = new Recorded()
     for (const step of [...run, claim]) {
