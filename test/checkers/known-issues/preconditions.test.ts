@@ -81,7 +81,7 @@ const transactions = (commit: boolean): Step =>
     },
     { kind: 'transaction-opened', ...producer, firstOffset: 2, guarded: true },
   )
-const expires: Observation = { kind: 'producer-expired', ...producer }
+const expires: Observation = { kind: 'producer-expired', ...producer, wallClock: 9, expirationMs: 1, isReload: false }
 const indexFault = faulted('index-write-error')
 
 const CASES: readonly (readonly [KnownIssueId, claim: Observed, real: Run, ...others: Run[]])[] = [
