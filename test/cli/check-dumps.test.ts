@@ -48,6 +48,7 @@ describe.each(['kcat-%.jsonl', 'console-%.txt'])('the real dumps %s', name => {
   it.each<[string, (text: string) => string | Buffer]>([
     ['as they are', text => text],
     ['from PowerShell', text => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')],
+    ['with spaces and carriage returns', text => text.replaceAll('\n', '  \r')],
     ['in gzip', text => gzipSync(text)],
     ['reversed, without a last line break', text => text.trimEnd().split('\n').reverse().join('\n')],
     ['with messages', text => `% Reached end of topic a [0] at offset 4\n${text}Processed a total of 9 messages\n`],

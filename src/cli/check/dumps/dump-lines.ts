@@ -32,19 +32,20 @@ export function* dumpLines(path: string, hash: Hash): Generator<string> {
 }
 
 function* linesOf(source: ByteSource, path: string, hash: Hash): Generator<string> {
-  let [buffer, length] = [Buffer.allocUnsafe(CHUNK), 0]
+  let [buffer, length, hasLineFeed] = [Buffer.allocUnsafe(CHUNK), 0, false]
   for (;;) {
     if (length === buffer.length) {
       checkLimit('data-size', 2 * length + 1, path)
       buffer = Buffer.concat([buffer], 2 * length)
     }
     const added = buffer.subarray(length, length + source.read(buffer, length, buffer.length - length))
-    if (added.length === 0) return yield textOf(buffer.subarray(0, length))
+    if (added.length === 0) return yield* textOf(buffer.subarray(0, length)).split(hasLineFeed ? '\n' : '\r')
     hash.update(added)
     const lastBreak = added.lastIndexOf(LINE_FEED)
     const end = length + lastBreak
     length += added.length
     if (lastBreak < 0) continue
+    hasLineFeed = true
     for (const line of textOf(buffer.subarray(0, end)).split('\n')) yield line.endsWith('\r') ? line.slice(0, -1) : line
     length = buffer.copy(buffer, 0, end + 1, length)
   }

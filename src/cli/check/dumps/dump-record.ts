@@ -70,7 +70,7 @@ function ofColumns({ text, line, hasMetadata, isUnterminated }: DumpEntry, { pat
   while (before >= 0 && (data = parse(columns.slice(before).join('\t'))) === undefined) before--
   if (data === undefined) before = most
   const value = data === undefined ? columns.slice(before).join('\t') : ''
-  const isText = data === undefined && value !== 'null'
+  const isText = data === undefined && value.trimEnd() !== 'null'
   if (isText && (isUnterminated || (!hasMetadata && text.includes('\n')))) throw incomplete(path, line)
   // A message of a tool after a complete value would pass for a further line of that value.
   const [firstLine, ...more] = isText ? value.split('\n') : []
