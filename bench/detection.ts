@@ -136,7 +136,7 @@ async function runSearches(flags: Flags, searches: Searches): Promise<number> {
     for (const oracle of oraclesFor(defect)) {
       const row = await searches.measure(defect, oracle)
       const isMiss = row.trials.every(trials => trials === null)
-      // Liveness is judged only after everything has healed, and most liveness defects stay undetected then. So a
+      // Liveness is checked only after everything has healed, and most liveness defects stay undetected then. So a
       // missed liveness defect is only reported.
       if (isMiss && oracle === 'black-box' && defect.depth <= required && defect.oracle.includes('S')) missed++
       console.log(flags.json === true ? JSON.stringify(row) : lineOf(row))

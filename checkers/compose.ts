@@ -1,7 +1,7 @@
 /** Runs several checkers over one history and merges their results: invalid wins over unknown, unknown over valid. */
 import type { Operation } from '../src/history/operation.ts'
 import type { GuaranteeId, GuaranteeSet } from './guarantees.ts'
-import type { Checker, CheckContext, CheckResult, Finding, Judgement, Verdict } from './contract.ts'
+import type { Checker, CheckContext, CheckResult, Finding, CombinedResult, Verdict } from './contract.ts'
 
 const RANK: Readonly<Record<Verdict, number>> = { valid: 0, unknown: 1, invalid: 2 }
 
@@ -53,7 +53,7 @@ function concernOf(checker: Checker): (operation: Operation) => boolean {
 
 /**
  * Anomalies that the workload allows are no longer bad. Without other bad anomalies the result becomes valid, or
- * unknown if it has a `reason`, which says why the checker could not judge everything.
+ * unknown if it has a `reason`, which says why the checker could not check everything.
  */
 export function allowAnomalies(result: CheckResult, allowed: readonly string[]): CheckResult {
   const bad = { ...badOf(result) }
@@ -100,8 +100,8 @@ export function mergeResults(results: readonly CheckResult[]): CheckResult | und
   return { checker: first.checker, verdict, findings, counts, bad, ...(reason === undefined ? {} : { reason }) }
 }
 
-/** Merges the results of several checkers into one judgement. */
-export function compose(results: readonly CheckResult[]): Judgement {
+/** Merges the results of several checkers into one verdict. */
+export function compose(results: readonly CheckResult[]): CombinedResult {
   const counts: { [anomaly: string]: number } = {}
   const bad: { [anomaly: string]: number } = {}
   const findings: Finding[] = []

@@ -143,7 +143,7 @@ export interface CheckResult {
   readonly bad?: { readonly [anomaly: string]: number }
   /** Ids of the guarantees that the history itself names, if it does: those of the context did not count. */
   readonly owed?: readonly string[]
-  /** What the checker could not judge. The verdict is then `unknown`, unless a bad anomaly was found. */
+  /** What the checker could not check. The verdict is then `unknown`, unless a bad anomaly was found. */
   readonly reason?: string
   /**
    * Isolation checkers: the weakest consistency models that do not hold (`not`), and the stronger models, which then do
@@ -227,7 +227,7 @@ export interface PlaceCounts {
   readonly copies?: number
   /** The anomalies that each entry of `sinks` accepts; absent: none. */
   readonly allowed?: Readonly<Record<string, readonly string[]>>
-  /** A `check` of the user has judged side effects, which need not carry ids. */
+  /** A `check` of the user has examined side effects, which need not carry ids. */
   readonly hasOthers?: true
   /** Only with `ordered` or requests: how often the side effects of two steps of one key were compared. */
   readonly orderedPairs?: number
@@ -262,7 +262,7 @@ export interface ExplainingOrder {
 }
 
 /** All checkers of one trial together. */
-export interface Judgement {
+export interface CombinedResult {
   readonly verdict: Verdict
   readonly results: readonly CheckResult[]
   /** Findings of all checkers: bad first, then known, then allowed. */
@@ -348,7 +348,7 @@ export interface Checker {
    */
   concerns?(invocation: Operation): boolean
   /**
-   * Returns whether a successful completion (`ok`) contains anything that the checker judges. Absent: every completion
+   * Returns whether a successful completion (`ok`) contains anything that the checker checks. Absent: every completion
    * does.
    */
   judges?(completion: Operation): boolean

@@ -113,22 +113,22 @@ const MAX_FINDINGS = 16
  * Runs a checker on each key separately. The counts cover all keys. The findings are only those of the first keys that
  * have any, because a few are enough to explain the verdict.
  */
-export function judgeEachKey(checker: Checker, history: KeyedHistory, context: CheckContext): CheckResult {
+export function checkEachKey(checker: Checker, history: KeyedHistory, context: CheckContext): CheckResult {
   const counts: { [anomaly: string]: number } = {}
   const bad: { [anomaly: string]: number } = {}
   /** Kept apart, so that allowed findings of early keys leave room for failures of later keys. */
   const failures: CheckResult['findings'][number][] = []
   const others: CheckResult['findings'][number][] = []
-  let firstUndecided: string | undefined
-  let undecided = 0
+  let firstUnknown: string | undefined
+  let unknownKeys = 0
   let verdict: CheckResult['verdict'] = 'valid'
   for (let number = 0; number < history.size; number++) {
     const result = checker.check([...history.operationsOf(number)], context)
     const key = show(history.keyAt(number))
     verdict = mergeVerdicts([verdict, result.verdict])
     if (result.reason !== undefined) {
-      undecided++
-      firstUndecided ??= `key ${key}: ${result.reason}`
+      unknownKeys++
+      firstUnknown ??= `key ${key}: ${result.reason}`
     }
     for (const [anomaly, count] of Object.entries(result.counts)) counts[anomaly] = (counts[anomaly] ?? 0) + count
     for (const [anomaly, count] of Object.entries(result.bad ?? {})) bad[anomaly] = (bad[anomaly] ?? 0) + count
@@ -143,8 +143,8 @@ export function judgeEachKey(checker: Checker, history: KeyedHistory, context: C
     findings: [...failures, ...others],
     counts,
     bad,
-    ...(firstUndecided === undefined
+    ...(firstUnknown === undefined
       ? {}
-      : { reason: undecided === 1 ? firstUndecided : `${undecided} of ${history.size} keys, first ${firstUndecided}` }),
+      : { reason: unknownKeys === 1 ? firstUnknown : `${unknownKeys} of ${history.size} keys, first ${firstUnknown}` }),
   }
 }

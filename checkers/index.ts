@@ -30,8 +30,8 @@ export interface CheckerEntry {
   readonly name: string
   readonly describes: string
   /**
-   * `history`: judges the operations of clients; `monitor`: observes every node while a trial runs; `liveness`: judges
-   * the state at the end; `recorded`: judges histories of other data types, only in `trial check`.
+   * `history`: checks the operations of clients; `monitor`: observes every node while a trial runs; `liveness`: checks
+   * the state at the end; `recorded`: checks histories of other data types, only in `trial check`.
    */
   readonly kind: 'history' | 'monitor' | 'liveness' | 'recorded'
 }

@@ -1,6 +1,6 @@
 /**
  * The contract of workloads: a generator (topics, clients and their operations, drawn by fast-check), a client script
- * that runs on every client machine, a final drain that reads all records back, the checkers that judge the history,
+ * that runs on every client machine, a final drain that reads all records back, the checkers that check the history,
  * and the anomalies that the workload allows beyond those allowed by the configuration.
  */
 import type { Arbitrary } from 'fast-check'
@@ -245,7 +245,7 @@ export interface Workload extends InModes {
   readonly input?: WorkloadInput
   client(context: ClientContext): Task<void>
   drain(context: DrainContext): Task<DrainResult>
-  /** Names of the checkers that judge the history. */
+  /** Names of the checkers that check the history. */
   readonly checkers: readonly string[]
   /** Anomalies that are no failures of this workload, whatever the configuration guarantees. */
   readonly allowed?: readonly string[]

@@ -1,6 +1,6 @@
 /**
- * Anomalies of data types: sets, queues, counters, ids and banks. Their checkers are named after Jepsen's, and judge
- * histories that were recorded outside a trial; only `bank` also judges trials. Most of these anomalies break a
+ * Anomalies of data types: sets, queues, counters, ids and banks. Their checkers are named after Jepsen's, and check
+ * histories that were recorded outside a trial; only `bank` also checks trials. Most of these anomalies break a
  * guarantee of the data type, and none breaks one of Kafka's guarantees.
  *
  * `forbiddenBy` therefore lists no guarantee. With `[]` an occurrence fails the check, unless the options of the

@@ -5,7 +5,7 @@
  *
  * The options give the total and the accounts. By default the checker takes the total that reads show most often, and
  * likewise the most frequent set of accounts. Without a successful read the verdict is unknown. A balance below zero is
- * wrong unless `negativeBalances` is set. Like Jepsen's checker, this checker judges only reads, not the effect of each
+ * wrong unless `negativeBalances` is set. Like Jepsen's checker, this checker checks only reads, not the effect of each
  * transfer on its two accounts: use a transactional checker for that.
  */
 import type { Json, Operation } from '../../src/history/operation.ts'
@@ -39,13 +39,13 @@ export function bankChecker(options: BankOptions = {}): Checker {
           if (f !== 'read' && f !== 'transfer') throw unknownFunction(operation, 'bank', ['read', 'transfer'])
           if (f === 'read' && type === 'ok') reads.add(operation)
         },
-        finish: () => judgeReads(reads, options, context),
+        finish: () => checkReads(reads, options, context),
       }
     }),
   }
 }
 
-function judgeReads(reads: BankReads, options: BankOptions, { guarantees }: CheckContext): CheckResult {
+function checkReads(reads: BankReads, options: BankOptions, { guarantees }: CheckContext): CheckResult {
   const found = new FindingCollector('bank', guarantees)
   if (reads.count === 0) return found.result('The accounts were never read.')
   const total = options.total ?? reads.usualTotal

@@ -50,7 +50,7 @@ interface Bounds {
 }
 
 /**
- * Keeps the kind and the amount of every event. Reads are judged at the end, because only then is it known which
+ * Keeps the kind and the amount of every event. Reads are checked at the end, because only then is it known which
  * additions failed.
  */
 class CounterCheck implements HistoryCheck {

@@ -1,5 +1,5 @@
 /**
- * `exactly-once`: a pipeline that reads inputs and writes outputs. Judged by the number of committed outputs of each
+ * `exactly-once`: a pipeline that reads inputs and writes outputs. Checked by the number of committed outputs of each
  * input. The history must show the input of each output:
  *
  *   input          value [key, offset]         ok: this record is in the input log
@@ -7,7 +7,7 @@
  *                                              definitely aborted, info: unknown outcome
  *   read-outputs   ok: [[key, offset], ...]    the inputs of all committed outputs, in any order, repeated if an input
  *                                              has several. Only the last read, after everything has settled, is
- *                                              judged.
+ *                                              checked.
  *
  * `exactly-once` owes one output if the input or an attempt was acknowledged before the last read began,
  * `at-least-once` one or more, `at-most-once` one or none. An acknowledged attempt counts as committed, even if the
@@ -160,7 +160,7 @@ function missing({ name, evidence, acknowledgement, steps }: InputStory): Findin
   }
 }
 
-/** What the pipeline did after the last read of its outputs cannot be judged. */
+/** What the pipeline did after the last read of its outputs cannot be checked. */
 function whyNotFinal(history: History, read: number): string | undefined {
   const goesOn = history.some(({ f, type }, at) => at > read && type === 'invoke' && (f === 'input' || f === 'output'))
   return goesOn ? 'The outputs were not read at the end: the pipeline went on afterwards.' : undefined

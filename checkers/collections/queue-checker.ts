@@ -31,12 +31,12 @@ export function queueChecker({ duplicates = 'forbidden' }: QueueOptions = {}): C
     judges: ({ f, value }) => f === 'enqueue' || value !== null,
     ...oneByOne((context): HistoryCheck => {
       const queue = new QueueHistory()
-      return { add: operation => queue.add(operation), finish: () => judgeMessages(queue, context, duplicates) }
+      return { add: operation => queue.add(operation), finish: () => checkMessages(queue, context, duplicates) }
     }),
   }
 }
 
-function judgeMessages(
+function checkMessages(
   queue: QueueHistory,
   context: CheckContext,
   duplicates: QueueOptions['duplicates'],
@@ -49,20 +49,20 @@ function judgeMessages(
   for (let number = 0; number < queue.size; number++) {
     if (queue.isTakenOnce(number)) continue
     const message = queue.message(number)
-    judgeTaken(message, duplicates, report)
+    checkTaken(message, duplicates, report)
     const missing = message.acknowledged.length - message.taken.length
     if (missing <= 0) continue
     lostCount += missing
     lost.push(number)
   }
-  const unjudged = whyLossIsUnknown(lostCount, queue, context)
-  if (unjudged !== undefined) return found.result(unjudged)
+  const unknownReason = whyLossIsUnknown(lostCount, queue, context)
+  if (unknownReason !== undefined) return found.result(unknownReason)
   for (const number of lost) report.addLost(queue.message(number))
   return found.result()
 }
 
-/** Judges whether a message may have come out as often as it did, and not too early. */
-function judgeTaken(message: QueueMessage, duplicates: QueueOptions['duplicates'], report: QueueReport): void {
+/** Checks whether a message may have come out as often as it did, and not too early. */
+function checkTaken(message: QueueMessage, duplicates: QueueOptions['duplicates'], report: QueueReport): void {
   const { attempts, acknowledged, taken } = message
   // The message came out for the nth time before its nth enqueue had begun.
   const early = taken.filter((at, nth) => attempts[nth] !== undefined && attempts[nth] > at)

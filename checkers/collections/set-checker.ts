@@ -1,6 +1,6 @@
 /**
  * `set`: additions, and a read at the end that must contain all of them (Jepsen's `checker/set`). Only the last
- * successful read is judged. An element is lost if it was acknowledged before that read began and the read lacks it.
+ * successful read is checked. An element is lost if it was acknowledged before that read began and the read lacks it.
  * Without a read, or with an addition that began after the last read, the verdict is unknown.
  *
  * Unlike in Jepsen's checker, the last read may lack an addition that was acknowledged only while it ran, and must not
@@ -19,17 +19,17 @@ export const setChecker: Checker = {
   judgesEachKey: true,
   ...oneByOne((context): HistoryCheck => {
     const set = new SetHistory('set', 'last')
-    return { add: operation => set.add(operation), finish: () => judgeLastRead(set, context) }
+    return { add: operation => set.add(operation), finish: () => checkLastRead(set, context) }
   }),
 }
 
-function judgeLastRead(set: SetHistory, context: CheckContext): CheckResult {
+function checkLastRead(set: SetHistory, context: CheckContext): CheckResult {
   set.close()
   const { events, values, acknowledged, reads } = set
   const found = new FindingCollector('set', context.guarantees)
   if (reads.length === 0) return found.result('The set was never read.')
   const last = reads.at(0)
-  // Rounds number the judged reads from 1 on. Here only the last read is judged.
+  // Rounds number the checked reads from 1 on. Here only the last read is checked.
   new SetFinder(set, found).findStrange(last, 1)
   const present = new Uint8Array(values.size)
   for (const number of last.elements) present[number] = 1

@@ -18,7 +18,7 @@ export class SetFinder {
     this.seen = new Int32Array(set.values.size)
   }
 
-  /** Judges every element of one read. `round` is a different number for every read, from 1 on. */
+  /** Checks every element of one read. `round` is a different number for every read, from 1 on. */
   findStrange({ elements, completed }: SetRead, round: number): void {
     const { seen } = this
     const { invoked } = this.set

@@ -10,7 +10,7 @@
  *
  * If no element is stable and no violation was found, the verdict is unknown. Unlike Jepsen's checker, this checker
  * finds elements that occur twice in one read (Jepsen's comparison is the wrong way round), reports elements that were
- * never added, and judges staleness by order, not by milliseconds.
+ * never added, and checks staleness by order, not by milliseconds.
  *
  * Time is linear in the number of elements read. Reads are visited in reverse order of their beginning, together with
  * the list of elements that no visited read has lacked. Each listed element is either in the next read or leaves the
@@ -56,12 +56,12 @@ export function setFullChecker({ linearizable = false }: SetFullOptions = {}): C
     ...oneByOne((context): HistoryCheck => {
       // `all`: keeps every read, not only the last.
       const set = new SetHistory('set-full', 'all')
-      return { add: operation => set.add(operation), finish: () => judgeElements(set, context, linearizable) }
+      return { add: operation => set.add(operation), finish: () => checkElements(set, context, linearizable) }
     }),
   }
 }
 
-function judgeElements(set: SetHistory, context: CheckContext, linearizable: boolean): CheckResult {
+function checkElements(set: SetHistory, context: CheckContext, linearizable: boolean): CheckResult {
   set.close()
   const { invoked, reads } = set
   const found = new FindingCollector('set-full', context.guarantees)

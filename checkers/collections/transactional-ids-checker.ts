@@ -85,7 +85,7 @@ export const transactionalIdsChecker: Checker = {
         open.delete(process)
         if (wish !== undefined && type !== 'info') wish.completed = at
       } else if (f === FENCED && type === 'ok') {
-        judge(history, at, { wishes, begun, used, expiresAfterUs }, found)
+        checkOperation(history, at, { wishes, begun, used, expiresAfterUs }, found)
       }
     }
     return found.result()
@@ -100,7 +100,7 @@ interface Seen {
   readonly expiresAfterUs: Micros
 }
 
-function judge(history: History, at: number, seen: Seen, found: FindingCollector): void {
+function checkOperation(history: History, at: number, seen: Seen, found: FindingCollector): void {
   const { wishes, begun, used, expiresAfterUs } = seen
   const operation = history[at]!
   const fields = fieldsOf(operation)

@@ -11,7 +11,7 @@
  * delete.retention.ms after the pass that removes the value.
  *
  * Sends have the field `recordKey`, and tombstones `deleteRetentionMs`; transactions have `recordKeys`, one for each
- * send. The loss of an acknowledged record is judged under `no-loss`. If the record was read but not acknowledged,
+ * send. The loss of an acknowledged record is checked under `no-loss`. If the record was read but not acknowledged,
  * `read-stays` applies. Both cases also require `no-duplicate`, because a late second copy of an older record would
  * supersede a newer record.
  */
@@ -43,7 +43,7 @@ interface Row {
   supersededFrom: number
 }
 
-/** What is needed to judge and report a missing record. */
+/** What is needed to check and report a missing record. */
 interface Report {
   readonly story: Story
   readonly context: CheckContext
@@ -93,7 +93,7 @@ export const compactedTableChecker: Checker = {
         if (row.isCopy && !passage.got.has(row.offset)) continue
         // A record without an acknowledgement may have been written after the drain had reached the end.
         if (passage.to === Infinity && !row.isAcknowledged && row.send.seenAt > passage.at) continue
-        if (!passage.got.has(row.offset)) judgeMissed(row, passage, values?.get(row.recordKey), report)
+        if (!passage.got.has(row.offset)) checkMissed(row, passage, values?.get(row.recordKey), report)
         else if (row.retentionUs === undefined) values?.set(row.recordKey, row)
         else values?.delete(row.recordKey)
       }
@@ -109,8 +109,8 @@ function valuesOf({ reading }: Passage, held: Map<Reading, Map<string, Row>>): M
   return values
 }
 
-/** Judges a record that the reader did not get. `older`: the value of its key that the reader has. */
-function judgeMissed(row: Row, passage: Passage, older: Row | undefined, { story, context, found }: Report): void {
+/** Checks a record that the reader did not get. `older`: the value of its key that the reader has. */
+function checkMissed(row: Row, passage: Passage, older: Row | undefined, { story, context, found }: Report): void {
   const { send, retentionUs, supersededFrom, isAcknowledged } = row
   if (send.invoked > passage.at || supersededFrom < passage.at) return
   // A reader that got the value must also get its tombstone, so the time counts from the start of the reading, if that

@@ -24,7 +24,7 @@
  * Committed offsets are deleted with their group.
  *
  * A history does not show when a member learned that it was fenced, so owners in different generations may overlap, and
- * the checker does not judge `revoke`. But a commit of an old generation must not succeed once a later owner had the
+ * the checker does not check `revoke`. But a commit of an old generation must not succeed once a later owner had the
  * partition.
  */
 import type { History, Json, Operation, Process } from '../../src/history/operation.ts'
@@ -73,7 +73,7 @@ export const groupsChecker: Checker = {
     (f === DELETION || FUNCTIONS.includes(f)) && typeof value === 'object' && value !== null && 'group' in value,
   check(history: History, context: CheckContext): CheckResult {
     const found = new FindingCollector('groups', context.guarantees)
-    new GroupHistory(history, found).judge()
+    new GroupHistory(history, found).check()
     return found.result()
   },
 }
@@ -101,7 +101,7 @@ class GroupHistory {
     this.found = found
   }
 
-  judge(): void {
+  check(): void {
     const fetches: (readonly [invoked: number, at: number])[] = []
     const fencings: number[] = []
     for (let at = 0; at < this.history.length; at++) {
@@ -120,12 +120,12 @@ class GroupHistory {
       if (f === 'commit') this.endCommit(invoked, at)
       else if (type === 'ok' && f === 'assign') this.takeAssignment(at)
       else if (type === 'ok' && f === 'fetch') fetches.push([invoked, at])
-      else if (type === 'ok' && f === 'stable') this.judgeStableGroup(at)
+      else if (type === 'ok' && f === 'stable') this.checkStableGroup(at)
       else if (type === 'ok' && f === 'join') this.instanceOf(at)
       else if (type === 'ok' && f === 'fenced') fencings.push(at)
     }
-    for (const [invoked, at] of fetches) this.judgeFetch(invoked, at)
-    for (const at of fencings) this.judgeFencing(at)
+    for (const [invoked, at] of fetches) this.checkFetch(invoked, at)
+    for (const at of fencings) this.checkFencing(at)
   }
 
   private step(at: number, text: string): ExplanationStep {
@@ -185,7 +185,7 @@ class GroupHistory {
   }
 
   /** Only an instance that started later may replace another instance. */
-  private judgeFencing(at: number): void {
+  private checkFencing(at: number): void {
     const { own, all } = this.instanceOf(at)
     if (all.some(({ began }) => began > own.began)) return
     const fields = fieldsOf(this.history[at]!)
@@ -281,7 +281,7 @@ class GroupHistory {
    * A fetch may return any commit that is not certainly overwritten. A commit is overwritten if another commit began
    * after it had ended, and ended before the fetch began.
    */
-  private judgeFetch(invoked: number, at: number): void {
+  private checkFetch(invoked: number, at: number): void {
     const operation = this.history[at]!
     const fields = fieldsOf(operation)
     const [group, partition] = [textOf(operation, fields, 'group'), textOf(operation, fields, 'partition')]
@@ -326,7 +326,7 @@ class GroupHistory {
     }))
   }
 
-  private judgeStableGroup(at: number): void {
+  private checkStableGroup(at: number): void {
     const operation = this.history[at]!
     const fields = fieldsOf(operation)
     const [group, generation] = [textOf(operation, fields, 'group'), numberOf(operation, fields, 'generation')]

@@ -142,7 +142,7 @@ export class MemberStanding {
       if (!this.settings.isClassic) standing.mayBeBehind = true
       return undefined
     }
-    // The checker `groups` judges whether a static member was fenced rightly.
+    // The checker `groups` checks whether a static member was fenced rightly.
     const isExplained = error === 'FENCED_INSTANCE_ID' || (error !== 'UNKNOWN_MEMBER_ID' && standing.mayBeBehind)
     const proof = isExplained || !this.isOfStanding(request) ? undefined : this.proofAt(time)
     this.end()

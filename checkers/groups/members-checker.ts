@@ -1,5 +1,5 @@
 /**
- * `members`: judges a consumer group only by what its members report. Two members in good standing never own the same
+ * `members`: checks a consumer group only by what its members report. Two members in good standing never own the same
  * partition, and a member in good standing is not removed. `member-standing.ts` defines good standing. The history:
  *
  *   start-member  {group, member, protocol, sessionTimeoutMs, rebalanceTimeoutMs}   a new instance of the member
@@ -7,7 +7,7 @@
  *                 invoked when the request is sent. ok: 'rebalancing' if the coordinator waits for the member, else
  *                 null; fail: the coordinator's error; info: no response
  *   assign, revoke   {group, member, partitions}   the member begins or ends to own them
- *   delete-topic  {topic}   partitions of this topic are no longer judged: one name may stand for two partitions
+ *   delete-topic  {topic}   partitions of this topic are no longer checked: one name may stand for two partitions
  */
 import { duration } from '../../src/base/words.ts'
 import type { History, Json, Operation, Process } from '../../src/history/operation.ts'

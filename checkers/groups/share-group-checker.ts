@@ -72,7 +72,7 @@ export const shareGroupChecker: Checker = {
   concerns: ({ f }) => FUNCTIONS.includes(f),
   check(history: History, context: CheckContext): CheckResult {
     const found = new FindingCollector('share-group', context.guarantees)
-    new ShareHistory(history, context, found).judge()
+    new ShareHistory(history, context, found).check()
     const isOpen = context.isRecorded === true && !history.some(({ f, type }) => f === 'in-log' && type === 'ok')
     return found.result(isOpen ? 'Without `in-log` it is unknown whether every record was delivered.' : undefined)
   },
@@ -95,7 +95,7 @@ class ShareHistory {
     this.found = found
   }
 
-  judge(): void {
+  check(): void {
     let inLog = -1
     for (let at = 0; at < this.history.length; at++) {
       const operation = this.history[at]!
@@ -115,8 +115,8 @@ class ShareHistory {
       else if (f === 'acknowledge') this.endAcknowledge(invoked, at)
       else inLog = at
     }
-    for (const one of this.leased.values()) this.judgeRecord(one)
-    if (inLog !== -1) this.judgeLog(inLog)
+    for (const one of this.leased.values()) this.checkRecord(one)
+    if (inLog !== -1) this.checkLog(inLog)
   }
 
   private beginAcquire(at: number): void {
@@ -184,7 +184,7 @@ class ShareHistory {
     }
   }
 
-  private judgeRecord(one: Leased): void {
+  private checkRecord(one: Leased): void {
     const { deliveries, decided } = one
     const first = deliveries[0]
     const other = deliveries.find(({ value }) => !isSame(value, first?.value ?? null))
@@ -224,7 +224,7 @@ class ShareHistory {
     }))
   }
 
-  private judgeLog(at: number): void {
+  private checkLog(at: number): void {
     const operation = this.history[at]!
     const fields = fieldsOf(operation)
     const group = textOf(operation, fields, 'group')

@@ -1,5 +1,5 @@
 /**
- * What compaction may remove (KIP-58, KIP-534, KAFKA-4545), judged by what each swap of segments left of the log:
+ * What compaction may remove (KIP-58, KIP-534, KAFKA-4545), checked by what each swap of segments left of the log:
  *
  * - every record of an aborted transaction;
  * - a value only if a newer committed record of its key is left, or the same swap removed a newer tombstone of the key;
@@ -139,7 +139,7 @@ function whyKept(record: RemovedRecord, event: Cleaned): string | undefined {
 }
 
 /**
- * True if the same swap removed a newer tombstone of the key. Whether the swap may remove that tombstone is judged
+ * True if the same swap removed a newer tombstone of the key. Whether the swap may remove that tombstone is checked
  * separately.
  */
 function wasDeletedLater({ key, offset }: RemovedRecord, { removed }: Cleaned): boolean {

@@ -3,9 +3,9 @@
  * broker replays it and whatever compaction has removed. `SingleOwner`: a partition of a group belongs to one member at
  * a time.
  *
- * `SingleOwner` judges the assignments of one coordinator in one epoch. A KIP-848 member owns a partition until it has
+ * `SingleOwner` checks the assignments of one coordinator in one epoch. A KIP-848 member owns a partition until it has
  * acknowledged the revocation. In the classic protocol the group leader's assignment names each partition once in a
- * generation. A fenced member that continues for a while is no fault of the coordinator; the `groups` checker judges
+ * generation. A fenced member that continues for a while is no fault of the coordinator; the `groups` checker checks
  * the commits of such a member from the histories of clients.
  */
 import { partitionName } from '../../src/base/partition-name.ts'

@@ -190,22 +190,22 @@ export class Invariants implements Observer {
   private readonly ofState: readonly InvariantMonitor[]
   private readonly byKind = new Map<ObservationKind, readonly InvariantMonitor[]>()
   private readonly monitors: readonly InvariantMonitor[]
-  private readonly judges: (monitor: { readonly name: string }) => boolean
+  private readonly isSelected: (monitor: { readonly name: string }) => boolean
 
-  /** `names`: the monitors that judge; all by default. `hasGuides`: the other monitors run as well, see `guides`. */
+  /** `names`: the monitors that check; all by default. `hasGuides`: the other monitors run as well, see `guides`. */
   constructor(context: MonitorContext, names?: readonly string[], hasGuides = false) {
     this.cluster = new ClusterShadow(context.servers)
-    this.judges = ({ name }) => names === undefined || names.includes(name)
+    this.isSelected = ({ name }) => names === undefined || names.includes(name)
     const { cluster } = this
     const runs = (kind: Omit<MonitorKind, 'create'>): boolean =>
-      belongsTo(kind, cluster.mode) && (hasGuides || this.judges(kind))
+      belongsTo(kind, cluster.mode) && (hasGuides || this.isSelected(kind))
     this.ofState = STATE_MONITORS.filter(runs).map(({ create }) => create(context, cluster))
     // Rules are no guides: most name a wrong step, and no state that a follow-up could expose.
-    const books = RULE_BOOKS.filter(book => runs(book) && this.judges(book))
+    const books = RULE_BOOKS.filter(book => runs(book) && this.isSelected(book))
     const watch = books.length === 0 ? undefined : context.setting && new Watch(context.setting, cluster)
     const ofRules = watch === undefined ? [] : books.map(book => new RuleMonitor(book, context, watch))
     this.monitors = [...this.ofState, ...ofRules]
-    const clients = this.judges(CLIENT_RULES) ? context.clients : undefined
+    const clients = this.isSelected(CLIENT_RULES) ? context.clients : undefined
     this.wiretap = this.watch = watch ?? (clients && new WireWatch(context.setting?.stray))
     this.clientRules = clients && new ClientRules(this.watch!, clients, context.guarantees)
   }
@@ -243,13 +243,13 @@ export class Invariants implements Observer {
 
   results(): CheckResult[] {
     return [
-      ...this.monitors.filter(this.judges).map(monitor => monitor.result()),
+      ...this.monitors.filter(this.isSelected).map(monitor => monitor.result()),
       ...(this.clientRules?.results() ?? []),
     ]
   }
 
-  /** Findings of the monitors that run without judging. */
+  /** Findings of the monitors that run without checking. */
   guides(): Finding[] {
-    return this.monitors.flatMap(monitor => (this.judges(monitor) ? [] : monitor.finish()))
+    return this.monitors.flatMap(monitor => (this.isSelected(monitor) ? [] : monitor.finish()))
   }
 }

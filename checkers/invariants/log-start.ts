@@ -21,7 +21,7 @@ export class LogStart extends InvariantMonitor {
       this.starts.delete(`${node} ${event.topicId}-${event.partition}`)
       return
     }
-    if (event.kind === 'raft-log-start') return this.judgeMetadataRemoval(event, node, time)
+    if (event.kind === 'raft-log-start') return this.checkMetadataRemoval(event, node, time)
     if (event.kind !== 'log-start') return
     const partition = this.cluster.partitionOf(event)
     if (partition === undefined) return
@@ -38,10 +38,10 @@ export class LogStart extends InvariantMonitor {
         event.highWatermark,
         event.offset,
       ])
-    this.judgeRemoval(event, partition, node, time)
+    this.checkRemoval(event, partition, node, time)
   }
 
-  private judgeMetadataRemoval(
+  private checkMetadataRemoval(
     { offset, snapshotEnd }: ObservationOf<'raft-log-start'>,
     node: string,
     time: number,
@@ -73,7 +73,7 @@ export class LogStart extends InvariantMonitor {
    * Retention removes whole segments, oldest first: by time if the youngest record has expired, by size if the
    * remaining segments are large enough.
    */
-  private judgeRemoval(
+  private checkRemoval(
     event: ObservationOf<'log-start'>,
     partition: PartitionShadow,
     node: string,

@@ -7,7 +7,7 @@
  *
  * Compaction removes batches or records from each replica when that replica's own cleaner runs, and a follower that
  * starts with an empty log gets only what its leader still has. So a batch that the cleaner of any replica has changed
- * may be missing or changed on every other replica. All other batches must be complete. compaction.ts judges what a
+ * may be missing or changed on every other replica. All other batches must be complete. compaction.ts checks what a
  * cleaner may change.
  */
 import { type Batch, BatchColumns } from '../../src/sim-api/batch-columns.ts'

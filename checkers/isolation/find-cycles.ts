@@ -85,7 +85,7 @@ const TRIES = [3, 6, 12, 48, Number.MAX_SAFE_INTEGER]
 interface FlowComponents {
   /** Ww edges. */
   readonly writes: Components
-  /** Wr edges; undefined if they are not judged alone. */
+  /** Wr edges; undefined if they are not checked alone. */
   readonly reads: Components | undefined
   /** Ww and wr edges. */
   readonly flow: Components

@@ -1,5 +1,5 @@
 /**
- * Judges the anomalies of an isolation checker by the required consistency model. An anomaly that the model does not
+ * Checks the anomalies of an isolation checker by the required consistency model. An anomaly that the model does not
  * forbid is reported as allowed. The result also lists the models that are ruled out.
  */
 import type { CheckContext, CheckResult } from '../contract.ts'
@@ -39,9 +39,9 @@ export class IsolationReport {
   }
 
   /**
-   * `proves`: the anomaly by which the required model judges the finding, if it is not `anomaly`. For example, a value
+   * `proves`: the anomaly by which the required model classifies the finding, if it is not `anomaly`. For example, a value
    * that no transaction wrote is reported as `garbage-read`. But if it may be the initial value of its key, read too
-   * late, the model judges it as G-single-realtime.
+   * late, the model classifies it as G-single-realtime.
    */
   add<A extends keyof IsolationEvidence>(
     anomaly: A,

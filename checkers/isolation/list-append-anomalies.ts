@@ -132,12 +132,12 @@ function findReads(history: ListAppendHistory, report: IsolationReport): void {
       if (version > garbage) addGarbage(history, report, reader, micro, garbage)
       if (version > twice) addTwice(history, report, reader, micro, history.appendValues.at(key.order[twice]!))
       if (version > 0 && isIntermediate(key.order[version - 1]!, intermediate))
-        judgeIntermediate(history, report, reader, micro, key.order[version - 1]!)
+        checkIntermediate(history, report, reader, micro, key.order[version - 1]!)
     }
   }
 }
 
-/** Judges a read that does not fit the order of its key, by its own elements. */
+/** Checks a read that does not fit the order of its key, by its own elements. */
 function findOddRead(
   history: ListAppendHistory,
   intermediate: Uint8Array,
@@ -158,7 +158,7 @@ function findOddRead(
   const twice = appends.find(append => append !== NONE && (seen.has(append) || !seen.add(append)))
   if (twice !== undefined) addTwice(history, report, reader, micro, history.appendValues.at(twice))
   const last = appends.at(-1) ?? NONE
-  if (isIntermediate(last, intermediate)) judgeIntermediate(history, report, reader, micro, last)
+  if (isIntermediate(last, intermediate)) checkIntermediate(history, report, reader, micro, last)
 }
 
 function reading(history: ListAppendHistory, reader: number, micro: number) {
@@ -260,7 +260,7 @@ function isIntermediate(append: number, intermediate: Uint8Array): boolean {
 }
 
 /** Reports that `reader` read an intermediate state of another transaction; its own it may read. */
-function judgeIntermediate(
+function checkIntermediate(
   history: ListAppendHistory,
   report: IsolationReport,
   reader: number,

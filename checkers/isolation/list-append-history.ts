@@ -63,7 +63,7 @@ export class ListAppendHistory {
   /** The orders of all keys, one after the other. Valid only after `finish`. */
   order = NOTHING
   readonly appendValues = new ValueColumn()
-  /** If set, this value was appended twice to one key, and the history cannot be judged. */
+  /** If set, this value was appended twice to one key, and the history cannot be checked. */
   repeated: { readonly key: Json; readonly value: Json } | undefined = undefined
   private readonly keyIndex = new ValueIndex()
 

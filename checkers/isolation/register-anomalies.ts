@@ -12,7 +12,7 @@ import { FAILED, OK } from './transaction-table.ts'
 
 const NONE = -1
 
-/** Returns why something was not judged, if so. */
+/** Returns why something was not checked, if so. */
 export function findRegisterAnomalies(history: RegisterHistory, report: IsolationReport): string | undefined {
   const { transactions } = history
   const beginnings = new RegisterBeginnings(history, report)

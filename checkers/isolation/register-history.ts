@@ -37,7 +37,7 @@ export class RegisterHistory {
   readonly intermediate = new IntList()
   /** By version. */
   readonly values: Json[] = []
-  /** A value that was written twice to one key: the history cannot be judged. */
+  /** A value that was written twice to one key: the history cannot be checked. */
   repeated: { readonly key: Json; readonly value: Json } | undefined = undefined
   /** First micro-operation of each transaction. */
   private readonly firstMicro = new IntList()

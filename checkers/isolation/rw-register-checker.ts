@@ -42,7 +42,7 @@ class RwRegisterCheck implements HistoryCheck {
         `${show(repeated.value)} was written to ${show(repeated.key)} twice: values of a key must be unique, ` +
           'otherwise the history cannot be checked.',
       )
-    /** Why a part of the history was not judged; undefined: everything was. */
+    /** Why a part of the history was not checked; undefined: everything was. */
     const doubt = findRegisterAnomalies(history, report)
     let versions: Versions
     try {

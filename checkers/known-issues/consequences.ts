@@ -124,7 +124,7 @@ const CONSEQUENCES: Readonly<Record<KnownIssueId, readonly Harm[]>> = {
   'deposed-coordinator-keeps-members': [harm(onWrongResponse, ['overlapping-ownership', 'removed-healthy-member'])],
   'unrecorded-join': [harm(onWrongResponse, ['fenced-living-member'])],
   'static-member-reverted': [harm(onWrongResponse, ['fenced-living-member'])],
-  // No checker judges which assignor a group uses, or which static members a group admits.
+  // No checker checks which assignor a group uses, or which static members a group admits.
   'static-member-locked-out': [],
   'KAFKA-20434': [],
   'KAFKA-20601': [],

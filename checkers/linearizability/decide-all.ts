@@ -1,6 +1,6 @@
 /**
  * Decides the partitions of a history, each with the operations of one key, within one budget of steps. Each partition
- * first gets a small share, so that a hard partition does not hide a violation in another. Undecided partitions are
+ * first gets a small share, so that a hard partition does not hide a violation in another. Partitions without a verdict are
  * then searched again with larger shares.
  */
 import { type PartitionVerdict, decidePartition, type Engine } from './decide-partition.ts'
@@ -58,7 +58,7 @@ export function decideAll(
     if (waiting.length === 0) return answer(null)
     // With the engine `monitor`, more steps do not help.
     if (decisions[waiting[0]!]!.exhausted === 'monitor') return answer('monitor')
-    // One wrong partition decides the verdict: the undecided partitions need no more steps.
+    // One wrong partition decides the verdict: the other partitions need no more steps.
     if (steps >= budget || decisions.some(one => one?.verdict === 'invalid')) return answer('budget')
   }
 }

@@ -131,7 +131,7 @@ function orderBefore(partition: KeyHistory, monitor: ModelMonitor, until: number
 
 /**
  * A wrong history stays wrong when more operations follow, so bisection finds the first return at which it is wrong.
- * Returns `whole` if the monitor cannot judge a part of the history.
+ * Returns `whole` if the monitor cannot check a part of the history.
  */
 function firstOf(
   partition: KeyHistory,

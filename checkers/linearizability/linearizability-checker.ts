@@ -1,5 +1,5 @@
 /**
- * The history checker for linearizability: `--checkers linearizable --model M`. It judges the operations of each key
+ * The history checker for linearizability: `--checkers linearizable --model M`. It checks the operations of each key
  * separately, as one partition of the history. Each of the first 8 wrong partitions gives one finding, with the first
  * operation that cannot be explained, the operations that contradict it, and the states in which it was tried.
  */

@@ -1,4 +1,4 @@
-/** The operations of one key, which are judged separately (P-compositionality, Horn and Kroening 2015). */
+/** The operations of one key, which are checked separately (P-compositionality, Horn and Kroening 2015). */
 import type { OperationTable } from './operation-table.ts'
 
 export class KeyHistory {

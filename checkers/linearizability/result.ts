@@ -63,7 +63,7 @@ interface Explored {
   readonly steps: number
   /** Number of configurations (the operations placed so far, and the state) that the searches have visited. */
   readonly configurations: number
-  /** Number of parts of the history that are judged separately, one for each key. */
+  /** Number of parts of the history that are checked separately, one for each key. */
   readonly partitions: number
   /**
    * The partition at which the budget ran out: its key, and how many of its completed operations were explained at

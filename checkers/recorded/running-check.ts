@@ -7,7 +7,7 @@
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { Checker, CheckContext, CheckResult, HistoryCheck } from '../contract.ts'
 import { runCheckersOnTrial } from '../compose.ts'
-import { judgeEachKey, KeyedHistory } from '../independent.ts'
+import { checkEachKey, KeyedHistory } from '../independent.ts'
 import { OWED } from '../kafka-log/owed-by-topic.ts'
 import type { History, Operation } from '../../src/history/operation.ts'
 import type { SelectedChecker } from './select-checkers.ts'
@@ -97,7 +97,7 @@ class KeyedCheck implements RunningCheck {
   }
 
   finish(independent: boolean): CheckResult {
-    if (independent) return judgeEachKey(this.checker, this.keyed!, this.context)
+    if (independent) return checkEachKey(this.checker, this.keyed!, this.context)
     this.takeAll()
     return this.plain!.finish()
   }

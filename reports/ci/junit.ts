@@ -12,7 +12,7 @@ export interface JunitCase {
   readonly skipped?: string
   /** Details of a case that has not failed. */
   readonly output?: string
-  /** Why the test could not be judged: viewers do not count it as passed. */
+  /** Why the test could not be checked: viewers do not count it as passed. */
   readonly error?: string
 }
 

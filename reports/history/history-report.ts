@@ -15,7 +15,7 @@ export interface HistoryReport {
   readonly operations: number
   /** What `operations` counts in a check of dumps. */
   readonly unit?: 'record'
-  /** What is unusual about the file, and what could not be judged. */
+  /** What is unusual about the file, and what could not be checked. */
   readonly notes: readonly string[]
   /** Violations first. */
   readonly findings: readonly Finding[]

@@ -29,7 +29,7 @@ export interface CampaignPage {
   readonly sideEffects?: readonly string[]
   /** The HTML of what the sweeps have shown: risks, and the tables of faults and conditions. */
   readonly sweeps?: readonly string[]
-  readonly undecided: readonly {
+  readonly unknownTrials: readonly {
     readonly seed: string
     readonly workload: string
     readonly reason: string
@@ -152,7 +152,7 @@ ${[...new Set([command, failure.seedCommand])].map(commandHtml).join('')}
 
 const RESULTS = ['trials', 'valid', 'invalid', 'unknown', 'known'] as const
 
-function resultsHtml({ totals, workloads, undecided, known, virtualSeconds, wallSeconds }: CampaignPage): string {
+function resultsHtml({ totals, workloads, unknownTrials, known, virtualSeconds, wallSeconds }: CampaignPage): string {
   const rows = Object.entries(workloads).map(([name, counts]): [string, ResultCounts] => [name, counts])
   const speed =
     wallSeconds === null || wallSeconds <= 0
@@ -165,7 +165,7 @@ function resultsHtml({ totals, workloads, undecided, known, virtualSeconds, wall
 ${[...rows, ...(rows.length === 1 ? [] : [['all', totals] as const])].map(([name, counts]) => `<tr><td>${escapeHtml(name)}</td>${RESULTS.map(result => `<td class="number">${counts[result]}</td>`).join('')}</tr>`).join('\n')}
 </tbody></table>
 <p>${timeSpan(virtualSeconds * 1000)} of virtual time${speed}.</p>
-${undecided.length === 0 ? '' : `<h3>Unknown</h3><ul>${undecided.map(({ seed, workload, reason, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(reason)}${commandHtml(command)}</li>`).join('')}</ul>`}
+${unknownTrials.length === 0 ? '' : `<h3>Unknown</h3><ul>${unknownTrials.map(({ seed, workload, reason, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(reason)}${commandHtml(command)}</li>`).join('')}</ul>`}
 ${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, mend, link: url, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, mend)} (${sourceOf({ mend })})${commandHtml(command)}</li>`).join('')}</ul>`}
 </section>`
 }

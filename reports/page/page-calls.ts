@@ -1,6 +1,6 @@
 /**
  * The calls of users' own code as operations of the page. They are taken from the trace: the history holds only what
- * checkers judge.
+ * checkers check.
  */
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'

@@ -116,7 +116,7 @@ export interface Variant {
   /** The fault, operation or random event that this run lacks. */
   readonly without: string
   readonly kind: string
-  /** `valid`, `undecided`, `error` (it could not be judged), or the anomaly that the run still shows. */
+  /** `valid`, `undecided`, `error` (it could not be checked), or the anomaly that the run still shows. */
   readonly ends: string
   /** It fails for the same reason as the failing run. */
   readonly isSame: boolean

@@ -6,7 +6,7 @@ import { jobOf, planOfJob } from '../../src/subjects/simulation/jobs.ts'
 import { belongsTo } from '../../src/config/metadata-modes.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { boundsOf } from '../../src/trial/follow/follow-violation.ts'
-import { judgePlan } from '../../src/trial/judge-trial.ts'
+import { checkPlan } from '../../src/trial/check-plan.ts'
 import { whyUnknown } from '../../src/trial/trial-result.ts'
 import { findWorkload, WORKLOADS } from '../../workloads/index.ts'
 import { connect, type Flags, isEndless, progress } from './switches.ts'
@@ -35,7 +35,7 @@ async function run({ index, follows }: Order): Promise<Ending> {
   connect(flags)
   let ending: Ending
   try {
-    const { result, failure } = await judgePlan(plan, workload, {
+    const { result, failure } = await checkPlan(plan, workload, {
       shrinkBudget: 0,
       mayShrink: async () => follows,
       followWithin: boundsOf(DEFAULT_GENERATE_OPTIONS),

@@ -20,7 +20,7 @@ export interface CampaignOutcome {
   readonly clusterBugs: readonly DistinctFailure[]
   /** The sweeps of services; absent: there is none. */
   readonly passes?: readonly (Sweep & { readonly workload: string })[]
-  readonly undecided: readonly UnknownTrial[]
+  readonly unknownTrials: readonly UnknownTrial[]
   readonly known: readonly KnownIssueFinding[]
   /** Findings of folded trials (folded-trials.ts), which `known` does not list, by their fix. */
   readonly unlistedKnown?: { readonly [mend: string]: number }

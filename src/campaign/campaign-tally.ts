@@ -34,7 +34,7 @@ export class CampaignTally {
   private readonly sweeps = new Map<string, SweepTally>()
   /** By workload: the trials at a bound that have not failed. They say nothing about the chosen faults. */
   private readonly atBounds = new Map<string, number>()
-  private readonly undecided: UnknownTrial[] = []
+  private readonly unknownTrials: UnknownTrial[] = []
   private readonly known: KnownIssueFinding[] = []
   /** The trial of each failure and cluster bug. */
   private readonly trials = new Map<FoundFailure, Pick<TrialRecord, 'index' | 'command'>>()
@@ -66,7 +66,7 @@ export class CampaignTally {
       this.known.push({ seed, workload, anomaly, mend, link, ...replayed })
     if (verdict === 'unknown') {
       const isFailing = this.isUnknownFailing || crash !== undefined
-      this.undecided.push({ seed, workload, reason, isFailing, ...replayed })
+      this.unknownTrials.push({ seed, workload, reason, isFailing, ...replayed })
     }
     if (failure !== undefined && trial.countsFrom !== undefined) this.duplicates.add(failure)
     if (trial.experiment !== undefined) {
@@ -116,7 +116,7 @@ export class CampaignTally {
   }
 
   get result(): Tallied {
-    const { totals, undecided, known } = this
+    const { totals, unknownTrials, known } = this
     const commandOf = (found: FoundFailure): string | undefined => this.trials.get(found)?.command
     const parts = [...groupBy(this.passes, one => (one.requiredOfShards === undefined ? one : one.workload)).values()]
     const joined = parts.map(own => (own.length === 1 ? own[0]! : { workload: own[0]!.workload, ...joinShards(own) }))
@@ -125,7 +125,7 @@ export class CampaignTally {
     return {
       totals,
       workloads: Object.fromEntries(this.workloads),
-      undecided,
+      unknownTrials,
       known,
       ...(passes.length > 0 && { passes }),
       ...(Object.keys(this.folded.known).length === 0 ? {} : { unlistedKnown: this.folded.known }),

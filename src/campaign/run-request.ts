@@ -136,7 +136,7 @@ function simulatedSubject(
     failOnClusterBug: request.switches.failOnClusterBug === true,
     mergesFailures: true,
     follows: true,
-    earlier: (stored?.trials ?? []).map(({ failure, reason: _whyUndecided, ...trial }) => {
+    earlier: (stored?.trials ?? []).map(({ failure, reason: _whyUnknown, ...trial }) => {
       const found = failure ?? trial.clusterBug
       return {
         ...trial,

@@ -23,6 +23,6 @@ export interface Feeding {
   readonly backlog: number
   /** A small backlog fills a plan up to so many records. */
   readonly maxRecords: number
-  /** Percentage of the plans that get no faults, for what is only judged without them. */
+  /** Percentage of the plans that get no faults, for what is only checked without them. */
   readonly faultFreePercent: number
 }

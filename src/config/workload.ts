@@ -49,7 +49,7 @@ export type ClientSpec =
       readonly withoutGroupMetadata?: boolean
       /**
        * The session timeout of its group, which under KIP-848 is a setting of the cluster. If present, the member
-       * records its heartbeats, so that the checker `members` can judge it.
+       * records its heartbeats, so that the checker `members` can check it.
        */
       readonly groupSessionTimeoutMs?: Millis
     }

@@ -125,7 +125,7 @@ export class HistoryReader implements Iterable<Operation> {
 
   /**
    * The first operation of a client is a completion: either no invocation was recorded, or the beginning is missing.
-   * Only transactions can be judged without their invocations, because models need the order of calls and returns.
+   * Only transactions can be checked without their invocations, because models need the order of calls and returns.
    */
   private readCompletions(first: ReadOperation): Operation | undefined {
     const line = this.parser.begun

@@ -51,6 +51,6 @@ export type History = readonly Operation[]
  * create-topic, delete-topic, alter-config, create-partitions   value: {topic, ...}
  * delete-records, reassign, elect-leader                        value: {topic, partition, ...}
  * describe-topic-ids   ok: {topic: id}, the final ids of topics that were created again. Sends and polls name such
- *                      a topic `topic@id`; operations on other ids are not judged.
+ *                      a topic `topic@id`; operations on other ids are not checked.
  * Polls of the drain, which reads everything at the end of a trial, have `drain: true`.
  */

@@ -17,7 +17,7 @@ import { planOfSeed } from '../trial/users/scenario-trial.ts'
 import type { Plan } from '../plan/plan.ts'
 import { type Descent, isVariation, variedPlan } from '../plan/vary-plan.ts'
 import { boundsOf } from '../trial/follow/follow-violation.ts'
-import { judgePlan } from '../trial/judge-trial.ts'
+import { checkPlan } from '../trial/check-plan.ts'
 
 export interface SeedOrigin {
   readonly seed: string
@@ -91,6 +91,6 @@ export async function planOfOrigin(origin: SeedOrigin, workload: Workload): Prom
   const options = { ...defaultsOf(workload), ...origin.options }
   const plan = descent ? variedPlan(seed, descent, options, workload) : await planOfSeed(seed, options, workload)
   if (isFollowed !== true) return plan
-  const judge = { shrinkBudget: 0, followWithin: boundsOf(options), failOnClusterBug: true }
-  return (await judgePlan(plan, workload, { ...judge, ...(checkers && { checkers }) })).failure?.plan ?? plan
+  const checkOptions = { shrinkBudget: 0, followWithin: boundsOf(options), failOnClusterBug: true }
+  return (await checkPlan(plan, workload, { ...checkOptions, ...(checkers && { checkers }) })).failure?.plan ?? plan
 }

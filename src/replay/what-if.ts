@@ -58,7 +58,7 @@ export async function runWhatIf(
   return variants.length + untried.length === 0 ? undefined : { variants, nearest: nearestPassing(variants), untried }
 }
 
-interface Judging {
+interface WhatIfCheck {
   readonly workload: Workload
   readonly finding: Finding
   /** Called after each run with the number of its events. */
@@ -68,7 +68,7 @@ interface Judging {
 async function runWithout(
   { kind, text, planWithout }: Switchable,
   failing: TracedRun,
-  { workload, finding, onRun }: Judging,
+  { workload, finding, onRun }: WhatIfCheck,
 ): Promise<Variant> {
   const { checkers } = failing
   const trace = new ColumnarTrace()

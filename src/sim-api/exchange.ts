@@ -1,4 +1,4 @@
-/** A request with its response as the network carries them, for monitors that judge what nodes say to each other. */
+/** A request with its response as the network carries them, for monitors that check what nodes say to each other. */
 import type { Micros } from '../base/time.ts'
 
 /**

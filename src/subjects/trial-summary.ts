@@ -101,7 +101,7 @@ export interface TrialSummary extends CampaignJob {
   readonly nondeterminism?: { readonly first: string; readonly second: string; readonly checkpoint: number }
   /** Stack of an error in Kafka Trial itself, which left the trial without a result. */
   readonly crash?: string
-  /** An error in the user's own workload prevented the judgement. All further trials would have the same error. */
+  /** An error in the user's own workload prevented a verdict. All further trials would have the same error. */
   readonly mistake?: {
     readonly message: string
     readonly hint?: string

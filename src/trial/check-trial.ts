@@ -1,5 +1,5 @@
 /**
- * Judges a trial that has run: the checkers of the history, the invariants that followed the cluster, the workload's
+ * Checks a trial that has run: the checkers of the history, the invariants that followed the cluster, the workload's
  * own check, and liveness. `resultOf` combines their results into the result of the trial.
  */
 import { withClientCauses } from '../../checkers/clients/client-causes.ts'
@@ -35,7 +35,7 @@ export interface Recovery {
   readonly drain: DrainResult | undefined
   /** Partitions that the drain has not read to the end, as far as known. */
   readonly unread: readonly string[]
-  /** Present if an operator has helped the drain after the deadline: liveness as it was judged before that. */
+  /** Present if an operator has helped the drain after the deadline: liveness as it was checked before that. */
   readonly liveness?: CheckResult
 }
 
@@ -57,7 +57,7 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
   const limit = EXCEEDED_LIMIT.in(outside)
   if (limit !== undefined) return [unknown(workload.name, limit), ...results]
   const liveness = checkers.liveness ? [recovery.liveness ?? checkRecovery(trial, recovery)] : []
-  // When no checker is selected, nothing is judged, not even by the workload's own check.
+  // When no checker is selected, nothing is checked, not even by the workload's own check.
   if (workload.check !== undefined && checkers.names.size > 0) {
     const breaches = seenBreaches(trial.lostBatches.all, [...results, ...liveness], guarantees)
     const own = workload.check(
@@ -108,7 +108,7 @@ function checkHistory(
   context: CheckContext,
 ): CheckResult[] {
   const ofWorkload = checkers.history.filter(({ name }) => workload.checkers.includes(name))
-  // `kafka-log` judges the records themselves. Other checkers judge a data type that is built on the records, and works
+  // `kafka-log` checks the records themselves. Other checkers check a data type that is built on the records, and works
   // only with the guarantees in `requires`.
   return runCheckersOnTrial(ofWorkload, recorder.history, context).map(result =>
     result.checker === kafkaLogChecker.name ? result : requireGuarantees(result, workload.requires ?? [], guarantees),

@@ -39,7 +39,7 @@ const UNKNOWN: KnownClients = { describe: host => host, cameBack: () => false }
 
 /**
  * An error of Kafka that ends a client's process is no failure if the process restarts: clients must survive a
- * restart in any case, and the user's check judges the result.
+ * restart in any case, and the user's check examines the result.
  */
 export function ownErrors(
   crashes: readonly ProcessCrash[],

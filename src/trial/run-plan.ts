@@ -7,7 +7,7 @@
  *   drain: read everything back                 (bounded)
  *   abort transactions that lost their marker   only if the drain has not ended, which then goes on (bounded)
  *   compare with control runs                   only for a workload that asks for it
- *   judge
+ *   check
  *
  * The run is a generator of steps of virtual time. A plain loop drives it, or, for a workload with `async` clients of
  * users, a loop that also settles their promises after each kernel event. Both loops give the same events. With real
@@ -65,7 +65,7 @@ type Steps<T> = Generator<Advance, T, void>
 export function runPlan(plan: Plan, workload: Workload, options: RunOptions = {}): TrialResult {
   invariant(workload.isAsync !== true, `workload ${workload.name} has async clients`)
   const trial = new RunningTrial(plan, workload, options)
-  return judge(trial, finish(runSteps(trial)))
+  return checkedResult(trial, finish(runSteps(trial)))
 }
 
 /** Runs any plan. Throws TrialError('input') when a client waits for something outside the simulation. */
@@ -73,7 +73,7 @@ export function runTrial(plan: Plan, workload: Workload, options: RunOptions = {
   return runMasked(plan, workload, options, given => runUnmasked(plan, workload, given))
 }
 
-/** For callers that judge further, and mask the secrets of services afterwards. */
+/** For callers that check further, and mask the secrets of services afterwards. */
 export async function runUnmasked(plan: Plan, workload: Workload, options: RunOptions): Promise<TrialResult> {
   const backend = backendOf(plan, options)
   if (workload.isAsync !== true && backend.isDeterministic) return runPlan(plan, workload, options)
@@ -96,7 +96,7 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
     const isCompared = hadFaults || plan.faults.length > 0 || workload.isService === true
     if (workload.compare !== undefined && isCompared && trial.checkers.names.size > 0)
       await compare(trial, recovery, options)
-    const result = judge(trial, recovery)
+    const result = checkedResult(trial, recovery)
     if (options.trace && options.references && needsReferences(plan, result))
       options.references.push(...(await tracedReferences(trial, finishedRun(trial, recovery), runControl)))
     return result
@@ -203,7 +203,7 @@ export async function runServed(
   const recovery = finish(endTrial(trial))
   await runUserCheck(trial, recovery)
   await options.beforeVerdict?.(finishedRun(trial, recovery))
-  return judge(trial, recovery)
+  return checkedResult(trial, recovery)
 }
 
 /** Runs all steps, as fast as they go. */
@@ -241,7 +241,7 @@ function* endTrial(trial: RunningTrial): Steps<Recovery> {
   return recovery
 }
 
-function judge(trial: RunningTrial, recovery: Recovery | undefined): TrialResult {
+function checkedResult(trial: RunningTrial, recovery: Recovery | undefined): TrialResult {
   // `false`: nothing was drained.
   if (recovery === undefined) return resultOf(trial, checkFailedStart(trial), false)
   return resultOf(trial, checkTrial(trial, recovery), recovery.drain?.complete === true)
@@ -312,7 +312,7 @@ function* awaitUsersClients(trial: RunningTrial, deadline: Micros): Steps<void> 
 
 /**
  * Lets an operator abort the transactions whose marker was lost as the configuration permits, and gives the drain more
- * time. Liveness is judged first, so that neither the aborts nor this time can hide a lack of progress.
+ * time. Liveness is checked first, so that neither the aborts nor this time can hide a lack of progress.
  */
 function* drainBehindLostMarkers(trial: RunningTrial, drain: Drain, recovery: Recovery): Steps<Recovery> {
   const hanging = abortableTransactions(trial)

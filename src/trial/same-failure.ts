@@ -73,7 +73,7 @@ const hasFaults = ({ faults, choices }: Plan): boolean =>
 
 type Run = (plan: Plan) => Promise<TrialResult | undefined>
 
-/** Judges the smaller plans of one failure of users' code. */
+/** Checks the smaller plans of one failure of users' code. */
 export class SameFailure {
   private readonly finding: Finding
   private readonly first: TrialResult

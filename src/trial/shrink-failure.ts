@@ -158,7 +158,7 @@ class ShrinkAttempt {
   private readonly options: ShrinkFailureOptions
   private readonly runCandidate: Run
   private readonly runSmallest: Run
-  /** Judges the smaller plans of a workload with users' code; undefined for other workloads. */
+  /** Checks the smaller plans of a workload with users' code; undefined for other workloads. */
   private readonly sameFailure: SameFailure | undefined
   /** Shrinking has started from the records of the finding. */
   private isFocused = false

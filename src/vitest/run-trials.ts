@@ -103,13 +103,13 @@ function errorText(outcome: CampaignOutcome, output: TestOutput): string {
   const { failures, problems, campaign } = outcome
   const found = failures.toSorted((a, b) => Number(isMinor(a.anomaly)) - Number(isMinor(b.anomaly)))
   const unknown = unknownLines(outcome)
-  const [first] = outcome.undecided
+  const [first] = outcome.unknownTrials
   const further = output.lines.filter(line => !unknown.includes(line) && !(first && line.endsWith(`: ${first.reason}`)))
   const lines = found.length > 0 ? found.map(({ text }) => text) : [...unknown, ...problems, ...further]
   return [...lines, ...output.errors, `  base seed ${campaign.baseSeed}`].join('\n')
 }
 
-function unknownLines({ undecided: [first], totals }: CampaignOutcome): string[] {
+function unknownLines({ unknownTrials: [first], totals }: CampaignOutcome): string[] {
   if (first === undefined) return []
   return [
     `${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${first.seed}: ${first.reason}`,

@@ -11,7 +11,7 @@ import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { withinCapabilities } from '../../src/plan/leave-out.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
-import { judgePlan } from '../../src/trial/judge-trial.ts'
+import { checkPlan } from '../../src/trial/check-plan.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
@@ -30,7 +30,7 @@ describe('a backend without disks', () => {
   const plan = withFaults({ id: 0, when: { at: 0 }, action: slowDisk }, { id: 1, when: { at: 0 }, action: pause })
 
   it('gets drawn plans without faults of disks', async () => {
-    const { result } = await judgePlan(plan, produceConsume, { backend, shrinkBudget: 0 })
+    const { result } = await checkPlan(plan, produceConsume, { backend, shrinkBudget: 0 })
     expect([ids(result.faults), ids(result.skippedFaults)]).toEqual([[1], []])
   })
 
@@ -77,9 +77,9 @@ it('a backend starts the servers', () => {
 
 it('no rerun attributes or shrinks a failure on a backend that is not deterministic', LONG, async () => {
   const { plan } = readPlanFile('test/corpus/known-producer-snapshot.trial.json')
-  const judge = (backend: Backend) => judgePlan(plan, findWorkload(plan.workload)!, { backend, shrinkBudget: 5 })
-  expect((await judge(SIMULATED)).result.verdict).toBe('valid')
-  const { result, failure } = await judge({ ...SIMULATED, isDeterministic: false })
+  const check = (backend: Backend) => checkPlan(plan, findWorkload(plan.workload)!, { backend, shrinkBudget: 5 })
+  expect((await check(SIMULATED)).result.verdict).toBe('valid')
+  const { result, failure } = await check({ ...SIMULATED, isDeterministic: false })
   expect([result.verdict, failure?.executions]).toEqual(['invalid', 0])
 })
 

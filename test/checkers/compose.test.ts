@@ -126,15 +126,15 @@ describe('merging', () => {
       counts: { duplicate: 3 },
       findings: [finding('duplicate', 'known', 'c'), finding('duplicate', 'bad', 'd')],
     })
-    const judgement = compose([first, second])
-    expect(judgement).toMatchObject({
+    const combined = compose([first, second])
+    expect(combined).toMatchObject({
       verdict: 'invalid',
       counts: { duplicate: 5, reorder: 1 },
       bad: { duplicate: 2, reorder: 0 },
       reasons: ['one: too early'],
     })
-    expect(judgement.findings.map(({ title }) => title)).toEqual(['b', 'd', 'c', 'a'])
-    expect(judgement.results).toEqual([first, second])
+    expect(combined.findings.map(({ title }) => title)).toEqual(['b', 'd', 'c', 'a'])
+    expect(combined.results).toEqual([first, second])
     expect(compose([])).toEqual({ verdict: 'valid', results: [], findings: [], counts: {}, bad: {}, reasons: [] })
   })
 })

@@ -1,6 +1,6 @@
 /**
  * Builds histories by hand in short form. Records are written `offset:value`, so `poll(2, '3:c 4:d')` is a poll of
- * process 2 that returned two records of `orders-0`. `judge` first validates each history, so a case that no client
+ * process 2 that returned two records of `orders-0`. `checkLog` first validates each history, so a case that no client
  * could have recorded fails at once.
  */
 import { compose } from '../../checkers/compose.ts'
@@ -174,7 +174,7 @@ export interface Setting {
   readonly hasEqualValues?: boolean
 }
 
-export function judge(
+export function checkLog(
   operations: readonly Operation[],
   { config, drained = true, logStart = {}, isRecorded = false, isReadToEnd = false, ...setting }: Setting = {},
 ): CheckResult {

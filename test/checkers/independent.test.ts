@@ -1,7 +1,7 @@
-/** Tests what a checker keeps when it judges each key by itself. */
+/** Tests what a checker keeps when it checks each key by itself. */
 import { expect, it } from 'vitest'
 import type { Checker, Finding } from '../../checkers/contract.ts'
-import { judgeEachKey, KeyedHistory } from '../../checkers/independent.ts'
+import { checkEachKey, KeyedHistory } from '../../checkers/independent.ts'
 import type { Operation } from '../../src/history/operation.ts'
 
 it('allowed findings of many keys leave room for the failure of a later key', () => {
@@ -27,7 +27,7 @@ it('allowed findings of many keys leave room for the failure of a later key', ()
   } as unknown as Checker
   const split = new KeyedHistory()
   for (const operation of history) split.add(operation)
-  const { findings, verdict } = judgeEachKey(checker, split, {} as never)
+  const { findings, verdict } = checkEachKey(checker, split, {} as never)
   expect(verdict).toBe('invalid')
   expect(findings[0]).toMatchObject({ status: 'bad', title: 'Key 39: y' })
   expect(findings.length).toBeLessThan(keys)

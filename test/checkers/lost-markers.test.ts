@@ -99,12 +99,12 @@ it('an operator aborts the transaction only if both the trial and the topic perm
 
 it('explains a drain that waits for it, and nothing else', () => {
   const input = { healedAt: 0, endedAt: 10, boundUs: 10, partitions: [], clientsUnfinished: [], drained: false }
-  const judge = (o: object): string => checkLiveness({ ...input, ...o }, guaranteesFor(STRICT)).verdict
-  expect(judge({ unread: ['orders-1'], lostMarkers: [] })).toBe('invalid')
-  expect(judge({ unread: ['orders-1'], lostMarkers: ['orders-1', 'orders-2'] })).toBe('valid')
-  expect(judge({ unread: ['orders-1', 'orders-0'], lostMarkers: ['orders-1'] })).toBe('invalid')
-  expect(judge({ unread: [], lostMarkers: ['orders-1'] })).toBe('invalid')
-  expect(judge({ unread: ['orders-1'], lostMarkers: ['orders-1'], clientsUnfinished: ['client-1'] })).toBe('invalid')
+  const verdictWith = (o: object): string => checkLiveness({ ...input, ...o }, guaranteesFor(STRICT)).verdict
+  expect(verdictWith({ unread: ['orders-1'], lostMarkers: [] })).toBe('invalid')
+  expect(verdictWith({ unread: ['orders-1'], lostMarkers: ['orders-1', 'orders-2'] })).toBe('valid')
+  expect(verdictWith({ unread: ['orders-1', 'orders-0'], lostMarkers: ['orders-1'] })).toBe('invalid')
+  expect(verdictWith({ unread: [], lostMarkers: ['orders-1'] })).toBe('invalid')
+  expect(verdictWith({ unread: ['orders-1'], lostMarkers: ['orders-1'], clientsUnfinished: ['client-1'] })).toBe('invalid')
 })
 
 it('a drain tells where it did not reach the end', () => {

@@ -31,7 +31,7 @@ function reported(anomaly: string): unknown[] {
     workloads: {},
     failures: [{ ...failure, others: [] }],
     clusterBugs: [],
-    undecided: [],
+    unknownTrials: [],
     known: [],
     wallSeconds: null,
     campaign,

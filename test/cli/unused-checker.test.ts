@@ -1,4 +1,4 @@
-/** A checker that is asked for by name, and judges none of the workloads, must not pass for one that has run. */
+/** A checker that is asked for by name, and checks none of the workloads, must not pass for one that has run. */
 import { afterAll, expect, it } from 'vitest'
 import { emptyFolder, removeFolders, trial } from './run-cli.ts'
 

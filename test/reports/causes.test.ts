@@ -11,7 +11,7 @@ import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import { LONG, NIGHTLY, variants } from '../long.ts'
 import { KILL, run, sent, SERVICE, service } from './planted-mistakes.ts'
 
-const judged = async (...given: Parameters<typeof run>) => (await run(...given)).result
+const checked = async (...given: Parameters<typeof run>) => (await run(...given)).result
 
 /** The service has 8 s after the last fault, instead of 160. */
 function hurried(workload = service()) {
@@ -148,7 +148,7 @@ describe('a repeated record', LONG, () => {
         anomaly: 'never-commits',
         causes: [{ code: 'never-commits' }],
       })
-      expect((await judged(['right', 'right', 'never-commits'], [kill], allowing)).verdict).toBe('valid')
+      expect((await checked(['right', 'right', 'never-commits'], [kill], allowing)).verdict).toBe('valid')
     },
   )
 
@@ -176,13 +176,13 @@ it('names two records of one key that are in work at once', NIGHTLY, async () =>
 it('notes a call without a timeout, and fails it beyond `limits`; one that gives up passes', NIGHTLY, async () => {
   const [silent, limited] = [[firstCall('no-response')], service({ limits: { waitMs: 200_000 } })]
   const notesOf = ({ results }: TrialResult) => results.flatMap(({ notes = [] }) => notes.map(({ kind }) => kind))
-  const patient = await judged('retries-call', silent)
+  const patient = await checked('retries-call', silent)
   expect([patient.verdict, notesOf(patient)]).toEqual(['valid', ['call']])
   expect(await run('retries-call', silent, limited)).toMatchObject({
     anomaly: 'waited-too-long',
     causes: [{ code: 'call-without-timeout', evidence: { call: 'POST http://crm.test/orders' } }],
   })
-  const twin = await judged('calls-with-timeout', silent, limited)
+  const twin = await checked('calls-with-timeout', silent, limited)
   expect([twin.verdict, notesOf(twin)]).toEqual(['valid', []])
 })
 
@@ -212,7 +212,7 @@ describe('a service without progress', LONG, () => {
   })
 
   it('is not one that is slow, and makes progress', NIGHTLY, async () => {
-    expect((await judged('takes-long', [], ...hurried())).verdict).toBe('valid')
+    expect((await checked('takes-long', [], ...hurried())).verdict).toBe('valid')
   })
 
   it('is told the exception that only NestJS has logged', NIGHTLY, async () => {

@@ -8,7 +8,7 @@ import { type TracedRun, traceRun } from '../../src/replay/failure-report.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
-import { judgePlan } from '../../src/trial/judge-trial.ts'
+import { checkPlan } from '../../src/trial/check-plan.ts'
 import type { ShrunkFailure } from '../../src/trial/shrink-failure.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { findWorkload } from '../../workloads/index.ts'
@@ -40,7 +40,7 @@ const FIRST_FAILING = 24
 async function find(): Promise<FailingTrial> {
   for (let index = FIRST_FAILING; index < FIRST_FAILING + 60; index++) {
     const drawn = generatePlan(trialSeed('d', index), OPTIONS, workload)
-    const { failure } = await judgePlan(drawn, workload, { shrinkBudget: 60, select: firstBeyondRules })
+    const { failure } = await checkPlan(drawn, workload, { shrinkBudget: 60, select: firstBeyondRules })
     if (failure === undefined || failure.after.operations === failure.before.operations) continue
     const { plan, token, finding, before, after, executions, cutShort, remaining } = failure
     const run = await traceRun(

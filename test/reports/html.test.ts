@@ -50,7 +50,7 @@ describe('the page of a campaign', () => {
         },
       ],
       problems: [`${text}interrupted: 10 of 20 trials ran`],
-      undecided: [{ seed: `${text}u`, workload: 'w', reason: `${text}budget` }],
+      unknownTrials: [{ seed: `${text}u`, workload: 'w', reason: `${text}budget` }],
       known: [
         {
           anomaly: `${text}unseen`,

@@ -11,7 +11,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
-import { judgePlan } from '../../src/trial/judge-trial.ts'
+import { checkPlan } from '../../src/trial/check-plan.ts'
 import { chainTo } from '../../src/trace/timeline/chain.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { findWorkload } from '../../workloads/index.ts'
@@ -143,7 +143,7 @@ describe('the chain to what broke', () => {
       chaosMs: 3_000,
     }
     const drawn = generatePlan(trialSeed('own-28', 0), options, careless as Workload)
-    const { failure } = await judgePlan(drawn, careless as Workload, { shrinkBudget: 5 })
+    const { failure } = await checkPlan(drawn, careless as Workload, { shrinkBudget: 5 })
     const { plan, token, finding, before, after, executions, cutShort, remaining } = failure!
     const run = await traceRun(
       { plan, token, finding, before, after, executions, cutShort, remaining },

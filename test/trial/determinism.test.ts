@@ -95,7 +95,7 @@ describe('the event digest', () => {
       const { digests } = firstRun(sample)
       const seen = new Set([digests.events])
       for (const nth of places) {
-        // Not judged: a flipped write may give a record an offset that no history can hold.
+        // Not checked: a flipped write may give a record an offset that no history can hold.
         const flipped = run(sample, { flip: { kind, nth }, checkers: [] })
         expect(seen.has(flipped.digests.events), `${kind} ${nth}`).toBe(false)
         // A flipped message changes only the digest. A flipped write or draw also changes the run.

@@ -17,7 +17,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { processPlan } from '../../src/subjects/process/process-plan.ts'
 import { commandOf } from '../../src/service/workload/command-workload.ts'
 import { lostTargets } from '../../src/trial/input/plan-problems.ts'
-import { judgePlan } from '../../src/trial/judge-trial.ts'
+import { checkPlan } from '../../src/trial/check-plan.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import { runTrials } from '../../src/vitest/index.ts'
 import { type Files, folderWith } from '../formats/cluster/cluster-files.ts'
@@ -193,7 +193,7 @@ variants.each<[string, Files, object]>([
     },
   })
   for (const plan of plansOf(workload, 2)) {
-    const { result } = await judgePlan(plan, workload, { shrinkBudget: 0 })
+    const { result } = await checkPlan(plan, workload, { shrinkBudget: 0 })
     expect(result.verdict).toBe('valid')
   }
 })
@@ -217,7 +217,7 @@ it('shrinking keeps all servers, and the partitions that the files declare', NIG
     check: () => [{ anomaly: 'always', title: 'It always fails.' }],
   })
   const [plan] = plansOf(workload, 1, { families: [], chaosMs: 500 })
-  const { failure } = await judgePlan(plan!, workload, { shrinkBudget: 40 })
+  const { failure } = await checkPlan(plan!, workload, { shrinkBudget: 40 })
   expect(failure!.plan.operations.length).toBeLessThan(plan!.operations.length)
   expect(failure!.plan).toMatchObject({ cluster: { servers: plan!.cluster.servers }, topics: [{ partitions: 2 }] })
 })

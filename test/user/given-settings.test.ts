@@ -19,7 +19,7 @@ import { processPlan } from '../../src/subjects/process/process-plan.ts'
 import type { CommandService } from '../../src/service/workload/command-workload.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { notesOf } from '../../src/trial/users/notes.ts'
-import { judgePlan } from '../../src/trial/judge-trial.ts'
+import { checkPlan } from '../../src/trial/check-plan.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import { itScaled, LONG } from '../long.ts'
 
@@ -181,6 +181,6 @@ it('shrinking keeps the given replicas', LONG, async () => {
     check: () => [{ anomaly: 'always', title: 'It always fails.' }],
   })
   const [plan] = plansOf(workload, 1, { brokers: 4, families: [], chaosMs: 500, profile: 'safe' })
-  const { failure } = await judgePlan(plan!, workload, { shrinkBudget: 40 })
+  const { failure } = await checkPlan(plan!, workload, { shrinkBudget: 40 })
   expect([brokersOf(failure!.plan.cluster).length, failure!.plan.topics[0]!.replicationFactor]).toEqual([3, 3])
 })

@@ -38,12 +38,12 @@ describe('a trial without faults', () => {
         ? { ...operation, value: { ...(last.value as Record<string, number>), ann: 7_000 } }
         : operation,
     )
-    const [judged] = runCheckersOnTrial([bankChecker({ negativeBalances: true })], history, {
+    const [checked] = runCheckersOnTrial([bankChecker({ negativeBalances: true })], history, {
       guarantees: guaranteesFor(guaranteeConfigOf(plan)),
       drained: true,
       logStart: {},
     })
-    expect(judged!.counts).toEqual({ 'wrong-total': 1 })
+    expect(checked!.counts).toEqual({ 'wrong-total': 1 })
   })
 })
 

@@ -69,7 +69,7 @@ describe('compacted-table', () => {
     const last = new Map(plain.map(one => [`${one.key} ${String(sends.get(one.id)!['recordKey'])}`, one]))
     const context = { guarantees: guaranteesFor(guaranteeConfigOf(plan)), drained: true, logStart: {} }
     expect(compactedTableChecker.check(history, context).verdict).toBe('valid')
-    let judged = 0
+    let checked = 0
     for (const { id } of last.values()) {
       if (sends.get(id)!['deleteRetentionMs'] !== undefined) continue
       const found = compactedTableChecker.check(
@@ -77,9 +77,9 @@ describe('compacted-table', () => {
         context,
       )
       expect([id, found.counts['lost-latest']]).toEqual([id, expect.any(Number)])
-      judged++
+      checked++
     }
-    expect(judged).toBeGreaterThan(2)
+    expect(checked).toBeGreaterThan(2)
   })
 
   it('shows clients KAFKA-13727: aborted records come back when the cleaner has forgotten that they were', () => {

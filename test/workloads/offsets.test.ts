@@ -22,8 +22,8 @@ const planOf = (index: number, families = DEFAULT_GENERATE_OPTIONS.families) =>
 it('commits are read back, and one that is read as nothing after it was acknowledged is seen', () => {
   const plan = planOf(1, [])
   const { history, verdict } = runPlan(plan, offsets)
-  const judge = (judged: typeof history): readonly string[] =>
-    runCheckersOnTrial([committedOffsetsChecker], judged, {
+  const anomaliesIn = (checked: typeof history): readonly string[] =>
+    runCheckersOnTrial([committedOffsetsChecker], checked, {
       guarantees: guaranteesFor(guaranteeConfigOf(plan)),
       drained: true,
       logStart: {},
@@ -33,9 +33,9 @@ it('commits are read back, and one that is read as nothing after it was acknowle
     ({ f, type, value }) => f === 'fetch' && type === 'ok' && (value as [string, number | null])[1] !== null,
   )!
   expect(fetched).toBeDefined()
-  expect(judge(history)).toEqual([])
+  expect(anomaliesIn(history)).toEqual([])
   expect(
-    judge(
+    anomaliesIn(
       history.map(operation =>
         operation === fetched ? { ...operation, value: [(operation.value as [string])[0], null] } : operation,
       ),

@@ -119,13 +119,13 @@ oneIn(5).describe.each(ALL.map(workload => [workload.name, workload] as const))(
     read = result.history.findLast(({ f, type }) => f === 'read-outputs' && type === 'ok')!
   })
   const semantics = workload.checkers.at(-1) as 'exactly-once' | 'at-least-once' | 'at-most-once'
-  const judge = (history: History): readonly string[] => {
-    const [judged] = runCheckersOnTrial([exactlyOnceChecker(semantics)], history, {
+  const anomaliesIn = (history: History): readonly string[] => {
+    const [checked] = runCheckersOnTrial([exactlyOnceChecker(semantics)], history, {
       guarantees: guaranteesFor(guaranteeConfigOf(plan)),
       drained: true,
       logStart: {},
     })
-    return judged!.findings.flatMap(({ anomaly, status }) => (status === 'bad' ? [anomaly] : []))
+    return checked!.findings.flatMap(({ anomaly, status }) => (status === 'bad' ? [anomaly] : []))
   }
   const withOutputs = (outputs: readonly Json[]): History =>
     result.history.map(operation => (operation === read ? { ...operation, value: [...outputs] } : operation))
@@ -137,13 +137,13 @@ oneIn(5).describe.each(ALL.map(workload => [workload.name, workload] as const))(
     expect(result.history.filter(({ f, type }) => f === 'input' && type === 'ok')).toHaveLength(
       new Set((read.value as Json[]).map(one => JSON.stringify(one))).size,
     )
-    expect(judge(result.history)).toEqual([])
+    expect(anomaliesIn(result.history)).toEqual([])
   })
 
   it('would be seen to lose an input, or to process it twice, where that is forbidden', () => {
     const outputs = read.value as Json[]
-    expect(judge(withOutputs(outputs.slice(1)))).toEqual(semantics === 'at-most-once' ? [] : ['missing-output'])
-    expect(judge(withOutputs([...outputs, outputs[0]!]))).toEqual(
+    expect(anomaliesIn(withOutputs(outputs.slice(1)))).toEqual(semantics === 'at-most-once' ? [] : ['missing-output'])
+    expect(anomaliesIn(withOutputs([...outputs, outputs[0]!]))).toEqual(
       semantics === 'at-least-once' ? [] : ['duplicate-output'],
     )
   })

@@ -89,7 +89,7 @@ describe('changes of metadata', () => {
     ),
   }
   const result = runPlan(plan, produceConsume)
-  const judge = (history: History): readonly string[] => {
+  const anomaliesIn = (history: History): readonly string[] => {
     const guarantees = guaranteesFor(guaranteeConfigOf(plan))
     return compose([kafkaLogChecker.check(history, { guarantees, drained: true, logStart: {} })]).findings.map(
       ({ anomaly, status }) => `${anomaly} ${status}`,
@@ -107,14 +107,14 @@ describe('changes of metadata', () => {
           f === 'describe-configs' && type === 'ok' && (value as [string, object])[0] === 'orders',
       )!.value,
     ).toMatchObject(['orders', { 'segment.ms': '700' }])
-    expect(judge(result.history)).toEqual([])
+    expect(anomaliesIn(result.history)).toEqual([])
   })
 
   it('that are forgotten are found in the history', () => {
     const without = result.history.map(operation =>
       operation.f !== 'describe-topics' || operation.type !== 'ok' ? operation : { ...operation, value: { orders: 1 } },
     )
-    expect(judge(without)).toEqual(['lost-metadata bad'])
+    expect(anomaliesIn(without)).toEqual(['lost-metadata bad'])
     const reverted = result.history.map(operation =>
       operation.f !== 'describe-configs' ||
       operation.type !== 'ok' ||
@@ -122,7 +122,7 @@ describe('changes of metadata', () => {
         ? operation
         : { ...operation, value: ['orders', { 'segment.ms': '600000' }] },
     )
-    expect(judge(reverted)).toEqual(['lost-metadata bad'])
+    expect(anomaliesIn(reverted)).toEqual(['lost-metadata bad'])
   })
 
   it('are not asked for when nothing was changed', () => {

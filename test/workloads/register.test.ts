@@ -1,4 +1,4 @@
-/** Tests the register workloads: what their clients record, and how their histories are judged. */
+/** Tests the register workloads: what their clients record, and how their histories are checked. */
 import { describe, expect, it } from 'vitest'
 import { guaranteesFor } from '../../checkers/guarantees.ts'
 import { casRegisterChecker } from '../../checkers/linearizability/cas-register-checker.ts'

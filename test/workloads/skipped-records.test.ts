@@ -1,4 +1,4 @@
-/** Drawn plans reach the two ways in which Kafka skips records after a topic has changed, and are judged as known. */
+/** Drawn plans reach the two ways in which Kafka skips records after a topic has changed, and are checked as known. */
 import { expect } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'

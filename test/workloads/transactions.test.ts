@@ -50,7 +50,7 @@ describe('a trial without faults', () => {
   const plan = planOf(5, [])
   const result = runPlan(plan, transactions)
   const guarantees = guaranteesFor(guaranteeConfigOf(plan))
-  const judge = (history: History): readonly string[] =>
+  const anomaliesIn = (history: History): readonly string[] =>
     compose([kafkaLogChecker.check(history, { guarantees, drained: true, logStart: {} })]).findings.flatMap(
       ({ anomaly, status }) => (status === 'bad' ? [anomaly] : []),
     )
@@ -60,7 +60,7 @@ describe('a trial without faults', () => {
     expect(result.verdict).toBe('valid')
     expect(committed.length).toBeGreaterThan(2)
     expect(result.history.some(({ f, type }) => f === 'txn' && type === 'fail')).toBe(true)
-    expect(judge(result.history)).toEqual([])
+    expect(anomaliesIn(result.history)).toEqual([])
   })
 
   const sendsOf = (operation: Operation): readonly (readonly [string, string, readonly [number, number]])[] =>
@@ -84,7 +84,7 @@ describe('a trial without faults', () => {
 
   it('of which one record is missing is torn', () => {
     const torn = committed.find(operation => sendsOf(operation).length > 1)!
-    expect(judge(without(sendsOf(torn)[0]![2][1]))).toContain('torn-transaction')
+    expect(anomaliesIn(without(sendsOf(torn)[0]![2][1]))).toContain('torn-transaction')
   })
 
   it('whose aborted records were read has an aborted read', () => {
@@ -92,7 +92,7 @@ describe('a trial without faults', () => {
     const changed = result.history.map(operation =>
       operation === one ? { ...operation, type: 'fail' as const, error: 'aborted' } : operation,
     )
-    expect(judge(changed)).toContain('aborted-read')
+    expect(anomaliesIn(changed)).toContain('aborted-read')
   })
 })
 

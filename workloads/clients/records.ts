@@ -17,7 +17,7 @@ export interface PayloadOf {
   texts?(record: ReadRecord): { readonly key?: string; readonly value?: string }
 }
 
-/** Name of a record in the history; undefined: the history leaves the record out, so that no checker judges it. */
+/** Name of a record in the history; undefined: the history leaves the record out, so that no checker checks it. */
 export type NameOf = (record: ReadRecord) => Json | undefined
 
 export interface ReadRecord {

@@ -1,7 +1,7 @@
 /**
  * Names for topics that are deleted and created again under the same name. The history names such a topic with its
  * topic id, `orders@<topic id>-0`, to keep the incarnations apart. The drain, the last phase of a trial, records which
- * topic id exists at the end. Checkers judge only that incarnation, because the others were deleted with all their
+ * topic id exists at the end. Checkers check only that incarnation, because the others were deleted with all their
  * records.
  */
 import { partitionName } from '../../src/base/partition-name.ts'

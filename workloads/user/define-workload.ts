@@ -1,6 +1,6 @@
 /**
  * Workloads defined by users. Reference producers write to the topics. The user's `async` scripts consume them on
- * machines that crash and restart, and the user's check judges the result. The final drain, which reads all records
+ * machines that crash and restart, and the user's check examines the result. The final drain, which reads all records
  * back after the faults, and the checkers of the history do not depend on the scripts, so that a failure of the cluster
  * is not reported as a failure of a script.
  */
@@ -19,7 +19,7 @@ import { SqlDatabase } from '../clients/sql-database.ts'
 import type { ClientContext, UserCode, Workload } from '../contract.ts'
 import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
 import { checkDefinition, type Refuse } from './scripts/definition-problems.ts'
-import { DRAINED_LOG, judgeFindings, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
+import { DRAINED_LOG, checkFindings, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
 import {
   drainForUser,
   drawSends,
@@ -36,7 +36,7 @@ import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
 import { callingFolder } from './scripts/user-place.ts'
 import { clientHost, consumerSpec, inTimeOrder } from '../draft-parts.ts'
 import type { Outside, ReadonlyOutside } from '../outside.ts'
-import { runUserCheck, userJudgement } from './scripts/user-check.ts'
+import { runUserCheck, userVerdict } from './scripts/user-check.ts'
 import type { ArbitraryOf, Generated, RecordData, RecordHeaders } from './input/record-parts.ts'
 import { workloadInput, workloadPayload } from './input/workload-records.ts'
 import { isError } from '../../src/base/kinds.ts'
@@ -184,7 +184,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     runUserCheck: (history, outside) => runUserCheck(definition, history, outside),
     check(_history, context, outside) {
       const note = UNUSED_FACTOR.in(outside)
-      return { ...judge(definition, context, outside), ...(note && { notes: [note] }) }
+      return { ...checkDefinition(definition, context, outside), ...(note && { notes: [note] }) }
     },
   }
 }
@@ -276,19 +276,19 @@ function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
   }
 }
 
-function judge(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
+function checkDefinition(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
   const { name: checker, requires = ['read-stays'], allowed = [] } = definition
-  const undecided = (reason: string): CheckResult => ({ checker, verdict: 'unknown', findings: [], counts: {}, reason })
-  if (!context.drained) return undecided('the final read did not reach the end, so the log is not known')
+  const unknownResult = (reason: string): CheckResult => ({ checker, verdict: 'unknown', findings: [], counts: {}, reason })
+  if (!context.drained) return unknownResult('the final read did not reach the end, so the log is not known')
   const activity = SCRIPT_ACTIVITY.in(outside)
   const [endless] = activity.endless
   if (endless !== undefined) {
     const [client, isIdle] = endless
-    if (isIdle) return undecided(`client '${client}' waits for something outside the simulation, such as a real timer`)
-    return undecided(`client '${client}' never returned: end its loop when \`context.isStopping\` is true`)
+    if (isIdle) return unknownResult(`client '${client}' waits for something outside the simulation, such as a real timer`)
+    return unknownResult(`client '${client}' never returned: end its loop when \`context.isStopping\` is true`)
   }
-  const { findings, isOfLog } = userJudgement(outside)
-  const result = judgeFindings(
+  const { findings, isOfLog } = userVerdict(outside)
+  const result = checkFindings(
     { name: checker, findings, requires, allowed, written: activity.writtenTopics },
     context,
     outside,
@@ -296,7 +296,7 @@ function judge(definition: WorkloadDefinition, context: CheckContext, outside: R
   const { topics, hasRecords } = DRAINED_LOG.in(outside)
   const emptiness = activity.emptiness(topics, hasRecords, isOfLog)
   if (emptiness === undefined) return result
-  return Object.keys(result.counts).length === 0 ? undecided(emptiness) : becauseOf(emptiness, result)
+  return Object.keys(result.counts).length === 0 ? unknownResult(emptiness) : becauseOf(emptiness, result)
 }
 
 /** Adds to the findings of the check why the clients did nothing, which is the likely cause. */

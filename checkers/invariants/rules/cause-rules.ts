@@ -1,6 +1,6 @@
 /**
  * Every disturbance has a cause. Whoever fences, expires, aborts or elects must have been asked to, or must have heard
- * nothing for the whole timeout. These rules hold under any faults; `calm.ts` judges the silence itself.
+ * nothing for the whole timeout. These rules hold under any faults; `calm.ts` checks the silence itself.
  */
 import { type Micros, US_PER_MS } from '../../../src/base/time.ts'
 import { shareSettings } from '../../../src/config/share.ts'

@@ -34,7 +34,7 @@ export interface Setting {
    * without retries: each of its requests is a new call of the application.
    */
   readonly retryBackoffMs: (host: string) => Millis
-  /** The host of the client that sends bad requests on purpose. The monitor `refusals` judges those. */
+  /** The host of the client that sends bad requests on purpose. The monitor `refusals` checks those. */
   readonly stray: string
   /** True if the clocks of this machine have kept true time until now. */
   readonly hasSteadyClock: (host: string) => boolean

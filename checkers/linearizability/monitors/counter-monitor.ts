@@ -1,5 +1,5 @@
 /**
- * Judges counters without a search if all additions have the same size: each is one step. A read that returns r steps
+ * Checks counters without a search if all additions have the same size: each is one step. A read that returns r steps
  * shows that step r happened before the read returned, and that step r + 1 did not happen before the read was called.
  * So step k has a window: after the latest call of a read that saw fewer than k steps, and before the earliest return
  * of a read that saw at least k. Windows ascend with k.

@@ -17,7 +17,7 @@ import type { KeyHistory } from '../partition.ts'
 import type { MonitorVerdict } from '../shipped-model.ts'
 import { orderOfLog } from './log-order.ts'
 
-// Each pass over the history is a separate function. A new process judges a history only once, so early compilation
+// Each pass over the history is a separate function. A new process checks a history only once, so early compilation
 // matters: the JavaScript engine compiles a small loop sooner, and keeps the compiled code if no new code follows in
 // the same function.
 
@@ -41,7 +41,7 @@ export function logMonitor(partition: KeyHistory, until: number): MonitorVerdict
   const scratch = scratchOf(partition.table)
   const appends = new Appends()
   return appends.noteWriters(partition, until, scratch.writer)
-    ? new Sweep(partition, until, scratch, appends).judge()
+    ? new Sweep(partition, until, scratch, appends).check()
     : undefined
 }
 
@@ -128,7 +128,7 @@ class Sweep {
     this.offset = acknowledged === count ? output : this.readOffsets()
   }
 
-  judge(): MonitorVerdict {
+  check(): MonitorVerdict {
     this.bindAll()
     const row = this.sweep()
     if (row === -1) return { valid: true, order: this.orderer(this.until) }

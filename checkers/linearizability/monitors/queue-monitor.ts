@@ -17,7 +17,7 @@ const ENQUEUE = 0
 
 export function queueMonitor(partition: KeyHistory, until: number, ordered: boolean): MonitorVerdict | undefined {
   const monitor = new QueueMonitor(partition, until)
-  return monitor.readEnqueues(partition.rows) ? monitor.judge(ordered) : undefined
+  return monitor.readEnqueues(partition.rows) ? monitor.check(ordered) : undefined
 }
 
 /** A dequeue that cannot be explained. */
@@ -75,8 +75,8 @@ class QueueMonitor {
     return true
   }
 
-  judge(ordered: boolean): MonitorVerdict | undefined {
-    const contradiction = this.readDequeues() ?? this.judgeStays(ordered)
+  check(ordered: boolean): MonitorVerdict | undefined {
+    const contradiction = this.readDequeues() ?? this.checkStays(ordered)
     if (contradiction === undefined) return { valid: true }
     if (this.hasUnknownDequeues) return undefined
     const { row, why, against } = contradiction
@@ -112,7 +112,7 @@ class QueueMonitor {
     return undefined
   }
 
-  private judgeStays(ordered: boolean): Contradiction | undefined {
+  private checkStays(ordered: boolean): Contradiction | undefined {
     const { calls, returns } = this.table
     const stays = this.stays()
     const overtaking = ordered ? this.findOvertaking(stays) : undefined

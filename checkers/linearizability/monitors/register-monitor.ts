@@ -26,10 +26,10 @@ const NOWHERE = -1
 // Each pass over the history is a separate function, because the JavaScript engine compiles small functions sooner (see
 // log-monitor.ts).
 
-/** See `Monitor` for `until`, the event up to which the history is judged. */
+/** See `Monitor` for `until`, the event up to which the history is checked. */
 export function registerMonitor(partition: KeyHistory, until: number): MonitorVerdict | undefined {
   const scratch = scratchOf(partition.table)
-  return nameWrites(partition, scratch) ? new Sweep(partition, until, scratch).judge() : undefined
+  return nameWrites(partition, scratch) ? new Sweep(partition, until, scratch).check() : undefined
 }
 
 /** False if a read does not identify its write: the initial value (0) is written, or one value is written twice. */
@@ -68,7 +68,7 @@ class Sweep {
     activeAtLast[0] = rank[0] = 0
   }
 
-  judge(): MonitorVerdict {
+  check(): MonitorVerdict {
     const { partition, until, scratch } = this
     const row = this.sweep()
     const { active, why, against } = this

@@ -13,12 +13,12 @@ import { NEVER, type OperationTable } from '../operation-table.ts'
 import type { KeyHistory } from '../partition.ts'
 import type { MonitorVerdict } from '../shipped-model.ts'
 
-/** See `Monitor` for `until`, the event up to which the history is judged. */
+/** See `Monitor` for `until`, the event up to which the history is checked. */
 export function setMonitor(partition: KeyHistory, until: number): MonitorVerdict | undefined {
   const { table, rows } = partition
   // With `remove` or `contains` in the history, a search must decide.
   for (const row of rows) if (table.f[row]! > READ) return undefined
-  return new SetMonitor(partition, rows, until).judge()
+  return new SetMonitor(partition, rows, until).check()
 }
 
 class SetMonitor {
@@ -45,7 +45,7 @@ class SetMonitor {
     this.passedAtCall = new Int32Array(table.count)
   }
 
-  judge(): MonitorVerdict {
+  check(): MonitorVerdict {
     this.findFirstAdds()
     return this.linkReads() ?? this.findLate() ?? this.findLateLostAdd() ?? { valid: true, order: () => this.order() }
   }
@@ -176,7 +176,7 @@ class SetMonitor {
 
 const TOO_LATE = 'Its effect must come earlier than an operation that had already returned.'
 
-/** `first` is false: the reads are judged by size, so an earlier row may be impossible, too. */
+/** `first` is false: the reads are checked by size, so an earlier row may be impossible, too. */
 function wrong(row: number, why: string, against: readonly number[] = []): MonitorVerdict {
   return { valid: false, impossible: row, first: false, why, against }
 }

@@ -2,7 +2,7 @@
 import type { KeyHistory } from '../partition.ts'
 import type { MonitorVerdict } from '../shipped-model.ts'
 
-/** See `Monitor` for `until`, the event up to which the history is judged. */
+/** See `Monitor` for `until`, the event up to which the history is checked. */
 export function uniqueIdsMonitor({ table, returned }: KeyHistory, until: number): MonitorVerdict {
   const { output, returns } = table
   /** By id: the row that returned it. */

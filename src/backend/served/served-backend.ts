@@ -84,7 +84,7 @@ class ServedDriver implements Driver {
     this.tap.finish()
     this.trial.recorder.rewrite(recorded => {
       const history = sessionHistory(recorded, this.observedTopics)
-      // The history does not show when records expire, so the monitor `log-start` judges what was removed.
+      // The history does not show when records expire, so the monitor `log-start` checks what was removed.
       const names = this.topics.map(({ name }) => name)
       const owed = this.guarantees.groupTopics(names, history, drain?.logStart ?? {})
       return withOwed(owed, drain?.complete === true, history)

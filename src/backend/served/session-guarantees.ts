@@ -1,5 +1,5 @@
 /**
- * What a served cluster owes. Its clients differ, and so do its topics, which they create: each topic is judged by its
+ * What a served cluster owes. Its clients differ, and so do its topics, which they create: each topic is checked by its
  * own settings, by the weakest producer that wrote to it, and by the faults that fired.
  */
 import { type GuaranteeConfig, type GuaranteeSet, guaranteesFor } from '../../../checkers/guarantees.ts'

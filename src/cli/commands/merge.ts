@@ -80,7 +80,7 @@ async function merge(files: readonly string[], flags: MergeFlags, output: CliOut
     problems: [...missed, ...tally.problems],
   }
   const printUnknown = unknownPrinter(output)
-  if (unknown !== 'ignore') for (const trial of outcome.undecided) printUnknown(trial)
+  if (unknown !== 'ignore') for (const trial of outcome.unknownTrials) printUnknown(trial)
   const code = tally.exitCode(missed.length > 0)
   return printOutcome(outcomeOfCampaign(outcome, code), { showsMarks: flags.marks === true }, reporters, output)
 }

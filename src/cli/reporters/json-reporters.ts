@@ -13,7 +13,7 @@ import { listingFilesOnce, writesThatNeverRan } from '../../base/code-counts.ts'
 export const JSON_LINES: ReporterDefinition<CampaignOutcome> = { name: 'jsonl', isData: true, create: jsonLines }
 
 export function campaignJson(outcome: CampaignOutcome): object {
-  const { totals, failures, wallSeconds, campaign, undecided, known, planned, ended } = outcome
+  const { totals, failures, wallSeconds, campaign, unknownTrials, known, planned, ended } = outcome
   return {
     trials: totals.trials,
     planned,
@@ -26,7 +26,7 @@ export function campaignJson(outcome: CampaignOutcome): object {
     wallSeconds,
     failures: failures.map(failureJson),
     clusterBugs: outcome.clusterBugs.map(failureJson),
-    undecided: undecided.map(({ seed, workload, reason, command }) => ({ seed, workload, reason, command })),
+    undecided: unknownTrials.map(({ seed, workload, reason, command }) => ({ seed, workload, reason, command })),
     knownBehaviours: known.map(one => ({ ...one, source: isClientBug(one) ? 'client' : 'kafka' })),
     sideEffects: Object.entries(outcome.workloads).flatMap(([workload, { sideEffects }]) =>
       sideEffects === undefined ? [] : [{ workload, ...sideEffects }],

@@ -19,7 +19,7 @@ export function failureCase(failure: ReportedFailure): OutcomeCase {
 }
 
 export function campaignCases(outcome: CampaignOutcome): OutcomeCase[] {
-  const { totals, failures, clusterBugs, undecided, known } = outcome
+  const { totals, failures, clusterBugs, unknownTrials, known } = outcome
   const covered = [...sideEffectLines(outcome), ...noteLines(outcome)].join('\n')
   return [
     { name: `${count(totals.valid, 'trial')} without a violation`, status: 'valid', details: covered },
@@ -34,7 +34,7 @@ export function campaignCases(outcome: CampaignOutcome): OutcomeCase[] {
       command,
       report,
     })),
-    ...undecided.map(({ seed, workload, reason, isFailing, command }): OutcomeCase => ({
+    ...unknownTrials.map(({ seed, workload, reason, isFailing, command }): OutcomeCase => ({
       name: `${workload} seed ${seed}`,
       status: isFailing ? 'unknown' : 'skipped',
       message: isFailing ? `unknown: ${reason}` : reason,

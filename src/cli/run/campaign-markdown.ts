@@ -46,7 +46,7 @@ function markdownSweep(sweep: SweepTable): string[] {
 const replayedBy = (command: string | undefined): string => (command === undefined ? '' : `; ${markdownCode(command)}`)
 
 export function campaignMarkdown(outcome: CampaignOutcome, code: ExitCode): string {
-  const { totals, failures, undecided, known } = outcome
+  const { totals, failures, unknownTrials, known } = outcome
   return [
     `## Kafka Trial: ${count(totals.trials, 'trial')}, ${totals.invalid} invalid, ${totals.unknown} unknown, ` +
       `${totals.known} known${code === ExitCode.Valid ? '' : ` (exit code ${code})`}`,
@@ -64,7 +64,7 @@ export function campaignMarkdown(outcome: CampaignOutcome, code: ExitCode): stri
     ...markdownRisks(outcome),
     ...clusterBugLines(outcome).flatMap(line => [markdownText(line), '']),
     ...markdownTable(outcome.clusterBugs),
-    ...undecided.map(
+    ...unknownTrials.map(
       ({ seed, reason, command }) =>
         `- unknown: seed ${markdownText(seed)}: ${markdownText(reason)}${replayedBy(command)}`,
     ),

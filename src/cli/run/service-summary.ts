@@ -77,7 +77,7 @@ function printRisks(name: string, outcome: CampaignOutcome, output: CliOutput): 
 
 function verdictWord(name: string, outcome: CampaignOutcome): string {
   const { trials, unknown } = outcome.workloads[name]!
-  if (unknown === trials || outcome.undecided.some(one => one.workload === name && one.isFailing)) return 'UNKNOWN'
+  if (unknown === trials || outcome.unknownTrials.some(one => one.workload === name && one.isFailing)) return 'UNKNOWN'
   return allProblems(outcome).length === 0 ? 'PASS' : 'INCOMPLETE'
 }
 

@@ -1,4 +1,4 @@
-/** One session of `trial serve`: the cluster runs until its command ends or the user stops it, and is judged then. */
+/** One session of `trial serve`: the cluster runs until its command ends or the user stops it, and is checked then. */
 import { setTimeout } from 'node:timers/promises'
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
 import { served } from '../../../workloads/served.ts'
@@ -57,8 +57,8 @@ export async function runSession(request: ServeSettings, plan: Plan, output: Cli
       { trace, observers: [mechanisms, observeUnsupported(({ message, hint }) => output.warn(`${message}; ${hint}`))] },
     )
     const recorded = { ...plan, served: { ...plan.served!, inputs: recorder.session } }
-    const judged = await attributeRun({ plan: recorded, result, seen: mechanisms.seen }, served)
-    const { outcome, isWritten } = reportSession({ plan: recorded, result: judged, trace }, request, output)
+    const checked = await attributeRun({ plan: recorded, result, seen: mechanisms.seen }, served)
+    const { outcome, isWritten } = reportSession({ plan: recorded, result: checked, trace }, request, output)
     // Without a report, the record is the only copy of the session.
     if (isWritten) recorder.remove()
     else tellKept()
@@ -127,7 +127,7 @@ async function serveClients(
   } finally {
     control.close()
     cluster.stop()
-    // Then a second Ctrl-C ends the process at once, also in the midst of judging.
+    // Then a second Ctrl-C ends the process at once, also in the midst of checking.
     if (interrupt.code !== undefined) await setTimeout(SAME_KEY_MS)
     interrupt.done()
     if (cluster.slippedUs > TOLD_SLIP_US)

@@ -77,10 +77,10 @@ export class ProducerState {
 
   /** First offset of the oldest transaction that is open, or has a marker at or above the high watermark. */
   get firstUnstableOffset(): number | undefined {
-    const undecided = this.open[0]?.firstOffset
+    const firstOpen = this.open[0]?.firstOffset
     const unreplicated = this.unreplicated[0]?.firstOffset
-    if (undecided === undefined) return unreplicated
-    return unreplicated === undefined ? undecided : Math.min(undecided, unreplicated)
+    if (firstOpen === undefined) return unreplicated
+    return unreplicated === undefined ? firstOpen : Math.min(firstOpen, unreplicated)
   }
 
   entry(producerId: number): ProducerEntry | undefined {

@@ -1,4 +1,4 @@
-/** Turns a judged failure into its output for people and machines: digest, command, token, and the report on disk. */
+/** Turns a checked failure into its output for people and machines: digest, command, token, and the report on disk. */
 import type { Cause } from '../../../checkers/catalogue/mistakes.ts'
 import { neededClocks } from '../../../reports/clock-sentence.ts'
 import { clusterNoteOf, NOT_YOUR_CODE } from '../../../reports/cluster-bug-words.ts'

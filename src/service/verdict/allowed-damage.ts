@@ -187,10 +187,10 @@ function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, com
 export function findDamage(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
   const { limits, defaultCheck } = checked.definition
   const ofDefault = defaultCheck ? damageOfSteps(steps, checked, comparison) : []
-  return judgeDamage([...ofDefault, ...largestRewind(checked.run)], limits)
+  return checkDamage([...ofDefault, ...largestRewind(checked.run)], limits)
 }
 
-export function judgeDamage(all: readonly Damage[], limits: DamageLimits = {}) {
+export function checkDamage(all: readonly Damage[], limits: DamageLimits = {}) {
   const risks = all.filter(({ limit, amount }) => limits[limit] === undefined && amount > USUAL_DAMAGE[limit])
   const findings = all
     .filter(({ limit, amount }) => amount > (limits[limit] ?? Infinity))

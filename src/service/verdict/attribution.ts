@@ -1,6 +1,6 @@
 /** Attributes findings about a service to what Kafka was permitted to do, or to a known bug of a client library. */
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
-import { type Judging, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import { type CheckFindingsOptions, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { ClientBugs } from '../traffic/client-libraries.ts'
 import { type ServiceActivity } from '../service-activity.ts'
 import { type ServiceTraffic } from '../traffic/service-traffic.ts'
@@ -19,7 +19,7 @@ const idOf = (finding: UserFinding): number | undefined => serviceEvidence(findi
 export function breachesById(
   { records }: ServiceTraffic,
   ofUser: readonly UserFinding[],
-): NonNullable<Judging['breachesOf']> {
+): NonNullable<CheckFindingsOptions['breachesOf']> {
   return (found, breaches, log) => {
     const id = idOf(found)
     if (id === undefined || breaches.length === 0 || ofUser.includes(found)) return undefined
@@ -45,7 +45,7 @@ export function attribution(
   ofUser: readonly UserFinding[],
   stalls: readonly UserFinding[],
   { traffic, activity: { failedPrograms }, entries, outside = new Map() }: Observed,
-): NonNullable<Judging['attribute']> {
+): NonNullable<CheckFindingsOptions['attribute']> {
   const { sights, blockages, abortedIds, neverRead: unread = [], wasRebalancing, livelock } = traffic
   const bugs = new ClientBugs({ entries, sights, blockages: blockages.all, abortedIds })
   const recovery = RECOVERY_VERDICT.in(outside)

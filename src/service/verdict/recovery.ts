@@ -17,7 +17,7 @@ import type { RunObservation } from '../observation/observation.ts'
 import { NO_LISTENER } from '../requests/exchange.ts'
 import type { ServiceFinding } from '../service-finding.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
-import { type Damage, judgeDamage } from './allowed-damage.ts'
+import { type Damage, checkDamage } from './allowed-damage.ts'
 import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
 import type { DefaultVerdict } from './default-verdict.ts'
@@ -59,7 +59,7 @@ export function withRecovery(
   outside: ReadonlyOutside,
 ): DefaultVerdict {
   const { findings, warnings, unknown, damage = [] } = RECOVERY_VERDICT.in(outside)
-  const checked = judgeDamage(damage, limits)
+  const checked = checkDamage(damage, limits)
   return {
     ...verdict,
     findings: [...verdict.findings, ...findings, ...checked.findings],
@@ -170,7 +170,7 @@ export function recurringRefusals(attempts: readonly Attempt[], usual: readonly 
  * failure.
  * @param runs its `refusals` come from `recurringRefusals`
  */
-export function judgeRecurring({ refusals, attempts, reference, final, recoveryMs }: RecoveryRuns): RecoveryVerdict {
+export function recurringVerdict({ refusals, attempts, reference, final, recoveryMs }: RecoveryRuns): RecoveryVerdict {
   const accepted = new Set(reference.flatMap(({ id, isAccepted }) => (isAccepted ? id : [])))
   const last = attempts.filter(({ id }) => final.has(id))
   const refused = unusualRefusals(last, reference).filter(({ id }) => accepted.has(id))
@@ -194,7 +194,7 @@ interface RecoveryRuns {
   readonly recoveryMs: Millis
 }
 
-export function judgeRecovery({ refusals, attempts, reference, final, recoveryMs }: RecoveryRuns): RecoveryVerdict {
+export function recoveryVerdict({ refusals, attempts, reference, final, recoveryMs }: RecoveryRuns): RecoveryVerdict {
   const accepted = new Set(reference.flatMap(({ id, isAccepted }) => (isAccepted ? id : [])))
   // If only a leader accepts requests, a fault may rightly make another instance the leader.
   const isStandby = ({ kind, isRequest }: Attempt): boolean =>

@@ -19,8 +19,8 @@ import { COMPARISON } from '../verdict/comparison.ts'
 import {
   type Attempt,
   attemptsIn,
-  judgeRecovery,
-  judgeRecurring,
+  recoveryVerdict,
+  recurringVerdict,
   lastingRefusals,
   neverAccepted,
   NO_OBJECTION,
@@ -133,7 +133,7 @@ async function checkLasting(trial: RefusingTrial, refusals: readonly Attempt[]):
 
   const reference = await withoutFaults(attempts)
   if (reference.length === 0) return recoveryUnknown('the run without faults did not get to the new steps')
-  return { ...judgeRecovery({ refusals, attempts, reference, final, recoveryMs }), traffic: TRAFFIC.in(run.outside) }
+  return { ...recoveryVerdict({ refusals, attempts, reference, final, recoveryMs }), traffic: TRAFFIC.in(run.outside) }
 }
 
 async function checkRecurring(trial: RefusingTrial, refusals: readonly Attempt[]): Promise<RecoveryVerdict> {
@@ -146,5 +146,5 @@ async function checkRecurring(trial: RefusingTrial, refusals: readonly Attempt[]
   const { final, attemptsOf, isNew, again, withoutFaults } = continuation(trial, roundsOver(recoveryMs, MANY_ROUNDS_MS))
   const attempts = attemptsOf(await again('all')).filter(isNew)
   if (!refusesAgain(attempts.filter(({ id }) => final.has(id)))) return NO_OBJECTION
-  return judgeRecurring({ refusals, attempts, reference: await withoutFaults(attempts), final, recoveryMs })
+  return recurringVerdict({ refusals, attempts, reference: await withoutFaults(attempts), final, recoveryMs })
 }

@@ -28,7 +28,7 @@ import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { commandWorkload } from './command-workload.ts'
 import { runCaller } from './run-caller.ts'
 import { drainServices } from './drain-services.ts'
-import { judgeService } from '../verdict/judge-service.ts'
+import { serviceVerdict } from '../verdict/service-verdict.ts'
 import { POSTGRES_DATABASE, POSTGRES_HOST, POSTGRES_SEEDS, PostgresHost } from '../databases/postgres-host.ts'
 import { STORE_TRIALS, StoreHost } from '../databases/store-host.ts'
 import { STORES, storesOf } from '../definition/stores.ts'
@@ -229,7 +229,7 @@ function workloadOf(
       [POSTGRES_SEEDS.in(outside), ...STORE_TRIALS.in(outside).values()].some(one => one?.wasLate)
         ? { checker: name, verdict: 'unknown', findings: [], counts: {}, reason: SEEDED_LATE }
         : {
-            ...judgeService(definition, history, context, outside, entries),
+            ...serviceVerdict(definition, history, context, outside, entries),
             ...references.codeCounts(outside, folder),
           },
   }

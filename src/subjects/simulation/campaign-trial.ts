@@ -12,7 +12,7 @@ import { metadataOf } from '../../plan/metadata-mode.ts'
 import type { WorkerOptions } from './options.ts'
 import { type CampaignJob, type TrialSummary, summaryOf, withoutResult } from '../trial-summary.ts'
 import { boundsOf } from '../../trial/follow/follow-violation.ts'
-import type { JudgeOptions } from '../../trial/judge-trial.ts'
+import type { CheckPlanOptions } from '../../trial/check-plan.ts'
 import { loadConfiguredWorkloads } from '../../trial/input/load-config.ts'
 import { firstBad, type TrialResult } from '../../trial/trial-result.ts'
 import { runScheduled } from './scheduled-trial.ts'
@@ -46,7 +46,7 @@ export async function createTrialRunner(
   // As long as virtual time advances, the servers append to the metadata log, or at least fetch from each other.
   const modes = [metadataOf(options.generate), ...workloads.map(({ given }) => given?.cluster?.metadata)]
   const pulse = modes.includes('zookeeper') ? 'request-sent' : 'raft-append'
-  const judge: JudgeOptions = {
+  const checkOptions: CheckPlanOptions = {
     shrinkBudget: options.shrinkBudget,
     keepsServers: options.generate.small !== undefined,
     onExecution: host.onExecution,
@@ -62,7 +62,7 @@ export async function createTrialRunner(
   }
   return job =>
     runJob(job, { ...options, generate: { ...options.generate, workload: job.workload } }, findWorkload(job.workload), {
-      judge,
+      checkOptions,
       host,
     })
 }

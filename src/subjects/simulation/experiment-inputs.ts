@@ -67,7 +67,7 @@ class ExperimentRuns {
   private isAbandoned = false
 
   constructor(experiment: ScheduledExperiment) {
-    const { progress } = experiment.running.judge
+    const { progress } = experiment.running.checkOptions
     this.experiment = experiment
     this.progress = progress === undefined ? {} : { progress }
   }
@@ -80,7 +80,7 @@ class ExperimentRuns {
     const { all, dropped } = await experimentInputs(workload, this.progress)
     Object.assign(this.dropped, dropped)
     for (const variant of all) {
-      this.isAbandoned = this.done.size > 0 && running.judge.isInterrupted?.() === true
+      this.isAbandoned = this.done.size > 0 && running.checkOptions.isInterrupted?.() === true
       if (this.isAbandoned) return
       const isTested = variant !== undefined && (await this.hasPoints(variant)) && (await this.runVariant(variant))
       // Input that the harness has made up must not cost a service its verdict, or an experiment its point.

@@ -12,7 +12,7 @@ import { explainFailure } from '../../replay/run-store/report-failure.ts'
 import type { Risk } from '../../plan/conditions/condition-results.ts'
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
-import type { JudgeOptions } from '../../trial/judge-trial.ts'
+import type { CheckPlanOptions } from '../../trial/check-plan.ts'
 import { shrinkClocks } from '../../trial/shrink-clocks.ts'
 import { type FailedTrial, unshrunk } from '../../trial/shrink-failure.ts'
 import { firstBad, type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
@@ -40,14 +40,14 @@ export class ProbeRuns {
   private readonly seed: string
   private readonly options: WorkerOptions
   private readonly workload: Workload
-  private readonly judge: JudgeOptions
+  private readonly checkOptions: CheckPlanOptions
   private readonly failed = new Map<string, Omit<FailedTrial, 'finding'>>()
 
-  constructor(seed: string, options: WorkerOptions, workload: Workload, judge: JudgeOptions) {
+  constructor(seed: string, options: WorkerOptions, workload: Workload, checkOptions: CheckPlanOptions) {
     this.seed = seed
     this.options = options
     this.workload = workload
-    this.judge = judge
+    this.checkOptions = checkOptions
   }
 
   /** As in a campaign whose seed is the seed of this trial, so that `runTrials` can repeat the run. */
@@ -56,11 +56,11 @@ export class ProbeRuns {
   }
 
   async run(run: ProbeRun): Promise<ProbeVerdict> {
-    const { options, workload, judge } = this
-    if (judge.isInterrupted?.() === true) return { anomalies: [], reason: 'the campaign was interrupted' }
+    const { options, workload, checkOptions } = this
+    if (checkOptions.isInterrupted?.() === true) return { anomalies: [], reason: 'the campaign was interrupted' }
     try {
-      const plan = await planOfSeed(this.seedOf(run), { ...options.generate, ...run.choice }, workload, judge)
-      const result = await runAttributed(plan, workload, { ...judge, coverage: false })
+      const plan = await planOfSeed(this.seedOf(run), { ...options.generate, ...run.choice }, workload, checkOptions)
+      const result = await runAttributed(plan, workload, { ...checkOptions, coverage: false })
       const anomalies = [...new Set(violationsIn(result).map(({ anomaly }) => anomaly))]
       if (anomalies.length > 0) this.failed.set(JSON.stringify(run), { plan, workload, result })
       const reason = anomalies.length > 0 ? undefined : whyNotPassed({ plan, workload, result })
@@ -96,8 +96,8 @@ export class ProbeRuns {
   }
 
   private async runAgain(plan: Plan): Promise<TrialResult | undefined> {
-    if (this.judge.isInterrupted?.() === true) return undefined
-    return runAttributed(plan, this.workload, { ...this.judge, coverage: false }).catch(() => undefined)
+    if (this.checkOptions.isInterrupted?.() === true) return undefined
+    return runAttributed(plan, this.workload, { ...this.checkOptions, coverage: false }).catch(() => undefined)
   }
 
   private commandOf(run: ProbeRun): string {

@@ -23,9 +23,9 @@ export async function runScheduled(
 ): Promise<TrialSummary> {
   const scenario = scenarios?.[job.index % scenarios.length]
   const options = scenario ? { ...given, generate: { ...given.generate, scenario } } : given
-  const { judge, host } = running
+  const { checkOptions, host } = running
   const { sweepsEvery: workloads = 1 } = options
-  const progress = judge.progress === undefined ? {} : { progress: judge.progress }
+  const progress = checkOptions.progress === undefined ? {} : { progress: checkOptions.progress }
   await checkVariant(workload, options.generate.variant, progress)
   const swept = await sweepTurnOf(job, options, workload, progress)
   const trial = () => new SimulatedTrial(job, options, workload, running)
@@ -60,13 +60,13 @@ export async function runScheduled(
     return { ...one, conditions }
   }
   if (schedule?.probeSlot === undefined || endsCampaign(summary, options)) return withResults(summary)
-  const runs = new ProbeRuns(job.seed, options, workload, judge)
+  const runs = new ProbeRuns(job.seed, options, workload, checkOptions)
   const { failure, ...probed } = await probe(schedule, runs, workload.facts!.conditions, soFar =>
     host.onProbe?.(withResults(summary, soFar)),
   )
   // The campaign has counted a failing trial already.
   if ((summary.failure ?? summary.clusterBug) !== undefined) return withResults(summary, probed)
-  if (judge.isInterrupted?.() === true) return { ...summary, isAbandoned: true }
+  if (checkOptions.isInterrupted?.() === true) return { ...summary, isAbandoned: true }
   if (failure === undefined) return withResults(summary, probed)
   return withResults(await trial().run({ turn, seed: runs.seedOf(failure), choice: failure.choice }), probed)
 }

@@ -10,7 +10,7 @@ import type { Plan } from '../../plan/plan.ts'
 import { hasRandomTrials } from '../../plan/sweep/sweep-turns.ts'
 import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
-import { type Judged, judgePlan, type JudgeOptions } from '../../trial/judge-trial.ts'
+import { type PlanOutcome, checkPlan, type CheckPlanOptions } from '../../trial/check-plan.ts'
 import { runTrial } from '../../trial/run-plan.ts'
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
 import { firstBad, type TrialResult } from '../../trial/trial-result.ts'
@@ -50,7 +50,7 @@ export interface TrialHost {
 }
 
 export interface Running {
-  readonly judge: JudgeOptions
+  readonly checkOptions: CheckPlanOptions
   readonly host: TrialHost
 }
 
@@ -81,17 +81,17 @@ export class SimulatedTrial {
 
   async run(scheduled: Scheduled): Promise<TrialSummary> {
     const { job, options, workload } = this
-    const { judge, host } = this.running
+    const { checkOptions, host } = this.running
     this.scheduled = scheduled
     const plan = await this.plan()
-    const judged = await judgePlan(plan, workload, {
+    const checked = await checkPlan(plan, workload, {
       ...(this.turn && { select: worstOf }),
-      ...judge,
+      ...checkOptions,
       mayShrink: (...found) => this.mayShrink(...found),
     })
-    const { result, failure } = judged
+    const { result, failure } = checked
     const isVerified = options.verifyEvery > 0 && job.index % options.verifyEvery === 0
-    const again = isVerified ? await runTrial(await this.plan(), workload, judge) : undefined
+    const again = isVerified ? await runTrial(await this.plan(), workload, checkOptions) : undefined
     const nondeterminism = again && differenceOf(result, again)
     const isMissed = result.verdict === 'valid' && !(failure ?? nondeterminism) && !wasInjected(plan, result)
     const next = isMissed ? secondTryOf(scheduled, options.generate, plan) : undefined
@@ -109,7 +109,7 @@ export class SimulatedTrial {
       ...(Object.keys(scheduled.choice).length > 0 && { choice: scheduled.choice }),
       ...(reason === undefined && this.shownConditions(plan, result, failed.failure)),
       ...this.allowedDamage(plan, result),
-      ...followingOf(judged),
+      ...followingOf(checked),
       ...failed,
       ...(turn?.experiment && { experiment: { ...turn.experiment, isInjected: wasInjected(plan, result) } }),
       ...(reason !== undefined && { verdict: 'unknown', reason }),
@@ -123,8 +123,8 @@ export class SimulatedTrial {
     return this.scheduled.turn
   }
 
-  private get progress(): Pick<JudgeOptions, 'progress'> {
-    const { progress } = this.running.judge
+  private get progress(): Pick<CheckPlanOptions, 'progress'> {
+    const { progress } = this.running.checkOptions
     return progress === undefined ? {} : { progress }
   }
 
@@ -206,7 +206,7 @@ function worstOf(result: TrialResult): Finding | undefined {
   return first && isDuplicate(first) ? (result.findings.find(isWorse) ?? first) : first
 }
 
-function followingOf({ result, failure, followUps }: Judged): Partial<TrialSummary> {
+function followingOf({ result, failure, followUps }: PlanOutcome): Partial<TrialSummary> {
   const guided = [...new Set(result.guides?.filter(({ status }) => status === 'bad').map(({ anomaly }) => anomaly))]
   const marks = {
     ...result.marks,

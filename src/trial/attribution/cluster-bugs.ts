@@ -74,8 +74,8 @@ export function besideClusterBugs(result: Checked): UserVerdict | undefined {
 
 function whyUnchecked({ results, drained }: Checked): string | undefined {
   if (!drained) return 'the records could not be read to their end, so your code was not checked'
-  const undecided = results.find(({ reason }) => reason !== undefined)
-  if (undecided !== undefined) return `${undecided.checker} could not decide: ${undecided.reason}`
+  const unknown = results.find(({ reason }) => reason !== undefined)
+  if (unknown !== undefined) return `${unknown.checker} could not decide: ${unknown.reason}`
   return results.some(hasUnlisted) ? 'so often that findings about your code may be missing' : undefined
 }
 

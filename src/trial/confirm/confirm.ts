@@ -46,7 +46,7 @@ export async function askKafka(question: Question): Promise<Confirmation> {
     const finding = findIn(run.result, wanted)
     if (finding !== undefined) {
       tell(`${what}: ${finding.anomaly}`)
-      return { ...(await judgeSighting(question, run)), tries: nth, run, finding }
+      return { ...(await checkSighting(question, run)), tries: nth, run, finding }
     }
     const doubt = doubtAbout(run) ?? missedFault(question, run)
     if (doubt !== undefined) doubts.push(doubt)
@@ -58,7 +58,7 @@ export async function askKafka(question: Question): Promise<Confirmation> {
   return { answer: 'not seen', reason: `${conclusive} of ${tries} runs went as planned, and none showed it`, ...last }
 }
 
-async function judgeSighting(question: Question, seen: KafkaRun): Promise<Pick<Confirmation, 'answer' | 'reason'>> {
+async function checkSighting(question: Question, seen: KafkaRun): Promise<Pick<Confirmation, 'answer' | 'reason'>> {
   const { plan, wanted, needsFaults, tell } = question
   if (!needsFaults) return { answer: 'seen', reason: 'it needs no fault' }
   const unneeded = 'real Kafka shows the same without any fault, which the simulation does not'

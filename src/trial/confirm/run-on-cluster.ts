@@ -1,4 +1,4 @@
-/** Runs one plan on a user's running cluster, and judges only what its history proves. */
+/** Runs one plan on a user's running cluster, and checks only what its history proves. */
 import { compose } from '../../../checkers/compose.ts'
 import { checkAsTrial, type TrialHeader } from '../../../checkers/recorded/trial-header.ts'
 import type { Workload } from '../../../workloads/contract.ts'
@@ -64,10 +64,10 @@ async function run(planFor: PlanFor, workload: Workload, options: ClusterRunOpti
     const found = await runTrial(plan, workload, { backend, trace, checkers: ['liveness'] })
     const isExpiring = expiry !== undefined && expiry.ms * US_PER_MS < found.virtualUs
     const unknown = backend.unreadable?.message ?? withoutWrites(found) ?? stallOf(found)
-    const result = judged(found, {
+    const result = withRecordedChecks(found, {
       format: 1,
       events: found.history.length,
-      // These plans give `expiry` nothing to judge.
+      // These plans give `expiry` nothing to check.
       checkers: workload.checkers.filter(name => name !== 'expiry'),
       config: guaranteeConfigOf(plan),
       requires: workload.requires ?? [],
@@ -82,7 +82,7 @@ async function run(planFor: PlanFor, workload: Workload, options: ClusterRunOpti
   }
 }
 
-function judged(found: TrialResult, header: TrialHeader): TrialResult {
+function withRecordedChecks(found: TrialResult, header: TrialHeader): TrialResult {
   const history = found.history.with(0, { ...found.history[0]!, value: header as unknown as Json })
   const { verdict, findings, results } = compose(checkAsTrial(history))
   return { ...found, history, verdict, findings, results, owed: results[0]!.owed!, checkers: header.checkers }

@@ -1,5 +1,5 @@
 /**
- * Marks for the moments that the checker `members` judges, from what members themselves report:
+ * Marks for the moments that the checker `members` checks, from what members themselves report:
  *
  *   partition-handed-to-other-member      a member gets a partition that another member has given up
  *   partition-taken-from-living-member    a member gets a partition that another running member still holds

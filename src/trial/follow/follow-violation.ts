@@ -39,7 +39,7 @@ export function boundsOf({ profile, families, chaosMs }: GenerateOptions): Follo
 
 const isOfMonitor = ({ checker }: Finding): boolean => MONITORS.some(({ name }) => name === checker)
 
-function judgesClients(checkers: readonly string[] = ['all']): boolean {
+function checksClients(checkers: readonly string[] = ['all']): boolean {
   const { history, liveness } = selectCheckers(checkers)
   return history.length > 0 || liveness
 }
@@ -61,7 +61,7 @@ export async function followViolations(
 ): Promise<Followed> {
   const { workload } = trial
   let executions = 0
-  if (violations.length === 0 || !judgesClients(options.checkers)) return { executions, failed: undefined }
+  if (violations.length === 0 || !checksClients(options.checkers)) return { executions, failed: undefined }
   for (const { plan, violation } of followUpsOf(trial, violations, options.bounds)) {
     if (executions === MAX_FOLLOW_UPS || options.isInterrupted?.() === true) break
     executions++

@@ -1,4 +1,4 @@
-/** Makes and judges the trials of a simulated service whose faults aim at the injection points of its baseline. */
+/** Makes and checks the trials of a simulated service whose faults aim at the injection points of its baseline. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { partitionName } from '../../base/partition-name.ts'

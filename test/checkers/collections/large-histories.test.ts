@@ -4,7 +4,7 @@ import { bankChecker } from '../../../checkers/collections/bank-checker.ts'
 import { counterChecker } from '../../../checkers/collections/counter-checker.ts'
 import { queueChecker } from '../../../checkers/collections/queue-checker.ts'
 import { uniqueIdsChecker } from '../../../checkers/collections/unique-ids-checker.ts'
-import { h, judgeWith } from './recorded-history.ts'
+import { h, checkWith } from './recorded-history.ts'
 
 describe('one violation in a large history', () => {
   const size = 5_000
@@ -16,22 +16,22 @@ describe('one violation in a large history', () => {
       `9 drain ${JSON.stringify(taken)} ok`,
     ]
     const all = range.filter(at => at % 1_000 !== 999)
-    expect(judgeWith(queueChecker(), h(...lines(...all))).verdict).toBe('valid')
+    expect(checkWith(queueChecker(), h(...lines(...all))).verdict).toBe('valid')
     expect(
-      judgeWith(queueChecker(), h(...lines(...all.filter(at => at !== 3_777)))).findings.map(({ title }) => title),
+      checkWith(queueChecker(), h(...lines(...all.filter(at => at !== 3_777)))).findings.map(({ title }) => title),
     ).toEqual(['Message 3777 was lost.'])
-    expect(judgeWith(queueChecker(), h(...lines(...all, 3_777))).findings.map(({ anomaly }) => anomaly)).toEqual([
+    expect(checkWith(queueChecker(), h(...lines(...all, 3_777))).findings.map(({ anomaly }) => anomaly)).toEqual([
       'duplicate-message',
     ])
-    expect(judgeWith(queueChecker(), h(...lines(...all, size))).findings.map(({ anomaly }) => anomaly)).toEqual([
+    expect(checkWith(queueChecker(), h(...lines(...all, size))).findings.map(({ anomaly }) => anomaly)).toEqual([
       'unexpected-message',
     ])
   })
 
   it('of a generator of ids', () => {
     const lines = (odd: number): string[] => range.map(at => `${at % 7} generate ${at === 4_000 ? odd : at} ok`)
-    expect(judgeWith(uniqueIdsChecker, h(...lines(4_000))).verdict).toBe('valid')
-    expect(judgeWith(uniqueIdsChecker, h(...lines(42))).findings[0]!.evidence).toEqual({
+    expect(checkWith(uniqueIdsChecker, h(...lines(4_000))).verdict).toBe('valid')
+    expect(checkWith(uniqueIdsChecker, h(...lines(42))).findings[0]!.evidence).toEqual({
       id: 42,
       operations: [85, 8_001],
     })
@@ -40,14 +40,14 @@ describe('one violation in a large history', () => {
   it('of a counter and a bank', () => {
     const counter = (at: number, odd: number): string =>
       at % 2 === 0 ? `${at % 7} add 2 ok` : `${at % 7} read ${at + 1 + odd} ok`
-    expect(judgeWith(counterChecker, h(...range.map(at => counter(at, 0)))).verdict).toBe('valid')
-    expect(judgeWith(counterChecker, h(...range.map(at => counter(at, at === 3_345 ? 1 : 0))))).toMatchObject({
+    expect(checkWith(counterChecker, h(...range.map(at => counter(at, 0)))).verdict).toBe('valid')
+    expect(checkWith(counterChecker, h(...range.map(at => counter(at, at === 3_345 ? 1 : 0))))).toMatchObject({
       verdict: 'invalid',
       counts: { 'counter-out-of-bounds': 1 },
     })
     const bank = (at: number, odd: number): string => `${at % 7} read {"0":${at},"1":${size - at + odd}} ok`
-    expect(judgeWith(bankChecker(), h(...range.map(at => bank(at, 0)))).verdict).toBe('valid')
-    expect(judgeWith(bankChecker(), h(...range.map(at => bank(at, at === 3_345 ? 1 : 0))))).toMatchObject({
+    expect(checkWith(bankChecker(), h(...range.map(at => bank(at, 0)))).verdict).toBe('valid')
+    expect(checkWith(bankChecker(), h(...range.map(at => bank(at, at === 3_345 ? 1 : 0))))).toMatchObject({
       verdict: 'invalid',
       counts: { 'wrong-total': 1 },
     })

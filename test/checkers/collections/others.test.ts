@@ -8,7 +8,7 @@ import { counterChecker } from '../../../checkers/collections/counter-checker.ts
 import { queueChecker } from '../../../checkers/collections/queue-checker.ts'
 import { uniqueIdsChecker } from '../../../checkers/collections/unique-ids-checker.ts'
 import type { Checker } from '../../../checkers/contract.ts'
-import { type CollectionCase, h, judgeWith } from './recorded-history.ts'
+import { type CollectionCase, h, checkWith } from './recorded-history.ts'
 
 const QUEUE: readonly CollectionCase[] = [
   { name: 'nothing', history: h(), verdict: 'valid' },
@@ -324,7 +324,7 @@ describe.each<readonly [string, Checker, readonly CollectionCase[]]>([
   ['bank', bankChecker(), BANK],
 ])('%s', (_, checker, cases) => {
   it.each(cases.map(one => [one.name, one] as const))('%s', (__, { history, verdict, counts = {} }) => {
-    const result = judgeWith(checker, history)
+    const result = checkWith(checker, history)
     expect({ verdict: result.verdict, counts: nonZero(result.counts) }).toEqual({ verdict, counts })
     for (const finding of result.findings) expect(finding.steps.length).toBeGreaterThan(0)
   })
@@ -333,25 +333,25 @@ describe.each<readonly [string, Checker, readonly CollectionCase[]]>([
 describe('options', () => {
   it('a queue may deliver twice, or may not have been emptied', () => {
     const twice = h('1 enqueue 1 ok', '2 dequeue 1 ok', '3 dequeue 1 ok')
-    expect(judgeWith(queueChecker({ duplicates: 'allowed' }), twice)).toMatchObject({
+    expect(checkWith(queueChecker({ duplicates: 'allowed' }), twice)).toMatchObject({
       verdict: 'valid',
       counts: { 'duplicate-message': 1 },
     })
-    expect(judgeWith(queueChecker(), h('1 enqueue 1 ok', '2 dequeue null ok'), { drained: false }).verdict).toBe(
+    expect(checkWith(queueChecker(), h('1 enqueue 1 ok', '2 dequeue null ok'), { drained: false }).verdict).toBe(
       'unknown',
     )
   })
 
   it('a bank may be overdrawn, and its total and accounts may be known', () => {
     const overdrawn = h('0 read {"a":10,"b":10} ok', '0 read {"a":-1,"b":21} ok')
-    expect(judgeWith(bankChecker({ negativeBalances: true }), overdrawn).verdict).toBe('valid')
+    expect(checkWith(bankChecker({ negativeBalances: true }), overdrawn).verdict).toBe('valid')
     const stolen = h('0 read {"a":10,"b":9} ok', '0 read {"a":10,"b":9} ok')
-    expect(judgeWith(bankChecker(), stolen).verdict).toBe('valid')
-    expect(judgeWith(bankChecker({ total: 20 }), stolen)).toMatchObject({
+    expect(checkWith(bankChecker(), stolen).verdict).toBe('valid')
+    expect(checkWith(bankChecker({ total: 20 }), stolen)).toMatchObject({
       verdict: 'invalid',
       counts: { 'wrong-total': 2 },
     })
-    expect(judgeWith(bankChecker({ accounts: ['a'] }), stolen)).toMatchObject({
+    expect(checkWith(bankChecker({ accounts: ['a'] }), stolen)).toMatchObject({
       verdict: 'invalid',
       counts: { 'unexpected-account': 2 },
     })
@@ -360,14 +360,14 @@ describe('options', () => {
 
 it('a bank whose reads all differ shows the first of them, and counts all', () => {
   const reads = Array.from({ length: 40 }, (_, at) => `0 read {"a":${at < 30 ? at : 50},"b":10} ok`)
-  const { counts, findings } = judgeWith(bankChecker(), h(...reads))
+  const { counts, findings } = checkWith(bankChecker(), h(...reads))
   expect(counts).toEqual({ 'wrong-total': 30 })
   expect(findings.map(({ steps }) => steps[0]!.operation)).toEqual([1, 3, 5, 7, 9, 11, 13, 15])
 })
 
 it('a queue says how often a message was enqueued at most', () => {
   const titleAfter = (...enqueues: readonly string[]): string =>
-    judgeWith(queueChecker(), h(...enqueues, '2 drain [1,1,1] ok')).findings[0]!.title
+    checkWith(queueChecker(), h(...enqueues, '2 drain [1,1,1] ok')).findings[0]!.title
   expect(titleAfter('1 enqueue 1 ok')).toBe('Message 1 was dequeued 3 times, but enqueued at most once.')
   expect(titleAfter('1 enqueue 1 ok', '1 enqueue 1 ok')).toBe(
     'Message 1 was dequeued 3 times, but enqueued at most 2 times.',
@@ -375,7 +375,7 @@ it('a queue says how often a message was enqueued at most', () => {
 })
 
 it('a queue counts one message and one dequeue in the singular', () => {
-  const of = (...lines: readonly string[]) => judgeWith(queueChecker(), h(...lines))
+  const of = (...lines: readonly string[]) => checkWith(queueChecker(), h(...lines))
   expect(of('1 enqueue 1 ok', '1 enqueue 1 ok', '2 drain [1] ok').findings[0]!.contradiction).toBe(
     '1 was acknowledged 2 times; however, it was dequeued only once.',
   )

@@ -5,7 +5,7 @@ import { checkHistory } from '../../../checkers/recorded/check-history.ts'
 import { LONG } from '../../long.ts'
 import { isExplained } from './pipeline-definition.ts'
 import { pipelineCase } from './pipeline-histories.ts'
-import { h, judgeWith } from './recorded-history.ts'
+import { h, checkWith } from './recorded-history.ts'
 
 function compare(count: number): void {
   const first = (Number(process.env['TEST_SEED'] ?? 1) - 1) * count
@@ -14,7 +14,7 @@ function compare(count: number): void {
   for (let seed = first; seed < first + count; seed++) {
     const { history, semantics, drained, isChanged } = pipelineCase(seed)
     const expected = isExplained(history, semantics, drained) ? 'valid' : 'invalid'
-    const { verdict } = judgeWith(exactlyOnceChecker(semantics), history, { drained })
+    const { verdict } = checkWith(exactlyOnceChecker(semantics), history, { drained })
     if (expected === 'invalid') invalid++
     if (verdict !== expected || (!isChanged && verdict !== 'valid')) wrong.push({ seed, verdict, expected })
   }

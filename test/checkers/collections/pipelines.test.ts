@@ -8,7 +8,7 @@ import { groupsChecker } from '../../../checkers/groups/groups-checker.ts'
 import { shareGroupChecker } from '../../../checkers/groups/share-group-checker.ts'
 import { transactionalIdsChecker } from '../../../checkers/collections/transactional-ids-checker.ts'
 import type { Checker } from '../../../checkers/contract.ts'
-import { type CollectionCase, h, judgeWith } from './recorded-history.ts'
+import { type CollectionCase, h, checkWith } from './recorded-history.ts'
 import { LONG } from '../../long.ts'
 
 const A = '["in-0",5]'
@@ -527,14 +527,14 @@ describe.each<readonly [string, Checker, readonly CollectionCase[]]>([
   ['share-group', shareGroupChecker, SHARES],
 ])('%s', (_, checker, cases) => {
   it.each(cases.map(one => [one.name, one] as const))('%s', (__, { history, verdict, counts = {} }) => {
-    const result = judgeWith(checker, history)
+    const result = checkWith(checker, history)
     expect({ verdict: result.verdict, counts: nonZero(result.counts) }).toEqual({ verdict, counts })
   })
 })
 
 it('a share group hands out records at offsets', () => {
   for (const offset of ['-1', '0.5', '"7"'])
-    expect(() => judgeWith(shareGroupChecker, h(acquire('a', `[[${offset},7,1]]`)))).toThrow(/ is no offset of o-0\.$/)
+    expect(() => checkWith(shareGroupChecker, h(acquire('a', `[[${offset},7,1]]`)))).toThrow(/ is no offset of o-0\.$/)
 })
 
 describe('weaker semantics', () => {
@@ -542,23 +542,23 @@ describe('weaker semantics', () => {
   const two = h(`1 input ${A} ok`, `2 output ${A} info`, `4 output ${A} ok`, `3 read-outputs [${A},${A}] ok`)
 
   it('allow one of the two', () => {
-    expect(judgeWith(exactlyOnceChecker('at-most-once'), none)).toMatchObject({
+    expect(checkWith(exactlyOnceChecker('at-most-once'), none)).toMatchObject({
       verdict: 'valid',
       counts: { 'missing-output': 1 },
     })
-    expect(judgeWith(exactlyOnceChecker('at-least-once'), none).verdict).toBe('invalid')
-    expect(judgeWith(exactlyOnceChecker('at-least-once'), two)).toMatchObject({
+    expect(checkWith(exactlyOnceChecker('at-least-once'), none).verdict).toBe('invalid')
+    expect(checkWith(exactlyOnceChecker('at-least-once'), two)).toMatchObject({
       verdict: 'valid',
       counts: { 'duplicate-output': 1 },
     })
-    expect(judgeWith(exactlyOnceChecker('at-most-once'), two).verdict).toBe('invalid')
+    expect(checkWith(exactlyOnceChecker('at-most-once'), two).verdict).toBe('invalid')
   })
 })
 
 it('names an input by its partition and offset, and any other value as it is', () => {
   const textsOf = (input: string): string[] => {
     const history = h(`1 input ${input} ok`, `2 output ${input} fail`, '3 read-outputs [] ok')
-    const { title, steps } = judgeWith(exactlyOnceChecker(), history).findings[0]!
+    const { title, steps } = checkWith(exactlyOnceChecker(), history).findings[0]!
     return [title, ...steps.map(({ text }) => text)]
   }
   expect(textsOf(A)).toEqual(Array(4).fill(expect.stringContaining('offset 5 of in-0')))
@@ -573,11 +573,11 @@ describe('one violation among many', () => {
         ...inputs.flatMap(input => [`1 input ${input} ok`, `2 output ${input} ok`]),
         `3 read-outputs [${outputs.join(',')}] ok`,
       )
-    expect(judgeWith(exactlyOnceChecker(), pipeline(inputs)).verdict).toBe('valid')
-    expect(judgeWith(exactlyOnceChecker(), pipeline(inputs.filter((_, at) => at !== 1_234))).counts).toEqual({
+    expect(checkWith(exactlyOnceChecker(), pipeline(inputs)).verdict).toBe('valid')
+    expect(checkWith(exactlyOnceChecker(), pipeline(inputs.filter((_, at) => at !== 1_234))).counts).toEqual({
       'missing-output': 1,
     })
-    expect(judgeWith(exactlyOnceChecker(), pipeline([...inputs, inputs[1_234]!])).counts).toEqual({
+    expect(checkWith(exactlyOnceChecker(), pipeline([...inputs, inputs[1_234]!])).counts).toEqual({
       'duplicate-output': 1,
     })
     const jobs = Array.from({ length: 3_000 }, (_, at) => at)
@@ -586,18 +586,18 @@ describe('one violation among many', () => {
         ...handed.flatMap(at => [acquire('a', `[[${at},${at},1]]`), acknowledge('a', `[[${at},"accept",1]]`)]),
         inLog(`[${jobs.map(at => `[${at},${at}]`).join(',')}]`),
       )
-    expect(judgeWith(shareGroupChecker, queue(jobs)).verdict).toBe('valid')
-    expect(judgeWith(shareGroupChecker, queue(jobs.filter(at => at !== 1_234))).counts).toEqual({
+    expect(checkWith(shareGroupChecker, queue(jobs)).verdict).toBe('valid')
+    expect(checkWith(shareGroupChecker, queue(jobs.filter(at => at !== 1_234))).counts).toEqual({
       'undelivered-record': 1,
     })
-    expect(judgeWith(shareGroupChecker, queue([...jobs, 1_234])).counts).toEqual({ 'redelivered-record': 1 })
+    expect(checkWith(shareGroupChecker, queue([...jobs, 1_234])).counts).toEqual({ 'redelivered-record': 1 })
     const group = (odd: number): ReturnType<typeof h> =>
       h(
         ...Array.from({ length: 3_000 }, (_, at) =>
           at % 2 === 0 ? commit('a', 7, at) : fetch(at === 2_001 ? odd : at - 1),
         ),
       )
-    expect(judgeWith(groupsChecker, group(2_000)).verdict).toBe('valid')
-    expect(judgeWith(groupsChecker, group(1_998)).counts).toEqual({ 'commit-regression': 1 })
+    expect(checkWith(groupsChecker, group(2_000)).verdict).toBe('valid')
+    expect(checkWith(groupsChecker, group(1_998)).counts).toEqual({ 'commit-regression': 1 })
   })
 })

@@ -36,7 +36,7 @@ export function h(...lines: readonly string[]): Operation[] {
   return operations
 }
 
-export function judgeWith(
+export function checkWith(
   checker: Checker,
   operations: readonly Operation[],
   context: Partial<CheckContext> = {},

@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest'
 import { setChecker } from '../../../checkers/collections/set-checker.ts'
 import { setFullChecker } from '../../../checkers/collections/set-full-checker.ts'
 import type { Operation } from '../../../src/history/operation.ts'
-import { type CollectionCase, h, judgeWith } from './recorded-history.ts'
+import { type CollectionCase, h, checkWith } from './recorded-history.ts'
 import { LONG } from '../../long.ts'
 
 /** Cases from Jepsen: set-test in checker_test.clj, and the definitions of set-full. */
@@ -190,24 +190,24 @@ const nonZero = (counts: { readonly [anomaly: string]: number }): { [anomaly: st
 
 describe('set', () => {
   it.each(SET.map(one => [one.name, one] as const))('%s', (_, { history, verdict, counts = {} }) => {
-    const result = judgeWith(setChecker, history)
+    const result = checkWith(setChecker, history)
     expect({ verdict: result.verdict, counts: nonZero(result.counts) }).toEqual({ verdict, counts })
   })
 })
 
 describe('set-full', () => {
   it.each(FULL.map(one => [one.name, one] as const))('%s', (_, { history, verdict, counts = {} }) => {
-    const result = judgeWith(setFullChecker(), history)
+    const result = checkWith(setFullChecker(), history)
     expect({ verdict: result.verdict, counts: nonZero(result.counts) }).toEqual({ verdict, counts })
   })
 
   it('forbids stale reads where the set is linearizable', () => {
     const stale = h('1 add 0 ok', '1 read [] ok', '1 read [0] ok')
-    expect(judgeWith(setFullChecker({ linearizable: true }), stale)).toMatchObject({
+    expect(checkWith(setFullChecker({ linearizable: true }), stale)).toMatchObject({
       verdict: 'invalid',
       bad: { 'stale-element': 1 },
     })
-    expect(judgeWith(setFullChecker({ linearizable: true }), h('1 add 0 ok', '1 read [0] ok')).verdict).toBe('valid')
+    expect(checkWith(setFullChecker({ linearizable: true }), h('1 add 0 ok', '1 read [0] ok')).verdict).toBe('valid')
   })
 
   it('finds one loss among 6 000 operations, and nothing in the same history without it', () => {
@@ -219,8 +219,8 @@ describe('set-full', () => {
         )
         return `${at % 10} read ${JSON.stringify(read)} ok`
       })
-    expect(judgeWith(setFullChecker(), h(...lines(undefined)))).toMatchObject({ verdict: 'valid', counts: {} })
-    const found = judgeWith(setFullChecker(), h(...lines(1_321)))
+    expect(checkWith(setFullChecker(), h(...lines(undefined)))).toMatchObject({ verdict: 'valid', counts: {} })
+    const found = checkWith(setFullChecker(), h(...lines(1_321)))
     expect(found).toMatchObject({ verdict: 'invalid', counts: { 'lost-element': 1 } })
     expect(found.findings[0]!.evidence).toMatchObject({ element: 1321 })
     expect(found.findings[0]!.steps.map(({ text }) => text)).toEqual([
@@ -259,7 +259,7 @@ describe('set-full', () => {
           if (before === undefined) open.set(process, operation)
           else open.delete(process)
         }
-        const { counts } = judgeWith(setFullChecker(), history)
+        const { counts } = checkWith(setFullChecker(), history)
         expect(nonZero({ lost: counts['lost-element'] ?? 0, stale: counts['stale-element'] ?? 0 })).toEqual(
           nonZero(byDefinition(history)),
         )

@@ -351,7 +351,7 @@ describe('what a configuration owes', () => {
       .read('2:v3', 3)
       .read('1:v2 2:v3')
       .drain('1:v2 2:v3')
-    const judged = (cleanup: 'delete' | 'compact') =>
+    const checked = (cleanup: 'delete' | 'compact') =>
       summary(
         kafkaLogChecker.check(operations, {
           guarantees: guaranteesFor({ ...STRICT, cleanup }),
@@ -359,7 +359,7 @@ describe('what a configuration owes', () => {
           logStart: {},
         }),
       ).bad
-    expect(judged('compact')).toEqual({})
-    expect(judged('delete')).toHaveProperty('vanished-read')
+    expect(checked('compact')).toEqual({})
+    expect(checked('delete')).toHaveProperty('vanished-read')
   })
 })

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { membersChecker } from '../../../checkers/groups/members-checker.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'
-import { judgeWith } from '../collections/recorded-history.ts'
+import { checkWith } from '../collections/recorded-history.ts'
 
 /** An operation that completes at once. `outcome`: ok, rebalancing, info, or an error. */
 type Step = readonly [ms: number, member: string, f: string, outcome?: string, fields?: { [key: string]: Json }]
@@ -20,7 +20,7 @@ function anomaliesOf(steps: readonly Step[]): readonly string[] {
       { ...common, index: 2 * place + 1, ...completion },
     ]
   })
-  return judgeWith(membersChecker, history).findings.map(({ anomaly }) => anomaly)
+  return checkWith(membersChecker, history).findings.map(({ anomaly }) => anomaly)
 }
 
 describe.each(['classic', 'consumer'])('protocol %s', protocol => {

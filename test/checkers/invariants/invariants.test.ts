@@ -43,12 +43,12 @@ function run(one: TraceCase): ClusterTrace {
 
 function expectCase(one: TraceCase): void {
   const trace = run(one)
-  const judgement = trace.judge()
+  const combined = trace.check()
   const { counts = {}, allowed = [], says = [] } = one
   const bad = Object.fromEntries(Object.entries(counts).filter(([anomaly]) => !allowed.includes(anomaly)))
-  expect({ counts: nonZero(judgement.counts), bad: nonZero(judgement.bad) }).toEqual({ counts, bad })
-  expect(judgement.verdict).toBe(Object.keys(bad).length > 0 ? 'invalid' : 'valid')
-  for (const { anomaly, checker, title, evidence, steps, contradiction, key } of judgement.findings) {
+  expect({ counts: nonZero(combined.counts), bad: nonZero(combined.bad) }).toEqual({ counts, bad })
+  expect(combined.verdict).toBe(Object.keys(bad).length > 0 ? 'invalid' : 'valid')
+  for (const { anomaly, checker, title, evidence, steps, contradiction, key } of combined.findings) {
     expect(checker).toBe(WHITE_BOX_ANOMALIES.find(({ id }) => id === anomaly)!.checker)
     expect(title).toMatch(/\.$/)
     expect(contradiction).toContain('however')
@@ -60,7 +60,7 @@ function expectCase(one: TraceCase): void {
     expect(steps.map(({ event }) => event)).toEqual(times.map(time => trace.seen.get(time)))
     if (key !== undefined) expect(key).toMatch(/^orders-\d$/)
   }
-  const told = judgement.findings.map(one => JSON.stringify(one)).join('\n')
+  const told = combined.findings.map(one => JSON.stringify(one)).join('\n')
   for (const text of says) expect(told).toContain(text)
 }
 
@@ -72,7 +72,7 @@ describe.each(OURS.map(({ id }) => id))('%s', anomaly => {
   })
 
   it.each(passes.map(one => [one.name, one] as const))('near miss: %s', (_, one) => {
-    expect(nonZero(run(shows[0]!).judge().counts)).toHaveProperty(anomaly)
+    expect(nonZero(run(shows[0]!).check().counts)).toHaveProperty(anomaly)
     expectCase(one)
   })
 })
@@ -91,9 +91,9 @@ describe('the monitors', () => {
   it('look alone: each sees what is its own, and nothing when it is left out', () => {
     for (const { id, checker } of OURS) {
       const one = CASES[id]!.shows[0]!
-      expect(nonZero(run({ ...one, monitors: [checker] }).judge().counts), id).toEqual({ [id]: one.counts![id] })
+      expect(nonZero(run({ ...one, monitors: [checker] }).check().counts), id).toEqual({ [id]: one.counts![id] })
       const others = MONITORS.map(({ name }) => name).filter(name => name !== checker)
-      expect(run({ ...one, monitors: others }).judge().counts[id] ?? 0, id).toBe(0)
+      expect(run({ ...one, monitors: others }).check().counts[id] ?? 0, id).toBe(0)
     }
   })
 
@@ -101,11 +101,11 @@ describe('the monitors', () => {
     const trace = new ClusterTrace().ready().replicate('0:a').append(1, '1:b').append(2, '1:b').watermark(1, 2)
     const { time } = trace
     trace.append(1, '2:c').append(2, '2:c').watermark(1, 3).register(101, { partitionEpoch: 2 })
-    expect(trace.judge().findings.map(({ evidence }) => (evidence as { time: number }).time)).toEqual([time])
+    expect(trace.check().findings.map(({ evidence }) => (evidence as { time: number }).time)).toEqual([time])
   })
 
   it('name the guarantee that was broken, and the one whose absence allows it', () => {
-    const guaranteeOf = (one: TraceCase): string | null => run(one).judge().findings[0]!.guarantee
+    const guaranteeOf = (one: TraceCase): string | null => run(one).check().findings[0]!.guarantee
     const [first] = LOG_CASES['leader-completeness']!.shows
     expect(guaranteeOf(first!)).toBe('read-stays')
     expect(guaranteeOf({ ...first!, config: { lossyCrashes: 2 } })).toBe('read-stays')

@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { Json, Operation, OperationType } from '../../../src/history/operation.ts'
-import { judge } from '../history-fixture.ts'
+import { checkLog } from '../history-fixture.ts'
 import { listOperations, registerOperations } from './transaction-fixture.ts'
 import { trialError } from '../../trial-error.ts'
 import { LONG } from '../../long.ts'
@@ -168,7 +168,7 @@ describe('what is no transaction', () => {
 
   it('a poll of something else', () => {
     expect(() =>
-      judge(
+      checkLog(
         operations(
           [
             [1, 'invoke', [['poll']]],

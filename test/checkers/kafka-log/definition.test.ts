@@ -1,7 +1,7 @@
 /** Compares the checker with the definition of a valid log (`log-definition.ts`) on generated histories. */
 import { describe, expect, it } from 'vitest'
 import { NIGHTLY } from '../../long.ts'
-import { judge } from '../history-fixture.ts'
+import { checkLog } from '../history-fixture.ts'
 import { isExplained, LIMITS } from './log-definition.ts'
 import { tinyHistory } from './tiny-histories.ts'
 
@@ -12,7 +12,7 @@ function expectAgreement(count: number): void {
     const history = tinyHistory(seed)
     const { operations, isolation, drain, logStart, change } = history
     const isReadToEnd = drain === 'declared'
-    const { verdict } = judge(operations, { config: { isolation }, logStart, isRecorded: true, isReadToEnd })
+    const { verdict } = checkLog(operations, { config: { isolation }, logStart, isRecorded: true, isReadToEnd })
     const isValid = isExplained(history)
     if (!isValid) invalid++
     // Without a final read, the loss of a record that nobody read cannot be ruled out.

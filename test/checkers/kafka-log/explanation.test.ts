@@ -3,11 +3,11 @@
  * faults between them. It must be correct and short, and name the operations.
  */
 import { describe, expect, it } from 'vitest'
-import { findingsOf, HistoryBuilder, judge } from '../history-fixture.ts'
+import { findingsOf, HistoryBuilder, checkLog } from '../history-fixture.ts'
 
 function only(build: (h: HistoryBuilder) => HistoryBuilder, anomaly: string) {
   const { operations } = build(new HistoryBuilder())
-  const [finding, ...others] = findingsOf(judge(operations), anomaly)
+  const [finding, ...others] = findingsOf(checkLog(operations), anomaly)
   expect(others).toEqual([])
   return finding!
 }
@@ -141,7 +141,7 @@ describe('an explanation', () => {
   it('points at the index that was recorded, not at the place in the list', () => {
     const { operations } = new HistoryBuilder().sends('a').drain('')
     const [finding] = findingsOf(
-      judge(operations.map(operation => ({ ...operation, index: 1_000 + operation.index * 10 }))),
+      checkLog(operations.map(operation => ({ ...operation, index: 1_000 + operation.index * 10 }))),
       'unseen',
     )
     expect(finding!.steps.map(({ operation }) => operation)).toEqual([1_000, 1_010, 1_030])
@@ -153,7 +153,7 @@ describe('the instances that are kept', () => {
     const h = new HistoryBuilder()
     for (let i = 0; i < 12; i++) h.send(1 + i, `u${i}`, i === 11 ? i : 'info')
     h.poll(50, Array.from({ length: 12 }, (_, i) => `${i}:u${i}`).join(' ')).drain('')
-    const result = judge(h.operations)
+    const result = checkLog(h.operations)
     expect(result.counts).toEqual({ 'vanished-read': 12 })
     expect(result.bad).toEqual({ 'vanished-read': 12 })
     const vanished = findingsOf(result, 'vanished-read')

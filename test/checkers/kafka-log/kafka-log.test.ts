@@ -1,12 +1,12 @@
 /**
  * Tests every anomaly of the Kafka log checker: smallest histories, near misses, and operations with unknown outcomes.
  * Each case lists all counts, so it also fails when another anomaly is reported. A checker that finds nothing would
- * accept every near miss, so each is judged together with a history that contains the anomaly.
+ * accept every near miss, so each is checked together with a history that contains the anomaly.
  */
 import { describe, expect, it } from 'vitest'
 import { BLACK_BOX_ANOMALIES } from '../../../checkers/catalogue/black-box.ts'
 import type { CheckResult, Finding } from '../../../checkers/contract.ts'
-import { type AnomalyCases, HistoryBuilder, judge, type LogCase, summary } from '../history-fixture.ts'
+import { type AnomalyCases, HistoryBuilder, checkLog, type LogCase, summary } from '../history-fixture.ts'
 import { LOSS_CASES } from './cases-loss.ts'
 import { METADATA_CASES } from './cases-metadata.ts'
 import { POLL_CASES } from './cases-polls.ts'
@@ -26,7 +26,7 @@ const OURS = BLACK_BOX_ANOMALIES.filter(({ checker }) => checker === 'kafka-log'
 
 function run(one: LogCase): { result: CheckResult; operations: number } {
   const { operations } = one.history(new HistoryBuilder())
-  return { result: judge(operations, one), operations: operations.length }
+  return { result: checkLog(operations, one), operations: operations.length }
 }
 
 function expectCase(one: LogCase): void {
@@ -80,26 +80,26 @@ describe.each(OURS.map(({ id }) => id))('%s', anomaly => {
 })
 
 describe('a history that cannot be judged', () => {
-  const judged = (build: (h: HistoryBuilder) => HistoryBuilder): CheckResult =>
-    judge(build(new HistoryBuilder()).operations)
+  const checked = (build: (h: HistoryBuilder) => HistoryBuilder): CheckResult =>
+    checkLog(build(new HistoryBuilder()).operations)
 
   it('has one value twice: unknown, whatever else it shows, and it says which', () => {
-    const result = judged(h => h.send(1, 'a', 0).send(1, 'a', 1).send(1, 'b', 2).drain('0:a'))
+    const result = checked(h => h.send(1, 'a', 0).send(1, 'a', 1).send(1, 'b', 2).drain('0:a'))
     expect(result).toMatchObject({ verdict: 'unknown', findings: [], counts: {} })
     expect(result.reason).toContain('Value a was sent twice')
-    expect(judged(h => h.compound(1, 'ok', ['a', 0], ['a', 1])).verdict).toBe('unknown')
-    expect(judged(h => h.send(1, 'a', 'fail').send(1, 'a', 0)).verdict).toBe('unknown')
-    expect(judged(h => h.send(1, { b: 1 }, 'open').send(2, { b: 1 }, 0)).verdict).toBe('unknown')
+    expect(checked(h => h.compound(1, 'ok', ['a', 0], ['a', 1])).verdict).toBe('unknown')
+    expect(checked(h => h.send(1, 'a', 'fail').send(1, 'a', 0)).verdict).toBe('unknown')
+    expect(checked(h => h.send(1, { b: 1 }, 'open').send(2, { b: 1 }, 0)).verdict).toBe('unknown')
   })
 
   it('is not one whose values only look alike', () => {
-    expect(judged(h => h.send(1, 17, 0).send(1, '17', 1).send(1, { b: 1 }, 2).send(1, { b: 2 }, 3)).verdict).toBe(
+    expect(checked(h => h.send(1, 17, 0).send(1, '17', 1).send(1, { b: 1 }, 2).send(1, { b: 2 }, 3)).verdict).toBe(
       'valid',
     )
   })
 
   it('shortens the value', () => {
-    expect(judged(h => h.send(1, 'x'.repeat(1_000), 0).send(1, 'x'.repeat(1_000), 1)).reason!.length).toBeLessThan(200)
+    expect(checked(h => h.send(1, 'x'.repeat(1_000), 0).send(1, 'x'.repeat(1_000), 1)).reason!.length).toBeLessThan(200)
   })
 })
 

@@ -14,7 +14,7 @@ export interface TinyHistory {
   readonly logStart: { readonly [key: string]: number }
 }
 
-/** What the checker does not judge. The manual states each of these limits. */
+/** What the checker does not check. The manual states each of these limits. */
 export const LIMITS = [
   // Before its first record, a reader that is not final passes over records that others got: retention may be why.
   'late-first-record',

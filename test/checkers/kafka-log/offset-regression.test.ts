@@ -1,7 +1,7 @@
 /** Tests which end offsets are compared: those of different clients, isolation levels and leader epochs. */
 import { expect, it } from 'vitest'
 import { kafkaLogChecker } from '../../../checkers/kafka-log/kafka-log-checker.ts'
-import { h, judgeWith } from '../collections/recorded-history.ts'
+import { h, checkWith } from '../collections/recorded-history.ts'
 
 /** Clients 1 and 2 read uncommitted, 3 and 4 committed. */
 const end = (client: number, ...offsetAndEpoch: number[]): string =>
@@ -20,6 +20,6 @@ it.each([
   const history = h(first, second).map(operation =>
     Number(operation.process) > 2 ? { ...operation, isolation: 'read_committed' } : operation,
   )
-  const { findings } = judgeWith(kafkaLogChecker, history)
+  const { findings } = checkWith(kafkaLogChecker, history)
   expect(findings.filter(({ anomaly }) => anomaly === 'offset-regression')).toHaveLength(count)
 })

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { trials } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
-import { HistoryBuilder, judge, KEY, type Setting, summary } from '../history-fixture.ts'
+import { HistoryBuilder, checkLog, KEY, type Setting, summary } from '../history-fixture.ts'
 
 type Build = (h: HistoryBuilder) => HistoryBuilder
 
@@ -31,7 +31,7 @@ it('trial check judges split brains, offsets against real time, and a subscriber
 })
 
 const badOf = (build: Build, setting: Setting = {}) =>
-  summary(judge(build(new HistoryBuilder()).operations, { isRecorded: true, ...setting })).bad
+  summary(checkLog(build(new HistoryBuilder()).operations, { isRecorded: true, ...setting })).bad
 const assign = (h: HistoryBuilder, process: number) => h.move(process, 'assign', KEY)
 const subscribe = (h: HistoryBuilder, process: number) => h.op(process, 'subscribe', ['orders'], ['orders'])
 const vanished = { 'vanished-read': 1 }

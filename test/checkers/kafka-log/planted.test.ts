@@ -5,7 +5,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import type { Operation } from '../../../src/history/operation.ts'
-import { findingsOf, judge, summary } from '../history-fixture.ts'
+import { findingsOf, checkLog, summary } from '../history-fixture.ts'
 import { generateHistory, readersOf, rewriteReads, sendOf } from './generated-history.ts'
 
 const KEY = 'orders-1'
@@ -30,7 +30,7 @@ function expectFound(
   offset: number,
   key = KEY,
 ): void {
-  const result = judge(history)
+  const result = checkLog(history)
   expect(summary(result)).toEqual({ counts, bad: counts })
   const [finding] = findingsOf(result, Object.keys(counts)[0]!)
   expect(finding).toMatchObject({ key, offset, status: 'bad' })
@@ -39,8 +39,8 @@ function expectFound(
 describe('generated histories', () => {
   it('are valid', () => {
     for (let seed = 1; seed <= 30; seed++)
-      expect(summary(judge(generateHistory(seed, 400).operations)).counts, `seed ${seed}`).toEqual({})
-    const result = judge(operations)
+      expect(summary(checkLog(generateHistory(seed, 400).operations)).counts, `seed ${seed}`).toEqual({})
+    const result = checkLog(operations)
     expect(result.verdict).toBe('valid')
     expect(result.counts).toEqual({})
   })
@@ -54,7 +54,7 @@ describe('generated histories', () => {
     // Without any reads, every acknowledged record is reported. So the history is valid only because the records were
     // read.
     const unread = rewriteReads(operations, KEY, () => [])
-    expect(judge(unread).counts).toEqual({ unseen: log.filter(one => one.acknowledged).length })
+    expect(checkLog(unread).counts).toEqual({ unseen: log.filter(one => one.acknowledged).length })
   })
 })
 
@@ -67,8 +67,8 @@ describe('planted', () => {
   it('loss, judged without a drain', () => {
     const offset = offsetWhere(middle, acknowledged)
     const history = withoutOffset(offset).filter(operation => operation['drain'] !== true)
-    expect(summary(judge(history)).counts).toEqual({ 'lost-write': 1 })
-    expect(summary(judge(operations.filter(operation => operation['drain'] !== true))).counts).toEqual({})
+    expect(summary(checkLog(history)).counts).toEqual({ 'lost-write': 1 })
+    expect(summary(checkLog(operations.filter(operation => operation['drain'] !== true))).counts).toEqual({})
   })
 
   it('loss of the tail', () => {
@@ -82,7 +82,7 @@ describe('planted', () => {
 
   it('no loss when the record was of unknown fate', () => {
     const offset = offsetWhere(middle, one => !acknowledged(one))
-    expect(judge(withoutOffset(offset)).counts).toEqual({})
+    expect(checkLog(withoutOffset(offset)).counts).toEqual({})
   })
 
   it('a record that readers saw and the drained log lacks', () => {
@@ -116,7 +116,7 @@ describe('planted', () => {
         ? { ...operation, value: JSON.parse(JSON.stringify(operation.value).replace(`[${offset},`, `[${log.length},`)) }
         : operation,
     )
-    const { counts, bad } = summary(judge(moved))
+    const { counts, bad } = summary(checkLog(moved))
     expect(counts).toHaveProperty('duplicate', 1)
     // For the producer, this offset is a jump ahead, and all its later offsets go back.
     expect(Object.keys(bad).sort()).toEqual(['duplicate', 'nonmonotonic-send'])
@@ -205,7 +205,7 @@ describe('planted', () => {
     const history = rewriteReads(operations, KEY, (records, poll) =>
       poll['drain'] === true && records.at(-1)![0] === offset - 1 ? [...records, [offset, value]] : records,
     )
-    const result = judge(history)
+    const result = checkLog(history)
     expect(summary(result).bad).toEqual({ 'aborted-read': 1 })
     expect(findingsOf(result, 'aborted-read')).toMatchObject([{ key: KEY, offset, evidence: { value } }])
   })
@@ -214,7 +214,7 @@ describe('planted', () => {
     const offset = offsetWhere(middle, one => readersOf(operations, KEY, one).length > 2)
     const [at] = readersOf(operations, KEY, offset)
     const history = withoutOffset(offset, poll => poll.index === at)
-    const name = Object.keys(judge(history).counts)[0]!
+    const name = Object.keys(checkLog(history).counts)[0]!
     expect(['poll-skip', 'int-poll-skip']).toContain(name)
     expectFound(history, { [name]: 1 }, offset)
   })
@@ -248,7 +248,7 @@ describe('planted', () => {
       const i = records.findIndex(([one]) => one === offset)
       return records.toSpliced(i, 2, records[i + 1]!, records[i]!)
     })
-    const { counts } = judge(history)
+    const { counts } = checkLog(history)
     expect(counts).toMatchObject({ 'int-nonmonotonic-poll': 1 })
     expect(Object.keys(counts).every(name => name.includes('poll'))).toBe(true)
   })

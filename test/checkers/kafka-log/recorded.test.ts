@@ -5,7 +5,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../../src/history/operation.ts'
-import { HistoryBuilder, judge, KEY, type Setting, summary } from '../history-fixture.ts'
+import { HistoryBuilder, checkLog, KEY, type Setting, summary } from '../history-fixture.ts'
 
 type Build = (h: HistoryBuilder) => HistoryBuilder
 
@@ -152,26 +152,26 @@ const LOSS: { readonly [name: string]: RecordedCase } = {
 
 describe('a history from elsewhere', () => {
   it.each(Object.entries(LOSS))('%s', (_, { history, bad = {}, reason, ...setting }) => {
-    const result = judge(history(new HistoryBuilder()).operations, { ...setting, isRecorded: true })
+    const result = checkLog(history(new HistoryBuilder()).operations, { ...setting, isRecorded: true })
     expect(summary(result).bad).toEqual(bad)
     expect(result.verdict).toBe(Object.keys(bad).length > 0 ? 'invalid' : reason === undefined ? 'valid' : 'unknown')
     expect(result.reason ?? '').toMatch(reason ?? /^$/)
   })
 
   it('is no trial: there a drain that never came leaves nothing open', () => {
-    expect(judge(unread(new HistoryBuilder()).operations)).toMatchObject({ verdict: 'valid', counts: {} })
+    expect(checkLog(unread(new HistoryBuilder()).operations)).toMatchObject({ verdict: 'valid', counts: {} })
   })
 })
 
 describe('a value that was sent to several partitions', () => {
-  const judged = (build: Build, setting: Setting = {}) => judge(build(new HistoryBuilder()).operations, setting)
+  const checked = (build: Build, setting: Setting = {}) => checkLog(build(new HistoryBuilder()).operations, setting)
   const both: Build = h => h.send(1, 'a', 0, 'x').send(1, 'a', 0, 'y').send(1, 'b', 1, 'y')
 
   it('is one record in each', () => {
-    expect(judged(h => both(h).drain({ x: '0:a', y: '0:a 1:b' }))).toMatchObject({ verdict: 'valid', counts: {} })
-    expect(summary(judged(h => both(h).drain({ x: '0:a', y: '1:b' }))).bad).toEqual({ 'lost-write': 1 })
-    expect(summary(judged(h => both(h).drain({ y: '0:a 1:b' }))).bad).toEqual({ unseen: 1 })
-    expect(summary(judged(h => both(h).drain({ x: '0:a 1:b', y: '0:a 1:b' }))).bad).toEqual({ 'invented-value': 1 })
+    expect(checked(h => both(h).drain({ x: '0:a', y: '0:a 1:b' }))).toMatchObject({ verdict: 'valid', counts: {} })
+    expect(summary(checked(h => both(h).drain({ x: '0:a', y: '1:b' }))).bad).toEqual({ 'lost-write': 1 })
+    expect(summary(checked(h => both(h).drain({ y: '0:a 1:b' }))).bad).toEqual({ unseen: 1 })
+    expect(summary(checked(h => both(h).drain({ x: '0:a 1:b', y: '0:a 1:b' }))).bad).toEqual({ 'invented-value': 1 })
   })
 
   it('must not be two in one', () => {
@@ -181,7 +181,7 @@ describe('a value that was sent to several partitions', () => {
       ['x', 'x-1'],
     ] as const) {
       expect(
-        judged(h => both(h).send(1, 'c', 0, first).send(2, 'c', 'info', second)),
+        checked(h => both(h).send(1, 'c', 0, first).send(2, 'c', 'info', second)),
         `${first}, ${second}`,
       ).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('Value c was sent twice') })
     }
@@ -201,12 +201,12 @@ describe('an offset that a send of unknown outcome got', () => {
         ['send', KEY, [4, 'a']],
         ['send', other, 'b'],
       ])
-  const counts = (h: HistoryBuilder) => judge(h.operations).counts['inconsistent-offsets'] ?? 0
+  const counts = (h: HistoryBuilder) => checkLog(h.operations).counts['inconsistent-offsets'] ?? 0
 
   it('counts once a reader got a record of the same operation', () => {
     const acknowledged = unsure(new HistoryBuilder()).send(2, 'c', 4)
     expect(counts(acknowledged)).toBe(0)
-    const proven = judge(acknowledged.poll(3, { [other]: '5:b' }).operations)
+    const proven = checkLog(acknowledged.poll(3, { [other]: '5:b' }).operations)
     expect(proven.counts).toMatchObject({ 'inconsistent-offsets': 1 })
     expect(proven.findings[0]).toMatchObject({ key: 'orders-0', evidence: { values: ['a', 'c'], offsets: [4] } })
     expect(proven.findings[0]!.steps.at(-1)!.text).toMatch(/reads record b at offset 5 of orders-1/)
@@ -242,7 +242,7 @@ describe('offsets', () => {
     ['"three"', 'three'],
   ])('%s is none', (_, offset) => {
     for (const build of [acknowledged(offset), polled(offset), ends(offset)]) {
-      expect(() => judge(build(new HistoryBuilder()).operations)).toThrow(
+      expect(() => checkLog(build(new HistoryBuilder()).operations)).toThrow(
         /^operation 1: .+ is no offset of orders-0\.$/,
       )
     }
@@ -253,6 +253,6 @@ describe('offsets', () => {
     const { operations } = new HistoryBuilder()
       .op(1, 'send', [['send', KEY, value]], [['send', KEY, value]])
       .op(2, 'poll', [['poll']], [['poll', { [KEY]: [[3, value]] }]])
-    expect(judge(operations, { isRecorded: true })).toMatchObject({ verdict: 'valid', counts: {} })
+    expect(checkLog(operations, { isRecorded: true })).toMatchObject({ verdict: 'valid', counts: {} })
   })
 })

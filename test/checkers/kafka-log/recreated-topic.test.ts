@@ -1,9 +1,9 @@
 /**
  * Tests a topic that was deleted and created again, and so has a new log: only the log found by the final read is
- * judged.
+ * checked.
  */
 import { describe, expect, it } from 'vitest'
-import { HistoryBuilder, judge, summary } from '../history-fixture.ts'
+import { HistoryBuilder, checkLog, summary } from '../history-fixture.ts'
 import type { LogCase } from '../history-fixture.ts'
 
 const OLD = 'orders@old-id-0'
@@ -33,7 +33,7 @@ function drained(
 }
 
 const count = (h: HistoryBuilder): object =>
-  summary(judge(h.operations, { name: '', history: () => h } as LogCase)).counts
+  summary(checkLog(h.operations, { name: '', history: () => h } as LogCase)).counts
 
 describe('of a topic created anew', () => {
   it('what the first one held is not missed', () => {

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import type { CheckResult } from '../../../checkers/contract.ts'
-import { HistoryBuilder, judge, type Setting, summary } from '../history-fixture.ts'
+import { HistoryBuilder, checkLog, type Setting, summary } from '../history-fixture.ts'
 import type { Json } from '../../../src/history/operation.ts'
 
 const X = 'orders-0'
@@ -46,7 +46,7 @@ function historyOf(transactions: readonly Transaction[], serial = false): Histor
 }
 
 function cyclesOf(transactions: readonly Transaction[], serial = false, setting: Setting = {}): CheckResult {
-  return judge(historyOf(transactions, serial).operations, setting)
+  return checkLog(historyOf(transactions, serial).operations, setting)
 }
 
 const readsRound: readonly Transaction[] = [
@@ -248,7 +248,7 @@ describe('cycles between transactions', () => {
       ['send', Y, [0, 'b']],
       ['poll', { 'orders-2': [[0, 'c']] }],
     ])
-    expect(summary(judge(h.operations))).toEqual({ counts: { 'G1c-realtime': 1 }, bad: { 'G1c-realtime': 1 } })
+    expect(summary(checkLog(h.operations))).toEqual({ counts: { 'G1c-realtime': 1 }, bad: { 'G1c-realtime': 1 } })
   })
 
   it('are not seen where there are none', () => {
@@ -326,13 +326,13 @@ describe('cycles between transactions', () => {
       ['send', X, [1, 'c']],
       ['send', Y, [0, 'd']],
     ])
-    expect(summary(judge([...h.operations])).counts).toEqual({})
+    expect(summary(checkLog([...h.operations])).counts).toEqual({})
     h.poll(3, { [X]: '0:a 1:c', [Y]: '0:d 1:b' })
-    expect(summary(judge(h.operations)).counts).toEqual({ G0: 1 })
+    expect(summary(checkLog(h.operations)).counts).toEqual({ G0: 1 })
   })
 
   it('end with the budget, and say so', () => {
-    const result = judge(historyOf(readsRound).operations, { limits: { steps: 3 } })
+    const result = checkLog(historyOf(readsRound).operations, { limits: { steps: 3 } })
     expect(result.verdict).toBe('unknown')
     expect(result.reason).toMatch(/The search for cycles was not completed: the limit of 3 steps was reached/)
   })
@@ -341,7 +341,7 @@ describe('cycles between transactions', () => {
 describe('a rebalance', () => {
   const polled = (extra: { readonly [key: string]: Json }) =>
     summary(
-      judge(
+      checkLog(
         new HistoryBuilder().sends('a b c d').poll(2, '2:c').poll(2, '1:b 3:d 0:a', extra).poll(2, '2:c').operations,
       ),
     ).counts
@@ -363,7 +363,7 @@ describe('what a read_uncommitted reader got first', () => {
   const uncommitted = { isolation: 'read_uncommitted' }
   const skipped = (build: (h: HistoryBuilder) => HistoryBuilder) =>
     summary(
-      judge(
+      checkLog(
         build(new HistoryBuilder().sends('a b c').poll(2, '0:a 1:b 2:c', uncommitted))
           .poll(4, '0:a')
           .poll(4, '2:c').operations,
@@ -383,7 +383,7 @@ it('offsets may be as large as they like: memory follows the records', () => {
     .send(1, 'a', far)
     .send(1, 'b', far + 5)
     .drain({ [X]: `${far}:a ${far + 5}:b` })
-  expect(summary(judge(h.operations))).toEqual({ counts: {}, bad: {} })
+  expect(summary(checkLog(h.operations))).toEqual({ counts: {}, bad: {} })
   h.poll(3, { [X]: `${far}:b` })
-  expect(summary(judge(h.operations)).counts).toHaveProperty('inconsistent-offsets')
+  expect(summary(checkLog(h.operations)).counts).toHaveProperty('inconsistent-offsets')
 })

@@ -1,5 +1,5 @@
 /**
- * Tests initial values and explaining orders: an object that holds something at the start is judged like one to which a
+ * Tests initial values and explaining orders: an object that holds something at the start is checked like one to which a
  * client had written it before, and the order of a valid history leads from there to every answer.
  */
 import { describe, expect, it } from 'vitest'

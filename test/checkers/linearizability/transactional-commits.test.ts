@@ -1,7 +1,7 @@
 /** Tests committed offsets that plain commits and transactions write. */
 import { expect, it } from 'vitest'
 import { committedOffsetsChecker } from '../../../checkers/linearizability/committed-offsets-checker.ts'
-import { h, judgeWith } from '../collections/recorded-history.ts'
+import { h, checkWith } from '../collections/recorded-history.ts'
 
 const SEND = '1 send-offset ["k",1] ok'
 const END = '1 commit-transaction ["k",1] ok'
@@ -25,5 +25,5 @@ it.each([
   ['a failed commit is invisible', [SEND, END.replace('ok', 'fail'), unstable(1)], 'invalid'],
 ])('%s', (_, lines, verdict) => {
   const history = h(...lines).map(operation => ({ ...operation, ...FIELDS[operation.process] }))
-  expect(judgeWith(committedOffsetsChecker, history).verdict).toBe(verdict)
+  expect(checkWith(committedOffsetsChecker, history).verdict).toBe(verdict)
 })

@@ -37,7 +37,7 @@ const KINDS = [
 const LEAST_SHARE = 0.2
 const LIMIT_SECONDS = 60
 
-interface Judged {
+interface CheckedHistory {
   readonly name: string
   readonly history: History
   readonly ours: Verdict
@@ -46,7 +46,7 @@ interface Judged {
 const ofRegister = (history: History): History =>
   history.filter(({ process, f }) => process !== 'nemesis' && casRegister.functions.includes(f))
 
-function judgeTrial(index: number): Judged {
+function checkGeneratedTrial(index: number): CheckedHistory {
   const [workload, profile] = KINDS[index % KINDS.length]!
   const seed = trialSeed(options.seed, index)
   const plan = generatePlan(seed, { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, profile }, workload)
@@ -57,13 +57,13 @@ function judgeTrial(index: number): Judged {
   return { name: `${workload.name}, configuration ${profile}, seed ${seed}`, history: ofRegister(history), ours }
 }
 
-function judgeFile(name: string, independent: boolean): Judged {
+function checkFile(name: string, independent: boolean): CheckedHistory {
   const history = ofRegister(withHistoryFile(name, {}, reader => [...reader]))
   if (history.length === 0) throw new Error(`${name} has no read, write or cas`)
   return { name, history, ours: checkLinearizability(history, { model: casRegister, independent }).verdict }
 }
 
-function compare(all: readonly Judged[], independent: boolean, leastShare: number): string {
+function compare(all: readonly CheckedHistory[], independent: boolean, leastShare: number): string {
   if (all.length === 0) throw new Error('there is no history')
   const histories = all.map(({ history }) => history)
   const theirs = askPorcupine(histories, independent, LIMIT_SECONDS).map(({ verdict }) => verdict)
@@ -83,12 +83,12 @@ const { seeds, folder } = options
 const independent = options.independent === true
 if (Number(seeds) !== 0)
   await check(`${seeds} trials`, () => {
-    const trials = Array.from({ length: Number(seeds) }, (_, index) => judgeTrial(index))
+    const trials = Array.from({ length: Number(seeds) }, (_, index) => checkGeneratedTrial(index))
     return compare(trials, false, LEAST_SHARE)
   })
 if (folder !== undefined)
   await check(folder, () => {
-    const files = readdirSync(folder).map(name => judgeFile(join(folder, name), independent))
+    const files = readdirSync(folder).map(name => checkFile(join(folder, name), independent))
     return compare(files, independent, 0)
   })
 process.exitCode = counts.failed === 0 && counts.passed > 0 ? 0 : 1

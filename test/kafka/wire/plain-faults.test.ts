@@ -12,7 +12,7 @@ import { SKIPPED } from '../../nemesis/skip-reasons.ts'
 /** Kinds that need a field. */
 const NEEDY: readonly FaultKind[] = ['alter-config', 'alter-client-quota', 'bad-requests']
 
-/** What became of the fault: 'injected', or why it was refused. The session is not judged. */
+/** What became of the fault: 'injected', or why it was refused. The session is not checked. */
 async function injectAlone(kind: FaultKind): Promise<string | undefined> {
   let outcome: string | undefined
   const isSeen = new Error('seen')

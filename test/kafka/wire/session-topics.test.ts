@@ -1,4 +1,4 @@
-/** By which settings the topics of a served cluster are judged after an administrator has changed those of brokers. */
+/** By which settings the topics of a served cluster are checked after an administrator has changed those of brokers. */
 import { expect, it } from 'vitest'
 import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import type { IncrementalAlterConfigsResponse } from '../../../src/kafka/protocol/generated/types.ts'

@@ -11,8 +11,8 @@ import { createTopic, fetch, produce, sendBatch, TransactionalProducer } from '.
 import { runSession, type Session } from './served-session.ts'
 import { LONG } from '../../long.ts'
 
-/** The same from the history alone, as `trial check` judges it. */
-function judgedAgain({ history }: TrialResult): string {
+/** The same from the history alone, as `trial check` checks it. */
+function checkedAgain({ history }: TrialResult): string {
   const guarantees = guaranteesFor({
     acks: -1,
     replicationFactor: 3,
@@ -107,7 +107,7 @@ describe('an acknowledged record that is lost', () => {
       }),
     )
     expect(result.verdict).toBe('valid')
-    expect(judgedAgain(result)).toBe('valid')
+    expect(checkedAgain(result)).toBe('valid')
     const size = sizeOf(result.plan, result.virtualUs)
     const { model } = await traceRun(
       {
@@ -145,7 +145,7 @@ describe('an acknowledged record that is lost', () => {
       session.until(() => session.trial.view.leaderOf('orders', 0) === last)
     })
     expect(found(result)).toContainEqual(['bad', 'unseen', 'Acknowledged record milk on orders-0 was never seen.'])
-    expect(judgedAgain(result)).toBe('invalid')
+    expect(checkedAgain(result)).toBe('invalid')
   })
 })
 

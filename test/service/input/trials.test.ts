@@ -14,7 +14,7 @@ import {
 import { readExperimentToken, experimentToken } from '../../../src/subjects/process/experiment-token.ts'
 import { runSubjects } from '../../../src/subjects/core/run-subjects.ts'
 import { ProcessSubject } from '../../../src/subjects/process/process-subject.ts'
-import { judgePlan } from '../../../src/trial/judge-trial.ts'
+import { checkPlan } from '../../../src/trial/check-plan.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { storedParts } from '../../../workloads/user/input/store-input.ts'
@@ -92,7 +92,7 @@ it('has no verdict if the service refuses one kind of step', NIGHTLY, async () =
 
 it('shrinks to one record and one fault, which still fail after the arbitrary has changed', NIGHTLY, async () => {
   const workload = wallet({ check: paysOnce, records: [8, 8] })
-  const { plan, finding, result } = (await judgePlan(planOf(workload, 'c'), workload, { shrinkBudget: 200 })).failure!
+  const { plan, finding, result } = (await checkPlan(planOf(workload, 'c'), workload, { shrinkBudget: 200 })).failure!
   expect(plan.operations.filter(isInputOperation).map(one => storedParts(one).value)).toMatchObject([
     { cents: 50, note: '' },
   ])
@@ -113,7 +113,7 @@ it('shrinks the values of defineWorkload', LONG, async () => {
     clients: { idle: async () => {} },
     check: async trial => recordsOf(trial, 'events').every(({ value }) => Number(value) < 300),
   })
-  const { plan } = (await judgePlan(baselinePlan(workload, 8), workload, { shrinkBudget: 200 })).failure!
+  const { plan } = (await checkPlan(baselinePlan(workload, 8), workload, { shrinkBudget: 200 })).failure!
   expect(plan.operations.filter(isInputOperation).map(one => storedParts(one))).toEqual([{ key: ' ', value: 300 }])
 })
 

@@ -173,7 +173,7 @@ describe.each(['baseline', 'trial'])('an error in the %s of the mixed input', pl
       choice: {},
       options: { generate: OPTIONS, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 },
       workload: withBaselines(more, () => failIn('baseline')),
-      running: { judge: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } },
+      running: { checkOptions: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } },
       async run({ variant }) {
         if (variant !== undefined) failIn('trial')
         return { verdict: 'valid', wallMs: 0 } as TrialSummary
@@ -193,7 +193,7 @@ describe.each(['baseline', 'trial'])('an error in the %s of the mixed input', pl
 
 function runTrialOf(workload: Workload, seed: string, generate: object) {
   const options = { generate: { ...OPTIONS, ...generate }, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
-  const running = { judge: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } }
+  const running = { checkOptions: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } }
   return runScheduled({ index: 0, seed, workload: 'accounts' }, { ...options, hasOneFailure: true }, workload, running)
 }
 

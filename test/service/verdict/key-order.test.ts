@@ -1,4 +1,4 @@
-/** The order of a key, judged from given side effects. */
+/** The order of a key, checked from given side effects. */
 import { expect, it } from 'vitest'
 import type { Operation } from '../../../src/history/operation.ts'
 import type { WithFeeds } from '../../../src/service/feeds/options.ts'

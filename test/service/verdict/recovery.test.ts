@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest'
 import {
   type Attempt,
-  judgeRecovery,
-  judgeRecurring,
+  recoveryVerdict,
+  recurringVerdict,
   lastingRefusals,
   recurringRefusals,
 } from '../../../src/service/verdict/recovery.ts'
@@ -42,7 +42,7 @@ it.each([
   ['new records have no side effect', 'a? b+ a?', 'a+ b+ a+', false, 'unknown'],
   ['no step came at the end of the time', 'a5 b+', 'a+ b+', true, 'unknown'],
 ])('judges the recovery if %s', (_, trial, reference, isRequest, expected) => {
-  const { findings, unknown } = judgeRecovery({
+  const { findings, unknown } = recoveryVerdict({
     refusals: attempts('a5'),
     attempts: attempts(trial, isRequest),
     reference: attempts(reference, isRequest),
@@ -69,7 +69,7 @@ it.each([
   ['a rate limiter refuses other steps without faults', 'a+ a4 a+ a4', 'a4 a+ a4 a+', []],
   ['the step is invalid anyway', 'a+ a5 a+ a+', 'a+ a4 a+ a+', []],
 ])('measures the lasting refusals if %s', (_, trial, reference, amounts) => {
-  const { damage = [] } = judgeRecurring({
+  const { damage = [] } = recurringVerdict({
     refusals: attempts('a5'),
     attempts: attempts(trial),
     reference: attempts(reference),

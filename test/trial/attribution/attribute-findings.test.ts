@@ -5,7 +5,7 @@ import { decodeToken } from '../../../src/plan/token/token.ts'
 import { runAttributed } from '../../../src/trial/attribution/attribute-findings.ts'
 import { LateFixes } from '../../../src/trial/attribution/late-fixes.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
-import { judgePlan } from '../../../src/trial/judge-trial.ts'
+import { checkPlan } from '../../../src/trial/check-plan.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import type { Workload } from '../../../workloads/contract.ts'
@@ -105,14 +105,14 @@ describe('a duplicate by KAFKA-14359', () => {
       ...plain,
       check: history => result(history.length === original ? {} : { verdict: 'invalid', findings: [other] }),
     }
-    const { result: first, failure } = await judgePlan(plan, workload, { shrinkBudget: 0 })
+    const { result: first, failure } = await checkPlan(plan, workload, { shrinkBudget: 0 })
     expect([statuses(first, 'duplicate'), first.violationWithFix?.anomaly]).toEqual([[FIX], 'lost-write'])
     const token = decodeToken(failure!.token!)
     expect(decodeToken(first.violationWithFix!.token!).eventBits).toBe(token.eventBits)
     const replayed = await runAttributed(token.plan, workload, {})
     expect([replayed.verdict, replayed.digests]).toEqual(['invalid', failure!.result.digests])
     expect([statuses(replayed, 'duplicate'), statuses(replayed, 'lost-write')]).toEqual([[], ['bad']])
-    expect(await judgePlan(plan, plain, { shrinkBudget: 0 })).toMatchObject({ failure: undefined })
+    expect(await checkPlan(plan, plain, { shrinkBudget: 0 })).toMatchObject({ failure: undefined })
   })
 
   it('is a failure if the run with the fix is not read back to its end', LONG, async () => {

@@ -9,7 +9,7 @@ import { isFaultOfDefects } from '../../../src/subjects/simulation/detect.ts'
 import { isDue, paceAfter } from '../../../src/trial/follow/follow-pace.ts'
 import { boundsOf, violationsOf } from '../../../src/trial/follow/follow-violation.ts'
 import { leadsOf } from '../../../src/trial/follow/leads.ts'
-import { judgePlan } from '../../../src/trial/judge-trial.ts'
+import { checkPlan } from '../../../src/trial/check-plan.ts'
 import { guaranteeConfigOf } from '../../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
@@ -25,7 +25,7 @@ const past = { plan: UNHARMED, struck }
 
 describe('a trial that fails only by a monitor', () => {
   it('is reported by a follow-up that fails for clients, and only with the defect', LONG, async () => {
-    const { failure, followUps } = await judgePlan(UNHARMED, produceConsume, { ...FOLLOW, shrinkBudget: 4 })
+    const { failure, followUps } = await checkPlan(UNHARMED, produceConsume, { ...FOLLOW, shrinkBudget: 4 })
     expect(followUps).toBe(1)
     expect(failure).toMatchObject({
       finding: { checker: 'kafka-log' },
@@ -39,13 +39,13 @@ describe('a trial that fails only by a monitor', () => {
     ['only monitors judge', { checkers: ['invariants'] }],
     ['the campaign is interrupted', { isInterrupted: () => true }],
   ])('is not followed if %s', async (_, options) => {
-    const { failure, followUps } = await judgePlan(UNHARMED, produceConsume, { ...FOLLOW, ...options })
+    const { failure, followUps } = await checkPlan(UNHARMED, produceConsume, { ...FOLLOW, ...options })
     expect([failure?.finding.checker, failure?.followed, followUps]).toEqual(['candidate-completeness', undefined, 0])
   })
 
   it('stays the failure if no follow-up harms clients', LONG, async () => {
     const followWithin = { ...BOUNDS, families: [] }
-    const { failure, followUps } = await judgePlan(UNHARMED, produceConsume, { ...FOLLOW, followWithin })
+    const { failure, followUps } = await checkPlan(UNHARMED, produceConsume, { ...FOLLOW, followWithin })
     expect([failure?.plan, failure?.followed, followUps]).toEqual([UNHARMED, undefined, 1])
   })
 })
@@ -54,13 +54,13 @@ describe('monitors as guides', () => {
   const guided = { ...FOLLOW, checkers: ['black-box'] }
 
   it('lead to a failure for clients without judging the trial', async () => {
-    const judged = await judgePlan(UNHARMED, produceConsume, { ...guided, pace: {} })
-    expect([judged.result.verdict, judged.failure?.finding.checker]).toEqual(['valid', 'kafka-log'])
+    const checked = await checkPlan(UNHARMED, produceConsume, { ...guided, pace: {} })
+    expect([checked.result.verdict, checked.failure?.finding.checker]).toEqual(['valid', 'kafka-log'])
   })
 
   it('do not run without a pace, and are not followed out of turn', async () => {
     for (const options of [guided, { ...guided, pace: { 'candidate-completeness': 1_000_000_007 } }])
-      expect(await judgePlan(UNHARMED, produceConsume, options)).toMatchObject({ failure: undefined, followUps: 0 })
+      expect(await checkPlan(UNHARMED, produceConsume, options)).toMatchObject({ failure: undefined, followUps: 0 })
   })
 
   it('are followed less often for an anomaly that most trials have', () => {

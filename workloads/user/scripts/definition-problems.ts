@@ -101,7 +101,7 @@ function checkBrokers({ brokerConfig = {} }: WorkloadDefinition, refuse: Refuse)
     )
 }
 
-/** Rejects unknown guarantees and checkers, with which nothing would be judged and every trial would be valid. */
+/** Rejects unknown guarantees and checkers, with which nothing would be checked and every trial would be valid. */
 function checkNames({ requires = [], checkers = [] }: WorkloadDefinition, refuse: Refuse): void {
   const known = {
     requires: GUARANTEES.map(({ id }) => id),

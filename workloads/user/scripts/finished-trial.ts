@@ -163,7 +163,7 @@ export interface ServiceDatabases {
   store?(name: 'redis' | 'mongodb' | 'mysql', args: readonly unknown[]): unknown
 }
 
-export interface Judging {
+export interface CheckFindingsOptions {
   /** Name of the workload. */
   readonly name: string
   readonly findings: readonly UserFinding[]
@@ -186,11 +186,11 @@ export interface Judging {
  * A finding is `allowed` only if Kafka was seen to break a guarantee of `requires` that the configuration lacks, and
  * for the records of that finding.
  */
-export function judgeFindings(judging: Judging, context: CheckContext, outside: ReadonlyOutside): CheckResult {
-  const { name, findings, requires, allowed, written, breachesOf, attribute } = judging
+export function checkFindings(options: CheckFindingsOptions, context: CheckContext, outside: ReadonlyOutside): CheckResult {
+  const { name, findings, requires, allowed, written, breachesOf, attribute } = options
   const log = DRAINED_LOG.in(outside).records
   const breaches = permittedBreaches(requires, context, log)
-  const judged = findings.map((found): JudgedFinding => {
+  const checked = findings.map((found): CheckedFinding => {
     const finding = findingOf(name, found)
     if (allowed.includes(found.anomaly)) return { finding, cause: { by: 'user' } }
     const { records = [] } = finding
@@ -202,10 +202,10 @@ export function judgeFindings(judging: Judging, context: CheckContext, outside: 
       `${finding.contradiction} The cause is not in your code: ` + `${text}, which these settings permit.`
     return { finding: { ...finding, status: 'allowed', guarantee, contradiction }, cause }
   })
-  return resultOf(name, judged)
+  return resultOf(name, checked)
 }
 
-interface JudgedFinding {
+interface CheckedFinding {
   readonly finding: Finding
   readonly cause: FindingOrigin
 }
@@ -226,13 +226,13 @@ export function findingOf(checker: string, { anomaly, title, because, evidence, 
 }
 
 /** Keeps some findings of each anomaly and status, so that many harmless ones cannot hide a bad one. */
-function resultOf(checker: string, judged: readonly JudgedFinding[]): CheckResult {
+function resultOf(checker: string, checked: readonly CheckedFinding[]): CheckResult {
   const counts: { [anomaly: string]: number } = {}
   const bad: { [anomaly: string]: number } = {}
   const kept = new Map<string, number>()
   const findings: Finding[] = []
   let reason: string | undefined
-  for (const { finding, cause } of judged) {
+  for (const { finding, cause } of checked) {
     const { anomaly, status } = finding
     counts[anomaly] = (counts[anomaly] ?? 0) + 1
     if (cause.by === 'unknown') {

@@ -235,7 +235,7 @@ export class ScriptActivity {
 
   /**
    * Returns why a trial without failures proves nothing, or undefined. `known`: topics that exist; `hasRecords`: the
-   * topics had records to read; `isOfLog`: the check judged only the log.
+   * topics had records to read; `isOfLog`: the check covered only the log.
    */
   emptiness(known: readonly string[], hasRecords: boolean, isOfLog: boolean): string | undefined {
     const idle = [...this.readers.values()].filter(({ hasPolled, records }) => hasPolled && records === 0)

@@ -14,7 +14,7 @@ import { runCheck } from './run-check.ts'
 import type { SentRequest } from './sent-request.ts'
 import { SERVICE_CALLS } from './service-calls.ts'
 
-interface UserJudgement {
+interface UserVerdict {
   readonly findings: readonly UserFinding[]
   /**
    * The check has read `log`, but no database. The result of such a check counts even if the user's own clients did
@@ -24,12 +24,12 @@ interface UserJudgement {
 }
 
 /** An error of the check waits here, because it does not matter if the trial is unknown for another reason. */
-const OUTCOME = new OutsideKey<UserJudgement | { readonly error: unknown }>('user-check', () => ({
+const OUTCOME = new OutsideKey<UserVerdict | { readonly error: unknown }>('user-check', () => ({
   error: new Error("the user's check has not run"),
 }))
 
 /** @throws TrialError('config') with the place in the user's code if the check itself has a mistake */
-export function userJudgement(outside: ReadonlyOutside): UserJudgement {
+export function userVerdict(outside: ReadonlyOutside): UserVerdict {
   const outcome = OUTCOME.in(outside)
   if ('error' in outcome) throw outcome.error
   return outcome

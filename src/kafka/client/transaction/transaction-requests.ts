@@ -42,7 +42,7 @@ export interface TransactionRequest<Api extends ApiName = ApiName> {
   readonly outcome: PendingOutcome
   readonly body: Draft<RequestOf<KeyOf<Api>>>
   /** Interprets a response. It also runs the callbacks (`on...`) of the function below that built the request. */
-  judge(response: ResponseOf<KeyOf<Api>>): ResponseAction
+  actionFor(response: ResponseOf<KeyOf<Api>>): ResponseAction
   /** A success does not complete the call: a second request takes over the outcome. */
   readonly continues?: true
   /** Absent: retry.backoff.ms. */
@@ -119,7 +119,7 @@ export function findCoordinator(
     coordinator: undefined,
     outcome: new PendingOutcome(),
     body: findCoordinatorRequest(wanted.type, [wanted.key]),
-    judge(response) {
+    actionFor(response) {
       const [found] = coordinatorsOf(response, [wanted.key])
       // Unreached: a broker responds for each key of the request.
       if (found === undefined) return { is: 'fatal', error: 'UNKNOWN_SERVER_ERROR' }
@@ -149,7 +149,7 @@ export function initProducerId(
     coordinator: coordinatorOf(producer),
     outcome: new PendingOutcome(),
     body: { transactionalId, transactionTimeoutMs, producerId, producerEpoch },
-    judge(response) {
+    actionFor(response) {
       if (response.errorCode === ErrorCode.NONE) onId(response.producerId, response.producerEpoch)
       else if (response.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS) onBusy()
       return verdictOf(response.errorCode)
@@ -188,7 +188,7 @@ export function addPartitionsToTxn(
       v3AndBelowProducerEpoch: producer.producerEpoch,
       v3AndBelowTopics: [...topics.values()],
     },
-    judge(response) {
+    actionFor(response) {
       delete request.retryBackoffMs
       let failure: string | undefined
       const added: string[] = []
@@ -241,7 +241,7 @@ export function addOffsetsToTxn(
     outcome: new PendingOutcome(),
     continues: true,
     body: { ...producer, groupId },
-    judge(response) {
+    actionFor(response) {
       if (response.errorCode === ErrorCode.NONE) onAdded()
       return verdictOf(response.errorCode)
     },
@@ -281,7 +281,7 @@ export function txnOffsetCommit(
     coordinator: { type: 'group', key: group.groupId },
     outcome,
     body: { ...producer, ...group, topics: [...topics.values()] },
-    judge(response) {
+    actionFor(response) {
       let moved = false
       for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, errorCode } of partitions) {
@@ -322,7 +322,7 @@ export function endTxn(
     coordinator: coordinatorOf(producer),
     outcome: new PendingOutcome(),
     body: { ...producer, committed },
-    judge(response) {
+    actionFor(response) {
       const { errorCode } = response
       if (errorCode === ErrorCode.NONE) onEnd(response.producerId, response.producerEpoch)
       const verdict = verdictOf(errorCode)

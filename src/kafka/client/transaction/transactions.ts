@@ -186,7 +186,7 @@ export class TransactionManager {
         return this.carryOut(request, { is: 'fatal', error: 'UNSUPPORTED_VERSION' })
       return this.carryOut(request, { is: request.coordinator === undefined ? 'retry' : 'rediscover' })
     }
-    this.carryOut(request, request.judge(result.body))
+    this.carryOut(request, request.actionFor(result.body))
   }
 
   get hasPendingRequests(): boolean {

@@ -25,11 +25,11 @@ interface JobLoop {
 /**
  * When virtual time has not advanced for this long, the trial hangs and is stopped together with its worker. The total
  * duration of a trial has no limit, because a busy machine may slow it down. Virtual time is also paused while the
- * history is judged, so a trial that ran for longer than this may be judged for as long as it ran.
+ * history is checked, so a trial that ran for longer than this may be checked for as long as it ran.
  */
 const HANGS_AFTER_MS = 90_000
 /**
- * The same limit after an interrupt. Virtual time is also paused while a failure is judged, so `look` adds four
+ * The same limit after an interrupt. Virtual time is also paused while a failure is checked, so `look` adds four
  * times the duration of the slowest trial to this limit and to MAX_INTERRUPTED_MS.
  */
 const INTERRUPTED_MS = 1_000

@@ -37,7 +37,7 @@ export interface KnownPlan {
   children: number
 }
 
-/** What drawing and judging cost beside the events of a trial. */
+/** What drawing and checking cost beside the events of a trial. */
 const OVERHEAD_EVENTS = 1_000
 /** There are fifty times as many pairs as marks, and most pairs are coincidences. */
 const PAIR_WORTH = 0.02

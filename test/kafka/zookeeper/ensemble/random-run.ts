@@ -2,7 +2,7 @@
 import { below, draw32 } from '../../../../src/base/random.ts'
 import type { SimulationOptions } from '../../../../src/sim/options.ts'
 import { create, Ensemble, read } from './ensemble.ts'
-import { type Anomaly, judgeSessions } from './judge-sessions.ts'
+import { type Anomaly, checkSessions } from './check-sessions.ts'
 import { RandomFaults } from './random-faults.ts'
 import { DIRECTORIES, type Random, RandomSessions } from './random-sessions.ts'
 
@@ -51,7 +51,7 @@ export function randomRun(seed: number, options: Partial<SimulationOptions> = {}
   simulation.calm()
   sessions.isFinishing = true
   ensemble.until(() => sessions.finished === CLIENTS.length)
-  const anomalies = judgeSessions(sessions.records, ownersAtTheEnd(ensemble))
+  const anomalies = checkSessions(sessions.records, ownersAtTheEnd(ensemble))
   return { anomalies, occurred: whatOccurred(ensemble, sessions), ensemble }
 }
 

@@ -1,5 +1,5 @@
 /**
- * From a drawn plan to a judged trial: fits the plan to the backend, runs it, attributes findings to known issues of
+ * From a drawn plan to a checked trial: fits the plan to the backend, runs it, attributes findings to known issues of
  * Kafka, follows what only monitors have seen, and shrinks a failure.
  */
 import type { Finding } from '../../checkers/contract.ts'
@@ -15,7 +15,7 @@ import { type FailedTrial, type ShrunkFailure, type ShrinkFailureOptions, unshru
 import { shrinkWithConditions } from './shrink-conditions.ts'
 import { firstBad, type TrialResult } from './trial-result.ts'
 
-export interface JudgeOptions extends ShrinkFailureOptions {
+export interface CheckPlanOptions extends ShrinkFailureOptions {
   /** Selects the finding to treat as the failure; absent: the first bad finding. */
   readonly select?: (result: TrialResult) => Finding | undefined
   /** Search technique to leave out of the drawn plans (leave-out.ts). */
@@ -30,55 +30,55 @@ export interface JudgeOptions extends ShrinkFailureOptions {
   readonly mayShrink?: (result: TrialResult, failure: ShrunkFailure) => Promise<boolean>
 }
 
-export interface Judged {
+export interface PlanOutcome {
   readonly result: TrialResult
   readonly failure: ShrunkFailure | undefined
   /** Number of follow-ups that ran. */
   readonly followUps: number
 }
 
-export async function judgePlan(drawn: Plan, workload: Workload, judge: JudgeOptions): Promise<Judged> {
-  const { without, select = firstBad, pace } = judge
-  const possible = withinCapabilities(drawn, backendOf(drawn, judge).capabilities)
+export async function checkPlan(drawn: Plan, workload: Workload, checkOptions: CheckPlanOptions): Promise<PlanOutcome> {
+  const { without, select = firstBad, pace } = checkOptions
+  const possible = withinCapabilities(drawn, backendOf(drawn, checkOptions).capabilities)
   const plan = without === undefined ? possible : leaveOut(possible, without)
-  const result = await runAttributed(plan, workload, { ...judge, guides: pace !== undefined })
+  const result = await runAttributed(plan, workload, { ...checkOptions, guides: pace !== undefined })
   const trial = { plan, workload, result }
   const finding = select(result)
   const isNew = async (failed: FailedTrial): Promise<boolean> =>
-    (await judge.mayShrink?.(result, unshrunk(failed))) !== false
+    (await checkOptions.mayShrink?.(result, unshrunk(failed))) !== false
   if (finding === undefined) {
     const due = violationsOf(result).filter(({ anomaly }) => isDue(pace ?? {}, anomaly, plan.seed))
-    const withFix = await failureWithFix(trial, judge)
-    const { failed, executions: followUps } = withFix ?? (await follow(trial, due, judge))
+    const withFix = await failureWithFix(trial, checkOptions)
+    const { failed, executions: followUps } = withFix ?? (await follow(trial, due, checkOptions))
     if (failed === undefined) return { result, failure: undefined, followUps }
     return {
       result,
-      failure: (await isNew(failed)) ? await shrinkWithConditions(failed, judge) : unshrunk(failed),
+      failure: (await isNew(failed)) ? await shrinkWithConditions(failed, checkOptions) : unshrunk(failed),
       followUps,
     }
   }
   const found = { ...trial, finding }
   if (!(await isNew(found))) return { result, failure: unshrunk(found), followUps: 0 }
   // A follow-up would make the user's code fail for what the servers did.
-  const isFollowed = finding.isClusterBug !== true || judge.failOnClusterBug === true
-  const { failed, executions: followUps } = await follow(trial, isFollowed ? violationsOf(result) : [], judge)
+  const isFollowed = finding.isClusterBug !== true || checkOptions.failOnClusterBug === true
+  const { failed, executions: followUps } = await follow(trial, isFollowed ? violationsOf(result) : [], checkOptions)
   // Campaigns know this trial by `finding`, which need not be the earliest violation.
-  const failure = await shrinkWithConditions(failed === undefined ? found : { ...failed, followed: finding }, judge)
+  const failure = await shrinkWithConditions(failed === undefined ? found : { ...failed, followed: finding }, checkOptions)
   return { result, failure, followUps }
 }
 
 /** The run with the fix of a known issue as a failure of its own, if that run has another violation. */
-async function failureWithFix(trial: CheckedPlan, judge: JudgeOptions): Promise<Followed | undefined> {
+async function failureWithFix(trial: CheckedPlan, checkOptions: CheckPlanOptions): Promise<Followed | undefined> {
   const { workload, result: first } = trial
   if (first.violationWithFix === undefined) return undefined
   const plan = { ...trial.plan, lateFixes: first.violationWithFix.fixes }
-  const result = await runAttributed(plan, workload, { ...judge, situations: false })
-  const finding = (judge.select ?? firstBad)(result)
+  const result = await runAttributed(plan, workload, { ...checkOptions, situations: false })
+  const finding = (checkOptions.select ?? firstBad)(result)
   return finding && { executions: 0, failed: { plan, workload, result, finding } }
 }
 
-async function follow(trial: CheckedPlan, violations: readonly Finding[], judge: JudgeOptions): Promise<Followed> {
-  const { followWithin: bounds } = judge
-  if (bounds === undefined || !canVaryPlans(backendOf(trial.plan, judge))) return { executions: 0, failed: undefined }
-  return followViolations(trial, violations, { ...judge, bounds })
+async function follow(trial: CheckedPlan, violations: readonly Finding[], checkOptions: CheckPlanOptions): Promise<Followed> {
+  const { followWithin: bounds } = checkOptions
+  if (bounds === undefined || !canVaryPlans(backendOf(trial.plan, checkOptions))) return { executions: 0, failed: undefined }
+  return followViolations(trial, violations, { ...checkOptions, bounds })
 }

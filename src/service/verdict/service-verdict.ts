@@ -4,7 +4,7 @@
  */
 import type { CheckContext, CheckResult, Note } from '../../../checkers/contract.ts'
 import type { History } from '../../history/operation.ts'
-import { judgeFindings, type Judging, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import { checkFindings, type CheckFindingsOptions, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { findNeverCommits } from './never-commits.ts'
 import { findOffByOne } from './off-by-one.ts'
@@ -13,7 +13,7 @@ import { TRAFFIC } from '../traffic/service-traffic.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { metConditions } from './met-conditions.ts'
 import { checkKeyOrder, type KeyOrder, OUT_OF_ORDER } from './key-order.ts'
-import { userJudgement } from '../../../workloads/user/scripts/user-check.ts'
+import { userVerdict } from '../../../workloads/user/scripts/user-check.ts'
 import { hasSingleRecords } from '../input/generate-entity.ts'
 import { REAL_TIME_END, type RunObservation } from '../observation/observation.ts'
 import { observeRun } from '../observation/observe-run.ts'
@@ -37,7 +37,7 @@ import { withRecovery } from './recovery.ts'
  * may be the cause of any finding, so only a service that passes all the same keeps its verdict. A service that rejects
  * the large records of `recordSize` has not been tested with them.
  */
-export function judgeService(...given: Parameters<typeof checkService>): CheckResult {
+export function serviceVerdict(...given: Parameters<typeof checkService>): CheckResult {
   const [definition, , , outside] = given
   const result = { ...checkService(...given), ...metConditions(outside) }
   const { unsupported } = SERVICE_ACTIVITY.in(outside)
@@ -102,9 +102,9 @@ function checkService(
     ...verdict.findings,
   ]
   // The user's check is skipped for an unfinished run, because a result that it misses may still have come.
-  const ofUser = verdict.isAllSkipped || unfinished !== undefined ? [] : userJudgement(outside).findings
+  const ofUser = verdict.isAllSkipped || unfinished !== undefined ? [] : userVerdict(outside).findings
   const findings = [...builtIn, ...ofUser]
-  const options: Judging = {
+  const options: CheckFindingsOptions = {
     name,
     findings,
     requires,
@@ -113,7 +113,7 @@ function checkService(
     attribute: attribution(isDefault ? ofUser : findings, stalls, { traffic, activity, entries, outside }),
     ...(isDefault && { breachesOf: breachesById(traffic, ofUser) }),
   }
-  const result = { ...markBuiltIn(judgeFindings(options, context, outside), builtIn), ...observed }
+  const result = { ...markBuiltIn(checkFindings(options, context, outside), builtIn), ...observed }
   const reason = unfinished ?? refused ?? (tooEarly && `${stalls[0]!.title} They may still recover: ${tooEarly}`)
   return unlessIncomplete(result, reason === undefined ? verdict.incomplete : { reason }, options.allowed)
 }

@@ -1,5 +1,5 @@
 /**
- * Judges ZooKeeper by what its sessions saw, and by nothing else. Writes must be linearizable. A read may be stale,
+ * Checks ZooKeeper by what its sessions saw, and by nothing else. Writes must be linearizable. A read may be stale,
  * but not older than the session's last write, nor than anything the session has seen. A watch fires before the
  * response that shows the change.
  */
@@ -139,7 +139,7 @@ function shownBy({ request, response }: Call): { readonly subject: string; reado
 }
 
 /** @param changes the zxids at which anybody has seen each subject change */
-function judgeOrder({ delivered }: SessionRecord, changes: Map<string, Set<number>>, found: Set<Anomaly>): void {
+function checkOrder({ delivered }: SessionRecord, changes: Map<string, Set<number>>, found: Set<Anomaly>): void {
   const watched = new Map<string, number>()
   let seen = 0
   let invoked = 0
@@ -163,12 +163,12 @@ function judgeOrder({ delivered }: SessionRecord, changes: Map<string, Set<numbe
 }
 
 /** @param owners the sessions that still own znodes, long after the last one has ended */
-export function judgeSessions(records: readonly SessionRecord[], owners: readonly number[]): Anomaly[] {
+export function checkSessions(records: readonly SessionRecord[], owners: readonly number[]): Anomaly[] {
   const found = new Set<Anomaly>()
   const changes = new Map<string, Set<number>>()
   for (const { subject, zxid } of records.flatMap(({ calls }) => calls.flatMap(shownBy)))
     changes.set(subject, (changes.get(subject) ?? new Set<number>()).add(zxid))
-  for (const record of records) judgeOrder(record, changes, found)
+  for (const record of records) checkOrder(record, changes, found)
   if (records.some(record => hasEnded(record) && owners.includes(record.session.id))) found.add('ephemeral-left')
   const { verdict } = checkLinearizability(historyOf(records), { model: MODEL, budget: 300_000 })
   if (verdict !== 'valid') found.add(verdict === 'invalid' ? 'not-linearizable' : 'undecided')

@@ -1,5 +1,5 @@
 /**
- * Tests that a history without anything for a checker or model to judge is never called valid: `trial check` reports
+ * Tests that a history without anything for a checker or model to check is never called valid: `trial check` reports
  * this and returns `unknown`.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,7 +15,7 @@ import type { Json } from '../../src/history/operation.ts'
 import { STRICT } from '../checkers/history-fixture.ts'
 import { trialError } from '../trial-error.ts'
 
-/** For each checker and model, an operation that it judges, with the completion. */
+/** For each checker and model, an operation that it checks, with the completion. */
 const OPERATIONS: { readonly [checkerOrModel: string]: readonly [f: string, asked: Json, answer: Json] } = {
   kafka: ['send', [['send', 'a-0', 1]], [['send', 'a-0', [0, 1]]]],
   'kafka-log': ['txn', [['send', 'a-0', 1]], [['send', 'a-0', [0, 1]]]],
