@@ -2,7 +2,7 @@
 import { comparedRows, learnModel } from '../src/service/baseline/sink-model.ts'
 import { Sinks } from '../src/service/definition/sinks.ts'
 import { stateOf } from '../src/service/observation/rows.ts'
-import { traceOfRow } from '../src/service/traces.ts'
+import { sideEffectOfRow } from '../src/service/side-effects.ts'
 import { rowDifferences } from '../src/service/verdict/row-differences.ts'
 
 const SINK = 'table ledger'
@@ -14,7 +14,7 @@ const tableOf = (length: number, run: number) =>
   Array.from({ length }, (_, n) => {
     const cents = (n % 97) * (run === 2 && n % 100 === 1 ? 2 : 1)
     const row = { id: `d${n}`, account: n % 50, cents, at: n + run / 4, data: JSON.stringify({ note: n % 7 }) }
-    return { ...traceOfRow(SINK, row), key: ['id'] }
+    return { ...sideEffectOfRow(SINK, row), key: ['id'] }
   })
 
 /** Processor milliseconds to learn the columns from two runs, and to compare a third. */

@@ -7,7 +7,7 @@ import type { ReadonlyOutside } from '../../workloads/outside.ts'
 import type { MigrationCommand, PortProtocol } from '../service/definition/definition.ts'
 import type { CommandSurvey } from '../subjects/process/command-survey.ts'
 import type { StoreName } from '../service/definition/stores.ts'
-import type { Trace } from '../service/traces.ts'
+import type { SideEffect } from '../service/side-effects.ts'
 import type { ServiceWatch } from '../service/watch.ts'
 import type { RecordKind, RecordPlan } from './records/record-plan.ts'
 import type { WrittenValues } from './written-values.ts'
@@ -114,7 +114,7 @@ export interface ObservedRecord {
   readonly id: number
   readonly topic: string
   /** The rows, output records and HTTP calls that carry this record's id. */
-  readonly sideEffects: readonly Trace[]
+  readonly sideEffects: readonly SideEffect[]
 }
 
 /** The result of a try. Secrets in it are not masked, so pass any output through `masked`. */
@@ -138,9 +138,9 @@ export interface Observed extends ServiceWatch {
   /** True if the service exited, or had not read all records when the time was up. */
   readonly isStuck: boolean
   /** All rows, written records and calls, also those without an id. */
-  readonly sideEffects: readonly Trace[]
+  readonly sideEffects: readonly SideEffect[]
   /** All rows, written records and calls at the end, with the seeded rows. */
-  readonly state: readonly Trace[]
+  readonly state: readonly SideEffect[]
   /** The tables to which the service has sent an update, as `tableOf` names them. */
   readonly updated: ReadonlySet<string>
   /** Only set for a real process, whose try also gets a verdict. */

@@ -15,7 +15,7 @@ import { locateSteps, withTopicsAsResults } from '../service/observation/locate-
 import type { RunObservation } from '../service/observation/observation.ts'
 import { observeRun } from '../service/observation/observe-run.ts'
 import { ROW_WRITES } from '../service/row-writes.ts'
-import { TRACES } from '../service/traces.ts'
+import { SIDE_EFFECTS } from '../service/side-effects.ts'
 import { noRequestedTopics, REQUESTED_TOPICS } from '../service/traffic/requested-topics.ts'
 import { TRAFFIC } from '../service/traffic/service-traffic.ts'
 import { newWatch, SERVICE_WATCH } from '../service/watch.ts'
@@ -153,7 +153,7 @@ const NO_WORK: Work = {
 /** Collects the side effects of a run's input, ignoring the sinks and checks that the definition names. */
 function workOf(ended: Pick<FinishedRun, 'history' | 'outside' | 'isDrained'>, given: ResolvedService): Work {
   const { history, outside, isDrained } = ended
-  const [traffic, sideEffects, tables] = [TRAFFIC.in(outside), TRACES.in(outside), tablesOf(outside)]
+  const [traffic, sideEffects, tables] = [TRAFFIC.in(outside), SIDE_EFFECTS.in(outside), tablesOf(outside)]
   if (!isDrained || traffic === undefined || traffic.reads === 0) return { ...NO_WORK, sideEffects, tables, history }
   const named = (topics: readonly { readonly name: string }[] = []) => topics.map(({ name }) => ({ name }))
   const definition = resolveService({

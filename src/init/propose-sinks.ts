@@ -6,7 +6,7 @@ import type { SinkRole } from '../../checkers/sinks.ts'
 import { masked } from '../base/secrets/secrets.ts'
 import { isSameSink, parseSink, sinkName } from '../base/sink-name.ts'
 import { hostOf, withoutCredentials } from '../service/definition/sinks.ts'
-import { idsIn, withoutIds } from '../service/traces.ts'
+import { idsIn, withoutIds } from '../service/side-effects.ts'
 import {
   deadLetterTablesIn,
   deadLetterTopicsIn,

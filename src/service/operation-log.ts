@@ -4,7 +4,7 @@
  */
 import { OutsideKey } from '../../workloads/outside.ts'
 import type { Micros } from '../base/time.ts'
-import type { Trace } from './traces.ts'
+import type { SideEffect } from './side-effects.ts'
 
 export const OPERATIONS = new OutsideKey('service-operations', () => new OperationLog())
 
@@ -24,7 +24,7 @@ export interface SinkWrite {
   /** Set only for records: where the broker stored the first record. Its transaction may still be aborted. */
   readonly stored?: { readonly partition: string; readonly offset: number; readonly isTransactional: boolean }
   /** The records are kept only for a topic named like a dead-letter topic, which the final read may not cover. */
-  readonly records?: readonly Trace[]
+  readonly records?: readonly SideEffect[]
 }
 
 /** An operation that a database, a broker or a host has refused. */

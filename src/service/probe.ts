@@ -6,7 +6,7 @@ import type { Task } from '../base/task.ts'
 import { msToUs } from '../base/time.ts'
 import type { Env } from '../sim-api/env.ts'
 import { optionalKey, type Outside } from '../../workloads/outside.ts'
-import type { Trace } from './traces.ts'
+import type { SideEffect } from './side-effects.ts'
 
 export const SERVICE_PROBE = optionalKey<ServiceProbe>('service-probe')
 
@@ -54,5 +54,5 @@ export interface ServiceProbe {
   /** Runs beside each process of the service, until the probe has nothing left to try. */
   run(process: ProbedProcess): Task<void>
   queried(statement: EndedStatement): void
-  produced(record: Trace): void
+  produced(record: SideEffect): void
 }

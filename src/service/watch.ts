@@ -5,7 +5,7 @@
 import { optionalKey } from '../../workloads/outside.ts'
 import type { EndedStatement } from './probe.ts'
 import type { OutsideCall } from './runtime/runtime.ts'
-import type { Trace } from './traces.ts'
+import type { SideEffect } from './side-effects.ts'
 
 /** If the caller of a run sets this key, the run fills in the watch. */
 export const SERVICE_WATCH = optionalKey<ServiceWatch>('service-watch')
@@ -45,7 +45,7 @@ export interface ServiceWatch {
   readonly connections: WatchedConnection[]
   readonly calls: OutsideCall[]
   /** All that Redis holds at the end. */
-  readonly keys: Trace[]
+  readonly keys: SideEffect[]
   /** The sinks that statements used as locks, or to mark records as seen. */
   readonly claims: Set<string>
   /** Whether each environment variable that the service read was set, in the order of the latest reads. */

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { relayedTopics } from '../../src/init/relayed-topics.ts'
 import { OPERATIONS } from '../../src/service/operation-log.ts'
 import { ROW_WRITES } from '../../src/service/row-writes.ts'
-import { FIRST_ID, idsIn } from '../../src/service/traces.ts'
+import { FIRST_ID, idsIn } from '../../src/service/side-effects.ts'
 import { classifyStatement } from '../../src/base/sql/classify.ts'
 
 const SQL: Readonly<Record<string, string>> = {

@@ -2,7 +2,7 @@
  * Guesses the records that a program expects in a topic, from the schemas, types and JSON keys in its source code.
  * `trial init` tries these guesses in turn on a service that runs as a real process, whose code it cannot instrument.
  */
-import { FIRST_ID } from '../../service/traces.ts'
+import { FIRST_ID } from '../../service/side-effects.ts'
 import type { Code } from '../draft.ts'
 import { definitionsOf } from '../find-migrations.ts'
 import { ProgramCode } from '../parsers/code/program-code.ts'

@@ -4,7 +4,7 @@
  */
 import { cellsOf } from '../../service/observation/rows.ts'
 import { tableOf } from '../../service/row-writes.ts'
-import { idsIn, type Trace } from '../../service/traces.ts'
+import { idsIn, type SideEffect } from '../../service/side-effects.ts'
 import type { DraftFeed, Observed } from '../draft.ts'
 import { dividedRows, isInTable, type SharedFields } from '../records/entity-rows.ts'
 import { LARGE_SUPPLY } from '../records/quantities.ts'
@@ -63,7 +63,7 @@ function selectorsOf(feed: DraftFeed, { records, updated, state }: Observed): re
 }
 
 /** Returns the columns of a row that hold one of these values. */
-const keysOf = ({ row = {} }: Trace, values: ReadonlySet<string>): readonly string[] =>
+const keysOf = ({ row = {} }: SideEffect, values: ReadonlySet<string>): readonly string[] =>
   Object.keys(row).filter(column => values.has(String(row[column])))
 
 /**

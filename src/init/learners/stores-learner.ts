@@ -2,7 +2,7 @@
  * Learns for `trial init` which stores (Redis, MongoDB, MySQL) a service needs, and which Redis keys hold its results.
  */
 import { isStoreName, STORE_NAMES, type StoreName } from '../../service/definition/stores.ts'
-import { idsIn } from '../../service/traces.ts'
+import { idsIn } from '../../service/side-effects.ts'
 import { quoted } from '../config-text.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { syncsEverySecond } from '../find-stores.ts'

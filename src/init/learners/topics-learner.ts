@@ -2,7 +2,7 @@
  * Learns the topics of a simulated service from its requests to the brokers, for `trial init`. Topics that the service
  * reads become `feeds`, which a trial fills. Other topics that must exist go into `writes`.
  */
-import { idsIn } from '../../service/traces.ts'
+import { idsIn } from '../../service/side-effects.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { deadLetterTopicsIn, namesDeadLetters } from '../dead-letters.ts'
 import type { ProgramCode } from '../parsers/code/program-code.ts'

@@ -5,7 +5,7 @@
  */
 import { cellsOf } from '../../service/observation/rows.ts'
 import { tableOf } from '../../service/row-writes.ts'
-import type { Trace } from '../../service/traces.ts'
+import type { SideEffect } from '../../service/side-effects.ts'
 import { accumulates, type SharingPlan, sharingPlans } from '../command/shared-rows.ts'
 import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
 import { named, workingTopics, works } from '../progress.ts'
@@ -92,7 +92,7 @@ export class VarietyLearner implements Learner {
 const placesIn = ({ records }: Observed): ReadonlyMap<string, string | undefined> =>
   new Map(records.flatMap(({ sideEffects }) => sideEffects.map(one => [one.place, tableOfEffect(one)] as const)))
 
-const tableOfEffect = ({ place, seeded }: Trace): string | undefined => tableOf(seeded?.sink ?? place)
+const tableOfEffect = ({ place, seeded }: SideEffect): string | undefined => tableOf(seeded?.sink ?? place)
 
 /**
  * Tells whether the service does as much with the varied records as it did before.

@@ -2,7 +2,7 @@
  * Describes what a service did with one test record of `trial init`, and ranks that outcome. The search (search.ts)
  * uses the rank to choose between record shapes. A "place" is a sink: a table, a topic or an HTTP endpoint.
  */
-import type { Trace } from '../../service/traces.ts'
+import type { SideEffect } from '../../service/side-effects.ts'
 import { isMissingTable } from '../learners/error-codes.ts'
 import type { Demand } from './demands.ts'
 import type { Change, Path, Shape } from './shape.ts'
@@ -30,7 +30,7 @@ export interface Outcome {
   /** The code positions that ran before anything failed, and the SQL statements that succeeded. */
   readonly coverage: ReadonlySet<number | string>
   /** The side effects that contain the record's id. */
-  readonly sideEffects: readonly Trace[]
+  readonly sideEffects: readonly SideEffect[]
   /** The reply topics that the headers of the record name, as sinks. */
   readonly replyPlaces?: readonly string[]
   /** The time from the return of the handler until the first side effect. */
@@ -46,7 +46,7 @@ export interface Outcome {
   /** The handler has thrown or has not returned, or the process has ended: the record would block its partition. */
   readonly isFatal: boolean
   /** Returns the side effects that the previous record has now, which shows whether this record overwrote them. */
-  readonly earlier: () => readonly Trace[]
+  readonly earlier: () => readonly SideEffect[]
 }
 
 /** The topic that test requests name for their replies. A request that fails gets a reply too. */
@@ -61,7 +61,7 @@ export const isForFailures = (name: string): boolean => DEAD_LETTER.test(name) |
 /** Returns the sinks of the service's regular work, leaving out dead letters and reports of errors. */
 export function regularPlaces(topic: string, { sideEffects, error, replyPlaces = [] }: Outcome): readonly string[] {
   const quoted = error === undefined ? undefined : JSON.stringify(error.replace(/^\w*Error: /, '')).slice(1, -1)
-  const isRegular = ({ place, text }: Trace): boolean =>
+  const isRegular = ({ place, text }: SideEffect): boolean =>
     !(error !== undefined && [`topic ${REPLIES}`, ...replyPlaces].includes(place)) &&
     !(quoted !== undefined && quoted.length > 8 && text.includes(quoted.slice(0, 40))) &&
     (isForFailures(topic) || !isForFailures(place))

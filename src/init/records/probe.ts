@@ -8,7 +8,7 @@ import { POSTGRES_DATABASE } from '../../service/databases/postgres-host.ts'
 import { TRIAL_FEEDS } from '../../service/feeds/trial-feeds.ts'
 import type { EndedStatement, ProbedProcess, ServiceProbe } from '../../service/probe.ts'
 import type { OutsideCall } from '../../service/runtime/runtime.ts'
-import { FIRST_ID, idsIn, type Trace, TRACES } from '../../service/traces.ts'
+import { FIRST_ID, idsIn, type SideEffect, SIDE_EFFECTS } from '../../service/side-effects.ts'
 import { SERVICE_WATCH } from '../../service/watch.ts'
 import { BackgroundRetries } from './background-retries.ts'
 import type { Hints } from './hints.ts'
@@ -55,7 +55,7 @@ interface Running {
   readonly experiment: Experiment
   readonly watcher: Watcher
   readonly statements: EndedStatement[]
-  readonly seeded: readonly Trace[]
+  readonly seeded: readonly SideEffect[]
   /** The lengths of the log and of `sent` when the experiment began. */
   readonly from: { readonly log: number; readonly sent: number }
   readonly cleanups: (() => void)[]
@@ -75,7 +75,7 @@ export class Probe implements ServiceProbe {
   private tables: ProbedTables | undefined
   private process!: ProbedProcess
   /** The produced records, the HTTP calls, and the writes that cannot be read back from `tables`. */
-  private readonly sent: Trace[] = []
+  private readonly sent: SideEffect[] = []
   /** How long to wait for a record's first side effect. The time grows when a side effect arrives too late. */
   private patienceMs = PATIENCE_MS
   private wasImpatient = false
@@ -102,7 +102,7 @@ export class Probe implements ServiceProbe {
     if (place && statement.rows > 0 && (!this.tables || statement.place)) this.sent.push({ place, text })
   }
 
-  produced(record: Trace): void {
+  produced(record: SideEffect): void {
     this.activity++
     this.sent.push(record)
     this.noteLate(record.text)
@@ -331,7 +331,7 @@ export class Probe implements ServiceProbe {
     }
   }
 
-  private sideEffectsOf({ id, seeded, statements, from }: Running): readonly Trace[] {
+  private sideEffectsOf({ id, seeded, statements, from }: Running): readonly SideEffect[] {
     const sent = this.allSent().slice(from.sent)
     const hasWritten = statements.some(({ error, rows, sql }) => !error && (rows > 0 || /^\s*call/i.test(sql)))
     const rows = hasWritten ? (this.tables?.rowsWith(id) ?? []) : seeded
@@ -340,8 +340,8 @@ export class Probe implements ServiceProbe {
     return [...sent, ...added, ...deleted].filter(({ text }) => idsIn(text).has(id))
   }
 
-  private allSent(): readonly Trace[] {
-    const calls = TRACES.in(this.process.outside)
+  private allSent(): readonly SideEffect[] {
+    const calls = SIDE_EFFECTS.in(this.process.outside)
     for (const call of calls.slice(this.calls)) this.produced(call)
     this.calls = calls.length
     return this.sent

@@ -4,7 +4,7 @@
  * topics it found no working record.
  */
 import { SERVICE_PROBE } from '../../service/probe.ts'
-import { idsIn, type Trace } from '../../service/traces.ts'
+import { idsIn, type SideEffect } from '../../service/side-effects.ts'
 import { quoted } from '../config-text.ts'
 import type { Draft, Learner, Observed, Proposal, Run } from '../draft.ts'
 import { ProgramCode } from '../parsers/code/program-code.ts'
@@ -128,7 +128,7 @@ export class RecordsLearner implements Learner {
     const learned = this.learned.get(topic)
     if (learned === undefined || learned.hasEffect) return false
     const { error, sideEffects: known } = learned.outcome
-    const isRegular = ({ place }: Trace): boolean => !isForFailures(place) && !known.some(one => one.place === place)
+    const isRegular = ({ place }: SideEffect): boolean => !isForFailures(place) && !known.some(one => one.place === place)
     const own = observed.records.filter(record => record.topic === topic)
     return error !== undefined || own.length === 0 || !own.every(({ sideEffects }) => sideEffects.some(isRegular))
   }

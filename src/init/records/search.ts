@@ -64,7 +64,7 @@ export interface SearchOptions {
   readonly ideas?: readonly (readonly Change[])[]
 }
 
-type Steps<T> = Generator<Experiment, T, Outcome>
+type Experiments<T> = Generator<Experiment, T, Outcome>
 
 const MAX_EXPERIMENTS = 220
 /** The limit on further experiments once a record has had a side effect. */
@@ -106,7 +106,7 @@ export class Search {
     this.options = options
   }
 
-  *run(): Steps<Found> {
+  *run(): Experiments<Found> {
     const { fixed = new Map(), isGiven, wantsKinds } = this.options
     const start = changed(fixed, isGiven ? START.filter(([path]) => !fixed.has(path)) : START)
     let best = yield* this.improved(
@@ -135,7 +135,7 @@ export class Search {
     }
   }
 
-  private *attempt(shape: Shape): Steps<Tried> {
+  private *attempt(shape: Shape): Experiments<Tried> {
     this.experiments++
     this.tried.add(keyOf([...shape]))
     const outcome = yield { shape, patienceMs: this.patienceMs }
@@ -151,7 +151,7 @@ export class Search {
   }
 
   /** Changes the shape until no demand is left. Returns the best shape on the way, and the latest in a tie. */
-  private *repaired(first: Shape, kept: readonly Change[] = []): Steps<Tried> {
+  private *repaired(first: Shape, kept: readonly Change[] = []): Experiments<Tried> {
     const made = new Set(kept.map(keyOf))
     let latest = yield* this.attempt(first)
     let best = latest
@@ -202,7 +202,7 @@ export class Search {
   }
 
   /** Follows every idea that reaches new code, since an improvement often takes more than one change. */
-  private *improved(first: Tried): Steps<Tried> {
+  private *improved(first: Tried): Experiments<Tried> {
     let best = (this.best = first)
     const covered = new Set(first.outcome.coverage)
     const open = [{ from: first, chosen: [] as readonly Path[], ideas: [...this.ideasOf(first)] }]
@@ -277,7 +277,7 @@ export class Search {
   }
 
   /** Shortens the shape. Returns undefined if no variant of it works for consecutive records. */
-  private *finished(best: Tried): Steps<Tried | undefined> {
+  private *finished(best: Tried): Experiments<Tried | undefined> {
     const isAsGood = (other: Tried): boolean =>
       this.rank(other) >= this.rank(best) && other.outcome.coverage.size >= best.outcome.coverage.size * 0.9
     let short = best
@@ -321,7 +321,7 @@ export class Search {
   }
 
   /** Finds other kinds of event by trying each string with which the service compares a field. */
-  private *otherKinds(main: Tried): Steps<readonly Tried[]> {
+  private *otherKinds(main: Tried): Experiments<readonly Tried[]> {
     const kinds: Tried[] = []
     const covered = new Set(main.outcome.coverage)
     const isClean = (one: Tried): boolean => this.rank(one) >= WORKING_RANK && one.outcome.error === undefined
@@ -351,7 +351,7 @@ export class Search {
   }
 
   /** Sends two records, and checks that the second does not overwrite the first. Keyless records get one key. */
-  private *repeated(shape: Shape): Steps<readonly [Tried | undefined, number]> {
+  private *repeated(shape: Shape): Experiments<readonly [Tried | undefined, number]> {
     const fed = shape.has('key') ? shape : changed(shape, [['key', constant('k1')]])
     const first = yield* this.attempt(fed)
     if (!this.works(first)) return [undefined, 0]

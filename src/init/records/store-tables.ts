@@ -8,7 +8,7 @@ import { STORE_TRIALS } from '../../service/databases/store-host.ts'
 import type { StoreServer } from '../../service/databases/stores/engine.ts'
 import type { SeedRow } from '../../service/feeds/definition.ts'
 import type { SeedStep } from '../../service/feeds/seeds.ts'
-import { idsIn, type Trace } from '../../service/traces.ts'
+import { idsIn, type SideEffect } from '../../service/side-effects.ts'
 import { assignmentsOf } from './sql.ts'
 import type { Column, ProbedTables } from './tables.ts'
 
@@ -51,7 +51,7 @@ class Documents extends StoreTables implements ProbedTables {
   readonly hasDocuments = true
   nameOf = (): undefined => undefined
   columnsOf = (): readonly Column[] => []
-  rowsWith = (): readonly Trace[] => []
+  rowsWith = (): readonly SideEffect[] => []
 
   protected removal(table: string, row: SeedRow): string {
     return JSON.stringify({ delete: table, deletes: [{ q: row, limit: 1 }] })
@@ -94,7 +94,7 @@ class MysqlTables extends StoreTables implements ProbedTables {
     return this.columns.get(name)!
   }
 
-  rowsWith(id: number): readonly Trace[] {
+  rowsWith(id: number): readonly SideEffect[] {
     return this.server.effects().filter(({ text }) => idsIn(text).has(id))
   }
 

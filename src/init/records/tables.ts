@@ -3,7 +3,7 @@
  * constraints of columns from the catalogue, seeds rows, and finds the rows that contain a record's id.
  */
 import type { POSTGRES_DATABASE } from '../../service/databases/postgres-host.ts'
-import type { Trace } from '../../service/traces.ts'
+import type { SideEffect } from '../../service/side-effects.ts'
 import { flatTokens, statementsOf } from '../parsers/sql.ts'
 import type { Demand } from './demands.ts'
 
@@ -76,7 +76,7 @@ export class Tables {
     return (this.query(TABLES) ?? []).map(({ name }) => String(name))
   }
 
-  rowsWith(id: number): readonly Trace[] {
+  rowsWith(id: number): readonly SideEffect[] {
     const selects = this.names().map(name => {
       const place = `table ${name}`.replaceAll("'", "''")
       return `select '${place}' as place, to_json(t.*)::text as text from ${name} t where (t.*)::text like '%${id}%'`

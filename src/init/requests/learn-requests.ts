@@ -6,7 +6,7 @@
 import { SERVICE_PROBE } from '../../service/probe.ts'
 import { LOAD_BALANCER } from '../../service/requests/load-balancer.ts'
 import { SENT_REQUESTS } from '../../service/requests/sent-requests.ts'
-import { idsIn } from '../../service/traces.ts'
+import { idsIn } from '../../service/side-effects.ts'
 import type { Draft, Learner, Observed, Run } from '../draft.ts'
 import type { LearnedService } from '../learn-service.ts'
 import { workingTopics } from '../progress.ts'

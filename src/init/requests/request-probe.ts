@@ -9,7 +9,7 @@ import type { EndedStatement, ProbedProcess, RewriterOf, ServiceProbe } from '..
 import { exchange, type Outcome } from '../../service/requests/exchange.ts'
 import { isAccepted, type RequestMessage } from '../../service/requests/http-messages.ts'
 import { LOAD_BALANCER } from '../../service/requests/load-balancer.ts'
-import type { Trace } from '../../service/traces.ts'
+import type { SideEffect } from '../../service/side-effects.ts'
 import type { Hints } from '../records/hints.ts'
 import { type Handler, LIBRARIES, type Libraries, rewriterOf } from '../records/libraries.ts'
 import { type Learned, Probe } from '../records/probe.ts'
@@ -74,7 +74,7 @@ export class RequestProbe implements ServiceProbe {
     this.probe.queried(statement)
   }
 
-  produced(record: Trace): void {
+  produced(record: SideEffect): void {
     this.probe.produced(record)
   }
 

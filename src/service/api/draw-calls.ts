@@ -20,7 +20,7 @@ import type { WorkloadDraft, WorkloadShape } from '../../config/workload.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
 import { checkIds, refuseCredentials } from '../input/value-rules.ts'
 import { CALLER_HOST } from '../requests/sent-requests.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { apiOf, asJson, type CallOperation, type StoredCall } from './service-api.ts'
 
 /** Calls come in bursts on one key, because a stale read needs a write shortly before it. */

@@ -19,7 +19,7 @@ import type { Outcome } from '../requests/exchange.ts'
 import { isAccepted, isCutOff, type RequestMessage, requestOf } from '../requests/http-messages.ts'
 import { checkHeaders } from '../requests/problems.ts'
 import { checkFields } from '../definition/unknown-fields.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import type { ApiDefinition, ApiInvocation, ApiResponse } from './definition.ts'
 import { MASKED } from '../input/response-references.ts'
 

@@ -12,7 +12,7 @@ import { isTopic, locateSteps } from '../observation/locate-steps.ts'
 import { byStep, type RunObservation } from '../observation/observation.ts'
 import type { SinkError, SinkWrite } from '../operation-log.ts'
 import { shortened } from '../../base/shortened.ts'
-import { isStored } from '../traces.ts'
+import { isStored } from '../side-effects.ts'
 
 export interface BaselineProblem {
   readonly code:

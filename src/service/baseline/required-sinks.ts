@@ -5,7 +5,7 @@
 import { groupBy } from '../../base/group-by.ts'
 import type { LocatedStep } from '../observation/locate-steps.ts'
 
-type Step = Pick<LocatedStep, 'source' | 'kind' | 'results' | 'times'>
+type StepWithResults = Pick<LocatedStep, 'source' | 'kind' | 'results' | 'times'>
 
 /** Each step of `group` must reach `sink`, or one of its alternatives. */
 export interface RequiredSink {
@@ -18,11 +18,11 @@ export interface RequiredSink {
   readonly alternatives: readonly string[]
 }
 
-const groupsOf = ({ source, kind }: Step): readonly string[] =>
+const groupsOf = ({ source, kind }: StepWithResults): readonly string[] =>
   kind === undefined ? [source] : [source, `${source} ${kind}`]
 
 /** A sink that only some steps reach is not required. Steps without any result are ignored here, and reported later. */
-export function requiredSinks(baseline: readonly Step[]): readonly RequiredSink[] {
+export function requiredSinks(baseline: readonly StepWithResults[]): readonly RequiredSink[] {
   const handled = baseline.filter(({ results }) => results.size > 0)
   const members = handled.flatMap(step => groupsOf(step).map(group => ({ group, results: step.results })))
   return [...groupBy(members, ({ group }) => group)].flatMap(([group, steps]) => {
@@ -41,7 +41,7 @@ export function requiredSinks(baseline: readonly Step[]): readonly RequiredSink[
 const isMet = ({ sink, alternatives }: RequiredSink, has: (sink: string) => boolean): boolean =>
   has(sink) || alternatives.some(has)
 
-export function missedSinks(required: readonly RequiredSink[], step: Step): readonly string[] {
+export function missedSinks(required: readonly RequiredSink[], step: StepWithResults): readonly string[] {
   const has = (sink: string): boolean => (step.results.get(sink)?.length ?? 0) >= (step.times[sink] ?? 1)
   const missed = required.filter(one => groupsOf(step).includes(one.group) && !isMet(one, has))
   return [...new Set(missed.map(({ sink }) => sink))]

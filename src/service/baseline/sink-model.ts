@@ -6,7 +6,7 @@
 import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
 import { isWithin, type Sink } from '../definition/sinks.ts'
 import { ITEM_SEPARATOR, itemsOf, type StateRow } from '../observation/rows.ts'
-import { idsIn } from '../traces.ts'
+import { idsIn } from '../side-effects.ts'
 import { isSummed, roundedSum, sumColumn, type SummedFields, withSummedFields } from './summed-fields.ts'
 
 type Rows = readonly StateRow[]

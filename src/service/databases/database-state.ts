@@ -3,7 +3,7 @@
  * faults. Nothing here waits for a lock.
  */
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
-import type { Trace } from '../traces.ts'
+import type { SideEffect } from '../side-effects.ts'
 import { POSTGRES_DATABASE } from './postgres-host.ts'
 import { rowsIn } from './postgres-seeds.ts'
 import { SQLITE_DATABASES } from './sqlite-databases.ts'
@@ -25,7 +25,7 @@ function fromStores<T>(outside: ReadonlyOutside, read: (server: StoreServer) => 
  * Returns all committed rows, including seeded rows. Expired keys and documents keep their last value, because runs
  * differ in length. A table that a client has locked against readers, as ALTER TABLE does, is left out.
  */
-export function databaseRows(outside: ReadonlyOutside): readonly Trace[] {
+export function databaseRows(outside: ReadonlyOutside): readonly SideEffect[] {
   const postgres = POSTGRES_DATABASE.in(outside)
   return [
     ...(postgres === undefined ? [] : rowsIn(postgres, true)),

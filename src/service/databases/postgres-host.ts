@@ -28,7 +28,7 @@ import { INCREMENTS, withoutSeeds } from '../feeds/seeded-rows.ts'
 import type { Seeds } from '../feeds/seeds.ts'
 import { applyScript, withMissingRoles } from './postgres-scripts.ts'
 import { PostgresSeeds, rowsIn } from './postgres-seeds.ts'
-import { TRACES } from '../traces.ts'
+import { SIDE_EFFECTS } from '../side-effects.ts'
 import { EXCEEDED_LIMIT, optionalKey, type Outside } from '../../../workloads/outside.ts'
 import type { ServiceRuntime } from '../runtime/runtime.ts'
 import { notePostgresWrites } from './written-rows.ts'
@@ -141,7 +141,7 @@ export class PostgresHost {
     const rows = database === undefined ? [] : rowsIn(database)
     const seeded = seeding?.allRows()
     const effects = seeded ? withoutSeeds(seeded, rows, seeding!.seeds.ids, INCREMENTS.of(outside)) : rows
-    for (const effect of effects) TRACES.of(outside).push(effect)
+    for (const effect of effects) SIDE_EFFECTS.of(outside).push(effect)
   }
 
   private findMigrations() {

@@ -5,7 +5,7 @@
 import { draw32 } from '../../base/random.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { columnsOf, quotedTable, refusedSeed, type Seeds, type SeedStep } from '../feeds/seeds.ts'
-import { type Trace, traceOfRow } from '../traces.ts'
+import { type SideEffect, sideEffectOfRow } from '../side-effects.ts'
 import type { PostgresContent, PostgresTable } from './postgres/content.ts'
 import type { RefusedSeed } from './postgres/real/databases.ts'
 import type { RecordedDatabase } from './postgres/real/recorded-database.ts'
@@ -20,7 +20,7 @@ const BYTEA = /^\\x(?:[\da-f]{2})*$/
 export class PostgresSeeds {
   readonly seeds: Seeds
   /** All rows of PGlite right after seeding (none for a real server), or undefined before seeding. */
-  private rows: readonly Trace[] | undefined = undefined
+  private rows: readonly SideEffect[] | undefined = undefined
   /** Whether a service got a record before the seeds were inserted. */
   wasLate = false
   private readonly database: PostgresDatabase | RecordedDatabase
@@ -46,7 +46,7 @@ export class PostgresSeeds {
   }
 
   /** Returns the rows as they were after seeding. Call it after the run, as a real server may gain seeded databases. */
-  allRows(): readonly Trace[] | undefined {
+  allRows(): readonly SideEffect[] | undefined {
     const { database, rows } = this
     return rows !== undefined && 'seed' in database ? tracesOf(database.ask('seededTables')) : rows
   }
@@ -87,17 +87,17 @@ function sqlOf(step: SeedStep): string {
     select ${columns} from json_populate_record((select t from ${table} t limit 0), '${json}')`
 }
 
-export const rowsIn = (database: PostgresContent, skipsLocked = false): readonly Trace[] =>
+export const rowsIn = (database: PostgresContent, skipsLocked = false): readonly SideEffect[] =>
   tracesOf(database.tables(skipsLocked))
 
-function tracesOf(tables: readonly PostgresTable[]): readonly Trace[] {
+function tracesOf(tables: readonly PostgresTable[]): readonly SideEffect[] {
   return tables.flatMap(({ name, primaryKey, rows }) =>
     rows.map(row => {
       const key = primaryKey.map(column => `${column} ${row[column]}`).join(', ')
       const values = Object.entries(row).map(([column, value]) => {
         return [column, typeof value === 'string' && BYTEA.test(value) ? Buffer.from(value.slice(2), 'hex') : value]
       })
-      const trace = traceOfRow(`table ${name}`, Object.fromEntries(values))
+      const trace = sideEffectOfRow(`table ${name}`, Object.fromEntries(values))
       return key === '' ? trace : { ...trace, key: primaryKey, name: `row of ${name} with ${key}` }
     }),
   )

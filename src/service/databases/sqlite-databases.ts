@@ -10,7 +10,7 @@ import type { Storage } from './sqlite/storage.ts'
 import { rowOf, type Value } from './sqlite/values.ts'
 import type { SqlRow, SqlValue } from '../../../workloads/clients/sql-database.ts'
 import { INCREMENTS, withoutSeeds } from '../feeds/seeded-rows.ts'
-import { type Trace, traceOfRow, TRACES } from '../traces.ts'
+import { type SideEffect, sideEffectOfRow, SIDE_EFFECTS } from '../side-effects.ts'
 import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
 import type { SqliteDatabase } from '../../../workloads/user/scripts/finished-trial.ts'
 
@@ -70,7 +70,7 @@ class SqliteDatabases {
   }
 
   /** Returns the committed rows of all files. */
-  rows(): readonly Trace[] {
+  rows(): readonly SideEffect[] {
     return this.files.flatMap(opened => this.rowsOf(opened))
   }
 
@@ -89,7 +89,7 @@ class SqliteDatabases {
               INCREMENTS.of(outside),
             )
           : rows
-      for (const effect of effects) TRACES.of(outside).push(effect)
+      for (const effect of effects) SIDE_EFFECTS.of(outside).push(effect)
     }
   }
 
@@ -101,7 +101,7 @@ class SqliteDatabases {
     return this.files.some(other => other.program !== program) ? `${file} of ${program}` : file
   }
 
-  private rowsOf(opened: OpenedFile): readonly Trace[] {
+  private rowsOf(opened: OpenedFile): readonly SideEffect[] {
     const copy = this.copies.get(opened)
     if (copy !== undefined && !areEqual(copy.files, filesIn(opened.storage, opened.path))) this.copies.delete(opened)
     return rowsIn(() => this.copyOf(opened), opened.host, this.nameOf(opened))
@@ -124,7 +124,7 @@ class SqliteDatabases {
   }
 }
 
-function rowsIn(copy: () => Connection, host: string, database: string): readonly Trace[] {
+function rowsIn(copy: () => Connection, host: string, database: string): readonly SideEffect[] {
   // Unreadable rows count as lost. With `synchronous = OFF`, a power failure may corrupt the file.
   const readable = (sql: string, values: readonly Value[] = []): readonly Readonly<Record<string, Value>>[] => {
     try {
@@ -147,7 +147,7 @@ function rowsIn(copy: () => Connection, host: string, database: string): readonl
       const key = keys.map(({ name }) => `${name} ${row[name!]}`).join(', ')
       const blobs = Object.entries(stored).filter(([, value]) => value instanceof Uint8Array)
       return {
-        ...traceOfRow(`table ${table} in ${database}`, { ...row, ...Object.fromEntries(blobs) }),
+        ...sideEffectOfRow(`table ${table} in ${database}`, { ...row, ...Object.fromEntries(blobs) }),
         ...ofTable,
         name: `row of ${table} on ${host}${key === '' ? `: ${JSON.stringify(row)}` : ` with ${key}`}`,
       }

@@ -16,7 +16,7 @@ import { refusedSeed, type Seeds } from '../feeds/seeds.ts'
 import { startOptions } from '../definition/programs.ts'
 import type { ByteTap, ServiceRuntime } from '../runtime/runtime.ts'
 import { storeAt, type StoreName, STORES, storesOf } from '../definition/stores.ts'
-import { type Trace, TRACES } from '../traces.ts'
+import { type SideEffect, SIDE_EFFECTS } from '../side-effects.ts'
 import { SERVICE_WATCH } from '../watch.ts'
 import { ownMigrationsOfMysql } from './own-migrations.ts'
 import { type AfterMigrations, runMigrationProgram } from './migration-program.ts'
@@ -205,7 +205,7 @@ export class StoreTrial {
   wasLate = false
   private readonly seeds: Seeds | undefined
   /** All rows right after seeding, or undefined before seeding. */
-  private seeded: readonly Trace[] | undefined = undefined
+  private seeded: readonly SideEffect[] | undefined = undefined
 
   constructor(host: StoreHost, seeds: Seeds | undefined) {
     this.host = host
@@ -251,9 +251,9 @@ export class StoreTrial {
     host.guarded(() => {
       const rows = host.server.effects()
       const effects = this.seeded ? withoutSeeds(this.seeded, rows, this.seeds!.ids, INCREMENTS.of(outside)) : rows
-      for (const effect of effects) TRACES.of(outside).push(effect)
+      for (const effect of effects) SIDE_EFFECTS.of(outside).push(effect)
       // Otherwise a service whose own check reads only its keys would count as one that has done nothing.
-      if (host.hasOnlyOwnCheck && rows.length === 0) TRACES.of(outside).push(...(host.server.otherData?.() ?? []))
+      if (host.hasOnlyOwnCheck && rows.length === 0) SIDE_EFFECTS.of(outside).push(...(host.server.otherData?.() ?? []))
       SERVICE_WATCH.in(outside)?.keys.push(...(host.server.otherData?.() ?? []))
     })
   }

@@ -6,7 +6,7 @@ import { classifySql, classifyStatement, type SqlStatement } from '../../base/sq
 import type { Env } from '../../sim-api/env.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 import { type DatabaseError, ROW_WRITES } from '../row-writes.ts'
-import { idsIn } from '../traces.ts'
+import { idsIn } from '../side-effects.ts'
 import { boundValues, textOfValue } from './postgres/binary-values.ts'
 import { errorFields, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
 import { changesRows, type SessionState, type SettledUnit, type Unit } from './postgres/units.ts'

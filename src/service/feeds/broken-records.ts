@@ -7,7 +7,7 @@ import type { BrokenKind } from '../../config/feeding.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { PayloadOf } from '../../../workloads/clients/records.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 
 /** The ids of the broken records of a trial. They need no side effect. */
 export const BROKEN_IDS = new OutsideKey<ReadonlySet<number>>('service-broken-ids', () => new Set())

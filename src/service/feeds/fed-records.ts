@@ -8,7 +8,7 @@ import type { PayloadOf } from '../../../workloads/clients/records.ts'
 import { encodeHeaders, type RecordParts, samplePart } from '../../../workloads/user/input/record-parts.ts'
 import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import type { Part, TopicSchemas } from '../registry/topic-schemas.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import type { FedTopicDefinition, RecordData, RecordHeaders } from './definition.ts'
 import { withOldDates } from './old-dates.ts'
 

@@ -4,7 +4,7 @@
  * and so does each word that the column takes: a row that stays at `processing` has then missed `done`.
  */
 import { OutsideKey } from '../../../workloads/outside.ts'
-import { idsIn, type Trace, withEncodedIds } from '../traces.ts'
+import { idsIn, type SideEffect, withEncodedIds } from '../side-effects.ts'
 
 /** How far a number in a seeded row has moved, or a list has grown. */
 export interface Increment {
@@ -12,7 +12,7 @@ export interface Increment {
   /** Names what has moved: the column's sink, and the path within a column of JSON. */
   readonly counter: string
   readonly by: number
-  readonly trace: Trace
+  readonly trace: SideEffect
 }
 
 export const INCREMENTS = new OutsideKey<Increment[]>('service-increments', () => [])
@@ -28,19 +28,19 @@ const MAX_INCREMENT = 1e9
  * @param increments receives the increments of the changed rows
  */
 export function withoutSeeds(
-  seeded: readonly Trace[],
-  final: readonly Trace[],
+  seeded: readonly SideEffect[],
+  final: readonly SideEffect[],
   ids: ReadonlySet<number>,
   increments: Increment[],
-): readonly Trace[] {
-  const idsOf = ({ text }: Trace): number[] => [...idsIn(text)].filter(id => ids.has(id))
+): readonly SideEffect[] {
+  const idsOf = ({ text }: SideEffect): number[] => [...idsIn(text)].filter(id => ids.has(id))
   const before = withEncodedIds(seeded, ids).filter(row => idsOf(row).length > 0)
   const rest = new Set(withEncodedIds(final, ids))
-  const successors = new Map<Trace, Trace>()
+  const successors = new Map<SideEffect, SideEffect>()
   // Without a primary key, or after the service has replaced the row, only its ids tell which one it was.
-  for (const identity of [(row: Trace) => JSON.stringify(row.row), (row: Trace) => row.name, idsOf]) {
-    const keyOf = (row: Trace): string => `${row.place} ${identity(row)}`
-    const byKey = new Map<string, Trace[]>()
+  for (const identity of [(row: SideEffect) => JSON.stringify(row.row), (row: SideEffect) => row.name, idsOf]) {
+    const keyOf = (row: SideEffect): string => `${row.place} ${identity(row)}`
+    const byKey = new Map<string, SideEffect[]>()
     for (const row of rest)
       if (identity(row) !== undefined) byKey.set(keyOf(row), [...(byKey.get(keyOf(row)) ?? []), row])
     for (const row of before) {
@@ -51,7 +51,7 @@ export function withoutSeeds(
     }
   }
   const counts = new Map<string, number>()
-  const changes = before.flatMap((row): readonly Trace[] => {
+  const changes = before.flatMap((row): readonly SideEffect[] => {
     // Two rows of one record in one table are not one side effect twice.
     const key = `${row.place} ${idsOf(row)}`
     const count = counts.set(key, (counts.get(key) ?? 0) + 1).get(key)!
@@ -109,7 +109,7 @@ function numbersIn(column: unknown): ReadonlyMap<string, number> {
  * Leaves out the sinks that a decoy has reached. A decoy is an id with seeded rows but no record, so reaching such a
  * sink does not show that a record was handled.
  */
-export function withoutDecoyPlaces(traces: readonly Trace[], decoys: ReadonlySet<number>): readonly Trace[] {
+export function withoutDecoyPlaces(traces: readonly SideEffect[], decoys: ReadonlySet<number>): readonly SideEffect[] {
   const places = new Set(traces.filter(({ text }) => [...idsIn(text)].some(id => decoys.has(id))).map(one => one.place))
   return traces.filter(({ place }) => !places.has(place))
 }

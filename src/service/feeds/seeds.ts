@@ -7,7 +7,7 @@ import type { PlanOperation } from '../../config/workload.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { routeNames } from '../requests/http-messages.ts'
 import { type StoreName, storesOf } from '../definition/stores.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import type { Seed, SeedRow } from './definition.ts'
 import { usesDefaultCheck } from '../definition/resolve-service.ts'
 

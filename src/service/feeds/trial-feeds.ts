@@ -17,7 +17,7 @@ import type { Part, TopicSchemas } from '../registry/topic-schemas.ts'
 import { withGeneratedIds } from '../requests/generated-ids.ts'
 import { SENT_REQUESTS } from '../requests/sent-requests.ts'
 import type { OutsideAnswer, OutsideCall } from '../runtime/runtime.ts'
-import { FIRST_ID, idsIn, type Trace, TRACES, withEncodedIds } from '../traces.ts'
+import { FIRST_ID, idsIn, type SideEffect, SIDE_EFFECTS, withEncodedIds } from '../side-effects.ts'
 import { isText, shownBytes, textOfBytes } from './encoded-ids.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { Responses } from './responses.ts'
@@ -167,14 +167,14 @@ export class TrialFeeds {
   }
 
   /** Adds the ids that are encoded, or that only a generated key refers to, to the text of each side effect. */
-  withAllIds(traces: readonly Trace[], outside: Outside): readonly Trace[] {
+  withAllIds(traces: readonly SideEffect[], outside: Outside): readonly SideEffect[] {
     const requests = new Set([...SENT_REQUESTS.in(outside).values()].map(({ id }) => id))
     return withGeneratedIds(withEncodedIds(traces, this.ids), requests, this.isSystem)
   }
 
   /** Called when all side effects are known. */
   conclude(outside: Outside): void {
-    const traces = this.withAllIds(TRACES.in(outside), outside)
-    TRACES.set(outside, [...(this.seeds === undefined ? traces : withoutDecoyPlaces(traces, this.seeds.decoys))])
+    const traces = this.withAllIds(SIDE_EFFECTS.in(outside), outside)
+    SIDE_EFFECTS.set(outside, [...(this.seeds === undefined ? traces : withoutDecoyPlaces(traces, this.seeds.decoys))])
   }
 }

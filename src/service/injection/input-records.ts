@@ -6,9 +6,9 @@ import { type ReadRecord, sendIdOf } from '../../../workloads/clients/records.ts
 import { isInputOperation } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { SeededDefinition } from '../feeds/seeds.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { isTarget, sourceOf } from './input-steps.ts'
-import type { RecordOffsets } from './kafka-steps.ts'
+import type { RecordOffsets } from './kafka-messages.ts'
 
 /** Matches the number of an entity. These numbers begin at `FIRST_ENTITY`. */
 const ENTITY_NUMBERS = /(?<!\d)8[01]\d{5}(?!\d)/g

@@ -16,14 +16,14 @@ import type { Address, HttpRequest, MessageGate } from '../runtime/runtime.ts'
 import { noRequestedTopics } from '../traffic/requested-topics.ts'
 import { topicLookup } from '../traffic/topic-lookup.ts'
 import { InputRecords } from './input-records.ts'
-import { type KafkaProcess, KafkaSteps } from './kafka-steps.ts'
+import { type KafkaProcess, KafkaMessages } from './kafka-messages.ts'
 import { POINT_SURVEY, withHost } from './point-survey.ts'
-import { StatementSteps, stepOfCall } from './statement-steps.ts'
-import { mergeSteps, type Step, type StepReader } from './step.ts'
+import { StatementMessages, messageOfCall } from './statement-messages.ts'
+import { mergeMessages, type ServiceMessage, type ServiceMessageReader } from './service-message.ts'
 import { RUN_COVERAGE } from '../coverage/run-coverage.ts'
 
 type Phase = 'before' | 'after'
-type Message = InjectionPoint & Pick<Step, 'ids'>
+type Message = InjectionPoint & Pick<ServiceMessage, 'ids'>
 
 const DATABASES = [POSTGRES_HOST, ...STORE_NAMES] as const
 const RECORDS = new OutsideKey<InputRecords | undefined>('service-input-records', () => undefined)
@@ -62,8 +62,8 @@ export class ProcessPoints {
 
   gate({ host, port }: Address): MessageGate | undefined {
     const reader = this.readerOf(host, port)
-    const pass = (phase: Phase, steps: readonly Step[]): void => {
-      for (const step of mergeSteps(steps)) this.pass(phase, step, host)
+    const pass = (phase: Phase, steps: readonly ServiceMessage[]): void => {
+      for (const step of mergeMessages(steps)) this.pass(phase, step, host)
     }
     return (
       reader && {
@@ -74,7 +74,7 @@ export class ProcessPoints {
   }
 
   call(phase: Phase, request: HttpRequest): void {
-    const step = stepOfCall(request, this.records.has)
+    const step = messageOfCall(request, this.records.has)
     for (const name of [step.name, withHost(step.name, step.scope!)]) this.pass(phase, { ...step, name }, null)
   }
 
@@ -92,11 +92,11 @@ export class ProcessPoints {
     if (this.records.has(id)) this.current = [id]
   }
 
-  private readerOf(peer: string, port: number): StepReader<Frame> | undefined {
+  private readerOf(peer: string, port: number): ServiceMessageReader<Frame> | undefined {
     const { records, context } = this
     if (port === BROKER_PORT && context.spec.config.bootstrapServers?.includes(peer) === true) {
       const topicOf = topicLookup(context.logEnds).nameOf
-      return new KafkaSteps(this.kafka, {
+      return new KafkaMessages(this.kafka, {
         tracker: records,
         topics: noRequestedTopics(),
         topicOf,
@@ -105,7 +105,7 @@ export class ProcessPoints {
     }
     const protocol = DATABASES.find(name => name === peer)
     if (protocol === undefined) return undefined
-    const statements = new StatementSteps({ protocol, peer }, context.outside, records.has, () => {})
+    const statements = new StatementMessages({ protocol, peer }, context.outside, records.has, () => {})
     return {
       request: ({ body }) => statements.request((body as Chunk).bytes),
       response: ({ body }) => statements.response((body as Chunk).bytes),

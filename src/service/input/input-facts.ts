@@ -12,7 +12,7 @@ import { encodePart, partOf, textOfKey } from '../feeds/fed-records.ts'
 import { largeValue } from '../feeds/large-values.ts'
 import { repeatsKeys } from '../feeds/option-problems.ts'
 import { brokenKindsOf } from '../feeds/options.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from './generate-entity.ts'
 import { serviceInput } from './service-input.ts'
 

@@ -11,7 +11,7 @@ import { singleInput, storedParts } from '../../../workloads/user/input/store-in
 import { loadData, showData, storeData } from '../../../workloads/user/input/stored-data.ts'
 import { encodePart, headersOf, partOf, textOfKey } from '../feeds/fed-records.ts'
 import { findRequest, requestOf } from '../requests/http-messages.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import type { StoredStep } from './definition.ts'
 import { generateEntity, type InputDefinition } from './generate-entity.ts'
 import { checkIds, refuseCredentials } from './value-rules.ts'

@@ -8,7 +8,7 @@ import { evaluate, type RecordParts } from '../../../workloads/user/input/record
 import type { ServiceDefinition } from '../definition/definition.ts'
 import type { RequestHeaders } from '../requests/definition.ts'
 import { type RequestMessage, requestOf } from '../requests/http-messages.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import type { StoredStep } from './definition.ts'
 
 export function recordOfStep(

@@ -1,16 +1,16 @@
 /**
- * Filters a service's side effects (`Trace`) before they are counted. An accepted HTTP call does not always show that a
+ * Filters a service's side effects (`SideEffect`) before they are counted. An accepted HTTP call does not always show that a
  * record was handled, and a repeated call does not always show that it was handled twice.
  */
-import { idsIn, type Trace } from '../traces.ts'
+import { idsIn, type SideEffect } from '../side-effects.ts'
 
 /**
  * Drops the calls between programs under test that led to nothing, because the receiver may accept a call and then lose
  * the record. This applies only to endpoints at which some other call did lead to a further side effect.
  */
-export function withoutFruitlessCalls(traces: readonly Trace[]): readonly Trace[] {
+export function withoutFruitlessCalls(traces: readonly SideEffect[]): readonly SideEffect[] {
   const elsewhere = new Set(traces.flatMap(({ isInternal, text }) => (isInternal === true ? [] : [...idsIn(text)])))
-  const hasOthers = ({ text }: Trace): boolean => [...idsIn(text)].some(id => elsewhere.has(id))
+  const hasOthers = ({ text }: SideEffect): boolean => [...idsIn(text)].some(id => elsewhere.has(id))
   const passing = new Set(traces.filter(one => one.isInternal === true && hasOthers(one)).map(({ place }) => place))
   return traces.filter(trace => !passing.has(trace.place) || hasOthers(trace))
 }
@@ -19,7 +19,7 @@ export function withoutFruitlessCalls(traces: readonly Trace[]): readonly Trace[
  * Drops the harmless repetitions, such as calls with one idempotency key, from a record's side effects in one sink.
  * @param all the side effects of that record in every sink
  */
-export function withoutHarmlessRepeats(same: readonly Trace[], all: Iterable<readonly Trace[]>): readonly Trace[] {
+export function withoutHarmlessRepeats(same: readonly SideEffect[], all: Iterable<readonly SideEffect[]>): readonly SideEffect[] {
   // A program under test may deduplicate the calls that it gets. Its other side effects show whether it does.
   if (same[0]?.isInternal === true && [...all].some(([first]) => first?.isInternal !== true)) return same.slice(0, 1)
   return same.filter(

@@ -5,17 +5,17 @@
 import { parseSink } from '../../base/sink-name.ts'
 import { suggestsAttempts } from '../definition/released-roles.ts'
 import type { Sinks } from '../definition/sinks.ts'
-import { idsIn, isStored, type Trace } from '../traces.ts'
+import { idsIn, isStored, type SideEffect } from '../side-effects.ts'
 import { withoutFruitlessCalls } from './call-effects.ts'
 import type { ObservedStep, RunObservation } from './observation.ts'
 
 export interface LocatedStep extends ObservedStep {
   /** The step's side effects, by result sink. Each changed column of a seeded row counts as a separate sink. */
-  readonly results: ReadonlyMap<string, readonly Trace[]>
+  readonly results: ReadonlyMap<string, readonly SideEffect[]>
   /** The step's records in topics that a service reads. They may be required, but never replace a result. */
-  readonly intermediate: ReadonlyMap<string, readonly Trace[]>
+  readonly intermediate: ReadonlyMap<string, readonly SideEffect[]>
   readonly deadLetters: readonly string[]
-  readonly deadLetterEffects: ReadonlyMap<string, readonly Trace[]>
+  readonly deadLetterEffects: ReadonlyMap<string, readonly SideEffect[]>
   /** All sinks that hold the step's id, including intermediate topics but not bookkeeping sinks. */
   readonly reached: readonly string[]
   /** Whether the services were required to process the step. */
@@ -30,7 +30,7 @@ export const isResultRow = (sink: string, sinks: Sinks): boolean =>
 
 export function locateSteps(run: RunObservation, sinks: Sinks): readonly LocatedStep[] {
   const sent = new Set(run.steps.map(({ id }) => id))
-  const sinkOf = ({ place, seeded }: Trace) => sinks.of(seeded?.sink ?? place)
+  const sinkOf = ({ place, seeded }: SideEffect) => sinks.of(seeded?.sink ?? place)
   const named = [...run.effects, ...(run.forwarded ?? []), ...unreadDeadLetters(run, sinks)].flatMap(effect => {
     const { role, ignore } = sinkOf(effect)
     const isIgnored = role === 'bookkeeping' || ignore.includes(effect.seeded?.column ?? '')
@@ -73,7 +73,7 @@ function isRequired(step: ObservedStep, reached: readonly string[], sinks: Sinks
  * Recovers dead letters from the observed Produce requests. A run without faults writes none, so the definition often
  * omits their topic, and the final read of all topics (the drain) then skips it.
  */
-function unreadDeadLetters({ writes, undeclared }: RunObservation, sinks: Sinks): readonly Trace[] {
+function unreadDeadLetters({ writes, undeclared }: RunObservation, sinks: Sinks): readonly SideEffect[] {
   return writes.flatMap(({ sink, ids, stored, records = [] }) => {
     if (stored?.isTransactional !== false || !undeclared.includes(sink) || sinks.of(sink).role !== 'dead-letter')
       return []
@@ -83,11 +83,11 @@ function unreadDeadLetters({ writes, undeclared }: RunObservation, sinks: Sinks)
   })
 }
 
-function byId(effects: readonly Trace[]): ReadonlyMap<number, ReadonlyMap<string, readonly Trace[]>> {
-  const found = new Map<number, Map<string, Trace[]>>()
+function byId(effects: readonly SideEffect[]): ReadonlyMap<number, ReadonlyMap<string, readonly SideEffect[]>> {
+  const found = new Map<number, Map<string, SideEffect[]>>()
   for (const effect of effects)
     for (const id of idsIn(effect.text)) {
-      const bySink = found.get(id) ?? new Map<string, Trace[]>()
+      const bySink = found.get(id) ?? new Map<string, SideEffect[]>()
       const same = bySink.get(effect.place) ?? []
       same.push(effect)
       found.set(id, bySink.set(effect.place, same))

@@ -15,7 +15,7 @@ import { BROKEN_IDS } from '../feeds/broken-records.ts'
 import type { ServiceLimits } from '../feeds/options.ts'
 import { ROW_WRITES } from '../row-writes.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 
 /** This is longer than a rebalance, or than the retries of a client. */

@@ -1,5 +1,5 @@
 /**
- * Declares the observation of a finished run: the inputs that the services got, and their side effects (`Trace`) in
+ * Declares the observation of a finished run: the inputs that the services got, and their side effects (`SideEffect`) in
  * tables, topics and HTTP endpoints (sinks). The checks read only this form, for simulated and real processes alike. A
  * "step" is one input record or request. A "serial run" sends one step at a time.
  */
@@ -10,7 +10,7 @@ import { groupBy } from '../../base/group-by.ts'
 import type { ClockRange, Micros } from '../../base/time.ts'
 import type { BackwardCommit, SinkError, SinkWrite } from '../operation-log.ts'
 import type { LoggedError } from '../service-activity.ts'
-import type { Trace } from '../traces.ts'
+import type { SideEffect } from '../side-effects.ts'
 import type { Stall } from '../../../checkers/stall.ts'
 import type { RowHistory } from './row-history.ts'
 import type { Increment } from '../feeds/seeded-rows.ts'
@@ -82,18 +82,18 @@ export interface RunObservation {
   /**
    * The side effects in which ids are looked for. A row that the trial seeded is not among them, but its changes are.
    */
-  readonly effects: readonly Trace[]
+  readonly effects: readonly SideEffect[]
   /** How far the numbers in seeded rows have moved. */
   readonly increments: readonly Increment[]
   /** The final state: all rows, written records and accepted calls. */
-  readonly state: readonly Trace[]
+  readonly state: readonly SideEffect[]
   /** The writes to all sinks, in the order in which they took effect. */
   readonly writes: readonly SinkWrite[]
   readonly errors: readonly SinkError[]
   /** The sink names of the topics that a service reads, so that a record in them is not a final result yet. */
   readonly intermediate: ReadonlySet<string>
   /** The records that services wrote to intermediate topics which the definition does not list in `writes`. */
-  readonly forwarded?: readonly Trace[]
+  readonly forwarded?: readonly SideEffect[]
   /**
    * Topics in which a missing record proves nothing: those that the drain has not read, those that Kafka Streams caches
    * and purges, and feeds in which the records of the services cannot be told from the input.

@@ -11,7 +11,7 @@ import { isOwnTopic } from '../definition/sinks.ts'
 import { OPERATIONS } from '../operation-log.ts'
 import { ROW_WRITES } from '../row-writes.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
-import { isStored, TRACES } from '../traces.ts'
+import { isStored, SIDE_EFFECTS } from '../side-effects.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
 import { baselineNotes } from './notes.ts'
 import { FINAL_STATE, REAL_TIME_END, ROW_HISTORY, type RunObservation, STEP_INTERVALS } from './observation.ts'
@@ -37,7 +37,7 @@ export function observeRun(definition: ResolvedService, run: EndedRun): RunObser
   return {
     steps: traffic && isDrained ? observeSteps(definition, history, outside, positionsOf(traffic, isStuck)) : [],
     ...(definition.api && { calls: callsIn(history) }),
-    effects: TRACES.in(outside),
+    effects: SIDE_EFFECTS.in(outside),
     increments: INCREMENTS.in(outside),
     ...FINAL_STATE.in(outside),
     ...operationsIn(definition, outside),

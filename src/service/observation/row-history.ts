@@ -3,11 +3,11 @@
  * after each step, and attributes each change to the step during which it happened.
  */
 import { groupBy } from '../../base/group-by.ts'
-import { idsIn, type Trace } from '../traces.ts'
+import { idsIn, type SideEffect } from '../side-effects.ts'
 import { cellsOf } from './rows.ts'
 
 interface Version {
-  readonly row: Trace
+  readonly row: SideEffect
   readonly writers: readonly number[]
 }
 
@@ -24,25 +24,25 @@ export interface SinkChanges {
   hasChosenKeys: boolean
 }
 
-const identityOf = ({ key = [], row = {}, text }: Trace): string =>
+const identityOf = ({ key = [], row = {}, text }: SideEffect): string =>
   key.length === 0 ? text : JSON.stringify(key.map(column => row[column]))
 
 /**
  * Compares the columns too, because `text` omits values that cannot be ids, such as the score in a Redis sorted set.
  */
-const isUnchanged = (old: Trace, { text, row = {} }: Trace): boolean =>
+const isUnchanged = (old: SideEffect, { text, row = {} }: SideEffect): boolean =>
   old.text === text &&
   Object.entries(row).every(([column, value]) => typeof value === 'object' || old.row?.[column] === value)
 
 /** An auto-increment counter leaves gaps for rows that were refused or deleted, but few within one step. */
 const MAX_GAP = 1_000
 
-const keyOf = ({ key = [], row = {} }: Trace): number => Number(row[key[0] ?? ''])
+const keyOf = ({ key = [], row = {} }: SideEffect): number => Number(row[key[0] ?? ''])
 
 const largestKey = (rows: ReadonlyMap<string, readonly Version[]>): number =>
   [...rows.values()].reduce((largest, [version]) => Math.max(largest, keyOf(version!.row)), 0)
 
-function isCounted(row: Trace, largest: () => number): boolean {
+function isCounted(row: SideEffect, largest: () => number): boolean {
   if (row.generated?.[row.key?.[0] ?? ''] !== row.place) return true
   return keyOf(row) > largest() && keyOf(row) <= largest() + MAX_GAP
 }
@@ -53,13 +53,13 @@ export class RowHistory {
   /** The latest rows, by sink and identity. Equal rows of a table without a primary key share their identity. */
   private readonly versions = new Map<string, ReadonlyMap<string, readonly Version[]>>()
 
-  constructor(initial: readonly Trace[]) {
+  constructor(initial: readonly SideEffect[]) {
     this.update(initial, undefined)
     this.changes.clear()
   }
 
   /** Takes the next snapshot of all rows. `step` is undefined if no step was processed since the last call. */
-  update(rows: readonly Trace[], step: number | undefined): void {
+  update(rows: readonly SideEffect[], step: number | undefined): void {
     const bySink = groupBy(rows, ({ place }) => place)
     for (const sink of new Set([...this.versions.keys(), ...bySink.keys()]))
       this.updateSink(sink, groupBy(bySink.get(sink) ?? [], identityOf), step)
@@ -69,17 +69,17 @@ export class RowHistory {
     return [...this.changes.values()].some(({ hasSharedRows }) => hasSharedRows)
   }
 
-  writersOf(row: Trace): readonly number[] {
+  writersOf(row: SideEffect): readonly number[] {
     if (this.changes.get(row.place)?.hasLateChanges !== false) return []
     return (this.versions.get(row.place)?.get(identityOf(row)) ?? []).flatMap(({ writers }) => writers)
   }
 
-  private updateSink(sink: string, now: ReadonlyMap<string, readonly Trace[]>, step: number | undefined): void {
+  private updateSink(sink: string, now: ReadonlyMap<string, readonly SideEffect[]>, step: number | undefined): void {
     const before = this.versions.get(sink) ?? new Map<string, readonly Version[]>()
     const gone = [...before].flatMap(([identity, all]) => all.slice(now.get(identity)?.length ?? 0))
     if (gone.length > 0) this.changesOf(sink, step)
     let largest: number | undefined
-    const next = (row: Trace, same: Version | undefined): Version => {
+    const next = (row: SideEffect, same: Version | undefined): Version => {
       if (same !== undefined && isUnchanged(same.row, row)) return same
       // Without a primary key, an update looks like the deletion of one row and the insertion of another.
       const old = same ?? (row.key?.length ? undefined : gone.shift())
@@ -111,7 +111,7 @@ export class RowHistory {
   }
 }
 
-function noteDirections({ updates, inserts }: SinkChanges, old: Trace | undefined, row: Trace): void {
+function noteDirections({ updates, inserts }: SinkChanges, old: SideEffect | undefined, row: SideEffect): void {
   const [before, directions] = old === undefined ? [undefined, inserts] : [cellsOf(old), updates]
   for (const [column, value] of cellsOf(row)) {
     if (before?.get(column) === value) continue

@@ -5,7 +5,7 @@
 import { groupBy } from '../../base/group-by.ts'
 import { parseSink } from '../../base/sink-name.ts'
 import { isWithin, type Sink, type Sinks } from '../definition/sinks.ts'
-import { idsIn, type Trace } from '../traces.ts'
+import { idsIn, type SideEffect } from '../side-effects.ts'
 import type { RunObservation } from './observation.ts'
 
 /** The values of a row by column. A JSON field becomes a column such as `payload.cents`, and nulls are left out. */
@@ -15,7 +15,7 @@ export interface StateRow {
   readonly cells: Cells
   /** The ids of the input records and requests (steps) that occur in the row. */
   readonly ids: readonly number[]
-  readonly source: Trace
+  readonly source: SideEffect
   /** In a topic with at-least-once delivery, the later records that equal this one. */
   readonly copies?: readonly StateRow[]
 }
@@ -28,7 +28,7 @@ const LONG_FRACTION = /^-?\d+\.\d{9,}$/
 /** A sum of floating-point numbers depends on their order in its last digits. */
 const SIGNIFICANT_DIGITS = 13
 
-export function cellsOf({ row, fields }: Trace): Cells {
+export function cellsOf({ row, fields }: SideEffect): Cells {
   const cells = new Map<string, string>()
   const put = (column: string, text: string) =>
     cells.set(column, (cells.has(column) ? cells.get(column) + ITEM_SEPARATOR : '') + text)
@@ -45,11 +45,11 @@ export function cellsOf({ row, fields }: Trace): Cells {
   return cells
 }
 
-export const cellsWithout = (effect: Trace, ignore: readonly string[]): Cells =>
+export const cellsWithout = (effect: SideEffect, ignore: readonly string[]): Cells =>
   new Map([...cellsOf(effect)].filter(([column]) => !ignore.some(name => isWithin(column, name))))
 
 /** Returns a text that is equal for a record and its duplicates. It includes fields that vary by run, such as UUIDs. */
-export const contentOf = (effect: Trace, ignore: readonly string[]): string =>
+export const contentOf = (effect: SideEffect, ignore: readonly string[]): string =>
   JSON.stringify([...cellsWithout(effect, ignore)].sort(([a], [b]) => (a < b ? -1 : 1)))
 
 const rounded = (text: string): string =>
@@ -84,13 +84,13 @@ export function itemsOf({ source, ids }: StateRow): readonly StateRow[] {
 
 export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'>, sinks: Sinks): RunState {
   const sent = new Set(steps.map(({ id }) => id))
-  const rowOf = (source: Trace): StateRow => {
+  const rowOf = (source: SideEffect): StateRow => {
     const ids = [...idsIn(source.text)].filter(id => sent.has(id)).sort((a, b) => a - b)
     return { cells: cellsOf(source), ids, source }
   }
   // A PUT and a DELETE of one URL are two sinks, and the later call replaces the other.
   const latest = new Map(state.map(effect => [effect.replaces, effect]))
-  const isReplaced = (effect: Trace): boolean =>
+  const isReplaced = (effect: SideEffect): boolean =>
     effect.replaces !== undefined && parseSink(effect.place).kind === 'call' && latest.get(effect.replaces) !== effect
   const bySink = groupBy(
     state.filter(effect => !isReplaced(effect)),
@@ -109,7 +109,7 @@ function withoutCopies(rows: readonly StateRow[], { delivery, ignore }: Sink): r
 }
 
 /** Keeps only the last of the writes that replace one resource, and the first of the calls with one idempotency key. */
-function lasting(effects: readonly Trace[]): readonly Trace[] {
+function lasting(effects: readonly SideEffect[]): readonly SideEffect[] {
   const same = groupBy(effects, effect => effect.replaces ?? effect.idempotencyKey ?? effect)
   return [...same.values()].map(all => all.at(all[0]!.replaces === undefined ? 0 : -1)!)
 }

@@ -4,7 +4,7 @@
  * id.
  */
 import { GeneratedIds } from '../../base/generated-ids.ts'
-import { idsIn, isStored, type Trace } from '../traces.ts'
+import { idsIn, isStored, type SideEffect } from '../side-effects.ts'
 
 /**
  * Adds the id of a request to each record that has no id, but has a UUID that occurs only in that request's rows.
@@ -12,10 +12,10 @@ import { idsIn, isStored, type Trace } from '../traces.ts'
  * id too
  */
 export function withGeneratedIds(
-  traces: readonly Trace[],
+  traces: readonly SideEffect[],
   requests: ReadonlySet<number>,
   isSystem = false,
-): readonly Trace[] {
+): readonly SideEffect[] {
   if (requests.size === 0) return traces
   const generated = new GeneratedIds()
   /** The sinks in which some entry has the id of a request. Entries without one are then of another kind. */

@@ -4,7 +4,7 @@
  */
 import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import { uuidOf } from '../feeds/uuid-of.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import type { RequestDefinition } from './definition.ts'
 import { type RecordData, samplePart } from '../../../workloads/user/input/record-parts.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'

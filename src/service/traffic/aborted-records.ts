@@ -9,7 +9,7 @@ import {
   producerIdOf,
   readRecords,
 } from '../../kafka/protocol/records/record-batch.ts'
-import { possibleIdsOf } from '../traces.ts'
+import { possibleIdsOf } from '../side-effects.ts'
 
 export interface AbortedTransaction {
   readonly producerId: number

@@ -20,7 +20,7 @@ import type { TappedExchange, Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { abortedIds, type AbortedTransaction, haveOverlap, lacksAbortMarker } from './aborted-records.ts'
 import type { ServiceTraffic } from './service-traffic.ts'
 import { sinkName } from '../../base/sink-name.ts'
-import { possibleIdsOf, traceOfSent } from '../traces.ts'
+import { possibleIdsOf, sideEffectOfSent } from '../side-effects.ts'
 import { dataIn } from './seen-records.ts'
 import { suggestsDeadLetters } from '../definition/released-roles.ts'
 
@@ -187,7 +187,7 @@ export class BrokerConnection implements Subscriber {
     }
     const ids = traffic.records.stored(partition, offset, records)
     const stored = { partition, offset, isTransactional: isTransactionalOf(records, 0) }
-    const kept = suggestsDeadLetters(sink) && { records: dataIn(records).map(one => traceOfSent(sink, one)) }
+    const kept = suggestsDeadLetters(sink) && { records: dataIn(records).map(one => sideEffectOfSent(sink, one)) }
     traffic.operations.writes.push({ sink, ids: new Set(ids), hasChanged: true, time, stored, ...kept })
     traffic.lateWork?.left(sink, ids)
   }

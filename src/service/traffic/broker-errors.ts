@@ -14,7 +14,7 @@ import type {
 } from '../../kafka/protocol/generated/types.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { textOfBytes } from '../feeds/encoded-ids.ts'
-import { idsIn } from '../traces.ts'
+import { idsIn } from '../side-effects.ts'
 import { dataIn } from './seen-records.ts'
 import type { Dependencies, Use } from '../dependencies/dependencies.ts'
 

@@ -5,7 +5,7 @@
  */
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { ByteTap } from '../runtime/runtime.ts'
-import { idsIn } from '../traces.ts'
+import { idsIn } from '../side-effects.ts'
 import type { RowWrite } from '../row-writes.ts'
 
 /** This period without activity is longer than clients wait between two attempts. */

@@ -14,7 +14,7 @@ import {
 import { DecodeError } from '../../kafka/protocol/wire.ts'
 import { breachAt } from '../../../workloads/user/scripts/cause-of-finding.ts'
 import type { FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
-import { idsIn, possibleIdsOf } from '../traces.ts'
+import { idsIn, possibleIdsOf } from '../side-effects.ts'
 
 /** For each id, the partitions and offsets that held it, keyed by `nameOf`. */
 type Places = Map<number, Map<string, RecordPlace>>

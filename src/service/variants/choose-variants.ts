@@ -14,7 +14,7 @@ import {
 } from '../../config/variants.ts'
 import { isSwitchedOff } from '../feeds/variant-options.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import { idsIn, type Trace } from '../traces.ts'
+import { idsIn, type SideEffect } from '../side-effects.ts'
 import { entitySteps } from './entity-steps.ts'
 import { mixedInput } from './mixed-input.ts'
 import { guardedValues, largeAmounts, valueNear } from './other-values.ts'
@@ -84,7 +84,7 @@ function identifyingFields(template: Template, { steps, state, writes }: RunObse
   const own = steps.filter(({ source }) => source === template.name).slice(0, 4 * template.kinds.length)
   return own.flatMap(({ id }) => {
     const rows = state.filter(({ text }) => idsIn(text).has(id))
-    const selectors = (some: readonly Trace[]) => some.map(row => selectorIn(template, id, row))
+    const selectors = (some: readonly SideEffect[]) => some.map(row => selectorIn(template, id, row))
     const ofUpdates = selectors(rows.filter(({ place }) => updated.some(sink => isSameSink(sink, place))))
     const ofRows = selectors(rows)
     return [...template.identitiesOf(id).keys()].flatMap(field => {
@@ -101,7 +101,7 @@ function identifyingFields(template: Template, { steps, state, writes }: RunObse
 }
 
 /** Returns the record's field that selects this row. A row with a generated key is found by another column. */
-function selectorIn(template: Template, id: number, { place, key = [], row, fields }: Trace): string | undefined {
+function selectorIn(template: Template, id: number, { place, key = [], row, fields }: SideEffect): string | undefined {
   const cells = row ?? { key: fields?.['key'] }
   const ofKey = Object.fromEntries(key.map(column => [column, String(cells[column]).split(':').at(-1)]))
   return [ofKey, cells].map(one => selectorOf(template, id, { table: place, row: one })).find(Boolean)

@@ -7,7 +7,7 @@ import { isEntityStep } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import { lateTopicsOf } from '../feeds/options.ts'
 import { fieldsOfSample } from '../feeds/samples/sample-fields.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { FIRST_ENTITY, plainName, renumbered } from './field-values.ts'
 import { rowsOf, selectorOf } from './seed-rows.ts'
 import { type Fields, isOfKey, type Template } from './template.ts'
@@ -19,12 +19,12 @@ interface Kind {
   readonly model: number
 }
 
-interface Step extends Kind {
+interface LinkedKind extends Kind {
   /** The fields that name the entity, with `FIRST_ENTITY` as its number. */
   readonly links: Fields
 }
 
-type Chain = readonly Step[]
+type Chain = readonly LinkedKind[]
 type Send = Extract<PlanOperation, { readonly f: 'send' }>
 
 /**
@@ -89,7 +89,7 @@ export function entitySteps({ definition, templates }: VariableInput): Variation
 
 /** Reverses a chain as far as Kafka could, which only keeps the order of records with the same topic and key. */
 function inOtherOrder(chain: Chain): Chain {
-  const queueOf = (step: Step): unknown => {
+  const queueOf = (step: LinkedKind): unknown => {
     const { template, model, links } = step
     const hasOwnKey = [...template.identitiesOf(model).keys()].some(path => isOfKey(path) && !links.has(path))
     return hasOwnKey || template.sampleOf(model)?.key === null ? step : template

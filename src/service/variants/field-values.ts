@@ -4,7 +4,7 @@
  */
 import { exactNumber } from '../../base/exact-json.ts'
 import type { FieldValue } from '../feeds/samples/sample-fields.ts'
-import { FIRST_ID, idsIn } from '../traces.ts'
+import { FIRST_ID, idsIn } from '../side-effects.ts'
 
 /**
  * The first number of an entity. It has as many digits as an id, so that fields keep their format. The numbers for

@@ -6,7 +6,7 @@
 import { below, draw32 } from '../../base/random.ts'
 import { parseVariant } from '../../config/variants.ts'
 import { lateTopicsOf } from '../feeds/options.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { FIRST_ENTITY } from './field-values.ts'
 import {
   END_OF_IDS,
@@ -32,7 +32,7 @@ const LEAST_SINGLES = 2
 const CHAINED_IDS = Array.from({ length: 100 }, (_, n) => FIRST_ID + END_OF_IDS - 1 - n)
 
 /** The records of one feed or route as the steps of entities. */
-interface Steps {
+interface EntityChanges {
   readonly grows: boolean
   changeOf(id: number): RecordChange | undefined
 }
@@ -97,7 +97,7 @@ export function mixedInput(
 }
 
 /** @returns undefined if the records cannot share this field */
-function stepsOf(input: VariableInput, template: Template, path: string): Steps | undefined {
+function stepsOf(input: VariableInput, template: Template, path: string): EntityChanges | undefined {
   const sampled = sampledSteps(template, path)
   const growing = growingFields(template, sampled)
   const modelOf = (id: number, step: number): number => {

@@ -15,7 +15,7 @@ import { byStep, type ObservedStep, type RunObservation, writesById } from '../o
 import { cellsOf, stateOf } from '../observation/rows.ts'
 import { messageOf } from '../registry/codec.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
-import { idsIn, isStored } from '../traces.ts'
+import { idsIn, isStored } from '../side-effects.ts'
 import { EXAMINED_IDS } from './template.ts'
 
 const MAX_MESSAGE = 120

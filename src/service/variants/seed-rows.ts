@@ -3,7 +3,7 @@
  * seed that is given as SQL has no rows here; variants only replace the ids in its text.
  */
 import type { Seed, SeedRow } from '../feeds/definition.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { hasNumber, plainName, unlikeId } from './field-values.ts'
 import type { Template } from './template.ts'
 

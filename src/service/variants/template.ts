@@ -12,7 +12,7 @@ import { type LoadedSamples, loadedSamplesOf } from '../feeds/samples/sampled-in
 import { mayVary } from '../feeds/variant-options.ts'
 import type { RequestDefinition } from '../requests/definition.ts'
 import { routeNames } from '../requests/http-messages.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { hasNumber, isPlain } from './field-values.ts'
 
 export type Fields = ReadonlyMap<string, FieldValue>

@@ -11,13 +11,13 @@ import type { Sinks } from '../definition/sinks.ts'
 import { withoutHarmlessRepeats } from '../observation/call-effects.ts'
 import { isTopic, type LocatedStep, locateSteps } from '../observation/locate-steps.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import type { Trace } from '../traces.ts'
+import type { SideEffect } from '../side-effects.ts'
 import type { ServiceComparison } from './comparison.ts'
 import { acceptsCopies } from './record-copies.ts'
 
 export interface RepeatedEffect {
   readonly sink: string
-  readonly effects: readonly Trace[]
+  readonly effects: readonly SideEffect[]
   readonly expected: number
   /** The sink accepts repeats. */
   readonly isAllowed: boolean
@@ -112,7 +112,7 @@ function repeatsOf(step: LocatedStep, comparison: ServiceComparison, sinks: Sink
   // A topic of `writes` that the baseline did not reach is only guessed to be for failures. It may be a rare result.
   const guessed = sinks.areDeclared ? [] : [...deadLetterEffects].filter(([sink]) => !suggestsDeadLetters(sink))
   return (checks === 'none' ? [] : [...results, ...guessed]).flatMap(([sink, all]) => {
-    const [first] = all as readonly [Trace]
+    const [first] = all as readonly [SideEffect]
     const updates = Array.from({ length: (comparison.repeatedUpdates?.[id]?.[sink] ?? 1) - 1 }, (_, at) => ({
       ...first,
       name: `${first.name} (update ${at + 2})`,

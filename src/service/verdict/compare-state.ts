@@ -9,7 +9,7 @@ import { areWritesAttributed, commitOrder, oppositeOrders, ordersFor } from '../
 import { isSumColumn } from '../baseline/summed-fields.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import { isStored } from '../traces.ts'
+import { isStored } from '../side-effects.ts'
 import { isAllowed, type SinkBehaviour } from './allowed-differences.ts'
 import { type BatchSuspicion, explainBatches } from './batches.ts'
 import type { ShiftedTime, StateResult } from './comparison.ts'

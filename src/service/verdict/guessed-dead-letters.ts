@@ -7,7 +7,7 @@ import { count } from '../../base/words.ts'
 import { type Sinks, withoutCredentials } from '../definition/sinks.ts'
 import type { ObservedStep } from '../observation/observation.ts'
 import { cellsOf, ITEM_SEPARATOR } from '../observation/rows.ts'
-import { idsIn, type Trace } from '../traces.ts'
+import { idsIn, type SideEffect } from '../side-effects.ts'
 import type { CheckedStep } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
 import type { CheckedRun } from './id-findings.ts'
@@ -18,7 +18,7 @@ const isIdentifiers = (text: string): boolean => text.split(ITEM_SEPARATOR).ever
 /** A service may parse a value and serialize it again with other white space. */
 const withoutBlanks = (text: string): string => text.replace(/\s/g, '')
 
-function holdsStep(effect: Trace, { id, record, request }: ObservedStep): boolean {
+function holdsStep(effect: SideEffect, { id, record, request }: ObservedStep): boolean {
   const fields = [...cellsOf(effect).values()]
   const withId = fields.filter(text => idsIn(text).has(id))
   // If no field shows the id, it was found in encoded bytes, a header, or a key that stands for it.

@@ -16,7 +16,7 @@ import { CONDITIONS, type Outside, type ReadonlyOutside } from '../../../workloa
 import { withoutCredentials } from '../definition/sinks.ts'
 import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../feeds/options.ts'
 import { ROW_WRITES, type RowWrite, tableOf } from '../row-writes.ts'
-import { idsIn, isStored, type Trace, TRACES } from '../traces.ts'
+import { idsIn, isStored, type SideEffect, SIDE_EFFECTS } from '../side-effects.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { type OrderedStep, precedes, recordSequences, requestSequences, type Sequence } from './ordered-steps.ts'
 
@@ -32,7 +32,7 @@ interface Effect {
   readonly ids: ReadonlySet<number>
   readonly time?: Micros
   /** Absent for a write to a database. */
-  readonly trace?: Trace
+  readonly trace?: SideEffect
 }
 
 interface Pair {
@@ -57,7 +57,7 @@ export interface KeyOrder {
  * partition in order.
  */
 function effectsIn(outside: ReadonlyOutside): readonly Effect[] {
-  const sent = TRACES.in(outside).flatMap(trace => {
+  const sent = SIDE_EFFECTS.in(outside).flatMap(trace => {
     const { place, name = '', text } = trace
     const lane = place.startsWith('topic ') ? name.replace(/ at offset.*/, '') : place
     return isStored(place) ? [] : [{ place, lane, ids: idsIn(text), trace }]
@@ -75,7 +75,7 @@ const wordsOf = (text: string): string =>
     .trim()} `
 
 /** Returns the subject of a side effect: the key of an output record, or `key` if a row or call contains it. */
-function subjectOf({ position, fields, row }: Trace, key: string): string | undefined {
+function subjectOf({ position, fields, row }: SideEffect, key: string): string | undefined {
   if (position !== undefined) return (fields?.['key'] as string | null | undefined) ?? undefined
   return wordsOf(toJson(Object.values(row ?? fields ?? {}), () => '')).includes(wordsOf(key)) ? key : undefined
 }
@@ -88,7 +88,7 @@ export function checkKeyOrder(
   const isTried = orderedFeedsOf(definition).length === 0 && CONDITIONS.in(outside).ordered !== undefined
   const routes = orderedRoutesOf(definition)
   const isNamed = ({ route }: OrderedStep): boolean => (route === undefined ? !isTried : routes.includes(route))
-  const subjectIn = (trace: Trace | undefined, step: OrderedStep): string | undefined => {
+  const subjectIn = (trace: SideEffect | undefined, step: OrderedStep): string | undefined => {
     // The key of a written record is the only order that a caller can ask of a topic.
     if (step.route !== undefined && trace?.position !== undefined && isNamed(step)) return subjectOf(trace, step.key)
     if (step.route !== undefined && step.key === '') return undefined
@@ -116,7 +116,7 @@ export function checkKeyOrder(
 function compareEffects(
   sequences: readonly Sequence[],
   outside: ReadonlyOutside,
-  subjectIn: (trace: Trace | undefined, step: OrderedStep) => string | undefined,
+  subjectIn: (trace: SideEffect | undefined, step: OrderedStep) => string | undefined,
 ) {
   const known = new Map(sequences.flatMap((steps, index) => steps.map(step => [step.id, { step, index }])))
   const overtaken: Reordering[] = []
@@ -159,7 +159,7 @@ interface WrittenStep {
 
 interface Overwritten {
   /** The only row of the table with a step of the key. */
-  readonly row: Trace
+  readonly row: SideEffect
   readonly stays: WrittenStep
   /** The steps of the key whose row `stays` has replaced, or whose write changed nothing because they are older. */
   readonly gone: readonly WrittenStep[]
@@ -169,8 +169,8 @@ function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOuts
   if (sequences.length === 0) return []
   const { ofRecords: committed } = ROW_WRITES.in(outside)
   return [...new Set(committed.flatMap(({ table, overwrites }) => (overwrites ? [table] : [])))].flatMap(table => {
-    const rows = new Map<number, Trace>()
-    for (const trace of TRACES.in(outside))
+    const rows = new Map<number, SideEffect>()
+    for (const trace of SIDE_EFFECTS.in(outside))
       if (tableOf(trace.place) === table && trace.row !== undefined)
         for (const id of idsIn(trace.text)) rows.set(id, trace)
     const last = new Map<number, RowWrite>()
@@ -195,7 +195,7 @@ function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOuts
 export function leaveOverwritten(definition: WithFeeds, outside: Outside): void {
   for (const { row, stays, gone } of overwrittenTables(recordSequences(definition, outside), outside))
     for (const { step } of gone)
-      TRACES.of(outside).push({ place: row.place, text: String(step.id), name: `overwritten by ${stays.step.id}` })
+      SIDE_EFFECTS.of(outside).push({ place: row.place, text: String(step.id), name: `overwritten by ${stays.step.id}` })
 }
 
 /** Returns a sentence without its full stop. */

@@ -13,7 +13,7 @@ import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../feeds/option
 import { fieldsOfSample, SHARED_NUMBERS } from '../feeds/samples/sample-fields.ts'
 import { loadedSamplesOf } from '../feeds/samples/sampled-input.ts'
 import { sentRequests } from '../requests/sent-requests.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { FIRST_ENTITY, hasNumber } from '../variants/field-values.ts'
 
 export interface OrderedStep {

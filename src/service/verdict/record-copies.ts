@@ -6,10 +6,10 @@ import { groupBy } from '../../base/group-by.ts'
 import type { Sink } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { cellsWithout, contentOf } from '../observation/rows.ts'
-import type { Trace } from '../traces.ts'
+import type { SideEffect } from '../side-effects.ts'
 
 interface RepeatedRecords {
-  readonly effects: readonly Trace[]
+  readonly effects: readonly SideEffect[]
   readonly expected: number
 }
 
@@ -33,7 +33,7 @@ export function whyNotCopies(
     : undefined
 }
 
-function differingFields(records: readonly Trace[], ignore: readonly string[]): readonly string[] {
+function differingFields(records: readonly SideEffect[], ignore: readonly string[]): readonly string[] {
   const all = records.map(record => cellsWithout(record, ignore))
   return [...new Set(all.flatMap(cells => [...cells.keys()]))]
     .filter(field => all.some(cells => cells.get(field) !== all[0]!.get(field)))
@@ -41,7 +41,7 @@ function differingFields(records: readonly Trace[], ignore: readonly string[]): 
 }
 
 /** In a compacted topic, the records A, B, A of one key leave a stale value, but A, B, A, B do not. */
-function replacesNewer(record: Trace, ignore: readonly string[], all: readonly Trace[]): boolean {
+function replacesNewer(record: SideEffect, ignore: readonly string[], all: readonly SideEffect[]): boolean {
   if (record.replaces === undefined) return false
   const own = contentOf(record, ignore)
   const ofKey = all

@@ -7,7 +7,7 @@ import { isSameSink } from '../../base/sink-name.ts'
 import { ANY_VALUE, columnsOf } from '../baseline/sink-model.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { cellsOf } from '../observation/rows.ts'
-import type { Trace } from '../traces.ts'
+import type { SideEffect } from '../side-effects.ts'
 import { driftOf, type SinkBehaviour } from './allowed-differences.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
 
@@ -24,7 +24,7 @@ export function writersOf({ expected, actual, equals }: RowDifference, reference
   return byTime.length > 1 || ids.length === 0 ? [...new Set(byTime)] : ids
 }
 
-function stepAt({ position, time }: Trace, { writes, intervals }: RunObservation): readonly number[] {
+function stepAt({ position, time }: SideEffect, { writes, intervals }: RunObservation): readonly number[] {
   const produced =
     position &&
     writes.findLast(({ stored }) => stored?.partition === position.partition && stored.offset <= position.offset)

@@ -3,7 +3,7 @@
  * each acknowledged record, and the outcome of each HTTP request, for code that must wait for them during the run.
  */
 import type { ClientContext, ClientRecorder } from '../../../workloads/contract.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { NO_LISTENER, TIMED_OUT } from '../requests/exchange.ts'
 import type { RequestOutcome } from './experiment-state.ts'
 

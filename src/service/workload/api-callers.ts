@@ -17,7 +17,7 @@ import { apiOf, type CallOperation, FIRST_FINAL_ID, isCall, type ServiceApi } fr
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import { apiRouteOf, type Listener, LOAD_BALANCER } from '../requests/load-balancer.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { Caller } from './caller.ts'
 import { EXPERIMENT_STATE } from './experiment-state.ts'
 import { IssuedCredentials } from '../api/issued-credentials.ts'

@@ -23,7 +23,7 @@ import { POSTGRES_HOST, receiveFromPostgres } from '../databases/postgres-host.t
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { Program } from '../definition/programs.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST, type ExperimentState } from './experiment-state.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'

@@ -36,7 +36,7 @@ import { HostNames, type Program, programsOf, startOptions } from '../definition
 import { runService } from './run-service.ts'
 import { SQLITE_DATABASES } from '../databases/sqlite-databases.ts'
 import { SqliteStart } from '../databases/sqlite-start.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { restartsAfter } from './supervisor.ts'
 import type { ServiceRuntime } from '../runtime/runtime.ts'
 import { inProcessNode } from '../runtime/node/in-process-node.ts'

@@ -17,7 +17,7 @@ import type { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { FINAL_STATE, ROW_HISTORY } from '../observation/observation.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
-import { FIRST_ID, isStored, type Trace, traceOf, TRACES } from '../traces.ts'
+import { FIRST_ID, isStored, type SideEffect, sideEffectOf, SIDE_EFFECTS } from '../side-effects.ts'
 import { BROKEN_IDS, brokenIn } from '../feeds/broken-records.ts'
 import { leaveOverwritten } from '../verdict/key-order.ts'
 import { doubtUnplannedAborts } from '../traffic/unplanned-aborts.ts'
@@ -52,8 +52,8 @@ export function* drainServices(
   /** A service may copy an input record, with its headers, into a feed. Only the producer id tells the two apart. */
   const isOfService = ({ producerId = -1 }: ReadRecord): boolean =>
     producerIds.has(producerId) && (producerId >= 0 || areFeedersIdempotent)
-  const traces = TRACES.of(outside)
-  const forwarded: Trace[] = []
+  const traces = SIDE_EFFECTS.of(outside)
+  const forwarded: SideEffect[] = []
   const texts = (record: ReadRecord) => {
     const id = fed.has(record.topic!) ? valueOf(record, payload) : undefined
     return surroundings.logged(record, typeof id === 'number' ? FIRST_ID + id : undefined)
@@ -66,7 +66,7 @@ export function* drainServices(
     furtherTopics: intermediate.filter(one => !topics.some(({ name }) => name === one.name)),
     onRecord: record => {
       if (!isDrained(record.topic) || (fed.has(record.topic) && !isOfService(record))) return
-      const trace = traceOf(record, surroundings.decoded(record))
+      const trace = sideEffectOf(record, surroundings.decoded(record))
       const isCompacted = compacted.some(({ name }) => name === record.topic)
       if (!written.has(record.topic)) forwarded.push(trace)
       else traces.push(isCompacted ? { ...trace, replaces: String(trace.fields!['key']) } : trace)

@@ -4,7 +4,7 @@
  */
 import { Future, Signal, type Task } from '../../base/task.ts'
 import type { Micros } from '../../base/time.ts'
-import { FIRST_ID } from '../traces.ts'
+import { FIRST_ID } from '../side-effects.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 import type { Stall } from '../../../checkers/stall.ts'
 import type { ServiceComparison } from '../verdict/comparison.ts'

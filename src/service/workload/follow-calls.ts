@@ -19,7 +19,7 @@ import type { ByteTap, CallFate, HttpRequest, Surroundings } from '../runtime/ru
 import { MAX_BODY, shownBody } from '../shown-body.ts'
 import { shownHeaders } from '../shown-headers.ts'
 import { isTelemetry } from '../telemetry.ts'
-import { idsIn, traceOfCall, TRACES } from '../traces.ts'
+import { idsIn, sideEffectOfCall, SIDE_EFFECTS } from '../side-effects.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { SERVICE_WATCH } from '../watch.ts'
 import { OPERATIONS } from '../operation-log.ts'
@@ -95,7 +95,7 @@ function noteCalls({ env, outside }: Context, program: string, traffic: ServiceT
     SERVICE_CALLS.of(outside).push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
     if (env.isTraced) observeCall({ env, outside }, request, status, response)
     if (READS.has(method.toUpperCase()) || status === null) return
-    const trace = { ...traceOfCall(request), time: traffic.now() }
+    const trace = { ...sideEffectOfCall(request), time: traffic.now() }
     const operation = { sink: trace.place, ids: idsIn(trace.text), time: trace.time }
     const { writes, errors } = OPERATIONS.of(outside)
     // A redirect is followed, and the next call shows the outcome.
@@ -108,7 +108,7 @@ function noteCalls({ env, outside }: Context, program: string, traffic: ServiceT
       })
     if (!isAccepted) return
     writes.push({ ...operation, hasChanged: true })
-    TRACES.of(outside).push(isInternal ? { ...trace, isInternal } : trace)
+    SIDE_EFFECTS.of(outside).push(isInternal ? { ...trace, isInternal } : trace)
     // The work of the program that has got the call may still be to come.
     if (!isInternal) traffic.lateWork?.left(trace.place, operation.ids)
   }
@@ -124,7 +124,7 @@ function observeCall({ env, outside }: Context, request: HttpRequest, status: nu
 
 function fateOf({ env, outside }: Context, request: HttpRequest, note: NoteCall): CallFate | undefined {
   const { method, url } = request
-  const [subject, ids] = [`${method} ${url}`, [...idsIn(traceOfCall(request).text)]]
+  const [subject, ids] = [`${method} ${url}`, [...idsIn(sideEffectOfCall(request).text)]]
   const scope = url.split('/', 3).join('/')
   const injected = DEPENDENCIES.of(outside).use(env, { client: env.node, operations: ['call'], subject, ids, scope })
   if (injected === undefined) return undefined

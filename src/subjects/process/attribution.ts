@@ -7,7 +7,7 @@ import { groupBy } from '../../base/group-by.ts'
 import { type Micros, type Millis, US_PER_MS } from '../../base/time.ts'
 import { inProgram } from '../../config/injection-point.ts'
 import { endpointsOf, withEndpoint } from '../../service/injection/call-names.ts'
-import type { Step } from '../../service/injection/step.ts'
+import type { ServiceMessage } from '../../service/injection/service-message.ts'
 import type { RecordTracker } from './record-tracker.ts'
 
 /** This suffix names messages without an id, so that `#2` in a token keeps counting only the messages with an id. */
@@ -75,7 +75,7 @@ export class Attribution {
    * Adds a request or response to the history of the records that it concerns.
    * @returns the message with its final name, or undefined if it concerns no record
    */
-  pass(phase: 'before' | 'after', message: Step, host: string): Step | undefined {
+  pass(phase: 'before' | 'after', message: ServiceMessage, host: string): ServiceMessage | undefined {
     const { tracker, fetchedBy } = this
     const { kind, protocol, acks, sink, program, isInternal, inTransaction, ids, tables = [] } = message
     if (protocol === 'http' && phase === 'before' && this.rules === undefined) this.calls.push(message.name)
@@ -148,7 +148,7 @@ export class Attribution {
     return (this.rules = { periodic: this.periodic, endpoints: this.endpoints, occurrences })
   }
 
-  private passWithoutId(phase: 'before' | 'after', step: Step, host: string): Step | undefined {
+  private passWithoutId(phase: 'before' | 'after', step: ServiceMessage, host: string): ServiceMessage | undefined {
     const { tracker, rules } = this
     const { kind, protocol, acks, sink, program, isInternal, tables = [] } = step
     const shape = inProgram(step.shape ?? step.name, program)

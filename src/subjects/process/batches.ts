@@ -12,7 +12,7 @@ import { hasSingleRecords, type InputDefinition, newEntity } from '../../service
 import { serviceInput } from '../../service/input/service-input.ts'
 import { routeNames } from '../../service/requests/http-messages.ts'
 import { CALLER_HOST } from '../../service/requests/sent-requests.ts'
-import { FIRST_ID } from '../../service/traces.ts'
+import { FIRST_ID } from '../../service/side-effects.ts'
 import { isTarget, sourceOf } from '../../service/injection/input-steps.ts'
 import type { Conditions } from '../../config/conditions.ts'
 import { CallGenerator } from '../../service/api/draw-calls.ts'

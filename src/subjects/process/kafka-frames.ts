@@ -6,19 +6,19 @@ import type { Frame } from '../../sim-api/network.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { decodeRequest, decodeResponse } from '../../kafka/protocol/frame-bytes.ts'
 import { unlessMalformed } from '../../kafka/wire/tap/decode.ts'
-import type { Step, StepReader } from '../../service/injection/step.ts'
+import type { ServiceMessage, ServiceMessageReader } from '../../service/injection/service-message.ts'
 
 const CORRELATION_ID_AT = 4
 
-export class KafkaFrames implements StepReader {
-  private readonly steps: StepReader<Frame>
+export class KafkaFrames implements ServiceMessageReader {
+  private readonly steps: ServiceMessageReader<Frame>
   private readonly asked = new Map<number, Frame>()
 
-  constructor(steps: StepReader<Frame>) {
+  constructor(steps: ServiceMessageReader<Frame>) {
     this.steps = steps
   }
 
-  request(bytes: Uint8Array): readonly Step[] {
+  request(bytes: Uint8Array): readonly ServiceMessage[] {
     const frame = unlessMalformed(() => decodeRequest(bytes.slice(), true))
     // ApiVersions is skipped, because its response may have another version than its request.
     if (frame === undefined || frame.apiKey === ApiKey.ApiVersions) return []
@@ -26,7 +26,7 @@ export class KafkaFrames implements StepReader {
     return this.steps.request(frame)
   }
 
-  response(bytes: Uint8Array): readonly Step[] {
+  response(bytes: Uint8Array): readonly ServiceMessage[] {
     const correlationId = new DataView(bytes.buffer, bytes.byteOffset).getInt32(CORRELATION_ID_AT)
     const request = this.asked.get(correlationId)
     this.asked.delete(correlationId)

@@ -20,13 +20,13 @@ import { noRequestedTopics } from '../../service/traffic/requested-topics.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST } from '../../service/workload/experiment-state.ts'
 import { Attribution, type AttributionRules } from './attribution.ts'
-import { type KafkaProcess, KafkaSteps } from '../../service/injection/kafka-steps.ts'
-import { StatementSteps, stepOfCall } from '../../service/injection/statement-steps.ts'
+import { type KafkaProcess, KafkaMessages } from '../../service/injection/kafka-messages.ts'
+import { StatementMessages, messageOfCall } from '../../service/injection/statement-messages.ts'
 import { type InjectionPoint, inProgram, isOfStart } from '../../config/injection-point.ts'
 import { DatabaseNames } from './database-names.ts'
 import { ProcessActivity } from './process-activity.ts'
 import { RecordTracker } from './record-tracker.ts'
-import { type FollowIds, mergeSteps, type Step } from '../../service/injection/step.ts'
+import { type FollowIds, mergeMessages, type ServiceMessage } from '../../service/injection/service-message.ts'
 import { KafkaFrames } from './kafka-frames.ts'
 import { LiveSimulation } from './live-simulation.ts'
 import { MAX_FAILED_STARTS, RESTART_MS, scaledTimeout } from './wait-limits.ts'
@@ -39,7 +39,7 @@ import type { Conditions } from '../../config/conditions.ts'
 export interface PassingMessage {
   /** The name of the injection point, such as `before OffsetCommit`. */
   readonly name: string
-  readonly step: Step
+  readonly step: ServiceMessage
   readonly host: string
   /** The simulated machine at the other end, or undefined for an external host. */
   readonly peer: string | undefined
@@ -226,14 +226,14 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     const instance = this.instances.get(host)!
     const topicOf = (id: string): string | undefined => this.topicNames.get(id)
     const reader = isKafka
-      ? new KafkaFrames(new KafkaSteps(instance, { tracker, topics, activity, follow, topicOf, hasApi: this.hasApi }))
-      : new StatementSteps({ ...wire, follow }, this.trial.outside, tracker.has, text => {
+      ? new KafkaFrames(new KafkaMessages(instance, { tracker, topics, activity, follow, topicOf, hasApi: this.hasApi }))
+      : new StatementMessages({ ...wire, follow }, this.trial.outside, tracker.has, text => {
           activity.fails(text)
           if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
         })
     const place = { host, peer, cut }
     // Statements are recorded as they are, but a secret in a key of Redis must not get into a token.
-    const named = (steps: readonly Step[]): readonly Step[] =>
+    const named = (steps: readonly ServiceMessage[]): readonly ServiceMessage[] =>
       isKafka ? steps : steps.map(step => ({ ...step, name: this.masks.hideInName(step.name) }))
     return {
       request: bytes => {
@@ -250,7 +250,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
 
   callGate(host: string, call: HttpRequest, cut: () => void, callee?: string): CallGate {
     const isInternal = callee === undefined ? undefined : true
-    const steps = isTelemetry(call) ? [] : [{ ...stepOfCall(call, this.tracker.has, this.follow), isInternal } as const]
+    const steps = isTelemetry(call) ? [] : [{ ...messageOfCall(call, this.tracker.has, this.follow), isInternal } as const]
     const place = { host, peer: callee, cut }
     return { request: () => this.pass('before', steps, place), response: () => this.pass('after', steps, place) }
   }
@@ -268,11 +268,11 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     this.inputs.splice(last?.[1] === 'end' ? -1 : this.inputs.length, 0, [last?.[0] ?? 0, 'service', host, event])
   }
 
-  private pass(phase: 'before' | 'after', steps: readonly Step[], place: Omit<PassingMessage, 'name' | 'step'>): Hold {
+  private pass(phase: 'before' | 'after', steps: readonly ServiceMessage[], place: Omit<PassingMessage, 'name' | 'step'>): Hold {
     const holds: Promise<void>[] = []
     const { program, hasRecords } = this.instances.get(place.host)!
     if (program !== undefined && hasRecords && steps.some(({ kind }) => kind === 'write')) this.workers.add(program)
-    for (const message of mergeSteps(steps)) {
+    for (const message of mergeMessages(steps)) {
       const own = { ...message, program }
       const step = isOfStart(own) ? this.passAtStart(phase, own) : this.attribution.pass(phase, own, place.host)
       const hold = step && this.aim({ ...place, name: `${phase} ${step.name}`, step })
@@ -287,13 +287,13 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   /**
    * Applies the conditions `jitter` and `latency`. The start is exempt, because migrations may have many statements.
    */
-  private delayOf(phase: 'before' | 'after', steps: readonly Step[]): Millis {
+  private delayOf(phase: 'before' | 'after', steps: readonly ServiceMessage[]): Millis {
     if (!this.hasInput || !steps.some(({ protocol, isInternal }) => protocol !== 'kafka' && !isInternal)) return 0
     const { jitter = 0, latency = 0 } = this.conditions
     return phase === 'before' ? Math.random() * jitter : latency
   }
 
-  private passAtStart(phase: 'before' | 'after', message: Step): Step {
+  private passAtStart(phase: 'before' | 'after', message: ServiceMessage): ServiceMessage {
     const { program } = message
     const step = { ...message, name: inProgram(message.name, program) }
     const name = `${phase} ${step.name}`

@@ -7,14 +7,14 @@ import { partitionName } from '../../base/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
 import type { PortProtocol } from '../../service/definition/definition.ts'
-import type { Step } from '../../service/injection/step.ts'
+import type { ServiceMessage } from '../../service/injection/service-message.ts'
 import type { RequestOutcome } from '../../service/workload/experiment-state.ts'
 
 /** A request or response that concerned a record, and has passed between a process and a server. */
-export interface Passed extends Pick<Step, 'program' | 'isInternal' | 'inTransaction'> {
+export interface Passed extends Pick<ServiceMessage, 'program' | 'isInternal' | 'inTransaction'> {
   /** The name of the injection point, such as `before OffsetCommit`. */
   readonly point: string
-  readonly kind: Step['kind']
+  readonly kind: ServiceMessage['kind']
   readonly protocol: PortProtocol
   readonly acks: number | undefined
   readonly sink?: string | undefined

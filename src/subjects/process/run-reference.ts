@@ -10,7 +10,7 @@ import { type ReferenceStep, SERIAL_INPUT, type SerialInput } from '../../servic
 import type { RunObservation } from '../../service/observation/observation.ts'
 import { observeRun } from '../../service/observation/observe-run.ts'
 import { CALLER_HOST } from '../../service/requests/sent-requests.ts'
-import { FIRST_ID } from '../../service/traces.ts'
+import { FIRST_ID } from '../../service/side-effects.ts'
 import { commandOf, LEARNED } from '../../service/workload/command-workload.ts'
 import { type Batch, sendsOf } from './batches.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'

@@ -18,7 +18,7 @@ import type { CommandSurvey, NetworkAbilities } from './command-survey.ts'
 import { ProcessSubject } from './process-subject.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { rejectedFeeds, rejectedRecords } from './survey-rejections.ts'
-import { TRACES } from '../../service/traces.ts'
+import { SIDE_EFFECTS } from '../../service/side-effects.ts'
 
 export const networkAbilities = async (): Promise<NetworkAbilities> => ({
   canIsolate: await canIsolate(),
@@ -43,7 +43,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
   const failure = run && failuresOf(run)[0]
   const { places = [], state = [] } = (run && placeCountsOf(run.result.results)) ?? {}
   const { reads = new Set<string>(), writes = [] } = run?.topics ?? {}
-  const rejections = run ? [...rejectedFeeds(run.checkedRecords, TRACES.in(run.outside))] : []
+  const rejections = run ? [...rejectedFeeds(run.checkedRecords, SIDE_EFFECTS.in(run.outside))] : []
   const rejected = rejections.map(([feed]) => feed)
   const [rejection] = rejections.map(
     ([feed, sink]) => `records of ${feed} reach ${sink}, so the service seems to reject them`,
@@ -66,7 +66,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     refused: sweep.network!.refused,
     unusedDatabases: sweep.network!.unusedDatabases,
     warnings,
-    rejectedIds: new Set(run && rejectedRecords(run.checkedRecords, TRACES.in(run.outside))),
+    rejectedIds: new Set(run && rejectedRecords(run.checkedRecords, SIDE_EFFECTS.in(run.outside))),
     isBlocked: verdict !== 'valid' && run !== undefined && EXPERIMENT_STATE.in(run.outside).uncommitted.size > 0,
     run: run && { history: run.result.history, outside: run.outside, isDrained: true, topics: run.topics },
   }

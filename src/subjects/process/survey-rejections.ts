@@ -3,7 +3,7 @@
  * `init` then proposes other records. No verdict depends on this guess.
  */
 import { isNamedDeadLetterTopic } from '../../service/definition/released-roles.ts'
-import { idsIn, type Trace } from '../../service/traces.ts'
+import { idsIn, type SideEffect } from '../../service/side-effects.ts'
 import { shortened } from '../../base/shortened.ts'
 
 const ERROR_COLUMN = /^(?:last_?)?(?:error|exception|stack_?trace)(?:_?(?:message|msg|text|details?))?$/i
@@ -13,7 +13,7 @@ const RETRIES = /^topic .*retr(?:y|ies)/i
 const MAX_QUOTED = 300
 
 /** Describes the error that a row of a log table records. A status such as `DECLINED` is an ordinary result. */
-function errorIn({ place, row = {} }: Trace): string | undefined {
+function errorIn({ place, row = {} }: SideEffect): string | undefined {
   const columns = Object.entries(row)
   const found =
     columns.find(([name, value]) => ERROR_COLUMN.test(name) && typeof value === 'string' && !NO_ERROR.test(value)) ??
@@ -25,7 +25,7 @@ function errorIn({ place, row = {} }: Trace): string | undefined {
  * Describes where a record was rejected, if it was.
  * @param traces all side effects of that record
  */
-function failureIn(traces: readonly Trace[]): string | undefined {
+function failureIn(traces: readonly SideEffect[]): string | undefined {
   // A dead letter decides alone, since a row in an inbox or a record in a retry topic may have come before it.
   const deadLetter = traces.find(({ place }) => place.startsWith('topic ') && isNamedDeadLetterTopic(place))
   const failures = traces.map(trace => (RETRIES.test(trace.place) ? trace.place : errorIn(trace)))
@@ -37,7 +37,7 @@ type FedRecords = readonly { readonly id: number; readonly topic: string }[]
 const isForFailures = (feed: string): boolean => isNamedDeadLetterTopic(feed) || RETRIES.test(`topic ${feed}`)
 
 /** Returns the ids of the records that the service seems to have rejected. */
-export const rejectedRecords = (records: FedRecords, traces: readonly Trace[]): readonly number[] =>
+export const rejectedRecords = (records: FedRecords, traces: readonly SideEffect[]): readonly number[] =>
   records.flatMap(({ id, topic }) =>
     isForFailures(topic) || failureIn(traces.filter(({ text }) => idsIn(text).has(id))) === undefined ? [] : id,
   )
@@ -47,7 +47,7 @@ export const rejectedRecords = (records: FedRecords, traces: readonly Trace[]): 
  * may get past a unique key.
  * @returns for each such feed, the sink in which one of its records has ended
  */
-export function rejectedFeeds(records: FedRecords, traces: readonly Trace[]): ReadonlyMap<string, string> {
+export function rejectedFeeds(records: FedRecords, traces: readonly SideEffect[]): ReadonlyMap<string, string> {
   const rejected = new Map<string, string>()
   for (const feed of new Set(records.map(({ topic }) => topic))) {
     if (isForFailures(feed)) continue

@@ -10,17 +10,17 @@ import type { Outcome } from '../../../src/init/records/outcome.ts'
 import { Search } from '../../../src/init/records/search.ts'
 import { type Shape, valueAt } from '../../../src/init/records/shape.ts'
 import { Watcher } from '../../../src/init/records/watcher.ts'
-import type { Trace } from '../../../src/service/traces.ts'
+import type { SideEffect } from '../../../src/service/side-effects.ts'
 
 /** @param body of a handler that has the parsed value `e`, `headers`, `key`, `write(place, data)` and `kept`, a Map */
 function learned(body: string, files: Readonly<Record<string, string>> = {}) {
   const source = instrument('/shop/main.js', `function handle(e, headers, key, write, kept, Ajv) { ${body} }`)
   const handle = new Function(WATCHER, '...given', `${source}; handle(...given)`)
   const kept = new Map<unknown, unknown>()
-  let [id, earlier] = [1_500_000, [] as readonly Trace[]]
+  let [id, earlier] = [1_500_000, [] as readonly SideEffect[]]
   const outcomeOf = (shape: Shape): Outcome => {
     const watcher = new Watcher(shape, ++id)
-    const written: Trace[] = []
+    const written: SideEffect[] = []
     const write = (place: string, data: unknown) => written.push({ place, text: JSON.stringify(data) ?? '' })
     const [value, headers] = ['value', 'headers'].map(root => watcher.watched(valueAt(shape, root, id) ?? {}, root))
     let isFatal = false

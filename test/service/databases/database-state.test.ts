@@ -12,7 +12,7 @@ import { POSTGRES_DATABASE } from '../../../src/service/databases/postgres-host.
 import { findProgram } from '../../../src/service/databases/stores/find-program.ts'
 import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
 import { ROW_WRITES } from '../../../src/service/row-writes.ts'
-import { FIRST_ID } from '../../../src/service/traces.ts'
+import { FIRST_ID } from '../../../src/service/side-effects.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { runControl, runTrial } from '../../../src/trial/run-plan.ts'
 import { baselinePlan } from '../../../src/trial/users/control-runs.ts'

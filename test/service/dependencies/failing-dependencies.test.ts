@@ -5,7 +5,7 @@ import { defineService, type ServiceCall, type ServiceDefinition } from '../../.
 import { type ActionOf, type Fault, isFault } from '../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
-import { traceOfCall } from '../../../src/service/traces.ts'
+import { sideEffectOfCall } from '../../../src/service/side-effects.ts'
 import { withoutFruitlessCalls } from '../../../src/service/observation/call-effects.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { LONG, NIGHTLY, oneIn } from '../../long.ts'
@@ -68,7 +68,7 @@ it('counts a call that is reset after its effect, but not its repetition with th
 
 it('takes only the same PUT again for a repetition', () => {
   const keyOf = (method: string, body: string) =>
-    traceOfCall({ method, url: 'http://a/1', headers: {}, body }).idempotencyKey
+    sideEffectOfCall({ method, url: 'http://a/1', headers: {}, body }).idempotencyKey
   expect(keyOf('POST', 'a')).toBeUndefined()
   expect(new Set([keyOf('PUT', 'a'), keyOf('PUT', 'a'), keyOf('PUT', 'b')]).size).toBe(2)
 })

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { repetitions } from '../../../src/service/verdict/repeated-updates.ts'
 import { type Increment, withoutDecoyPlaces, withoutSeeds } from '../../../src/service/feeds/seeded-rows.ts'
 import { uuidOf } from '../../../src/service/feeds/uuid-of.ts'
-import { idsIn, type Trace, traceOfCall, traceOfRow, withEncodedIds } from '../../../src/service/traces.ts'
+import { idsIn, type SideEffect, sideEffectOfCall, sideEffectOfRow, withEncodedIds } from '../../../src/service/side-effects.ts'
 import { missedSinks, requiredSinks } from '../../../src/service/baseline/required-sinks.ts'
 import { stepIn } from '../verdict/model-service.ts'
 import { suggestsDeadLetters } from '../../../src/service/definition/released-roles.ts'
@@ -11,9 +11,9 @@ import { suggestsDeadLetters } from '../../../src/service/definition/released-ro
 const ID = 1_000_001
 const KNOWN = new Set(Array.from({ length: 20 }, (_, index) => ID + index))
 const hex = (text: string): Buffer => Buffer.from(text.replace(/[ -]/g, ''), 'hex')
-const idsOf = (traces: readonly Trace[]): number[][] =>
+const idsOf = (traces: readonly SideEffect[]): number[][] =>
   withEncodedIds(traces, KNOWN).map(({ text }) => [...idsIn(text)])
-const blobs = (...values: readonly Buffer[]): Trace[] => values.map(data => traceOfRow('table t', { data }))
+const blobs = (...values: readonly Buffer[]): SideEffect[] => values.map(data => sideEffectOfRow('table t', { data }))
 
 describe('an id', () => {
   it.each([
@@ -44,7 +44,7 @@ describe('an id', () => {
   it('is found behind an escape in a URL, and in a binary body', () => {
     const call = { method: 'PUT', headers: {}, body: '', time: 0, host: '', incarnation: 0 }
     const traces = [{ url: `http://a/x%20${ID}` }, { url: 'http://a/y', bytes: hex('08c1843d') }].map(one =>
-      traceOfCall({ ...call, ...one }),
+      sideEffectOfCall({ ...call, ...one }),
     )
     expect(idsOf(traces)).toEqual([[ID], [ID]])
     expect(traces[0]!.place).toBe('PUT http://a/x {id}')
@@ -53,7 +53,7 @@ describe('an id', () => {
 
 describe('a seeded row', () => {
   const OPEN = { id: ID, state: 'open', paid: 10, log: '{a}' }
-  const rows = (list: readonly Record<string, unknown>[]) => list.map(row => traceOfRow('table t', row))
+  const rows = (list: readonly Record<string, unknown>[]) => list.map(row => sideEffectOfRow('table t', row))
   const effects = (before: Record<string, unknown>[], after: Record<string, unknown>[], steps: Increment[] = []) =>
     withoutSeeds(rows(before), rows(after), KNOWN, steps)
   const places = (...given: Parameters<typeof effects>) => effects(...given).map(({ place }) => place)

@@ -1,7 +1,7 @@
 /** Tests which records count for a request although they lack its id. */
 import { expect, it } from 'vitest'
 import { withGeneratedIds } from '../../../src/service/requests/generated-ids.ts'
-import { idsIn } from '../../../src/service/traces.ts'
+import { idsIn } from '../../../src/service/side-effects.ts'
 
 const uuid = (digit: string): string => `${digit.repeat(8)}-aaaa-4aaa-8aaa-aaaaaaaaaaaa`
 const [FIRST, SECOND, TENANT] = [uuid('b'), uuid('c'), uuid('d')]

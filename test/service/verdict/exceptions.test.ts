@@ -5,7 +5,7 @@ import type { UncomparedReason } from '../../../checkers/sinks.ts'
 import { EPOCH_MS } from '../../../src/base/time.ts'
 import type { ObservedStep } from '../../../src/service/observation/observation.ts'
 import { OperationLog } from '../../../src/service/operation-log.ts'
-import { traceOfRow } from '../../../src/service/traces.ts'
+import { sideEffectOfRow } from '../../../src/service/side-effects.ts'
 import { addPlaceCounts, sentParts } from '../../../src/trial/users/place-counts.ts'
 import { type Delivery, type Handler, idOf, type Model, requestOf, told, upTo, verdictOf } from './model-service.ts'
 
@@ -132,7 +132,7 @@ const flush: NonNullable<Model['end']> = world => {
   const { length } = world.memory.splice(0)
   if (length > 0) world.send('counts', { count: length, version: 1 })
 }
-const inOwnFiles = SIX.map(n => ({ ...traceOfRow('table bills', { id: idOf(n) }), host: `client-${n % 2}` }))
+const inOwnFiles = SIX.map(n => ({ ...sideEffectOfRow('table bills', { id: idOf(n) }), host: `client-${n % 2}` }))
 
 const VALUES: Record<UncomparedReason, Pair> = {
   varies: both(

@@ -4,16 +4,16 @@ import type { Operation } from '../../../src/history/operation.ts'
 import type { WithFeeds } from '../../../src/service/feeds/options.ts'
 import { SENT_REQUESTS } from '../../../src/service/requests/sent-requests.ts'
 import { ROW_WRITES } from '../../../src/service/row-writes.ts'
-import { type Trace, TRACES } from '../../../src/service/traces.ts'
+import { type SideEffect, SIDE_EFFECTS } from '../../../src/service/side-effects.ts'
 import { checkKeyOrder } from '../../../src/service/verdict/key-order.ts'
 import { DRAINED_LOG, type DrainedLog } from '../../../workloads/user/scripts/finished-trial.ts'
 
 /** Records 1 to 3 have one key, and 4 has another. @returns each overtaken record with the one that overtook it */
-function reordered(traces: readonly Trace[], upserts: readonly number[] = []) {
+function reordered(traces: readonly SideEffect[], upserts: readonly number[] = []) {
   const outside = new Map<string, unknown>()
   const records = { 'steps-0': [1, 2, 3, 4].map(id => ({ id, offset: id, key: id < 4 ? 'a' : 'b' })) }
   DRAINED_LOG.set(outside, { records } as unknown as DrainedLog)
-  TRACES.set(outside, [...traces])
+  SIDE_EFFECTS.set(outside, [...traces])
   for (const id of upserts)
     ROW_WRITES.of(outside).committed.push({
       table: 'parcels',
@@ -27,13 +27,13 @@ function reordered(traces: readonly Trace[], upserts: readonly number[] = []) {
   return findings.map(({ records: both }) => both!.map(record => record!.offset))
 }
 
-const calls = (...ids: number[]): Trace[] => ids.map(id => ({ place: 'POST http://a', text: `100000${id}` }))
-const sent = (id: number, partition: number): Trace => ({
+const calls = (...ids: number[]): SideEffect[] => ids.map(id => ({ place: 'POST http://a', text: `100000${id}` }))
+const sent = (id: number, partition: number): SideEffect => ({
   place: 'topic out',
   name: `out-${partition} at offset 0`,
   text: `100000${id}`,
 })
-const row = (id: number): Trace => ({ place: 'table parcels', text: `100000${id}`, row: {} })
+const row = (id: number): SideEffect => ({ place: 'table parcels', text: `100000${id}`, row: {} })
 
 it('takes a redelivery, or another key that comes first, for no reordering', () => {
   expect(reordered(calls(4, 1, 2, 3, 2, 3))).toEqual([])
@@ -71,7 +71,7 @@ function orderOfRequests(events: number[], written: number[], definition = ROUTE
   }
   DRAINED_LOG.set(outside, { records: {} } as unknown as DrainedLog)
   const position = { partition: 'out-0', offset: 0 }
-  TRACES.set(
+  SIDE_EFFECTS.set(
     outside,
     written.map(id => ({ ...sent(id, 0), position, fields: { key: keyOf(id) } })),
   )

@@ -13,7 +13,7 @@ import { intermediateTopics } from '../../../src/service/observation/observe-run
 import { RowHistory } from '../../../src/service/observation/row-history.ts'
 import type { SinkError, SinkWrite } from '../../../src/service/operation-log.ts'
 import type { LoggedError } from '../../../src/service/service-activity.ts'
-import { FIRST_ID, idsIn, type Trace, traceOfCall, traceOfRow } from '../../../src/service/traces.ts'
+import { FIRST_ID, idsIn, type SideEffect, sideEffectOfCall, sideEffectOfRow } from '../../../src/service/side-effects.ts'
 import { compareRun, ownComparison } from '../../../src/service/verdict/compare-run.ts'
 import type { ServiceComparison } from '../../../src/service/verdict/comparison.ts'
 import { defaultVerdict } from '../../../src/service/verdict/default-verdict.ts'
@@ -43,7 +43,7 @@ class World {
   readonly writes: SinkWrite[] = []
   readonly errors: SinkError[] = []
   readonly loggedErrors: LoggedError[] = []
-  readonly sent: Trace[] = []
+  readonly sent: SideEffect[] = []
   /** The ids that the writes of the open transaction share. */
   transaction: number | readonly number[] | undefined = undefined
   private readonly tables = new Map<string, Map<unknown, Row>>()
@@ -56,10 +56,10 @@ class World {
     this.variant = variant
   }
 
-  get rows(): readonly Trace[] {
+  get rows(): readonly SideEffect[] {
     return [...this.tables].flatMap(([table, rows]) =>
       [...rows.values()].map(row => ({
-        ...traceOfRow(`table ${table}`, row),
+        ...sideEffectOfRow(`table ${table}`, row),
         key: 'key' in row ? ['key'] : [],
         ...(this.numbered.includes(`table ${table}`) && { generated: { key: `table ${table}` } }),
       })),
@@ -102,7 +102,7 @@ class World {
   }
 
   call(url: string, body: unknown, headers: Record<string, string> = {}, method = 'POST'): void {
-    this.sent.push({ ...traceOfCall({ method, url, headers, body: JSON.stringify(body) }), time: this.now })
+    this.sent.push({ ...sideEffectOfCall({ method, url, headers, body: JSON.stringify(body) }), time: this.now })
     this.wrote(this.sent.at(-1)!.place, body)
   }
 

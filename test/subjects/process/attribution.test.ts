@@ -4,15 +4,15 @@ import { expect, it } from 'vitest'
 import { Attribution } from '../../../src/subjects/process/attribution.ts'
 import { processBaselineOf } from '../../../src/subjects/process/process-baseline.ts'
 import { learnedFeeds } from '../../../src/subjects/process/learned-feeds.ts'
-import { StatementSteps } from '../../../src/service/injection/statement-steps.ts'
+import { StatementMessages } from '../../../src/service/injection/statement-messages.ts'
 import type { Wire } from '../../../src/service/runtime/process/contract.ts'
 import { withCurrentNames } from '../../../src/subjects/process/stored-names.ts'
-import type { Step } from '../../../src/service/injection/step.ts'
+import type { ServiceMessage } from '../../../src/service/injection/service-message.ts'
 import { RecordTracker } from '../../../src/subjects/process/record-tracker.ts'
 import { Masks } from '../../../src/service/runtime/process/secrets/masks.ts'
 import { noRequestedTopics } from '../../../src/service/traffic/requested-topics.ts'
 
-type Write = (name: string, more?: Partial<Step>) => Step | undefined
+type Write = (name: string, more?: Partial<ServiceMessage>) => ServiceMessage | undefined
 
 /** Two batches of three records, and then an idle time. The target is record 4. */
 async function baseline(handle: (write: Write, id: number) => unknown, whileIdle?: (write: Write) => unknown) {
@@ -84,7 +84,7 @@ it.each([
   ['SELECT 1', ''],
 ])('classifies %s, and names it as released tokens do', (sql, expected) => {
   const wire = { protocol: 'postgres', host: 'a', peer: 'postgres' } as Wire
-  const reader = new StatementSteps(
+  const reader = new StatementMessages(
     wire,
     new Map(),
     id => id === 1_000_001,

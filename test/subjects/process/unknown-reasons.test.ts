@@ -3,14 +3,14 @@ import { expect, it } from 'vitest'
 import { whyTooFew, whyWriteUntested } from '../../../src/subjects/process/incomplete-sweep.ts'
 import type { ProcessBaseline } from '../../../src/subjects/process/process-baseline.ts'
 import { whyProgramUnchecked } from '../../../src/subjects/process/programs.ts'
-import { type Trace, traceOfRow } from '../../../src/service/traces.ts'
+import { type SideEffect, sideEffectOfRow } from '../../../src/service/side-effects.ts'
 import { rejectedFeeds } from '../../../src/subjects/process/survey-rejections.ts'
 
 const IDS = [1_000_001, 1_000_002, 1_000_003]
-const record = (topic: string, id: number): Trace => ({ place: `topic ${topic}`, text: String(id) })
-const log = (id: number, columns: object): Trace => traceOfRow('table log', { id, ...columns })
+const record = (topic: string, id: number): SideEffect => ({ place: `topic ${topic}`, text: String(id) })
+const log = (id: number, columns: object): SideEffect => sideEffectOfRow('table log', { id, ...columns })
 
-it.each<[string, boolean, (id: number) => readonly Trace[]]>([
+it.each<[string, boolean, (id: number) => readonly SideEffect[]]>([
   ['a row with an error', true, id => [log(id, { error_message: 'no number' })]],
   ['rows without success, but for the first', true, id => [log(id, { is_success: id === IDS[0] })]],
   ['retries and a dead letter', true, id => [record('orders-retry-0', id), record('orders-dlt', id)]],

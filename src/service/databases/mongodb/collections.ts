@@ -6,7 +6,7 @@ import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import { textOfBytes } from '../../feeds/encoded-ids.ts'
 import { toJson } from '../../../../workloads/user/input/stored-data.ts'
 import type { SeedStep } from '../../feeds/seeds.ts'
-import { idsIn, type Trace, traceOfRow } from '../../traces.ts'
+import { idsIn, type SideEffect, sideEffectOfRow } from '../../side-effects.ts'
 import { StatementRefused } from '../stores/engine.ts'
 import { kindOf } from './commands.ts'
 import { bson, type Document, fromUser, isDocument, mapFields, objectIdOf, plain } from './documents.ts'
@@ -145,9 +145,9 @@ export class Collections {
     return plain(this.find({ database, name }, fromUser(filter) as Document))
   }
 
-  effects(): readonly Trace[] {
+  effects(): readonly SideEffect[] {
     const all = this.list().filter(({ isView }) => !isView)
-    const effectOf = ({ database, name }: Collection, document: Document): Trace => {
+    const effectOf = ({ database, name }: Collection, document: Document): SideEffect => {
       const isUnique = all.every(other => other.name !== name || other.database === database)
       return effectOfDocument(isUnique ? name : `${database}.${name}`, document, this.startMs)
     }
@@ -234,7 +234,7 @@ export class Collections {
 }
 
 /** Identifies a document by the record ids that it contains, or else by its `_id`. */
-const identityOf = ({ place, text, name }: Trace): string => `${place} ${[...idsIn(text)].join() || name}`
+const identityOf = ({ place, text, name }: SideEffect): string => `${place} ${[...idsIn(text)].join() || name}`
 
 /** Masks generated ObjectIds, whose random digits could be mistaken for the id of a record. */
 function withoutGeneratedIds(value: unknown, startMs: Millis): unknown {
@@ -246,13 +246,13 @@ function withoutGeneratedIds(value: unknown, startMs: Millis): unknown {
   return isGenerated ? 'ObjectId' : value
 }
 
-function effectOfDocument(collection: string, document: Document, startMs: Millis): Trace {
+function effectOfDocument(collection: string, document: Document, startMs: Millis): SideEffect {
   const columnsOf = (one: unknown) =>
     mapFields(plain(one) as Document, value =>
       Array.isArray(value) || isDocument(value) ? toJson(value, textOfBytes) : value,
     )
   const place = `collection ${collection}`
-  const effect = traceOfRow(place, columnsOf(document))
-  const { text } = traceOfRow(place, columnsOf(withoutGeneratedIds(document, startMs)))
+  const effect = sideEffectOfRow(place, columnsOf(document))
+  const { text } = sideEffectOfRow(place, columnsOf(withoutGeneratedIds(document, startMs)))
   return { ...effect, text, key: ['_id'], name: `document of ${collection} with _id ${effect.row!['_id']}` }
 }

@@ -6,7 +6,7 @@ import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../sim-api/env.ts'
 import type { DependencyOperation } from '../../../sim-api/injected-errors.ts'
 import { type PendingWrite, tableOf } from '../../row-writes.ts'
-import { idsIn } from '../../traces.ts'
+import { idsIn } from '../../side-effects.ts'
 import type { StoreClient, StoreMachine } from '../stores/store-machine.ts'
 import type { Collections } from './collections.ts'
 import {

@@ -4,7 +4,7 @@
  */
 import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import { columnsOf, type SeedStep } from '../../feeds/seeds.ts'
-import { type Trace, traceOfRow } from '../../traces.ts'
+import { type SideEffect, sideEffectOfRow } from '../../side-effects.ts'
 import { StatementRefused } from '../stores/engine.ts'
 import { advanceCounters, qualified } from './generated-keys.ts'
 import type { Mysqld } from './mysqld.ts'
@@ -136,7 +136,7 @@ export class Databases {
     this.unskipped = advanceCounters(this.mysqld, `table_schema not in ${SYSTEM}`, count)
   }
 
-  effects(skipsLocked = false): readonly Trace[] {
+  effects(skipsLocked = false): readonly SideEffect[] {
     const { control } = this.mysqld
     const tables = control.rows(`select table_schema as home, table_name as name from information_schema.tables
       where table_schema not in ${SYSTEM} and table_type in ('BASE TABLE', 'SYSTEM VERSIONED') order by 1, 2`)
@@ -148,7 +148,7 @@ export class Databases {
       const counter = this.unskipped.get(qualified(tables[at]!))
       return responses[at]!.rows().map(row => {
         const effect = {
-          ...traceOfRow(`table ${name}`, row),
+          ...sideEffectOfRow(`table ${name}`, row),
           ...(counter && { generated: { [counter]: `table ${name}` } }),
         }
         const key = keys.map(column => `${column.name} ${effect.row![column.name]}`).join(', ')

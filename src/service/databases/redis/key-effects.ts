@@ -3,7 +3,7 @@
  * definition's `results` that matches it.
  */
 import { isText } from '../../feeds/encoded-ids.ts'
-import { idsIn, type Trace, traceOfRow } from '../../traces.ts'
+import { idsIn, type SideEffect, sideEffectOfRow } from '../../side-effects.ts'
 import { itemsOf, pairsOf, type Reply, textOf, textsOf, toBytes, toUtf8 } from './resp.ts'
 
 const patterns = new Map<string, RegExp>()
@@ -47,10 +47,10 @@ export interface StoredKey {
  * A string is one side effect, and so is a hash that belongs to one record. In any other key, each element is a
  * separate side effect.
  */
-export function effectsOfKey({ pattern, key: rawKey, type, content }: StoredKey): readonly Trace[] {
+export function effectsOfKey({ pattern, key: rawKey, type, content }: StoredKey): readonly SideEffect[] {
   const key = toUtf8(rawKey)
-  const effect = (columns: Readonly<Record<string, unknown>>, identity: string[] | undefined, part = ''): Trace => ({
-    ...traceOfRow(`key ${pattern}`, { ...columns, $key: key }),
+  const effect = (columns: Readonly<Record<string, unknown>>, identity: string[] | undefined, part = ''): SideEffect => ({
+    ...sideEffectOfRow(`key ${pattern}`, { ...columns, $key: key }),
     ...(identity && { key: ['$key', ...identity] }),
     name: `${part}key ${key}`,
   })
@@ -71,7 +71,7 @@ export function effectsOfKey({ pattern, key: rawKey, type, content }: StoredKey)
 }
 
 /** Returns the key's rows for the state comparison: its side effects, plus scores and the database number. */
-export function rowsOfKey(stored: StoredKey): readonly Trace[] {
+export function rowsOfKey(stored: StoredKey): readonly SideEffect[] {
   const { database, type, content } = stored
   const scores = type === 'zset' ? pairsOf(textsOf(content)) : undefined
   return effectsOfKey(stored).map((effect, at) => {

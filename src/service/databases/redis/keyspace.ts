@@ -4,7 +4,7 @@
  */
 import type { Millis } from '../../../base/time.ts'
 import type { PendingWrite } from '../../row-writes.ts'
-import { idsIn, type Trace } from '../../traces.ts'
+import { idsIn, type SideEffect } from '../../side-effects.ts'
 import { effectsOfKey, matchesKey, patternOfKey, rowsOfKey, type StoredKey } from './key-effects.ts'
 import { CONTENTS, DUMP, FAR_MS, SWEEP } from './lua.ts'
 import type { RedisProcess } from './redis-process.ts'
@@ -88,16 +88,16 @@ export class Keyspace {
     this.process.call(['config', 'set', EVENTS, (this.events = '')])
   }
 
-  effects(): readonly Trace[] {
+  effects(): readonly SideEffect[] {
     return this.withExpired().flatMap(effectsOfKey)
   }
 
-  rows(): readonly Trace[] {
+  rows(): readonly SideEffect[] {
     return this.withExpired().flatMap(rowsOfKey)
   }
 
   /** Returns the side effects of all keys, as if `results` had a pattern for each. */
-  all(): readonly Trace[] {
+  all(): readonly SideEffect[] {
     return this.read('*').flatMap(stored => effectsOfKey({ ...stored, pattern: patternOfKey(stored.key) }))
   }
 

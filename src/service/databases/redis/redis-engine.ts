@@ -5,7 +5,7 @@
 import { EPOCH_MS, type Millis } from '../../../base/time.ts'
 import type { RedisDefinition } from '../../definition/definition.ts'
 import type { SeedStep } from '../../feeds/seeds.ts'
-import { idsIn, type Trace } from '../../traces.ts'
+import { idsIn, type SideEffect } from '../../side-effects.ts'
 import { StatementRefused, type StoreEngine, type StoreServer } from '../stores/engine.ts'
 import type { FoundProgram } from '../stores/find-program.ts'
 import type { StoreMachine } from '../stores/store-machine.ts'
@@ -17,7 +17,7 @@ import { RedisIncarnation } from './redis-incarnation.ts'
 import { RedisProcess } from './redis-process.ts'
 import { followRedis } from './redis-transcript.ts'
 import { type Command, fromUtf8, isError, plainOf, type Reply, textOf, textsOf, wordsOf } from './resp.ts'
-import { dataStep } from './steps.ts'
+import { translateDataCommand } from './command-translation.ts'
 
 /** A job that is delayed for longer than this counts as a result, and the trial does not wait for it to run. */
 const MAX_AWAITED_DELAY_MS = 300_000
@@ -101,11 +101,11 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
     this.incarnation = new RedisIncarnation(machine, process, keyspace, log)
   }
 
-  effects(): readonly Trace[] {
+  effects(): readonly SideEffect[] {
     return this.keyspace.effects()
   }
 
-  rows(): readonly Trace[] {
+  rows(): readonly SideEffect[] {
     return this.keyspace.rows()
   }
 
@@ -113,7 +113,7 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
     return this.keyspace.undeclared()
   }
 
-  otherData(): readonly Trace[] {
+  otherData(): readonly SideEffect[] {
     return this.keyspace.all()
   }
 
@@ -147,7 +147,7 @@ class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
       throw new StatementRefused(`only a service can run ${command[0]!.toUpperCase()}`, seed)
     keyspace.expire(now)
     const context = { process, keyspace, scripts: new Map(), now, database, isResp3: false, draw: () => 1, ran: refuse }
-    const { send = ['ping'], reply: own } = dataStep(command, context)
+    const { send = ['ping'], reply: own } = translateDataCommand(command, context)
     const reply = own(process.send(process.control, [['select', String(database)], send, ['select', '0']])[1]!)
     if (isError(reply)) throw new StatementRefused(textOf(reply), seed)
     if (/^select$/i.test(command[0]!)) this.database = Number(command[1])

@@ -5,7 +5,7 @@
 import { type Millis, msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../sim-api/env.ts'
 import type { DependencyOperation } from '../../../sim-api/injected-errors.ts'
-import { idsIn } from '../../traces.ts'
+import { idsIn } from '../../side-effects.ts'
 import type { Wire } from '../stores/real-server.ts'
 import type { StoreClient, StoreSession } from '../stores/store-machine.ts'
 import { isNothingYet, waitOf, withLastIds } from './blocking.ts'
@@ -14,7 +14,7 @@ import { commandText, isChatter, replyText } from './redis-transcript.ts'
 import * as resp from './resp.ts'
 import { type Command, error, itemsOf, list, OK, type Reply, textOf } from './resp.ts'
 import { type ClientState, SERVER_COMMANDS, type ServerContext } from './server-commands.ts'
-import { dataStep, isScript, type Step } from './steps.ts'
+import { translateDataCommand, isScript, type CommandTranslation } from './command-translation.ts'
 import { inPatternOrder, isSubscribing, Subscriptions } from './subscriptions.ts'
 
 const INJECTED = {
@@ -276,7 +276,7 @@ export class RedisSession implements StoreSession {
   }
 
   /** Translates commands for the server. `calls` collects the commands that then run, including those in scripts. */
-  private stepsOf(commands: readonly Command[], calls: Command[], expires: (time: Millis) => void): readonly Step[] {
+  private stepsOf(commands: readonly Command[], calls: Command[], expires: (time: Millis) => void): readonly CommandTranslation[] {
     const { redis, state } = this
     const { process, keyspace, scripts, now } = redis
     let { database } = state
@@ -299,7 +299,7 @@ export class RedisSession implements StoreSession {
       const name = process.commands.hasItsArity(command) ? process.commands.of(command)!.name : ''
       if (name === 'select' && /^(?:\d|1[0-5])$/.test(command[1]!)) database = Number(command[1])
       const step = Object.hasOwn(SERVER_COMMANDS, name) ? SERVER_COMMANDS[name]!(command, context) : undefined
-      return step ?? (this.allow(command), dataStep(command, context))
+      return step ?? (this.allow(command), translateDataCommand(command, context))
     })
   }
 

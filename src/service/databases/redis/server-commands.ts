@@ -5,7 +5,7 @@
 import { DATABASES } from './lua.ts'
 import { shaOf } from './redis-process.ts'
 import { bulk, type Command, error, integer, isError, itemsOf, list, OK, pairsOf, type Reply, textOf } from './resp.ts'
-import { answer, compiled, type Step, type StepContext } from './steps.ts'
+import { answer, compiled, type CommandTranslation, type TranslationContext } from './command-translation.ts'
 
 /** What the harness tracks for each client connection. */
 export interface ClientState {
@@ -18,7 +18,7 @@ export interface ClientState {
   isTracking: boolean
 }
 
-export interface ServerContext extends StepContext {
+export interface ServerContext extends TranslationContext {
   readonly client: ClientState
   readonly appendfsync: string
   clients(): readonly ClientState[]
@@ -29,19 +29,19 @@ const STEADY =
   /^(?:#|$|\w+_version|server_name|\w+_mode|arch_bits|(?:async_)?loading:|role|connected_slaves|maxmemory|cluster_enabled)/
 const STEADY_SETTINGS = /^(?:maxmemory.*|maxclients|notify-keyspace-events|timeout|tcp-keepalive|cluster-enabled)$/
 
-const textReply = ({ isResp3 }: StepContext, text: string): Reply =>
+const textReply = ({ isResp3 }: TranslationContext, text: string): Reply =>
   isResp3 ? { type: '=', value: `txt:${text}` } : bulk(text)
 const clientLine = ({ id, peer, name, database }: ClientState): string =>
   `id=${id} addr=${peer}:${40_000 + id} laddr=redis:6379 name=${name} age=0 idle=0 flags=N db=${database} user=default\n`
-const changing = (send: Command, change: (reply: Reply) => Reply | void): Step => ({
+const changing = (send: Command, change: (reply: Reply) => Reply | void): CommandTranslation => ({
   send,
   reply: reply => (isError(reply) ? reply : (change(reply) ?? reply)),
 })
 const byText = (a: Reply, b: Reply): number => (textOf(a) < textOf(b) ? -1 : 1)
-const sorting = (command: Command): Step => changing(command, reply => list(itemsOf(reply).toSorted(byText)))
+const sorting = (command: Command): CommandTranslation => changing(command, reply => list(itemsOf(reply).toSorted(byText)))
 
 /** The handlers, keyed by command names such as `client|id`. A handler returns undefined to refuse the command. */
-export const SERVER_COMMANDS: Readonly<Record<string, (command: Command, context: ServerContext) => Step | undefined>> =
+export const SERVER_COMMANDS: Readonly<Record<string, (command: Command, context: ServerContext) => CommandTranslation | undefined>> =
   {
     auth: () => answer(OK),
     hello(command, { client }) {

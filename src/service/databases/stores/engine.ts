@@ -6,7 +6,7 @@
 import type { Millis } from '../../../base/time.ts'
 import type { StoreDefinition } from '../../definition/definition.ts'
 import type { SeedStep } from '../../feeds/seeds.ts'
-import type { Trace } from '../../traces.ts'
+import type { SideEffect } from '../../side-effects.ts'
 import type { FoundProgram, ServerProgram } from './find-program.ts'
 import type { SizeOf } from './framer.ts'
 import type { StoreMachine } from './store-machine.ts'
@@ -35,15 +35,15 @@ export interface StoreServer<Definition extends StoreDefinition = StoreDefinitio
   /** Called for each incarnation of the store's process. The sessions of the previous one must end, as in a crash. */
   serve(machine: StoreMachine): void
   /** Returns the committed side effects in a deterministic order, even while clients have open transactions. */
-  effects(): readonly Trace[]
+  effects(): readonly SideEffect[]
   /** Returns the rows for the state comparison. See `databaseRows`. */
-  rows(): readonly Trace[]
+  rows(): readonly SideEffect[]
   /** Names the kinds of keys that `rows` leaves out. */
   undeclaredKeys?(): readonly string[]
   /** Skips about `count` values of each counter from which the store generates keys. */
   skipGeneratedKeys?(count: number): void
   /** Returns data that count as side effects only if the definition says so, for `trial init` to suggest. */
-  otherData?(): readonly Trace[]
+  otherData?(): readonly SideEffect[]
   /** Whether the store holds work on records that the services will do later, such as jobs of a queue. */
   hasUnfinishedWork?(): boolean
   /** Runs a query of the user's `check`, with the arguments of `trial.redis`, `trial.mongodb` or `trial.mysql`. */

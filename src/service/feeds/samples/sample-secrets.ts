@@ -3,7 +3,7 @@ import { declaredCredentialsIn, looksGenerated } from '../../../base/secrets/cre
 import { isHarmless, isSecretName } from '../../../base/secrets/env-file.ts'
 import { isRandom } from '../../../base/secrets/secret-forms.ts'
 import { addFieldSecret, addSecret } from '../../../base/secrets/secrets.ts'
-import { FIRST_ID } from '../../traces.ts'
+import { FIRST_ID } from '../../side-effects.ts'
 import { printedHeaders } from './read-samples.ts'
 import { fieldsOfSample, mapFields, type SampleParts, withId } from './sample-fields.ts'
 

@@ -21,14 +21,14 @@ export interface Caller {
   tell(text: string): void
 }
 
-interface LaneStep {
+interface LaneEntry {
   readonly gate?: () => Hold
   readonly pass: () => void
 }
 
 /** Queues one direction of the connection. Its steps run in order, and never within an event of the simulation. */
 class Lane {
-  private readonly steps: LaneStep[] = []
+  private readonly steps: LaneEntry[] = []
   private readonly onError: (error: unknown) => void
   private isRunning = false
 
@@ -36,7 +36,7 @@ class Lane {
     this.onError = onError
   }
 
-  add(step: LaneStep): void {
+  add(step: LaneEntry): void {
     this.steps.push(step)
     if (this.isRunning) return
     this.isRunning = true

@@ -7,9 +7,9 @@ import type { Program } from '../../../service/definition/programs.ts'
 import { KafkaFrames } from '../../process/kafka-frames.ts'
 import type { PassingMessage } from '../../process/live-cluster.ts'
 import { LiveSimulation } from '../../process/live-simulation.ts'
-import type { Step } from '../../../service/injection/step.ts'
+import type { ServiceMessage } from '../../../service/injection/service-message.ts'
 import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../../../service/runtime/process/contract.ts'
-import { ApiSteps } from './api-steps.ts'
+import { ApiMessages } from './api-messages.ts'
 import { type LibraryReports, REPORTED } from '../reported.ts'
 import { UPSTREAM } from '../upstream.ts'
 
@@ -85,9 +85,9 @@ export class LibraryCluster extends LiveSimulation implements LiveSession, Obser
 
   gate({ host, peer }: Wire, cut: () => void): WireGate {
     const role = this.instances.get(host)!.program
-    const frames = new KafkaFrames(new ApiSteps(role))
+    const frames = new KafkaFrames(new ApiMessages(role))
     this.connections.set(`${host} ${peer}`, this.connectionsOf(host, peer) + 1)
-    const pass = (phase: 'before' | 'after', [step]: readonly Step[]): Hold => {
+    const pass = (phase: 'before' | 'after', [step]: readonly ServiceMessage[]): Hold => {
       if (step === undefined) return undefined
       if (phase === 'before' && step.kind === 'fetch') return this.beforeFetch(peer)
       const name = `${phase} ${step.name}`

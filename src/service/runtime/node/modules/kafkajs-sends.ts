@@ -5,7 +5,7 @@
  */
 import { withSlashes } from '../../../../base/native-path.ts'
 import type { Env } from '../../../../sim-api/env.ts'
-import { possibleIdsOf } from '../../../traces.ts'
+import { possibleIdsOf } from '../../../side-effects.ts'
 import type { Packages } from './module-packages.ts'
 
 /** The name of the virtual module that exports the `KafkajsSends` of a process. */

@@ -6,7 +6,7 @@ import { createHmac, randomBytes } from 'node:crypto'
 import zlib from 'node:zlib'
 import { declaredCredentialsIn } from '../../../../base/secrets/credentials.ts'
 import { isOpenHeader, schemeOf } from '../../../shown-headers.ts'
-import { idsIn, withIdsUnescaped } from '../../../traces.ts'
+import { idsIn, withIdsUnescaped } from '../../../side-effects.ts'
 import type { Masks } from './masks.ts'
 
 export interface Call {

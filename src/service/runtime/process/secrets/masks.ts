@@ -13,7 +13,7 @@ import {
   SpellingSearch,
   withSpelling,
 } from '../../../../base/secrets/spellings.ts'
-import { idsIn, withoutIds } from '../../../traces.ts'
+import { idsIn, withoutIds } from '../../../side-effects.ts'
 
 interface Form extends SecretForm {
   /** The suffix after the setting's name in the mask, such as `.host`. */

@@ -6,9 +6,9 @@ import type { Plan } from '../../../../../src/plan/plan.ts'
 import { type Call, maskedCall, originalCall } from '../../../../../src/service/runtime/process/secrets/masked-call.ts'
 import { Masks } from '../../../../../src/service/runtime/process/secrets/masks.ts'
 import { secretsInData } from '../../../../../src/subjects/process/recording-warnings.ts'
-import { stepOfCall } from '../../../../../src/service/injection/statement-steps.ts'
+import { messageOfCall } from '../../../../../src/service/injection/statement-messages.ts'
 import { withCurrentNames } from '../../../../../src/subjects/process/stored-names.ts'
-import { idsIn, traceOfCall } from '../../../../../src/service/traces.ts'
+import { idsIn, sideEffectOfCall } from '../../../../../src/service/side-effects.ts'
 import { resolveService } from '../../../../../src/service/definition/resolve-service.ts'
 
 const SECRETS = [
@@ -32,7 +32,7 @@ function callOf(url: string, headers: Call['headers'] = {}, body: string | Buffe
 const recorded = (...args: Parameters<typeof callOf>): Call => maskedCall(callOf(...args), masks)
 
 it('sinks stay apart, and only that of dead letters is named like one', () => {
-  const sinks = URLS.map(url => traceOfCall(recorded(url)).place)
+  const sinks = URLS.map(url => sideEffectOfCall(recorded(url)).place)
   expect(sinks.join()).not.toMatch(/dummy|chat/i)
   expect(new Set(sinks).size).toBe(URLS.length)
   expect(sinks.map(sink => /dead|error/i.test(sink))).toEqual([false, false, false, true, false])
@@ -41,7 +41,7 @@ it('sinks stay apart, and only that of dead letters is named like one', () => {
 it('ids and topics stay, and credentials of unknown origin do not', () => {
   const headers = { cookie: 'DUMMY', 'x-order': 'DUMMY%201000002', authorization: '4711' }
   const call = recorded('http://me:DUMMY@a/orders/order-1000001?token=DUMMYquery', headers, 'DUMMYpäss 1000003')
-  const { text, place } = traceOfCall(call)
+  const { text, place } = sideEffectOfCall(call)
   expect(text).not.toMatch(/DUMMY|4711/)
   expect([place, ...idsIn(text)]).toEqual(['POST http://a/orders/order-{id}', 1_000_001, 1_000_002, 1_000_003])
 })
@@ -74,7 +74,7 @@ it.each([
   ['/botAPI_KEY/{id}', '/botDUMMY%2Bkey4/1000001'],
   ['/mails', '/mails'],
 ])('the released name POST %s and its new one resolve', (released, path) => {
-  const name = `before ${stepOfCall(recorded(`https://chat.test${path}`), () => true).name} #2 for orders`
+  const name = `before ${messageOfCall(recorded(`https://chat.test${path}`), () => true).name} #2 for orders`
   expect([resolved(`before POST ${released} #2 for orders`, name), resolved(name, name)]).toEqual([name, name])
 })
 

@@ -3,26 +3,26 @@ import { inProgram } from '../../../config/injection-point.ts'
 import type { Frame } from '../../../sim-api/network.ts'
 import { ApiKey, apiName, type ResponseOf } from '../../../kafka/protocol/api-keys.ts'
 import { isRequest } from '../../../kafka/protocol/frame-bytes.ts'
-import type { Step, StepReader } from '../../../service/injection/step.ts'
+import type { ServiceMessage, ServiceMessageReader } from '../../../service/injection/service-message.ts'
 
 /** Reads one connection. */
-export class ApiSteps implements StepReader<Frame> {
+export class ApiMessages implements ServiceMessageReader<Frame> {
   private readonly program: string
   /** By correlation id. */
-  private readonly open = new Map<number, Step>()
+  private readonly open = new Map<number, ServiceMessage>()
 
   constructor(program: string) {
     this.program = program
   }
 
-  request(frame: Frame): readonly Step[] {
-    const step: Step = { name: apiName(frame.apiKey), protocol: 'kafka', ids: [], ...this.fieldsOf(frame) }
+  request(frame: Frame): readonly ServiceMessage[] {
+    const step: ServiceMessage = { name: apiName(frame.apiKey), protocol: 'kafka', ids: [], ...this.fieldsOf(frame) }
     this.open.set(frame.correlationId, step)
     return [step]
   }
 
   /** A fetch counts only when it brings records. */
-  response({ apiKey, correlationId, body }: Frame): readonly Step[] {
+  response({ apiKey, correlationId, body }: Frame): readonly ServiceMessage[] {
     const step = this.open.get(correlationId)
     this.open.delete(correlationId)
     if (step === undefined || apiKey !== ApiKey.Fetch) return step === undefined ? [] : [step]
@@ -30,7 +30,7 @@ export class ApiSteps implements StepReader<Frame> {
     return responses.some(({ partitions }) => partitions.some(({ records }) => records?.length)) ? [step] : []
   }
 
-  private fieldsOf(frame: Frame): Pick<Step, 'kind'> & Partial<Step> {
+  private fieldsOf(frame: Frame): Pick<ServiceMessage, 'kind'> & Partial<ServiceMessage> {
     const { program } = this
     if (isRequest(frame, ApiKey.Produce)) {
       const { acks, timeoutMs, topicData } = frame.body

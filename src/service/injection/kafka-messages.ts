@@ -1,5 +1,5 @@
 /**
- * Decodes the Kafka requests and responses between a service and a broker into `Step`s (see step.ts), from which
+ * Decodes the Kafka requests and responses between a service and a broker into `ServiceMessage`s (see service-message.ts), from which
  * injection points are named. For each message it finds the input records that it fetches, writes or commits.
  */
 import type { ReadRecord } from '../../../workloads/clients/records.ts'
@@ -12,10 +12,10 @@ import { unlessMalformed } from '../../kafka/wire/tap/decode.ts'
 import type { NamedPartition } from '../../kafka/wire/tap/log-names.ts'
 import { ConnectionTap, type TappedExchange, type Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { textOfBytes } from '../feeds/encoded-ids.ts'
-import { possibleIdsOf } from '../traces.ts'
+import { possibleIdsOf } from '../side-effects.ts'
 import { noteTopics, type RequestedTopics } from '../traffic/requested-topics.ts'
 import { dataIn } from '../traffic/seen-records.ts'
-import type { FollowIds, Step, StepReader } from './step.ts'
+import type { FollowIds, ServiceMessage, ServiceMessageReader } from './service-message.ts'
 
 /** What the connections of one process share. */
 export interface KafkaProcess {
@@ -60,11 +60,11 @@ const OF_RECORDS: ReadonlySet<number> = new Set([
   ApiKey.EndTxn,
 ])
 
-export class KafkaSteps implements StepReader<Frame>, Subscriber {
+export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
   private readonly process: KafkaProcess
   private readonly around: KafkaSurroundings
   private readonly tap: ConnectionTap
-  private found: Step[] = []
+  private found: ServiceMessage[] = []
   private produceTimeoutMs = 0
 
   constructor(process: KafkaProcess, around: KafkaSurroundings) {
@@ -73,13 +73,13 @@ export class KafkaSteps implements StepReader<Frame>, Subscriber {
     this.tap = new ConnectionTap().subscribe(undefined, noteTopics(around.topics, around.topicOf), this)
   }
 
-  request(frame: Frame): readonly Step[] {
+  request(frame: Frame): readonly ServiceMessage[] {
     this.found = []
     this.tap.request(frame)
     return this.found
   }
 
-  response(frame: Frame): readonly Step[] {
+  response(frame: Frame): readonly ServiceMessage[] {
     this.found = []
     this.tap.response(frame)
     return this.found
@@ -88,7 +88,7 @@ export class KafkaSteps implements StepReader<Frame>, Subscriber {
   any({ apiKey, request, onResponse }: TappedExchange): void {
     if (OF_RECORDS.has(apiKey) || apiKey === ApiKey.ApiVersions) return
     const timeoutMs = 'sessionTimeoutMs' in request ? request.sessionTimeoutMs : undefined
-    const step: Step = { kind: 'start', protocol: 'kafka', name: apiName(apiKey), ids: [], timeoutMs }
+    const step: ServiceMessage = { kind: 'start', protocol: 'kafka', name: apiName(apiKey), ids: [], timeoutMs }
     const add = (): void => void this.found.push(step)
     add()
     onResponse(add)
@@ -189,7 +189,7 @@ export class KafkaSteps implements StepReader<Frame>, Subscriber {
       inTransaction.set(transactionalId, new Set([...(inTransaction.get(transactionalId) ?? []), ...ids]))
   }
 
-  private add(kind: Step['kind'], name: string, ids: readonly number[], more: Partial<Step> = {}): void {
+  private add(kind: ServiceMessage['kind'], name: string, ids: readonly number[], more: Partial<ServiceMessage> = {}): void {
     const needsNoId = kind === 'write' || (kind === 'fetch' && this.around.hasApi === true)
     if (ids.length > 0 || needsNoId) this.found.push({ kind, protocol: 'kafka', name, ids, ...more })
   }

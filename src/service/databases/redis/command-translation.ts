@@ -9,12 +9,12 @@ import { type RedisProcess, shaOf } from './redis-process.ts'
 import { type Command, error, isError, itemsOf, list, pairsOf, type Reply, textOf, textsOf } from './resp.ts'
 
 /** The translation of one command and of its reply. Without `send`, the harness replies without the server. */
-export interface Step {
+export interface CommandTranslation {
   readonly send?: Command
   reply(fromServer: Reply): Reply
 }
 
-export interface StepContext {
+export interface TranslationContext {
   readonly process: RedisProcess
   readonly keyspace: Keyspace
   /** The scripts that clients have loaded, by their SHA. */
@@ -30,13 +30,13 @@ export interface StepContext {
   expires?(time: Millis): void
 }
 
-export const answer = (reply: Reply): Step => ({ reply: () => reply })
+export const answer = (reply: Reply): CommandTranslation => ({ reply: () => reply })
 
 const NO_SCRIPT = error('NOSCRIPT No matching script. Please use EVAL.')
 export const isScript = (name: string): boolean => /^eval(?:sha)?(?:_ro)?$/.test(name)
 
 /** Translates a command that reads or writes data. */
-export function dataStep(command: Command, context: StepContext): Step {
+export function translateDataCommand(command: Command, context: TranslationContext): CommandTranslation {
   const name = command[0]!.toLowerCase()
   if (isScript(name)) return scriptStep(name, command, context)
   const isPlain = !HANDLED.has(name) || (name === 'set' && !command.slice(3).some(word => /^[ep]x/i.test(word)))
@@ -54,7 +54,7 @@ export function compiled(process: RedisProcess, script: string): Reply {
   return process.load(wrappings.get(script)!)
 }
 
-function scriptStep(name: string, command: Command, context: StepContext): Step {
+function scriptStep(name: string, command: Command, context: TranslationContext): CommandTranslation {
   const [, given = '', count = '', ...rest] = command
   const script = name.startsWith('evalsha') ? context.scripts.get(given.toLowerCase()) : given
   // Let the server reject a bad key count. Otherwise the prelude's extra argument could be taken for a key.
@@ -66,7 +66,7 @@ function scriptStep(name: string, command: Command, context: StepContext): Step 
   return wrappedStep(name.endsWith('_ro') ? 'evalsha_ro' : 'evalsha', sha, [count, ...rest], context)
 }
 
-function wrappedStep(name: string, sha: Reply, args: Command, context: StepContext): Step {
+function wrappedStep(name: string, sha: Reply, args: Command, context: TranslationContext): CommandTranslation {
   if (isError(sha)) return answer(sha)
   const { now, database, keyspace, isResp3 } = context
   return {

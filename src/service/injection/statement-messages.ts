@@ -1,6 +1,6 @@
 /**
- * Decodes the bytes between a service and its database into `Step`s (see step.ts), from which injection points are
- * named. For each statement it finds the input records that it concerns. It also makes the `Step` of an HTTP call.
+ * Decodes the bytes between a service and its database into `ServiceMessage`s (see service-message.ts), from which injection points are
+ * named. For each statement it finds the input records that it concerns. It also makes the `ServiceMessage` of an HTTP call.
  */
 import type { Outside } from '../../../workloads/outside.ts'
 import type { Env } from '../../sim-api/env.ts'
@@ -9,12 +9,12 @@ import { ObservedStatements } from '../databases/observed-statements.ts'
 import { STORE_TRIALS } from '../databases/store-host.ts'
 import { possibleIds } from '../feeds/encoded-ids.ts'
 import type { ByteTap, HttpRequest } from '../runtime/runtime.ts'
-import { idsIn, traceOfCall } from '../traces.ts'
-import type { FollowIds, Step, StepReader } from './step.ts'
+import { idsIn, sideEffectOfCall } from '../side-effects.ts'
+import type { FollowIds, ServiceMessage, ServiceMessageReader } from './service-message.ts'
 
 /** The database at the other end of a connection. */
 interface Wire {
-  readonly protocol: Step['protocol']
+  readonly protocol: ServiceMessage['protocol']
   readonly peer: string
   readonly follow?: FollowIds | undefined
 }
@@ -31,18 +31,18 @@ const idsAmong = (text: string, bytes: Uint8Array | undefined, isKnown: (id: num
   ...new Set([...[...idsIn(text)].filter(isKnown), ...(bytes === undefined ? [] : possibleIds(bytes, isKnown))]),
 ]
 
-export class StatementSteps implements StepReader {
+export class StatementMessages implements ServiceMessageReader {
   private readonly wire: Wire
   private readonly isKnown: (id: number) => boolean
   private readonly onError: (text: string) => void
   private readonly tap: ByteTap | undefined
-  private readonly running = new Map<number, { readonly name: string; readonly step: Step | undefined }>()
+  private readonly running = new Map<number, { readonly name: string; readonly step: ServiceMessage | undefined }>()
   /** The writes of the open transaction. */
-  private open: Step[] = []
+  private open: ServiceMessage[] = []
   private isInTransaction = false
   /** The ids in the bytes since the last statement, whose values may arrive in a separate chunk. */
   private ids: number[] = []
-  private found: Step[] = []
+  private found: ServiceMessage[] = []
 
   constructor(wire: Wire, outside: Outside, isKnown: (id: number) => boolean, onError: (text: string) => void) {
     this.onError = onError
@@ -58,7 +58,7 @@ export class StatementSteps implements StepReader {
         : STORE_TRIALS.in(outside).get(wire.peer)?.follow(own)
   }
 
-  request(bytes: Uint8Array): readonly Step[] {
+  request(bytes: Uint8Array): readonly ServiceMessage[] {
     const { running } = this
     const before = running.size
     this.found = []
@@ -68,7 +68,7 @@ export class StatementSteps implements StepReader {
     return this.found
   }
 
-  response(bytes: Uint8Array): readonly Step[] {
+  response(bytes: Uint8Array): readonly ServiceMessage[] {
     this.found = []
     this.tap?.received(bytes)
     return this.found
@@ -94,13 +94,13 @@ export class StatementSteps implements StepReader {
   }
 
   /** Adds the place of a statement in the open transaction. */
-  private placed(step: Step | undefined): Step | undefined {
+  private placed(step: ServiceMessage | undefined): ServiceMessage | undefined {
     if (step === undefined || step.endsTransaction || !this.isInTransaction) return step
     return { ...step, inTransaction: step.kind === 'write' && this.open.length === 0 ? 'first-write' : 'other' }
   }
 
   /** @returns undefined for a statement that neither reads nor changes data */
-  private stepOf(statement: Statement): Step | undefined {
+  private stepOf(statement: Statement): ServiceMessage | undefined {
     const { sql, place, access } = statement
     const { protocol } = this.wire
     const name = nameOf(protocol, statement)
@@ -146,8 +146,8 @@ function nameOf(protocol: string, { sql, place }: Statement): string {
 const shapeOf = (sql: string): string => [...new Set(sql.replace(/'[^']*'?/g, ' ').match(/\b[a-z_]\w*/gi))].join(' ')
 
 /** Makes the step of an HTTP call. Its name leaves out the host, which may have another port in each run. */
-export function stepOfCall(call: HttpRequest, isKnown: (id: number) => boolean, follow?: FollowIds): Step {
-  const { place, text } = traceOfCall(call)
+export function messageOfCall(call: HttpRequest, isKnown: (id: number) => boolean, follow?: FollowIds): ServiceMessage {
+  const { place, text } = sideEffectOfCall(call)
   const own = idsAmong(text, call.bytes, isKnown)
   return {
     name: place.replace(/ \w+:\/\/[^/]*\/?/, ' /'),

@@ -1,5 +1,5 @@
 /**
- * Represents the side effects of services (records, database rows and HTTP calls) in one form, called `Trace`. Each
+ * Represents the side effects of services (records, database rows and HTTP calls) in one form, called `SideEffect`. Each
  * input record carries a unique id, and the default check looks for these ids in the side effects to find lost and
  * duplicated work.
  */
@@ -24,7 +24,7 @@ export const idsIn = (text: string): ReadonlySet<number> => new Set((text.match(
 
 export const withoutIds = (text: string): string => text.replaceAll(IDS, '{id}')
 
-export interface Trace {
+export interface SideEffect {
   /** The sink that holds the side effect: `topic copies`, `table bills` or `POST https://example.com/bills`. */
   readonly place: string
   /** The contents as text: a record's key, value and headers, a row's columns, or a call's URL, headers and body. */
@@ -68,7 +68,7 @@ export const isStored = (place: string): boolean => /^(?:table|collection|key) /
 /**
  * All side effects of a trial. Each database, topic reader and HTTP stub adds its part by the end of the final read.
  */
-export const TRACES = new OutsideKey<Trace[]>('service-traces', () => [])
+export const SIDE_EFFECTS = new OutsideKey<SideEffect[]>('service-traces', () => [])
 
 type RecordParts = Pick<ConsumerRecord, 'key' | 'value' | 'headers'>
 
@@ -84,20 +84,20 @@ const hexOf = (bytes: Uint8Array): string => `\\x${Buffer.from(bytes).toString('
 const contentOf = (bytes: Uint8Array | null): string | null =>
   bytes === null ? null : isText(bytes) ? textOfBytes(bytes) : hexOf(bytes)
 
-function binary(parts: readonly Uint8Array[]): Pick<Trace, 'bytes'> {
+function binary(parts: readonly Uint8Array[]): Pick<SideEffect, 'bytes'> {
   const bytes = parts.filter(mayHideIds)
   return bytes.length === 0 ? {} : { bytes }
 }
 
 /** @param decoded the key and the value, as decoded with their schemas */
-export function traceOf(record: ConsumerRecord, decoded: readonly (string | undefined)[] = []): Trace {
+export function sideEffectOf(record: ConsumerRecord, decoded: readonly (string | undefined)[] = []): SideEffect {
   const [partition, { offset }] = [partitionName(record.topic, record.partition), record]
   const name = `${partition} at offset ${offset}`
-  return { ...traceOfSent(`topic ${record.topic}`, record, decoded), name, position: { partition, offset } }
+  return { ...sideEffectOfSent(`topic ${record.topic}`, record, decoded), name, position: { partition, offset } }
 }
 
 /** Makes the side effect for a record whose offset is not known. */
-export function traceOfSent(place: string, record: RecordParts, decoded: readonly (string | undefined)[] = []): Trace {
+export function sideEffectOfSent(place: string, record: RecordParts, decoded: readonly (string | undefined)[] = []): SideEffect {
   const parts = partsOf(record)
   const [key, value] = [record.key, record.value].map((bytes, at) => decoded[at] ?? contentOf(bytes))
   const headers = Object.fromEntries(record.headers.map(header => [header.key, contentOf(header.value)]))
@@ -114,14 +114,14 @@ export const withIdsUnescaped = (text: string): string =>
   text.replace(/%[\da-f]\d(?=1\d{6}(?!\d))/gi, code => unescape(code))
 
 /** PUT and DELETE are idempotent by themselves (RFC 9110), so the same request again changes nothing. */
-function idempotencyOf({ method, url, headers, body }: HttpRequest): Pick<Trace, 'idempotencyKey' | 'replaces'> {
+function idempotencyOf({ method, url, headers, body }: HttpRequest): Pick<SideEffect, 'idempotencyKey' | 'replaces'> {
   const name = Object.keys(headers).find(one => IDEMPOTENCY_HEADER.test(one))
   if (name !== undefined) return { idempotencyKey: String(headers[name]) }
   return method === 'PUT' || method === 'DELETE' ? { idempotencyKey: `${url} ${body}`, replaces: url } : {}
 }
 
 /** Headers are left out: they hold credentials, trace ids and counts of retries. */
-function fieldsOfCall({ url, headers, body, bytes }: HttpRequest): NonNullable<Trace['fields']> {
+function fieldsOfCall({ url, headers, body, bytes }: HttpRequest): NonNullable<SideEffect['fields']> {
   const [address = '', query = ''] = url.split(/\?(.*)/s)
   const isForm = String(headers['content-type']).startsWith('application/x-www-form-urlencoded') && !/^[{[]/.test(body)
   return {
@@ -132,7 +132,7 @@ function fieldsOfCall({ url, headers, body, bytes }: HttpRequest): NonNullable<T
 }
 
 /** The sink of a call is its method and URL without ids and query, so that the calls for all records share one sink. */
-export function traceOfCall(call: HttpRequest): Trace {
+export function sideEffectOfCall(call: HttpRequest): SideEffect {
   const { method, url, headers, body, bytes } = call
   const path = withoutIds(withIdsUnescaped(url.replace(/\?.*/s, '')))
   return {
@@ -145,7 +145,7 @@ export function traceOfCall(call: HttpRequest): Trace {
   }
 }
 
-export function traceOfRow(place: string, columns: Readonly<Record<string, unknown>>): Trace {
+export function sideEffectOfRow(place: string, columns: Readonly<Record<string, unknown>>): SideEffect {
   const withBytesAs = (shown: (bytes: Uint8Array) => string) =>
     Object.fromEntries(
       Object.entries(columns).map(([name, one]) => [name, one instanceof Uint8Array ? shown(one) : one]),
@@ -159,9 +159,9 @@ export function traceOfRow(place: string, columns: Readonly<Record<string, unkno
 }
 
 /** Finds ids in binary encodings, such as varints, and adds them to each `text` that shows none of the `known` ids. */
-export function withEncodedIds(traces: readonly Trace[], known: ReadonlySet<number>): readonly Trace[] {
+export function withEncodedIds(traces: readonly SideEffect[], known: ReadonlySet<number>): readonly SideEffect[] {
   const opaque = traces.filter(({ bytes, text }) => bytes !== undefined && ![...idsIn(text)].some(id => known.has(id)))
-  const found = new Map<Trace, readonly number[]>()
+  const found = new Map<SideEffect, readonly number[]>()
   for (const place of new Set(opaque.map(trace => trace.place))) {
     const own = opaque.filter(trace => trace.place === place)
     const ids = encodedIds(

@@ -1,5 +1,5 @@
 /**
- * Declares `Step`, a message between a service and a broker, a database or an HTTP host, together with the ids of the
+ * Declares `ServiceMessage`, a message between a service and a broker, a database or an HTTP host, together with the ids of the
  * input records that it concerns. The injection points for faults lie before and after such messages.
  */
 import type { InjectionPoint } from '../../config/injection-point.ts'
@@ -7,7 +7,7 @@ import type { PortProtocol } from '../definition/definition.ts'
 
 type OfPoint = 'kind' | 'acks' | 'timeoutMs' | 'scope' | 'endsTransaction' | 'inTransaction' | 'program' | 'isInternal'
 
-export interface Step extends Pick<InjectionPoint, OfPoint> {
+export interface ServiceMessage extends Pick<InjectionPoint, OfPoint> {
   /** Such as `Produce shipments` or `postgres INSERT bills`. */
   readonly name: string
   readonly protocol: PortProtocol
@@ -24,15 +24,15 @@ export interface Step extends Pick<InjectionPoint, OfPoint> {
 export type FollowIds = (text: string, own: readonly number[]) => readonly number[]
 
 /** Reads the messages of one connection. */
-export interface StepReader<Message = Uint8Array> {
-  request(message: Message): readonly Step[]
-  response(message: Message): readonly Step[]
+export interface ServiceMessageReader<Message = Uint8Array> {
+  request(message: Message): readonly ServiceMessage[]
+  response(message: Message): readonly ServiceMessage[]
 }
 
-/** Merges the steps with equal names, because one message may name a topic once for each of its partitions. */
-export function mergeSteps(steps: readonly Step[]): readonly Step[] {
-  const byName = new Map<string, Step>()
-  for (const step of steps)
-    byName.set(step.name, { ...step, ids: [...new Set([...(byName.get(step.name)?.ids ?? []), ...step.ids])] })
+/** Merges the messages with equal names, because one request may name a topic once for each of its partitions. */
+export function mergeMessages(messages: readonly ServiceMessage[]): readonly ServiceMessage[] {
+  const byName = new Map<string, ServiceMessage>()
+  for (const message of messages)
+    byName.set(message.name, { ...message, ids: [...new Set([...(byName.get(message.name)?.ids ?? []), ...message.ids])] })
   return [...byName.values()]
 }
