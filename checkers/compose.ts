@@ -1,7 +1,7 @@
 /** Runs several checkers over one history and merges their results: invalid wins over unknown, unknown over valid. */
 import type { Operation } from '../src/history/operation.ts'
 import type { GuaranteeId, GuaranteeSet } from './guarantees.ts'
-import type { Checker, CheckContext, CheckResult, Finding, CombinedResult, Verdict } from './contract.ts'
+import type { Checker, CheckContext, CheckResult, Finding, OverallResult, Verdict } from './contract.ts'
 
 const RANK: Readonly<Record<Verdict, number>> = { valid: 0, unknown: 1, invalid: 2 }
 
@@ -101,7 +101,7 @@ export function mergeResults(results: readonly CheckResult[]): CheckResult | und
 }
 
 /** Merges the results of several checkers into one verdict. */
-export function compose(results: readonly CheckResult[]): CombinedResult {
+export function compose(results: readonly CheckResult[]): OverallResult {
   const counts: { [anomaly: string]: number } = {}
   const bad: { [anomaly: string]: number } = {}
   const findings: Finding[] = []

@@ -262,7 +262,7 @@ export interface ExplainingOrder {
 }
 
 /** All checkers of one trial together. */
-export interface CombinedResult {
+export interface OverallResult {
   readonly verdict: Verdict
   readonly results: readonly CheckResult[]
   /** Findings of all checkers: bad first, then known, then allowed. */

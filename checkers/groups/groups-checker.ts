@@ -24,7 +24,7 @@
  * Committed offsets are deleted with their group.
  *
  * A history does not show when a member learned that it was fenced, so owners in different generations may overlap, and
- * the checker does not check `revoke`. But a commit of an old generation must not succeed once a later owner had the
+ * the checker ignores `revoke`. But a commit of an old generation must not succeed once a later owner had the
  * partition.
  */
 import type { History, Json, Operation, Process } from '../../src/history/operation.ts'

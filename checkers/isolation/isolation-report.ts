@@ -39,9 +39,9 @@ export class IsolationReport {
   }
 
   /**
-   * `proves`: the anomaly by which the required model classifies the finding, if it is not `anomaly`. For example, a value
-   * that no transaction wrote is reported as `garbage-read`. But if it may be the initial value of its key, read too
-   * late, the model classifies it as G-single-realtime.
+   * `proves`: the anomaly by which the required model classifies the finding, if it is not `anomaly`. For example, a
+   * value that no transaction wrote is reported as `garbage-read`. But if it may be the initial value of its key, read
+   * too late, the model classifies it as G-single-realtime.
    */
   add<A extends keyof IsolationEvidence>(
     anomaly: A,

@@ -5,11 +5,11 @@
  */
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
-import type { ObservedCluster } from './observed-cluster.ts'
+import type { ClusterObservations } from './observed-cluster.ts'
 
 type Join = ObservationOf<'joins-without-broker-epoch'> & { readonly time: number }
 
-export function brokerEpochMechanisms({ replicas, logs }: ObservedCluster): Detectors {
+export function brokerEpochMechanisms({ replicas, logs }: ClusterObservations): Detectors {
   const starting = new Set<string>()
   /** By `host topic-partition`: the highest end of the log while its broker was starting. */
   const earlyEnds = new Map<string, number>()

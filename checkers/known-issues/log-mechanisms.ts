@@ -8,10 +8,10 @@ import { RETURN_OF_MEMBERS, WRONG_PRODUCER_STATE } from './harms.ts'
 import { type Detection, type Detectors, END_OF_RUN, keyOf } from './detector.ts'
 import type { LogTimes } from './log-times.ts'
 import type { Mechanisms } from './mechanisms.ts'
-import type { ObservedCluster } from './observed-cluster.ts'
+import type { ClusterObservations } from './observed-cluster.ts'
 import { ALL_OFFSETS } from './offset-range.ts'
 
-export function logMechanisms(cluster: ObservedCluster, { logTimes: times, facts }: Mechanisms): Detectors {
+export function logMechanisms(cluster: ClusterObservations, { logTimes: times, facts }: Mechanisms): Detectors {
   const { registrations, replicas, logs } = cluster
   /** `host topic-partition producerId` */
   const expired = new Set<string>()
@@ -75,7 +75,7 @@ export function logMechanisms(cluster: ObservedCluster, { logTimes: times, facts
   }
 }
 
-function metadataLogs(registrations: ObservedCluster['registrations']): Detectors {
+function metadataLogs(registrations: ClusterObservations['registrations']): Detectors {
   /** By server: the highest start of its metadata log. */
   const starts = new Map<string, number>()
   /** By server: when it last loaded its metadata log, and where that had started before. */
@@ -102,7 +102,7 @@ function metadataLogs(registrations: ObservedCluster['registrations']): Detector
   }
 }
 
-function movedLogs({ registrations, replicas, logs }: ObservedCluster): Detectors {
+function movedLogs({ registrations, replicas, logs }: ClusterObservations): Detectors {
   return {
     // Kafka replaces a log by an incomplete copy only while the broker starts.
     'shorter-copy-kept': (event, broker) => {
@@ -143,7 +143,7 @@ function movedLogs({ registrations, replicas, logs }: ObservedCluster): Detector
   }
 }
 
-export function indexMechanisms({ registrations, replicas, logs }: ObservedCluster): Detectors {
+export function indexMechanisms({ registrations, replicas, logs }: ClusterObservations): Detectors {
   const seen = new Set<KnownIssueId>()
   /** The ids of the faults that may now fail a write to an index. */
   const faults = new Set<number>()
@@ -198,7 +198,7 @@ interface Removal {
   readonly isExpired: boolean
 }
 
-export function cleanerMechanisms({ logs }: ObservedCluster, times: LogTimes): Detectors {
+export function cleanerMechanisms({ logs }: ClusterObservations, times: LogTimes): Detectors {
   /** The records that cleaners have removed, by partition and offset. */
   const removed = new Map<string, Map<number, Removal>>()
   let isDiskDamaged = false

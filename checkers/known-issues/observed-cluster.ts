@@ -4,7 +4,7 @@ import type { PartitionRegistrations } from './partition-registrations.ts'
 import type { RecordLosses } from './record-losses.ts'
 import type { ReplicaStates } from './replica-states.ts'
 
-export interface ObservedCluster {
+export interface ClusterObservations {
   readonly registrations: PartitionRegistrations
   readonly replicas: ReplicaStates
   readonly minIsr: MinIsrChanges

@@ -4,9 +4,9 @@
  */
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { type Detection, type Detectors, type InPartition, keyOf, type Until } from './detector.ts'
-import type { ObservedCluster } from './observed-cluster.ts'
+import type { ClusterObservations } from './observed-cluster.ts'
 
-export function watermarkMechanisms(cluster: ObservedCluster): Detectors {
+export function watermarkMechanisms(cluster: ClusterObservations): Detectors {
   const { minIsr, replicas, registrations, logs } = cluster
   /** By host and partition: the metadata that the leader had applied when it last checked its high watermark. */
   const checkedWith = new Map<string, number>()
@@ -52,7 +52,7 @@ export function watermarkMechanisms(cluster: ObservedCluster): Detectors {
   }
 }
 
-export function replicationMechanisms(cluster: ObservedCluster): Detectors {
+export function replicationMechanisms(cluster: ClusterObservations): Detectors {
   const { replicas, logs } = cluster
   /** By host: when a request handler was first held up between its append and the purgatory. */
   const stalledAt = new Map<string, number>()
@@ -94,7 +94,7 @@ export function replicationMechanisms(cluster: ObservedCluster): Detectors {
 }
 
 /** A leader commits records without a replica that the controller may elect. */
-function unsafeCommits({ registrations, replicas }: ObservedCluster): Detectors {
+function unsafeCommits({ registrations, replicas }: ClusterObservations): Detectors {
   /** By host and partition: an offset at or after the metadata record of the ISR that the leader knows. */
   const recordOffsets = new Map<string, number>()
   const learn = (event: InPartition, node: string): void =>
@@ -163,7 +163,7 @@ function untilOldRecordsAreCommitted(leader: string): Until {
 function minIsrAppliedLate(
   event: ObservationOf<'high-watermark'>,
   node: string,
-  { registrations: { withElr }, minIsr, replicas }: ObservedCluster,
+  { registrations: { withElr }, minIsr, replicas }: ClusterObservations,
 ): Detection | undefined {
   if (withElr.size === 0 || !event.asLeader) return undefined
   const registered = withElr.get(keyOf(event))

@@ -1,7 +1,7 @@
 /**
  * Decides the partitions of a history, each with the operations of one key, within one budget of steps. Each partition
- * first gets a small share, so that a hard partition does not hide a violation in another. Partitions without a verdict are
- * then searched again with larger shares.
+ * first gets a small share, so that a hard partition does not hide a violation in another. Partitions without a verdict
+ * are then searched again with larger shares.
  */
 import { type PartitionVerdict, decidePartition, type Engine } from './decide-partition.ts'
 import type { KeyHistory } from './partition.ts'

@@ -14,7 +14,15 @@ import { count } from '../base/words.ts'
 
 type Tallied = Pick<
   CampaignOutcome,
-  'totals' | 'workloads' | 'failures' | 'clusterBugs' | 'undecided' | 'known' | 'unlistedKnown' | 'mistake' | 'passes'
+  | 'totals'
+  | 'workloads'
+  | 'failures'
+  | 'clusterBugs'
+  | 'unknownTrials'
+  | 'known'
+  | 'unlistedKnown'
+  | 'mistake'
+  | 'passes'
 >
 
 export class CampaignTally {

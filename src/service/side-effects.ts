@@ -1,6 +1,6 @@
 /**
- * Represents the side effects of services (records, database rows and HTTP calls) in one form, called `SideEffect`. Each
- * input record carries a unique id, and the default check looks for these ids in the side effects to find lost and
+ * Represents the side effects of services (records, database rows and HTTP calls) in one form, called `SideEffect`.
+ * Each input record carries a unique id, and the default check looks for these ids in the side effects to find lost and
  * duplicated work.
  */
 import { parse, unescape } from 'node:querystring'
@@ -97,7 +97,11 @@ export function sideEffectOf(record: ConsumerRecord, decoded: readonly (string |
 }
 
 /** Makes the side effect for a record whose offset is not known. */
-export function sideEffectOfSent(place: string, record: RecordParts, decoded: readonly (string | undefined)[] = []): SideEffect {
+export function sideEffectOfSent(
+  place: string,
+  record: RecordParts,
+  decoded: readonly (string | undefined)[] = [],
+): SideEffect {
   const parts = partsOf(record)
   const [key, value] = [record.key, record.value].map((bytes, at) => decoded[at] ?? contentOf(bytes))
   const headers = Object.fromEntries(record.headers.map(header => [header.key, contentOf(header.value)]))

@@ -63,7 +63,10 @@ export async function checkPlan(drawn: Plan, workload: Workload, checkOptions: C
   const isFollowed = finding.isClusterBug !== true || checkOptions.failOnClusterBug === true
   const { failed, executions: followUps } = await follow(trial, isFollowed ? violationsOf(result) : [], checkOptions)
   // Campaigns know this trial by `finding`, which need not be the earliest violation.
-  const failure = await shrinkWithConditions(failed === undefined ? found : { ...failed, followed: finding }, checkOptions)
+  const failure = await shrinkWithConditions(
+    failed === undefined ? found : { ...failed, followed: finding },
+    checkOptions,
+  )
   return { result, failure, followUps }
 }
 
@@ -77,8 +80,13 @@ async function failureWithFix(trial: CheckedPlan, checkOptions: CheckPlanOptions
   return finding && { executions: 0, failed: { plan, workload, result, finding } }
 }
 
-async function follow(trial: CheckedPlan, violations: readonly Finding[], checkOptions: CheckPlanOptions): Promise<Followed> {
+async function follow(
+  trial: CheckedPlan,
+  violations: readonly Finding[],
+  checkOptions: CheckPlanOptions,
+): Promise<Followed> {
   const { followWithin: bounds } = checkOptions
-  if (bounds === undefined || !canVaryPlans(backendOf(trial.plan, checkOptions))) return { executions: 0, failed: undefined }
+  if (bounds === undefined || !canVaryPlans(backendOf(trial.plan, checkOptions)))
+    return { executions: 0, failed: undefined }
   return followViolations(trial, violations, { ...checkOptions, bounds })
 }

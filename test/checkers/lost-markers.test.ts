@@ -104,7 +104,9 @@ it('explains a drain that waits for it, and nothing else', () => {
   expect(verdictWith({ unread: ['orders-1'], lostMarkers: ['orders-1', 'orders-2'] })).toBe('valid')
   expect(verdictWith({ unread: ['orders-1', 'orders-0'], lostMarkers: ['orders-1'] })).toBe('invalid')
   expect(verdictWith({ unread: [], lostMarkers: ['orders-1'] })).toBe('invalid')
-  expect(verdictWith({ unread: ['orders-1'], lostMarkers: ['orders-1'], clientsUnfinished: ['client-1'] })).toBe('invalid')
+  expect(verdictWith({ unread: ['orders-1'], lostMarkers: ['orders-1'], clientsUnfinished: ['client-1'] })).toBe(
+    'invalid',
+  )
 })
 
 it('a drain tells where it did not reach the end', () => {

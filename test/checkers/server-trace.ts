@@ -3,7 +3,7 @@
  * processes and of the metadata quorum. Each call makes one event and takes one unit of time.
  */
 import { compose } from '../../checkers/compose.ts'
-import type { CombinedResult, ObservedEvent } from '../../checkers/contract.ts'
+import type { OverallResult, ObservedEvent } from '../../checkers/contract.ts'
 import { guaranteesFor, type GuaranteeConfig } from '../../checkers/guarantees.ts'
 import { Invariants } from '../../checkers/invariants/invariants.ts'
 import { BatchColumns } from '../../src/sim-api/batch-columns.ts'
@@ -56,7 +56,7 @@ export class ServerTrace {
     return this
   }
 
-  check(): CombinedResult {
+  check(): OverallResult {
     return compose(this.invariants.results())
   }
 

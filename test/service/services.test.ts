@@ -1,4 +1,6 @@
-/** Services with kafkajs as they are, in calm trials: what is checked, when they have finished, and how they restart. */
+/**
+ * Services with kafkajs as they are, in calm trials: what is checked, when they have finished, and how they restart.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

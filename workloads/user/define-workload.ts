@@ -184,7 +184,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     runUserCheck: (history, outside) => runUserCheck(definition, history, outside),
     check(_history, context, outside) {
       const note = UNUSED_FACTOR.in(outside)
-      return { ...checkDefinition(definition, context, outside), ...(note && { notes: [note] }) }
+      return { ...userResult(definition, context, outside), ...(note && { notes: [note] }) }
     },
   }
 }
@@ -276,15 +276,22 @@ function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
   }
 }
 
-function checkDefinition(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
+function userResult(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
   const { name: checker, requires = ['read-stays'], allowed = [] } = definition
-  const unknownResult = (reason: string): CheckResult => ({ checker, verdict: 'unknown', findings: [], counts: {}, reason })
+  const unknownResult = (reason: string): CheckResult => ({
+    checker,
+    verdict: 'unknown',
+    findings: [],
+    counts: {},
+    reason,
+  })
   if (!context.drained) return unknownResult('the final read did not reach the end, so the log is not known')
   const activity = SCRIPT_ACTIVITY.in(outside)
   const [endless] = activity.endless
   if (endless !== undefined) {
     const [client, isIdle] = endless
-    if (isIdle) return unknownResult(`client '${client}' waits for something outside the simulation, such as a real timer`)
+    if (isIdle)
+      return unknownResult(`client '${client}' waits for something outside the simulation, such as a real timer`)
     return unknownResult(`client '${client}' never returned: end its loop when \`context.isStopping\` is true`)
   }
   const { findings, isOfLog } = userVerdict(outside)

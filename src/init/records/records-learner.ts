@@ -128,7 +128,8 @@ export class RecordsLearner implements Learner {
     const learned = this.learned.get(topic)
     if (learned === undefined || learned.hasEffect) return false
     const { error, sideEffects: known } = learned.outcome
-    const isRegular = ({ place }: SideEffect): boolean => !isForFailures(place) && !known.some(one => one.place === place)
+    const isRegular = ({ place }: SideEffect): boolean =>
+      !isForFailures(place) && !known.some(one => one.place === place)
     const own = observed.records.filter(record => record.topic === topic)
     return error !== undefined || own.length === 0 || !own.every(({ sideEffects }) => sideEffects.some(isRegular))
   }

@@ -1,6 +1,7 @@
 /**
- * Decodes the Kafka requests and responses between a service and a broker into `ServiceMessage`s (see service-message.ts), from which
- * injection points are named. For each message it finds the input records that it fetches, writes or commits.
+ * Decodes the Kafka requests and responses between a service and a broker into `ServiceMessage`s (see
+ * service-message.ts), from which injection points are named. For each message it finds the input records that it
+ * fetches, writes or commits.
  */
 import type { ReadRecord } from '../../../workloads/clients/records.ts'
 import { decodeSubscription } from '../../kafka/protocol/consumer-protocol.ts'
@@ -189,7 +190,12 @@ export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
       inTransaction.set(transactionalId, new Set([...(inTransaction.get(transactionalId) ?? []), ...ids]))
   }
 
-  private add(kind: ServiceMessage['kind'], name: string, ids: readonly number[], more: Partial<ServiceMessage> = {}): void {
+  private add(
+    kind: ServiceMessage['kind'],
+    name: string,
+    ids: readonly number[],
+    more: Partial<ServiceMessage> = {},
+  ): void {
     const needsNoId = kind === 'write' || (kind === 'fetch' && this.around.hasApi === true)
     if (ids.length > 0 || needsNoId) this.found.push({ kind, protocol: 'kafka', name, ids, ...more })
   }

@@ -1,6 +1,6 @@
 /**
- * Declares `ServiceMessage`, a message between a service and a broker, a database or an HTTP host, together with the ids of the
- * input records that it concerns. The injection points for faults lie before and after such messages.
+ * Declares `ServiceMessage`, a message between a service and a broker, a database or an HTTP host, together with the
+ * ids of the input records that it concerns. The injection points for faults lie before and after such messages.
  */
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { PortProtocol } from '../definition/definition.ts'
@@ -33,6 +33,9 @@ export interface ServiceMessageReader<Message = Uint8Array> {
 export function mergeMessages(messages: readonly ServiceMessage[]): readonly ServiceMessage[] {
   const byName = new Map<string, ServiceMessage>()
   for (const message of messages)
-    byName.set(message.name, { ...message, ids: [...new Set([...(byName.get(message.name)?.ids ?? []), ...message.ids])] })
+    byName.set(message.name, {
+      ...message,
+      ids: [...new Set([...(byName.get(message.name)?.ids ?? []), ...message.ids])],
+    })
   return [...byName.values()]
 }

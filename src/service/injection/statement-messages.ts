@@ -1,6 +1,7 @@
 /**
- * Decodes the bytes between a service and its database into `ServiceMessage`s (see service-message.ts), from which injection points are
- * named. For each statement it finds the input records that it concerns. It also makes the `ServiceMessage` of an HTTP call.
+ * Decodes the bytes between a service and its database into `ServiceMessage`s (see service-message.ts), from which
+ * injection points are named. For each statement it finds the input records that it concerns. It also makes the
+ * `ServiceMessage` of an HTTP call.
  */
 import type { Outside } from '../../../workloads/outside.ts'
 import type { Env } from '../../sim-api/env.ts'

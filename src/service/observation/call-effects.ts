@@ -1,5 +1,5 @@
 /**
- * Filters a service's side effects (`SideEffect`) before they are counted. An accepted HTTP call does not always show that a
+ * Filters a service's side effects before they are counted. An accepted HTTP call does not always show that a
  * record was handled, and a repeated call does not always show that it was handled twice.
  */
 import { idsIn, type SideEffect } from '../side-effects.ts'
@@ -19,7 +19,10 @@ export function withoutFruitlessCalls(traces: readonly SideEffect[]): readonly S
  * Drops the harmless repetitions, such as calls with one idempotency key, from a record's side effects in one sink.
  * @param all the side effects of that record in every sink
  */
-export function withoutHarmlessRepeats(same: readonly SideEffect[], all: Iterable<readonly SideEffect[]>): readonly SideEffect[] {
+export function withoutHarmlessRepeats(
+  same: readonly SideEffect[],
+  all: Iterable<readonly SideEffect[]>,
+): readonly SideEffect[] {
   // A program under test may deduplicate the calls that it gets. Its other side effects show whether it does.
   if (same[0]?.isInternal === true && [...all].some(([first]) => first?.isInternal !== true)) return same.slice(0, 1)
   return same.filter(

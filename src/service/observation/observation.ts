@@ -1,5 +1,5 @@
 /**
- * Declares the observation of a finished run: the inputs that the services got, and their side effects (`SideEffect`) in
+ * Declares the observation of a finished run: the inputs that the services got, and their side effects in
  * tables, topics and HTTP endpoints (sinks). The checks read only this form, for simulated and real processes alike. A
  * "step" is one input record or request. A "serial run" sends one step at a time.
  */

@@ -195,7 +195,11 @@ function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOuts
 export function leaveOverwritten(definition: WithFeeds, outside: Outside): void {
   for (const { row, stays, gone } of overwrittenTables(recordSequences(definition, outside), outside))
     for (const { step } of gone)
-      SIDE_EFFECTS.of(outside).push({ place: row.place, text: String(step.id), name: `overwritten by ${stays.step.id}` })
+      SIDE_EFFECTS.of(outside).push({
+        place: row.place,
+        text: String(step.id),
+        name: `overwritten by ${stays.step.id}`,
+      })
 }
 
 /** Returns a sentence without its full stop. */

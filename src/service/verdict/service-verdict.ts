@@ -4,7 +4,11 @@
  */
 import type { CheckContext, CheckResult, Note } from '../../../checkers/contract.ts'
 import type { History } from '../../history/operation.ts'
-import { checkFindings, type CheckFindingsOptions, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import {
+  checkFindings,
+  type CheckFindingsOptions,
+  type UserFinding,
+} from '../../../workloads/user/scripts/finished-trial.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { findNeverCommits } from './never-commits.ts'
 import { findOffByOne } from './off-by-one.ts'

@@ -226,7 +226,9 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     const instance = this.instances.get(host)!
     const topicOf = (id: string): string | undefined => this.topicNames.get(id)
     const reader = isKafka
-      ? new KafkaFrames(new KafkaMessages(instance, { tracker, topics, activity, follow, topicOf, hasApi: this.hasApi }))
+      ? new KafkaFrames(
+          new KafkaMessages(instance, { tracker, topics, activity, follow, topicOf, hasApi: this.hasApi }),
+        )
       : new StatementMessages({ ...wire, follow }, this.trial.outside, tracker.has, text => {
           activity.fails(text)
           if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
@@ -250,7 +252,9 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
 
   callGate(host: string, call: HttpRequest, cut: () => void, callee?: string): CallGate {
     const isInternal = callee === undefined ? undefined : true
-    const steps = isTelemetry(call) ? [] : [{ ...messageOfCall(call, this.tracker.has, this.follow), isInternal } as const]
+    const steps = isTelemetry(call)
+      ? []
+      : [{ ...messageOfCall(call, this.tracker.has, this.follow), isInternal } as const]
     const place = { host, peer: callee, cut }
     return { request: () => this.pass('before', steps, place), response: () => this.pass('after', steps, place) }
   }
@@ -268,7 +272,11 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     this.inputs.splice(last?.[1] === 'end' ? -1 : this.inputs.length, 0, [last?.[0] ?? 0, 'service', host, event])
   }
 
-  private pass(phase: 'before' | 'after', steps: readonly ServiceMessage[], place: Omit<PassingMessage, 'name' | 'step'>): Hold {
+  private pass(
+    phase: 'before' | 'after',
+    steps: readonly ServiceMessage[],
+    place: Omit<PassingMessage, 'name' | 'step'>,
+  ): Hold {
     const holds: Promise<void>[] = []
     const { program, hasRecords } = this.instances.get(place.host)!
     if (program !== undefined && hasRecords && steps.some(({ kind }) => kind === 'write')) this.workers.add(program)

@@ -1,6 +1,6 @@
 /**
- * Tests initial values and explaining orders: an object that holds something at the start is checked like one to which a
- * client had written it before, and the order of a valid history leads from there to every answer.
+ * Tests initial values and explaining orders: an object that holds something at the start is checked like one to which
+ * a client had written it before, and the order of a valid history leads from there to every answer.
  */
 import { describe, expect, it } from 'vitest'
 import { checkLinearizability } from '../../../checkers/linearizability/check-linearizability.ts'

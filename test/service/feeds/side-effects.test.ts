@@ -3,7 +3,13 @@ import { describe, expect, it } from 'vitest'
 import { repetitions } from '../../../src/service/verdict/repeated-updates.ts'
 import { type Increment, withoutDecoyPlaces, withoutSeeds } from '../../../src/service/feeds/seeded-rows.ts'
 import { uuidOf } from '../../../src/service/feeds/uuid-of.ts'
-import { idsIn, type SideEffect, sideEffectOfCall, sideEffectOfRow, withEncodedIds } from '../../../src/service/side-effects.ts'
+import {
+  idsIn,
+  type SideEffect,
+  sideEffectOfCall,
+  sideEffectOfRow,
+  withEncodedIds,
+} from '../../../src/service/side-effects.ts'
 import { missedSinks, requiredSinks } from '../../../src/service/baseline/required-sinks.ts'
 import { stepIn } from '../verdict/model-service.ts'
 import { suggestsDeadLetters } from '../../../src/service/definition/released-roles.ts'

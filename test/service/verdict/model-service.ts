@@ -13,7 +13,13 @@ import { intermediateTopics } from '../../../src/service/observation/observe-run
 import { RowHistory } from '../../../src/service/observation/row-history.ts'
 import type { SinkError, SinkWrite } from '../../../src/service/operation-log.ts'
 import type { LoggedError } from '../../../src/service/service-activity.ts'
-import { FIRST_ID, idsIn, type SideEffect, sideEffectOfCall, sideEffectOfRow } from '../../../src/service/side-effects.ts'
+import {
+  FIRST_ID,
+  idsIn,
+  type SideEffect,
+  sideEffectOfCall,
+  sideEffectOfRow,
+} from '../../../src/service/side-effects.ts'
 import { compareRun, ownComparison } from '../../../src/service/verdict/compare-run.ts'
 import type { ServiceComparison } from '../../../src/service/verdict/comparison.ts'
 import { defaultVerdict } from '../../../src/service/verdict/default-verdict.ts'

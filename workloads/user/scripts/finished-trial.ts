@@ -186,7 +186,11 @@ export interface CheckFindingsOptions {
  * A finding is `allowed` only if Kafka was seen to break a guarantee of `requires` that the configuration lacks, and
  * for the records of that finding.
  */
-export function checkFindings(options: CheckFindingsOptions, context: CheckContext, outside: ReadonlyOutside): CheckResult {
+export function checkFindings(
+  options: CheckFindingsOptions,
+  context: CheckContext,
+  outside: ReadonlyOutside,
+): CheckResult {
   const { name, findings, requires, allowed, written, breachesOf, attribute } = options
   const log = DRAINED_LOG.in(outside).records
   const breaches = permittedBreaches(requires, context, log)

@@ -49,7 +49,11 @@ export interface StoredKey {
  */
 export function effectsOfKey({ pattern, key: rawKey, type, content }: StoredKey): readonly SideEffect[] {
   const key = toUtf8(rawKey)
-  const effect = (columns: Readonly<Record<string, unknown>>, identity: string[] | undefined, part = ''): SideEffect => ({
+  const effect = (
+    columns: Readonly<Record<string, unknown>>,
+    identity: string[] | undefined,
+    part = '',
+  ): SideEffect => ({
     ...sideEffectOfRow(`key ${pattern}`, { ...columns, $key: key }),
     ...(identity && { key: ['$key', ...identity] }),
     name: `${part}key ${key}`,

@@ -276,7 +276,11 @@ export class RedisSession implements StoreSession {
   }
 
   /** Translates commands for the server. `calls` collects the commands that then run, including those in scripts. */
-  private stepsOf(commands: readonly Command[], calls: Command[], expires: (time: Millis) => void): readonly CommandTranslation[] {
+  private stepsOf(
+    commands: readonly Command[],
+    calls: Command[],
+    expires: (time: Millis) => void,
+  ): readonly CommandTranslation[] {
     const { redis, state } = this
     const { process, keyspace, scripts, now } = redis
     let { database } = state
