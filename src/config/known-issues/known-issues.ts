@@ -942,12 +942,14 @@ const issues = [
   {
     id: 'watermark-waits-for-write',
     area: 'logs',
-    symptom: 'The last records stay unreadable after `min.insync.replicas` was lowered.',
+    symptom: 'The last records stay unreadable, for example after `min.insync.replicas` was lowered.',
     mechanism:
       'If the ISR is below min.insync.replicas, the leader cannot advance its high watermark. After ' +
       'min.insync.replicas is lowered, the leader checks again only at the next write or ISR change. Until then, ' +
       'consumers cannot read the last records. ListOffsets returns the old high watermark, or OFFSET_NOT_AVAILABLE ' +
-      'if the leader was elected after these records were written.',
+      'if the leader was elected after these records were written. The leader also waits for a follower outside the ' +
+      'ISR that has recently caught up, and does not check again when that follower stops counting. This second ' +
+      'cause needs no change of a setting, and has been seen only in the simulated cluster.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/cluster/Partition.scala',
     methods: ['Partition#updateFollowerFetchState'],
     plans: ['known-watermark-waits-for-write'],

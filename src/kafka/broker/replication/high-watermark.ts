@@ -47,9 +47,10 @@ export function maybeIncrementHighWatermark(partition: Partition, now: Millis): 
 
 /**
  * Called for a fetch with which the follower has not advanced. Known issue watermark-waits-for-write: after
- * min.insync.replicas is lowered, the high watermark could advance, but Kafka checks this only when records are
- * appended, a follower advances or the ISR changes. With `--fix watermark-waits-for-write`, which corrects this, the
- * high watermark advances here; otherwise it is only reported as left behind.
+ * min.insync.replicas is lowered, or a follower outside the ISR stops counting (see `replicatedEnd`), the high
+ * watermark could advance, but Kafka checks this only when records are appended, a follower advances or the ISR
+ * changes. With `--fix watermark-waits-for-write`, which corrects this, the high watermark advances here; otherwise it
+ * is only reported as left behind.
  */
 export function catchUpHighWatermark(partition: Partition, now: Millis): void {
   const {
