@@ -46,6 +46,18 @@ export class FinalReads {
   private readonly lastBegins = new Map<number, number>()
   /** By partition name. */
   private readonly ofGroup = new Map<number, Range>()
+  /** Partitions on which a subscriber may have passed over records without a trace in its polls. */
+  private readonly movedByGroup = new Set<number>()
+  private isGroupMovedEverywhere = false
+  /** The topics and partitions to which readers with marked polls had subscribed. */
+  private readonly drainedByGroup = new Set<string>()
+  /** Partitions that marked polls read from their start, whatever subscribers had got before. */
+  private readonly drainedAnew = new Set<number>()
+  /** By reader: the invocation of its last marked poll, unless that poll succeeded. */
+  private readonly unfinished = new Map<string | number, number>()
+  /** The last invocation of a successful poll, and of a successful marked one. */
+  private lastPoll = -1
+  private lastMarkedPoll = -1
   private endsUncommitted = false
   private hasOrdinaryDrain = false
 
@@ -77,14 +89,25 @@ export class FinalReads {
     if (!isMove) reader.subscription = f === 'subscribe' && !hasFailed ? (keys ?? []) : undefined
     if (!isMove || hasFailed || keys === undefined) reader.readings.clear()
     reader.last = undefined
+    const movesGroup = isMove && reader.subscription !== undefined
+    if (movesGroup && keys === undefined) this.isGroupMovedEverywhere = true
     for (const key of hasFailed || !(isMove || f === 'assign') ? [] : (keys ?? [])) {
       const name = this.names.number(key)
       const where = operation['seek-to-beginning?'] === true ? 'earliest' : (value as Record<string, Json>)[key]
       if (f !== 'reset' && where === 'earliest') {
         reader.readings.set(name, { began: at, lowest: Infinity, highest: -1 })
         this.lastBegins.set(name, at)
-      } else reader.readings.delete(name)
+      } else {
+        reader.readings.delete(name)
+        if (movesGroup) this.movedByGroup.add(name)
+      }
     }
+  }
+
+  /** Takes the invocation of a poll or a transaction. */
+  invoke(operation: Operation, at: number): void {
+    if (operation['drain'] === true && operation.f === 'poll' && operation['replica'] === undefined)
+      this.unfinished.set(readerOf(operation), at)
   }
 
   /** Takes the completion of a poll or a transaction. Returns the flags for the sends of its records. */
@@ -98,12 +121,25 @@ export class FinalReads {
     this.hasOrdinaryDrain ||= isDrain && isCommitted
     const drained = isDrain ? DRAINED_AT_ALL | (isCommitted ? DRAINED : 0) : 0
     const flags = committed | drained | READ_AT_ALL | (isCommitted ? READ : 0)
-    const reader = this.readers.get(readerOf(operation))
+    const id = readerOf(operation)
+    const reader = this.readers.get(id)
+    if (operation.type === 'ok') {
+      this.lastPoll = Math.max(this.lastPoll, invoked)
+      if (isDrain) this.lastMarkedPoll = Math.max(this.lastMarkedPoll, invoked)
+      if (isDrain || this.unfinished.get(id) === invoked) this.unfinished.delete(id)
+    } else if (isDrain) this.unfinished.set(id, invoked)
+    if (isDrain) {
+      for (const name of reader?.readings.keys() ?? []) this.drainedAnew.add(name)
+      if (reader?.subscription === undefined) for (let i = 0; i < count; i++) this.drainedAnew.add(keys[i]!)
+      else for (const text of reader.subscription) this.drainedByGroup.add(text)
+    }
     if (reader === undefined) return flags
     reader.last = { operation, invoked, at, isEmpty: count === 0 }
     const mayHaveMoved = operation.type === 'info' || (operation.type === 'ok' && lacksResult(operation))
-    if (mayHaveMoved || rebalancedKeys(operation) !== undefined) reader.readings.clear()
     const isSubscriber = reader.subscription !== undefined
+    // A subscriber is never judged alone, because another one may take over its partitions at any time.
+    if (mayHaveMoved || isSubscriber || rebalancedKeys(operation) !== undefined) reader.readings.clear()
+    if (isSubscriber && mayHaveMoved && lacksResult(operation)) this.isGroupMovedEverywhere = true
     for (let i = 0; i < count; i++) {
       const key = keys[i]!
       if (isSubscriber && !this.ofGroup.has(key)) this.ofGroup.set(key, { lowest: 0, highest: -1 })
@@ -116,14 +152,39 @@ export class FinalReads {
     return isSubscriber ? flags | READ_BY_GROUP : flags
   }
 
+  /**
+   * True if the marked polls need not return a record that was read before: only subscribers drain its partition, and
+   * they go on where their group had stopped. `flags`: those of its send.
+   */
+  isBehindGroup(name: number, flags: number): boolean {
+    if (this.drainedByGroup.size === 0 || this.drainedAnew.has(name)) return false
+    const isBehind = (flags & READ_BY_GROUP) !== 0 || this.isGroupMoved(name)
+    return isBehind && this.textsOf(name).some(text => this.drainedByGroup.has(text))
+  }
+
+  /** True if a reader's last marked poll did not succeed, and the other readers did not finish all `partitions`. */
+  isUnfinished(partitions: readonly number[]): boolean {
+    if (this.unfinished.size === 0) return false
+    const reads = this.marked(partitions)
+    return reads.size === 0 || partitions.some(name => !reads.has(name))
+  }
+
+  /** Returns, for the name of a partition, the position at which the last poll of its final reads was invoked. */
+  ends(partitions: readonly number[]): (name: number) => number {
+    const reads = this.marked(partitions)
+    const last = this.lastMarkedPoll === -1 ? this.lastPoll : this.lastMarkedPoll
+    return name => reads.get(name)?.reduce((most, one) => Math.max(most, one.last.invoked), -1) ?? last
+  }
+
   /** By partition name: the reads that end with a successful poll of the drain. `partitions`: all their names. */
   marked(partitions: readonly number[]): Map<number, FinalRead[]> {
     const reads = this.select(({ operation }) => operation['drain'] === true)
+    if ([...this.unfinished.keys()].some(id => this.readers.get(id)?.subscription)) return reads
     const members = [...this.readers.values()].filter(one => one.subscription && one.last?.operation['drain'] === true)
-    if (members.some(({ last }) => last!.operation.type !== 'ok')) return reads
     members.sort((a, b) => a.last!.invoked - b.last!.invoked)
     for (const name of partitions) {
-      const own = [name, this.names.topic(name)].map(one => this.names.text(one))
+      if (this.isGroupMoved(name)) continue
+      const own = this.textsOf(name)
       const last = members.find(({ subscription }) => own.some(one => subscription!.includes(one)))?.last
       const highest = this.ofGroup.get(name)?.highest ?? -1
       if (last !== undefined) listOf(reads, name).push({ lowest: 0, highest, last, isOfGroup: true })
@@ -139,10 +200,19 @@ export class FinalReads {
     return this.select(({ isEmpty, at }, began, name) => isEmpty && began > lastSend && at > this.lastBegins.get(name)!)
   }
 
+  private isGroupMoved(name: number): boolean {
+    return this.isGroupMovedEverywhere || this.movedByGroup.has(name)
+  }
+
+  /** What a subscription may call a partition. */
+  private textsOf(name: number): string[] {
+    return [name, this.names.topic(name)].map(one => this.names.text(one))
+  }
+
   private select(isFinal: (last: LastPoll, began: number, name: number) => boolean): Map<number, FinalRead[]> {
     const reads = new Map<number, FinalRead[]>()
-    for (const { readings, last } of this.readers.values()) {
-      if (last?.operation.type !== 'ok') continue
+    for (const [id, { readings, last }] of this.readers) {
+      if (last?.operation.type !== 'ok' || this.unfinished.has(id)) continue
       for (const [name, { began, lowest, highest }] of readings)
         if (isFinal(last, began, name)) listOf(reads, name).push({ lowest, highest, last, isOfGroup: false })
     }

@@ -11,16 +11,14 @@ import { logStartOf } from './find-loss.ts'
 import type { Scan } from './scan.ts'
 import { ACKNOWLEDGED, READ, READ_AT_ALL, READ_BY_GROUP, type SendRecord } from './send-table.ts'
 import type { Story } from './story.ts'
-import { drainOf } from './unjudged-loss.ts'
+import { drainOf, partitionsOf } from './unjudged-loss.ts'
 
 export function findFinalReads(scan: Scan, story: Story, context: CheckContext, found: FindingCollector): void {
   const drain = drainOf(scan, context)
   const { sends, finals } = scan
   if (drain === 'none' || sends.count === 0 || context.guarantees.config.cleanup === 'compact') return
   const reads =
-    drain === 'marked'
-      ? finals.marked([...scan.partitions.values()].map(({ number }) => number))
-      : finals.declared(sends.record(sends.count - 1).invoked)
+    drain === 'marked' ? finals.marked(partitionsOf(scan)) : finals.declared(sends.record(sends.count - 1).invoked)
   /** By partition name: the offsets that all its final reads cover. */
   const covered = new Map([...reads].map(([name, all]) => [name, coveredBy(all)]))
   const { read, drained } = finals.proofs

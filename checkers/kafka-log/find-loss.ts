@@ -14,7 +14,7 @@
 import type { CheckContext, ExplanationStep } from '../contract.ts'
 import type { FindingCollector } from '../finding-collector.ts'
 import { show } from '../show.ts'
-import { drainOf, isAcknowledgedAtAll, UnjudgedLoss } from './unjudged-loss.ts'
+import { drainOf, isAcknowledgedAtAll, lateSendsOf, UnjudgedLoss } from './unjudged-loss.ts'
 import type { PartitionReads } from './partition-reads.ts'
 import { PassedOffsets } from './passed-offsets.ts'
 import type { Scan } from './scan.ts'
@@ -38,12 +38,14 @@ class LossFinder {
   private readonly story: Story
   private readonly context: CheckContext
   private readonly found: FindingCollector
+  private readonly isLate: (send: SendRecord) => boolean
 
   constructor(scan: Scan, story: Story, context: CheckContext, found: FindingCollector) {
     this.scan = scan
     this.story = story
     this.context = context
     this.found = found
+    this.isLate = lateSendsOf(scan, context)
   }
 
   find(): string | undefined {
@@ -53,7 +55,7 @@ class LossFinder {
     if (drainOf(scan, context) === 'marked') this.findVanished()
     const unjudged = new UnjudgedLoss(scan, context)
     this.findUnread(isRead, unjudged)
-    if (isRead) this.findWithoutOffset()
+    if (isRead) this.findWithoutOffset(unjudged)
     else unjudged.addWithoutOffset()
     return unjudged.reason
   }
@@ -85,8 +87,9 @@ class LossFinder {
         }
         // Only the drain can tell whether a record is at an offset that consumers must pass over.
         if (!isRead && context.isHidden?.(partition.key, offset) === true) continue
-        const at = isRead ? partition.highestAt : passed().over(partition.number, offset)
-        if (isRead && offset > partition.highest) this.addUnseen(partition, sends.record(send))
+        const isDue = isRead && !this.isLate(sends.record(send))
+        const at = isDue ? partition.highestAt : passed().over(partition.number, offset)
+        if (isDue && offset > partition.highest) this.addUnseen(partition, sends.record(send))
         else if (at !== undefined) this.addLost(partition, sends.record(send), at)
         // If a reader found another record at the offset, find-values.ts reports it as `inconsistent-offsets`.
         else if (partition.find(offset) === -1) unjudged.add(send)
@@ -95,23 +98,25 @@ class LossFinder {
   }
 
   /** Judges sends that completed without an offset. */
-  private findWithoutOffset(): void {
+  private findWithoutOffset(unjudged: UnjudgedLoss): void {
     const { sends } = this.scan
     const moved = topicsWithMovedStart(this.context)
     const { read } = this.scan.finals.proofs
     for (let send = 0; send < sends.count; send++) {
       if (sends.outcomes[send] === UNCONFIRMED && (sends.flags[send]! & read) === 0)
-        this.judgeWithoutOffset(sends.record(send), moved)
+        this.judgeWithoutOffset(sends.record(send), moved, unjudged)
     }
   }
 
   /** `moved`: partitions and topics from which records may have been removed. */
-  private judgeWithoutOffset(send: SendRecord, moved: ReadonlySet<string>): void {
+  private judgeWithoutOffset(send: SendRecord, moved: ReadonlySet<string>, unjudged: UnjudgedLoss): void {
     const { scan, story, context } = this
     const key = send.key ?? send.target
     if (scan.mayHaveBeenDeleted(key) || moved.has(key) || moved.has(topicOf(key))) return
-    if (isAcknowledgedAtAll(scan, context, send.number)) this.addUnseen(scan.partitions.get(key), send)
-    else this.found.add('unconfirmed-loss', () => unconfirmed(story, scan, send))
+    if (!isAcknowledgedAtAll(scan, context, send.number))
+      this.found.add('unconfirmed-loss', () => unconfirmed(story, scan, send))
+    else if (this.isLate(send)) unjudged.add(send.number)
+    else this.addUnseen(scan.partitions.get(key), send)
   }
 
   private findVanished(): void {
@@ -125,7 +130,8 @@ class LossFinder {
   private judgeVanished(send: SendRecord): void {
     const { scan, story, context } = this
     const key = send.key!
-    if (!scan.isJudged(key) || send.seenOffset < logStartOf(context, key)) return
+    if (!scan.isJudged(key) || send.seenOffset < logStartOf(context, key) || this.isLate(send)) return
+    if (scan.finals.isBehindGroup(scan.sends.keys[send.number]!, scan.sends.flags[send.number]!)) return
     // `undefined`: the guarantees of the catalogue. The 1 makes the report prefer acknowledged records as examples.
     this.found.add('vanished-read', () => vanished(story, scan, send), undefined, send.outcome === 'ok' ? 1 : 0)
   }

@@ -9,7 +9,7 @@ import { logStartOf } from './find-loss.ts'
 import type { Scan } from './scan.ts'
 import { ACKNOWLEDGED, FAILED, OPEN, READ_COMMITTED, type SendRecord } from './send-table.ts'
 import type { Story } from './story.ts'
-import { drainOf } from './unjudged-loss.ts'
+import { drainOf, lateSendsOf } from './unjudged-loss.ts'
 
 export function findTorn(scan: Scan, story: Story, context: CheckContext, found: FindingCollector): void {
   findPrecommitted(scan, story, context, found)
@@ -20,7 +20,11 @@ export function findTorn(scan: Scan, story: Story, context: CheckContext, found:
   // The drain reads every partition to its end, so it shows what is in the log. If the history does not mark the polls
   // of the drain, every record that any poll returned counts as present.
   const isThere = (send: number): boolean =>
-    drain === 'marked' ? sends.drainAt[send] !== -1 : (sends.flags[send]! & read) !== 0
+    (drain === 'marked' && sends.drainAt[send] !== -1) ||
+    ((sends.flags[send]! & read) !== 0 &&
+      (drain !== 'marked' || scan.finals.isBehindGroup(sends.keys[send]!, sends.flags[send]!)))
+  const isLate = lateSendsOf(scan, context)
+  const isOverdue = (send: SendRecord): boolean => !isThere(send.number) && (send.outcome !== 'ok' || !isLate(send))
   for (let first = 0, end = 0; first < sends.count; first = end) {
     end = scan.endOfSends(sends.transactions[first]!)
     if (
@@ -32,7 +36,7 @@ export function findTorn(scan: Scan, story: Story, context: CheckContext, found:
       continue
     let there = 0
     for (let send = first; send < end; send++) if (isThere(send)) there++
-    if (there > 0 && there < end - first) judgePart(scan, story, { first, end, isThere }, context, found)
+    if (there > 0 && there < end - first) judgePart(scan, story, { first, end, isThere, isOverdue }, context, found)
   }
 }
 
@@ -56,19 +60,21 @@ interface Part {
   readonly first: number
   readonly end: number
   readonly isThere: (send: number) => boolean
+  /** True if the record is missing, and was not acknowledged too late for the final read. */
+  readonly isOverdue: (send: SendRecord) => boolean
 }
 
 function judgePart(
   scan: Scan,
   story: Story,
-  { first, end, isThere }: Part,
+  { first, end, isThere, isOverdue }: Part,
   context: CheckContext,
   found: FindingCollector,
 ): void {
   const judged: SendRecord[] = []
   for (let send = first; send < end; send++) if (mustBeThere(scan, context, send)) judged.push(scan.sends.record(send))
   const there = judged.filter(({ number }) => isThere(number))
-  const missing = judged.filter(({ number }) => !isThere(number))
+  const missing = judged.filter(isOverdue)
   if (there.length === 0 || missing.length === 0) return
   // A violation also requires `no-loss`: with acks=0 or acks=1, a part of a transaction may be lost like any other
   // record.

@@ -181,6 +181,7 @@ export class Scan {
   private invoke(operation: Operation, at: number): void {
     const micros = microsOf(operation)
     const { sends, names } = this
+    this.finals.invoke(operation, at)
     const transaction = this.transactions.invoke(operation, at, micros.length, sends.count)
     for (let i = 0; i < micros.length; i++) {
       const micro = micros[i]!

@@ -7,7 +7,7 @@ import type { CheckContext } from '../contract.ts'
 import { OK } from '../isolation/transaction-table.ts'
 import { show } from '../show.ts'
 import type { Scan } from './scan.ts'
-import { OPEN, READ, UNCONFIRMED } from './send-table.ts'
+import { OPEN, READ, type SendRecord, UNCONFIRMED } from './send-table.ts'
 
 /**
  * How the history shows that every partition was read to its end: `marked` by the field `drain` of its polls,
@@ -16,7 +16,26 @@ import { OPEN, READ, UNCONFIRMED } from './send-table.ts'
 export function drainOf(scan: Scan, context: CheckContext): 'marked' | 'declared' | 'none' {
   const { count, isInDrain } = scan.missingResults
   if (!context.drained || (scan.drained ? isInDrain : count > 0)) return 'none'
-  return scan.drained ? 'marked' : context.isReadToEnd === true ? 'declared' : 'none'
+  if (!scan.drained) return context.isReadToEnd === true ? 'declared' : 'none'
+  // A trial compares its reads with the end offsets, so it knows whether they are complete.
+  const isInDoubt = context.isRecorded === true && context.isReadToEnd !== true
+  return isInDoubt && scan.finals.isUnfinished(partitionsOf(scan)) ? 'none' : 'marked'
+}
+
+export const partitionsOf = (scan: Scan): number[] => [...scan.partitions.values()].map(({ number }) => number)
+
+/**
+ * Returns a test for sends that the final read may have missed, because no client knew of their record when its last
+ * poll began. A trial stops its clients before that read.
+ */
+export function lateSendsOf(scan: Scan, context: CheckContext): (send: SendRecord) => boolean {
+  if (context.isRecorded !== true) return () => false
+  const endOf = scan.finals.ends(partitionsOf(scan))
+  return ({ number, seenAt, outcome, completed }) => {
+    const acknowledgedAt = outcome === 'ok' || outcome === 'unconfirmed' ? completed : Infinity
+    const end = endOf(scan.sends.keys[number]!)
+    return end !== -1 && Math.min(seenAt === -1 ? Infinity : seenAt, acknowledgedAt) > end
+  }
 }
 
 /**
@@ -58,10 +77,16 @@ export class UnjudgedLoss {
       this.count === 1
         ? `record ${show(value)} ${where}`
         : `${this.count} acknowledged records, first ${show(value)} ${where}`
+    const why =
+      drainOf(this.scan, this.context) !== 'none'
+        ? 'the last poll of the final read began before the acknowledgement. Stop all producers before the final read.'
+        : this.scan.drained && this.context.drained
+          ? 'the last poll with "drain": true did not end with ok. Repeat it until it succeeds.'
+          : 'the history does not show that a reader reached the end. If the last polls read everything, use ' +
+            '--drained or mark them with "drain": true.'
     return (
       `The checker cannot rule out the loss of ${which}: no poll returned ${this.count === 1 ? 'it' : 'them'}, ` +
-      'and the history does not show that a reader reached the end. If the last polls read everything, use ' +
-      '--drained or mark them with "drain": true.'
+      `and ${why}`
     )
   }
 

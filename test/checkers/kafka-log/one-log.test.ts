@@ -1,6 +1,7 @@
 /** Tests final readers, the order of offsets in real time, and subscribers, with the settings that excuse each. */
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
+import { compose } from '../../../checkers/compose.ts'
 import { trials } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
 import { HistoryBuilder, checkLog, KEY, type Setting, summary } from '../history-fixture.ts'
@@ -68,6 +69,58 @@ describe('a final reader', () => {
         .drain(second, 3)
     expect(badOf(h => group(h, '1:b'))).toEqual({})
     expect(badOf(h => group(h, ''))).toEqual(vanished)
+  })
+
+  it('is no group that may have passed over records without a trace in its polls', () => {
+    const after = (move: Build) => badOf(h => move(subscribe(whole(h), 2)).drain('1:b', 2))
+    const seek = (key: string, to: string | number) => after(h => h.op(2, 'seek', { [key]: to }, null))
+    expect(seek(KEY, 1)).toEqual({})
+    expect(after(h => h.op(2, 'reset', { [KEY]: 0 }, null))).toEqual({})
+    expect(after(h => h.op(2, 'poll', [['poll']], [['poll']]))).toEqual({})
+    expect(seek(KEY, 'earliest')).toEqual(vanished)
+    expect(seek('orders-7', 1)).toEqual(vanished)
+  })
+})
+
+const verdictOf = (build: Build, setting: Setting = {}) =>
+  compose([checkLog(build(new HistoryBuilder()).operations, { isRecorded: true, ...setting })]).verdict
+
+describe('a subscriber that takes over', () => {
+  const handover: Build = h => subscribe(subscribe(h, 2).poll(2, '0:a'), 3)
+
+  it('need not read again what its predecessor got', () => {
+    expect(verdictOf(h => handover(h.sends('a b')).drain('1:b', 3))).toBe('valid')
+    expect(verdictOf(h => handover(h.compound(1, 'ok', ['a', 0], ['b', 1])).drain('1:b', 3))).toBe('valid')
+  })
+
+  it('does not excuse a reader that began at the earliest offset, nor a record that the group never got', () => {
+    expect(badOf(h => handover(h.sends('a b')).move(3, 'seek', KEY).drain('1:b', 3))).toEqual(vanished)
+    expect(badOf(h => handover(h.sends('a b')).move(3, 'seek', KEY).drain('0:a 1:b', 3))).toEqual({})
+    expect(badOf(h => assign(handover(h.sends('a b')).drain('1:b', 3), 9).drain('1:b', 9))).toEqual(vanished)
+    expect(badOf(h => subscribe(h.sends('a b').poll(2, '0:a'), 3).drain('1:b', 3))).toEqual(vanished)
+  })
+})
+
+describe('a final read that may have ended early', () => {
+  it.each(['fail', 'info', 'open'] as const)('proves no loss if its last poll is %s', outcome => {
+    const cut: Build = h => {
+      assign(h.sends('a b'), 8)
+        .drain('0:a', 8)
+        .invoke(8, 'poll', [['poll']], { drain: true })
+      return outcome === 'open' ? h : h.complete(8, outcome)
+    }
+    expect(verdictOf(cut)).toBe('unknown')
+    expect(badOf(cut, { isReadToEnd: true })).toEqual({ unseen: 1 })
+    expect(badOf(cut, { isRecorded: false })).toEqual({ unseen: 1 })
+    expect(badOf(h => assign(cut(h), 9).drain('0:a', 9))).toEqual({ unseen: 1 })
+  })
+
+  it('proves no loss of a record that was sent after it', () => {
+    const early: Build = h => assign(h.sends('a'), 8).drain('0:a', 8)
+    expect(verdictOf(h => early(h).send(1, 'b', 1))).toBe('unknown')
+    expect(verdictOf(h => early(h).send(1, 'b', null))).toBe('unknown')
+    expect(verdictOf(h => early(h).send(1, 'b', 1).poll(2, '1:b'))).toBe('valid')
+    expect(badOf(h => early(h).send(1, 'b', 1).drain('', 8))).toEqual({ unseen: 1 })
   })
 })
 
