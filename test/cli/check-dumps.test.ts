@@ -133,6 +133,32 @@ describe('the verdict on two dumps', () => {
   })
 })
 
+describe('the id of a record', () => {
+  const printed = (rest: string): string => `Partition:0\tOffset:0\t${rest}\n`
+
+  it.each([
+    ['key', 'NO_HEADERS\ta\t1\tx'],
+    ['key', '\0\0\t\x01\tx'],
+    ['key', 'NO_HEADERS\ta\t\t{"id":1}'],
+    ['headers.h', 'h:a\t1\tk\tx'],
+  ])('is refused if a tab may cut off the %s in %j', (id, rest) => {
+    expect(() => check(printed(rest), printed(rest), { id })).toThrow(/line 1 .* tab/)
+  })
+
+  it.each([
+    ['key', 'NO_HEADERS\ta\t{\t"id":1}'],
+    ['value', 'NO_HEADERS\tnull\t1\tx'],
+    ['value.length', 'NO_HEADERS\ta\t{"length":1}'],
+    ['value.0', 'NO_HEADERS\ta\t[1]'],
+  ])('is the %s in %j', (id, rest) => {
+    expect(check(printed(rest), printed(rest), { id }).verdict).toBe('valid')
+  })
+
+  it('is not the length of an array', () => {
+    expect(() => check(printed('[1]'), printed('[2]'), { id: 'value.length' })).toThrow(/no value.length/)
+  })
+})
+
 describe('the command', () => {
   const dumps = ['--input', 'kcat-orders.jsonl', '--output', 'kcat-faulty.jsonl']
 

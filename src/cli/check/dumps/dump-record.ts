@@ -1,4 +1,5 @@
 /** Reads the records in the text of a dump: the JSON of kcat and similar tools, columns, or bare values. */
+import { TrialError } from '../../../base/trial-error.ts'
 import { PastedJson } from '../../../service/feeds/samples/pasted-json.ts'
 import { envelopeOf, isMetadataColumn, printedHeaders } from '../../../service/feeds/samples/read-samples.ts'
 import { type DumpEntry, incomplete } from './dump-entries.ts'
@@ -25,6 +26,8 @@ export interface DumpReading {
   readonly path: string
   /** A single column before the value holds the headers, and not the key. */
   readonly wantsHeaders: boolean
+  /** The id is in the value, and not in the key or a header. */
+  readonly wantsValue: boolean
   readonly parse: (text: string) => object | undefined
 }
 
@@ -60,7 +63,8 @@ function pastedRecords({ text, line }: DumpEntry, path: string): DumpRecord[] | 
 }
 
 /** The console consumer prints metadata, headers, key and value, with tabs between them. A value may have tabs, too. */
-function ofColumns({ text, line, hasMetadata, isUnterminated }: DumpEntry, { path, wantsHeaders, parse }: DumpReading) {
+function ofColumns({ text, line, hasMetadata, isUnterminated }: DumpEntry, reading: DumpReading) {
+  const { path, wantsHeaders, wantsValue, parse } = reading
   const columns = text.split('\t')
   const metadata = [] as string[]
   while (columns.length > 1 && isMetadataColumn(columns[0]!)) metadata.push(columns.shift()!)
@@ -76,6 +80,14 @@ function ofColumns({ text, line, hasMetadata, isUnterminated }: DumpEntry, { pat
   const [firstLine, ...more] = isText ? value.split('\n') : []
   if (more.length > 0 && (firstLine === 'null' || parse(firstLine!) !== undefined))
     throw incomplete(path, line + 1 + more.findIndex(one => one !== ''))
+  // Only within JSON is a further tab certain to belong to the value. Elsewhere it may cut off the key or a header.
+  const hasOpenTab = before < columns.length - 1 && (data === undefined || columns[before]!.trim() === '')
+  if (hasOpenTab && !wantsValue)
+    throw new TrialError(
+      'input',
+      `the record in line ${line} of '${path}' has a tab that may belong to its headers, its key or its value`,
+      'dump the topic with `kcat -C -J -e`, which keeps them apart',
+    )
   const hasHeaders = before === 2 || (before === 1 && (wantsHeaders || columns[0] === 'NO_HEADERS'))
   const key = before > Number(hasHeaders) ? columns[before - 1] : undefined
   return {

@@ -25,7 +25,12 @@ export class IdField {
     this.file = file
     this.part = part as IdField['part']
     this.names = names
-    this.reading = { path: file.path, wantsHeaders: part === 'headers', parse: structureOf }
+    this.reading = {
+      path: file.path,
+      wantsHeaders: part === 'headers',
+      wantsValue: part === 'value',
+      parse: structureOf,
+    }
     this.exactReading = { ...this.reading, parse: text => exactStructureOf(text, file.path) }
   }
 
@@ -80,7 +85,9 @@ function fieldOf(outer: unknown, names: readonly string[], reading: DumpReading)
   if (typeof data !== 'object' || data === null) return undefined
   for (let length = 1; length <= names.length; length++) {
     const name = length === 1 ? names[0]! : names.slice(0, length).join('.')
-    const found = Object.hasOwn(data, name) ? fieldOf(Reflect.get(data, name), names.slice(length), reading) : undefined
+    // The `length` of an array is its own property, but no field of the record.
+    const isField = Object.prototype.propertyIsEnumerable.call(data, name)
+    const found = isField ? fieldOf(Reflect.get(data, name), names.slice(length), reading) : undefined
     if (found !== undefined) return found
   }
   return undefined
