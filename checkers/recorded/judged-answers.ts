@@ -9,6 +9,7 @@ import { LINEARIZABLE } from '../linearizability/linearizability-checker.ts'
 import { OPERATION_ROLES } from './operation-roles.ts'
 import { ReadsAndWrites } from './reads-and-writes.ts'
 import type { RunningCheck } from './running-check.ts'
+import { UnknownOperations } from './unknown-operations.ts'
 
 /** Limit of operation names in the message. */
 const MAX_NAMED = 6
@@ -22,32 +23,51 @@ export class JudgedAnswers {
   private readonly idle: Set<RunningCheck>
   private readonly functions = new Set<string>()
   private readonly accesses = new Map<RunningCheck, ReadsAndWrites>()
+  private readonly unknown: UnknownOperations
+  /** Idle checkers that know one of the operations that have completed with ok. */
+  private readonly knowing = new Set<RunningCheck>()
 
   /** @param model that of the checker `linearizable` */
   constructor(checks: readonly RunningCheck[], model: string | undefined) {
     this.idle = new Set(checks)
-    for (const check of checks) {
-      const roles = OPERATION_ROLES[check.name === LINEARIZABLE ? model! : check.name]
-      if (roles) this.accesses.set(check, new ReadsAndWrites(roles))
-    }
+    const rolesOf = new Map(
+      checks.map(check => [check, OPERATION_ROLES[check.name === LINEARIZABLE ? model! : check.name] ?? undefined]),
+    )
+    for (const [check, roles] of rolesOf) if (roles) this.accesses.set(check, new ReadsAndWrites(roles))
+    this.unknown = new UnknownOperations(rolesOf)
+  }
+
+  get notes(): readonly string[] {
+    return this.unknown.notes
   }
 
   add(operation: Operation): void {
+    this.unknown.add(operation)
     for (const accesses of this.accesses.values()) accesses.add(operation)
     if (this.idle.size === 0 || operation.type !== 'ok' || operation.process === 'nemesis') return
     this.answered = true
     if (this.functions.size < MAX_NAMED) this.functions.add(operation.f)
-    for (const check of this.idle) if (check.judges(operation)) this.idle.delete(check)
+    for (const check of this.idle) {
+      if (check.judges(operation)) this.idle.delete(check)
+      else if (this.unknown.knows(check, operation)) this.knowing.add(check)
+    }
   }
 
   /** Returns the result of a checker, but `unknown` instead of `valid` when the checker had nothing to judge. */
   resultOf(check: RunningCheck, result: CheckResult, independent: boolean): CheckResult {
     if (result.verdict !== 'valid') return result
-    const reason = this.idle.has(check) ? this.whyIdle(check) : this.accesses.get(check)?.whyUntested(independent)
+    const untested = this.accesses.get(check)?.whyUntested(independent)
+    const reason = this.unknown.whyMissed(check) ?? (this.idle.has(check) ? this.whyIdle(check, untested) : untested)
     return reason === undefined ? result : { ...result, verdict: 'unknown', reason }
   }
 
-  private whyIdle(check: RunningCheck): string {
+  private whyIdle(check: RunningCheck, untested: string | undefined): string {
+    if (this.knowing.has(check))
+      return (
+        untested ??
+        `Nothing was checked: the completed operations (${[...this.functions].join(', ')}) hold no data for ` +
+          `${check.name}, such as an acknowledged write or a record that was read.`
+      )
     return this.answered
       ? `Nothing was checked: ${check.name} knows none of the completed operations ` +
           `(${[...this.functions].join(', ')}). Select a checker or model that does: --checkers, --model.`

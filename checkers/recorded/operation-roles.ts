@@ -13,6 +13,10 @@ export interface OperationRoles {
   readonly allowsNoValue?: boolean
   /** Reads return collections, so null may be a missing value. For a register, null is an ordinary result. */
   readonly readsCollections?: boolean
+  /** Only the last read is checked. If it is empty and no element is required, nothing was compared. */
+  readonly needsElements?: boolean
+  /** All other functions that the checker knows, if it ignores the rest and cannot tell them apart itself. */
+  readonly others?: readonly string[]
 }
 
 const REGISTER: OperationRoles = { reads: ['read'], writes: [['write', 'cas']], checkedWrites: ['cas'] }
@@ -20,8 +24,34 @@ const REGISTERS: OperationRoles = { reads: ['r', 'read'], writes: [['w', 'write'
 const OFFSETS: OperationRoles = { reads: ['fetch'], writes: [['commit']] }
 const SET: OperationRoles = { reads: ['read', 'contains'], writes: [['add', 'remove']], readsCollections: true }
 const QUEUE: OperationRoles = { reads: ['dequeue', 'drain'], writes: [['enqueue']] }
-const KAFKA: OperationRoles = { reads: ['poll'], writes: [['send']], checkedWrites: ['send'], hasParts: true }
-const PIPELINE: OperationRoles = { reads: ['read-outputs'], writes: [['input'], ['output']], readsCollections: true }
+const KAFKA: OperationRoles = {
+  reads: ['poll'],
+  writes: [['send']],
+  checkedWrites: ['send'],
+  hasParts: true,
+  others: [
+    'assign',
+    'subscribe',
+    'unsubscribe',
+    'seek',
+    'reset',
+    'create-topic',
+    'delete-topic',
+    'create-partitions',
+    'alter-config',
+    'describe-topics',
+    'describe-topic-ids',
+    'describe-configs',
+    'list-offsets',
+    'leader-epochs',
+  ],
+}
+const PIPELINE: OperationRoles = {
+  reads: ['read-outputs'],
+  writes: [['input'], ['output']],
+  readsCollections: true,
+  needsElements: true,
+}
 
 /** By the name of a model, or else of a checker. Null: its operations are not divided into reads and writes. */
 export const OPERATION_ROLES: Readonly<Record<string, OperationRoles | null>> = {

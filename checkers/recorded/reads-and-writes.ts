@@ -34,6 +34,7 @@ export class ReadsAndWrites {
   private isReadInvoked = false
   private isReadInvokedAfterWrite = false
   private isReadCompleted = false
+  private isLastReadEmpty = false
   /** An operation that is no read has succeeded, and the checker may reject its result. */
   private hasOtherResult = false
 
@@ -69,6 +70,8 @@ export class ReadsAndWrites {
       return `The values of all writes are missing. ${SPELLING}`
     if (roles.readsCollections === true && this.isReadInvokedAfterWrite && !this.returned.holds(independent))
       return `The values of all reads are missing. ${SPELLING} An empty result is [].`
+    if (roles.needsElements === true && this.isLastReadEmpty)
+      return 'The last read found no output, and none was required, so no output was checked.'
     return undefined
   }
 
@@ -78,6 +81,7 @@ export class ReadsAndWrites {
     if (reads.includes(name)) {
       if (type === 'ok') {
         this.isReadCompleted = true
+        this.isLastReadEmpty = value === null || (Array.isArray(value) && value.length === 0)
         this.returned.add(value, isPart)
       } else {
         this.isReadInvoked = true
@@ -98,7 +102,7 @@ const isTuple = (value: Json | undefined): value is readonly [Json, Json] =>
   Array.isArray(value) && value.length === 2 && !Array.isArray(value[0])
 
 /** The micro-operations of a transaction, which may be inside a `[key, value]` tuple. */
-function partsOf(value: Json): readonly (readonly Json[])[] | undefined {
+export function partsOf(value: Json): readonly (readonly Json[])[] | undefined {
   const list = isTuple(value) ? value[1] : value
   return Array.isArray(list) && list.every(Array.isArray) ? (list as readonly (readonly Json[])[]) : undefined
 }

@@ -91,7 +91,8 @@ export class RecordedCheck {
 
   /** @throws TrialError('input') */
   finish(): CheckedHistory {
-    const { operations, notes, isWhole } = this.seen
+    const { operations, isWhole } = this.seen
+    const notes = [...this.seen.notes, ...(this.isOfTrial ? [] : this.judged.notes)]
     const independent = isWhole && this.usesKeys && (this.settings.independent ?? this.keys.holds)
     const results: CheckResult[] = []
     const withVerdict = (...more: Verdict[]): CheckedHistory => {

@@ -21,6 +21,8 @@ export interface RunningCheck {
   finish(independent: boolean, history: History): CheckResult
   /** True when this completion holds something that the checker judges. */
   judges(completion: Operation): boolean
+  /** False when the checker says that the operation is none of its own. */
+  concerns(operation: Operation): boolean
 }
 
 /** `independent`: whether each key is judged separately; undefined: detected from the values. */
@@ -32,10 +34,12 @@ export function beginCheck(
   const checker = make(independent === true)
   const { name, begin } = checker
   const judges = (completion: Operation): boolean => checker.judges?.(completion) ?? true
+  const concerns = (operation: Operation): boolean => checker.concerns?.(operation) ?? judges(operation)
   if (begin === undefined)
     return {
       name,
       judges,
+      concerns,
       needsHistory: true,
       add: () => undefined,
       // The history of a served session has operations for several checkers.
@@ -46,7 +50,14 @@ export function beginCheck(
   // It is already known how to read the values.
   if (keys === 'none' || independent !== undefined) {
     const check = new Attempt(begin(context))
-    return { name, judges, needsHistory: false, add: operation => check.add(operation), finish: () => check.finish() }
+    return {
+      name,
+      judges,
+      concerns,
+      needsHistory: false,
+      add: operation => check.add(operation),
+      finish: () => check.finish(),
+    }
   }
   // The values may be plain, or `[key, value]` tuples that the checker itself separates by key. Both are tried until an
   // operation decides.
@@ -55,6 +66,7 @@ export function beginCheck(
   return {
     name,
     judges,
+    concerns,
     needsHistory: false,
     add(operation, keyed) {
       if (keyed) byKey.add(operation)
@@ -88,6 +100,10 @@ class KeyedCheck implements RunningCheck {
 
   judges(completion: Operation): boolean {
     return this.checker.judges?.(completion) ?? true
+  }
+
+  concerns(operation: Operation): boolean {
+    return this.checker.concerns?.(operation) ?? this.judges(operation)
   }
 
   add(operation: Operation, keyed: boolean): void {

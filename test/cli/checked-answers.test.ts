@@ -129,11 +129,11 @@ describe('a history of other operations', () => {
     ['kafka', other('txn', [['append', 'x', 1]]), /\(txn\)/],
     ['kafka', other('create-topic', { topic: 'a' }), /\(create-topic\)/],
     ['kafka', other('poll', [['poll', {}]]), /\(poll\)/],
-    ['compacted-table', other('send', [['send', 'a-0', [0, 1]]]), /compacted-table knows none/],
+    ['compacted-table', other('send', [['send', 'a-0', [0, 1]]]), /no data for compacted-table/],
     ['transactional-ids', other('txn', []), /transactional-ids knows none/],
-    ['list-append', other('txn', []), /list-append knows none/],
+    ['list-append', other('txn', []), /No read succeeded/],
     ['rw-register', [...other('read', 1), ...other('txn', [])], /\(read, txn\)/],
-    ['total-queue', other('dequeue', null), /total-queue knows none/],
+    ['total-queue', other('dequeue', null), /no data for total-queue/],
   ])('is unknown to %s', (name, operations, reason) => {
     expect(check(name, operations)).toMatchObject({
       verdict: 'unknown',

@@ -172,3 +172,38 @@ it.each<[string, CheckHistoryOptions, ...HistoryEvent[][]]>([
 it('stays invalid if a failed write is read', () => {
   expect(check(register, call('write', 1, 'fail'), read(1)).verdict).toBe('invalid')
 })
+
+it.each<[string, CheckHistoryOptions, ...HistoryEvent[][]]>([
+  ['has no input', pipeline],
+  ['has an input that timed out', pipeline, call('input', INPUT, 'info')],
+  ['was not drained', { ...pipeline, drained: false }, call('input', INPUT)],
+  ['may lose outputs', { ...pipeline, semantics: 'at-most-once' }, call('input', INPUT)],
+])('is unknown for a pipeline without outputs that %s', (_, options, ...calls) => {
+  expect(check(options, ...calls, read([], 'read-outputs'))).toMatchObject(unknown('found no output'))
+})
+
+describe('a history of Kafka', () => {
+  const send = (f: string, part: string, n: number, type: OperationType = 'ok') =>
+    call(f, [[part, 'a', n]], type, [[part, 'a', type === 'ok' ? [n, n] : n]])
+  const poll = (records: Json) => call('poll', [['poll']], 'ok', [['poll', records]])
+  const beside = (other: HistoryEvent[]) => check({}, send('send', 'send', 0), other, poll({ a: [[0, 0]] }))
+
+  it.each([
+    ['produce', 'send', 'produce'],
+    ['send', 'sned', 'sned'],
+    ['txn', 'sned', 'sned'],
+  ])('is unknown with the function %s and the micro-operation %s', (f, part, name) => {
+    expect(beside(send(f, part, 1))).toMatchObject({ ...unknown(name), warnings: [expect.stringContaining(name)] })
+  })
+  it.each(['crash', 'debug-topic-partitions'])('stays valid with %s, and names it', f => {
+    expect(beside(call(f, ['a']))).toMatchObject({ verdict: 'valid', warnings: [expect.stringContaining(f)] })
+  })
+  it('stays valid with the transactions of another checker', () => {
+    expect(beside(txn(['append', 'x', 1])).verdict).toBe('valid')
+  })
+  it('says why known operations were not enough', () => {
+    expect(check({}, send('send', 'send', 0, 'fail'), poll({}))).toMatchObject(unknown('Every write failed'))
+    expect(check({}, send('send', 'send', 0, 'info'), poll({}))).toMatchObject(unknown('hold no data'))
+    expect(check({}, poll({}))).toMatchObject(unknown('hold no data'))
+  })
+})
