@@ -30,6 +30,14 @@ export function takesRuns(command: Command, count = 1): Command {
   return command
 }
 
+/** Commands whose argument is optional only because this option can take its place. */
+const replacingOptions = new WeakMap<Command, string>()
+
+export function needsArgumentWithout(command: Command, flag: string): Command {
+  replacingOptions.set(command, flag)
+  return command
+}
+
 /** @param words what follows the name of the command */
 export function arrangeWords(command: Command, words: readonly string[]): string[] {
   if (command.commands.length > 0) {
@@ -37,7 +45,9 @@ export function arrangeWords(command: Command, words: readonly string[]): string
     return called === undefined ? [...words] : [called.name(), ...arrangeWords(called, words.slice(1))]
   }
   const { operands, options, rest } = typedWords(command, words)
-  const required = command.registeredArguments.filter(argument => argument.required).length
+  const replacing = replacingOptions.get(command)
+  const isNeeded = replacing !== undefined && !options.some(({ words: [flag] }) => flag!.split('=')[0] === replacing)
+  const required = command.registeredArguments.filter(argument => argument.required || isNeeded).length
   if (operands.length < required && rest.length === 0) operands.push(...lastValue(options))
   const typed = options.flatMap(option => option.words)
   const runs = namesRuns.get(command)

@@ -26,6 +26,9 @@ const READING: readonly Comparison[] = [
   ...each('check in/stale --model register --input-format edn', '--input-format jsonl'),
 ]
 
+/** They replace the history. check-dumps.test.ts tests their effect. */
+const OF_DUMPS = '--input in/set --output in/queue --id value.id --output-id key'
+
 export const CHECK_FORMS: readonly Form[] = [
   {
     command: 'check',
@@ -43,6 +46,7 @@ export const CHECK_FORMS: readonly Form[] = [
     warns: `${CONFIG} ${OF_OTHER_CHECKERS} --follower-reads --model register --initial 0 --engine search --explain
       --independent`,
     alsoWarns: [['check in/unread', '--no-independent']],
+    refuses: OF_DUMPS,
     nightly: [
       ['check in/unread', TIME_ACTS],
       ['check in/cycle', { '--budget 1': /limit of 1 step/ }],
@@ -71,6 +75,7 @@ export const CHECK_FORMS: readonly Form[] = [
       ...READING,
     ],
     warns: `${CONFIG} ${OF_KAFKA} ${OF_OTHER_CHECKERS} --follower-reads`,
+    refuses: OF_DUMPS,
     nightly: [['check in/written --model register', TIME_ACTS]],
   },
 ]

@@ -5,6 +5,7 @@ import { TrialError } from '../../../base/trial-error.ts'
 import type { UnusedOptions } from '../../../base/unused-options.ts'
 import { isSameFile } from '../../../replay/run-store/write-file.ts'
 import { trialCommand } from '../../../replay/shell-command.ts'
+import { needsArgumentWithout } from '../../arrange-words.ts'
 import type { DumpFiles } from '../check-request.ts'
 
 export interface DumpFlags {
@@ -20,7 +21,7 @@ const ID_FIELDS = 'value.FIELD, key, key.FIELD, headers.NAME or value'
 export const NOT_FOR_DUMPS: UnusedOptions = { flags: ['--input-format', '--any-times'], why: 'is for histories' }
 
 export const withDumpFlags = (command: Command): Command =>
-  command
+  needsArgumentWithout(command, '--input')
     .option('--input <DUMP>', "instead of a history: a pipeline's input topic, from kcat -J or the console consumer")
     .option('--output <DUMP>', "dumps: the pipeline's output topic, which should have one record for each input")
     .option('--id <FIELD>', `dumps: what identifies a record: ${ID_FIELDS}`)
@@ -42,7 +43,13 @@ export function dumpsOf(files: readonly string[], flags: DumpFlags): DumpFiles |
   if ((input ?? output ?? outputId) === undefined) return undefined
   if (input === undefined || output === undefined || id === undefined || outputId === undefined) {
     const missing = input === undefined ? '--input' : output === undefined ? '--output' : '--id'
-    throw new TrialError('usage', `a check of dumps needs ${missing}`, `for example ${example}`)
+    const named = { '--input': input, '--output': output, '--id': id, '--output-id': outputId }
+    const [given] = Object.entries(named).find(([, value]) => value !== undefined)!
+    throw new TrialError(
+      'usage',
+      `${given} is for a check of dumps, which also needs ${missing}`,
+      `for example ${example}`,
+    )
   }
   if (files.length > 0)
     throw new TrialError('usage', `'${files[0]}' is given beside the two dumps`, 'join the dumps of one side with cat')
