@@ -38,7 +38,7 @@ export function runCheckersOnTrial(
  * Selects the invocations that concern a checker, their completions, and all faults. Operations must come in order:
  * `open` has the processes with a selected invocation that is not completed yet.
  */
-function concernOf(checker: Checker): (operation: Operation) => boolean {
+export function concernOf(checker: Pick<Checker, 'concerns'>): (operation: Operation) => boolean {
   if (checker.concerns === undefined) return () => true
   const open = new Set<Operation['process']>()
   return operation => {

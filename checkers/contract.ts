@@ -113,6 +113,12 @@ export interface Finding {
   readonly isUsers?: true
   /** Only with `isUsers`: a built-in check of services reported it, so reports can rely on the fields of `evidence`. */
   readonly isBuiltIn?: true
+  /**
+   * Only with `isUsers`: the entry of a workload's `checkers` that explains the finding by operations of
+   * `context.record`. Its steps come first in `steps`, and have no `time`. `isBuiltIn`: the anomaly and the evidence are
+   * those of `trial check`.
+   */
+  readonly historyChecker?: { readonly name: string; readonly isBuiltIn: boolean }
   /** Only with `isUsers`: the records that the finding is about. Absent: they are not known. */
   readonly records?: readonly RecordPlace[]
   /** Mistakes in the user's code that are known without a trace. A report adds those that its trace shows. */
@@ -354,6 +360,8 @@ export interface Checker {
   judges?(completion: Operation): boolean
   /** When every value of a recorded history is a `[key, value]` tuple, the checker runs once for each key. */
   readonly judgesEachKey?: boolean
+  /** Only of `linearizabilityChecker` with one of `MODELS`, whose reads and writes are known. */
+  readonly builtInModel?: { readonly name: string; readonly isIndependent: boolean }
   check(history: History, context: CheckContext): CheckResult
   /** For checkers that need not keep the whole history: the same check, operation by operation. */
   begin?(context: CheckContext): HistoryCheck

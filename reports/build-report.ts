@@ -107,6 +107,7 @@ export function buildReport(input: ReportInput): ReportModel {
     ...keyEvents(input.timeline, input.story),
     firedFaults: input.firedFaults.map(({ text }) => text),
     ...(picture && { picture }),
+    ...(input.finding?.historyChecker && { historyChecker: input.finding.historyChecker }),
     ...(input.sideBySide && { sideBySide: input.sideBySide }),
     diagram: buildDiagram(input.timeline, input.finding),
     partitions: partitionSections(input.timeline, input.trace),
@@ -196,7 +197,9 @@ function badgeOf(finding: Finding | undefined): VerdictSection['badge'] {
 
 function howSure({ finding, reproduced, digests }: ReportInput): string[] {
   const sentences = [
-    `${finding?.checker ?? 'every checker'} checked the whole history; no operation was excluded.`,
+    finding?.historyChecker === undefined
+      ? `${finding?.checker ?? 'every checker'} checked the whole history; no operation was excluded.`
+      : `${finding.historyChecker.name} checked the operations that the clients recorded for it.`,
     reproduced === 1
       ? `The plan was run once, with event digest ${digests.events}.`
       : `The plan was run ${reproduced} times and gave the same event digest ${digests.events} each time.`,

@@ -4,16 +4,23 @@ import type { Finding } from '../checkers/contract.ts'
 import { callEvidenceOf, evidenceFor, evidenceOf } from '../checkers/evidence/evidence.ts'
 import type { Operation } from '../src/history/operation.ts'
 import { masked } from '../src/base/secrets/secrets.ts'
+import type { Plan } from '../src/plan/plan.ts'
+import { cycleOf } from './history/cycle.ts'
 import { drawnOperations } from './history/drawn-operations.ts'
 import type { OperationBar } from './history/operations-svg.ts'
 import { OperationList, partsIn } from './page/page-operations.ts'
 import { callerName, positionText } from './story/call-steps.ts'
 import type { FindingRun } from './story/checker-steps.ts'
+import { programsOf } from './story/host-names.ts'
 import type { OperationsPicture } from './report-model.ts'
 
 const MAX_FAULTS = 4
 
-export function operationsPicture(finding: Finding | undefined, run: FindingRun): OperationsPicture | undefined {
+export function operationsPicture(
+  finding: Finding | undefined,
+  run: FindingRun & { readonly plan: Plan },
+): OperationsPicture | undefined {
+  if (finding?.historyChecker !== undefined) return recordedPicture(finding, run, programsOf(run.plan))
   const ofApi = finding && callEvidenceOf(finding)
   if (finding === undefined || (ofApi ?? evidenceFor('nonlinearizable', finding)) === undefined) return undefined
   const calls = callsIn(run.history).filter(({ key }) => key === ofApi?.key)
@@ -27,6 +34,25 @@ export function operationsPicture(finding: Finding | undefined, run: FindingRun)
     const call = calls.find(({ invoked }) => invoked.index === one.index)
     return call === undefined ? { ...one, lane: one.host, note: '' } : { ...one, ...served(call, run) }
   })
+  return bars.length === 0 ? undefined : { bars: [...bars, ...faultBars(bars, run)], total: operations.length }
+}
+
+/** The picture of `trial check`, of the operations that the clients of a user's workload have recorded. */
+function recordedPicture(
+  finding: Finding,
+  run: FindingRun,
+  clients: ReadonlyMap<string, string>,
+): OperationsPicture | undefined {
+  // The evidence of a user's own checker may have any fields.
+  const own = finding.historyChecker!.isBuiltIn ? finding : { ...finding, evidence: null }
+  const cycle = cycleOf(own)
+  // The links of a cycle lead to indices, but the page of a trial is ordered by time.
+  const transactions = cycle?.transactions.map(one => ({ ...one, operation: null })) ?? []
+  if (cycle !== null) return { bars: [], total: 0, cycle: { ...cycle, transactions } }
+  const list = new OperationList(partsIn([own]), { timeOf: ({ index }) => index })
+  for (const operation of run.history) if (clients.has(operation.node ?? '')) list.add(masked(operation))
+  const operations = list.finish()
+  const bars = drawnOperations(operations, own).map((one): OperationBar => ({ ...one, lane: one.host, note: '' }))
   return bars.length === 0 ? undefined : { bars: [...bars, ...faultBars(bars, run)], total: operations.length }
 }
 

@@ -10,6 +10,7 @@ import type { Json } from '../src/history/operation.ts'
 import type { HostLabels } from './host-labels.ts'
 import type { CodeExcerpts } from './page/code-frame.ts'
 import type { WhatIf } from './page/page-data.ts'
+import type { ReportedCycle } from './history/cycle.ts'
 import type { OperationBar } from './history/operations-svg.ts'
 
 export const REPORT_SCHEMA = 1
@@ -277,6 +278,8 @@ export interface OperationsPicture {
   readonly bars: readonly OperationBar[]
   /** The number of operations from which they were chosen. */
   readonly total: number
+  /** Shown instead of the bars. */
+  readonly cycle?: ReportedCycle
 }
 
 export interface ReportModel {
@@ -298,6 +301,8 @@ export interface ReportModel {
   readonly code?: CodeExcerpts
   /** The user's own `check` has named the anomaly, so the catalogue says nothing about it. */
   readonly isOwnAnomaly?: true
+  /** The entry of the workload's `checkers` that has reported the failure. */
+  readonly historyChecker?: { readonly name: string; readonly isBuiltIn: boolean }
   /** The faults that fired, in words. Absent in older reports. */
   readonly firedFaults?: readonly string[]
   /** Absent: the servers were simulated. */

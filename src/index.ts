@@ -53,6 +53,7 @@ export type {
   UserFinding,
 } from '../workloads/user/scripts/finished-trial.ts'
 export type { ScriptContext } from '../workloads/user/scripts/script-context.ts'
+export type { HistoryChecker, NamedChecker } from '../workloads/user/scripts/history-checkers.ts'
 export { KafkaError, TransactionError } from '../workloads/user/scripts/kafka-errors.ts'
 export type { AsyncAdmin } from '../workloads/user/scripts/async-admin.ts'
 export type { AsyncConsumer, AsyncRebalanceListener, RecordHandler } from '../workloads/user/scripts/async-consumer.ts'
@@ -61,7 +62,7 @@ export type { AsyncShareConsumer, SharedRecord } from '../workloads/user/scripts
 export type { AsyncProducer, RecordToSend } from '../workloads/user/scripts/async-producer.ts'
 export type { DatabaseTransaction } from '../workloads/clients/external-database.ts'
 export type { SqlRow, SqlTransaction, SqlValue } from '../workloads/clients/sql-database.ts'
-export type { Workload } from '../workloads/contract.ts'
+export type { OpenOperation, Workload } from '../workloads/contract.ts'
 export { defineConfig } from './trial/input/load-config.ts'
 export type { TrialConfig } from './trial/input/load-config.ts'
 export { TrialError } from './base/trial-error.ts'

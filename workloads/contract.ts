@@ -22,7 +22,7 @@ import type {
 } from '../src/config/workload.ts'
 import type { GivenSettings } from '../src/config/given-settings.ts'
 import type { Env } from '../src/sim-api/env.ts'
-import type { History, Json } from '../src/history/operation.ts'
+import type { History, Json, Operation } from '../src/history/operation.ts'
 import type { WorkloadDefinition } from './user/define-workload.ts'
 import type { Outside, ReadonlyOutside } from './outside.ts'
 import type { SurveyedPoints } from '../src/config/injection-point.ts'
@@ -30,12 +30,15 @@ import type { WorkloadInput } from '../src/config/input.ts'
 import type { ServerConfig } from '../src/config/cluster.ts'
 
 /**
- * An invoked operation without a completion yet. Complete it exactly once: `ok` with its result, `fail` when it
- * certainly had no effect, `info` when its outcome is unknown.
+ * An invoked operation without a completion yet, as `context.record` returns it. Complete it exactly once. If its
+ * process ends first, its outcome is unknown.
  */
 export interface OpenOperation {
+  /** The operation took effect. `value` is its result; a write repeats its argument. */
   ok(value: Json): void
+  /** The operation certainly had no effect. */
   fail(error: string): void
+  /** The outcome is unknown, as after a timeout: the operation may take effect at any later time, or never. */
   info(error: string): void
 }
 
@@ -44,7 +47,7 @@ export interface OpenOperation {
  * the operation in the history.
  */
 export interface ClientRecorder {
-  invoke(f: string, value: Json, extra?: { readonly [key: string]: Json }): OpenOperation
+  invoke(f: string, value: Json, extra?: { readonly [key: string]: Json }): OpenOperation & { readonly index?: number }
 }
 
 /** Connects `async` code with the simulation; see `src/sim/async-edge.ts`. */
@@ -247,6 +250,8 @@ export interface Workload extends InModes {
   drain(context: DrainContext): Task<DrainResult>
   /** Names of the checkers that check the history. */
   readonly checkers: readonly string[]
+  /** The part of the history that `kafka-log` checks. Absent: all of it. */
+  kafkaHistory?(history: Iterable<Operation>, outside: ReadonlyOutside): History
   /** Anomalies that are no failures of this workload, whatever the configuration guarantees. */
   readonly allowed?: readonly string[]
   /** Guarantees of the cluster that findings need: without them only findings of `kafka-log` count as failures. */

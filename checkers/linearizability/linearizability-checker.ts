@@ -9,6 +9,7 @@ import { type FindingBody, FindingCollector } from '../finding-collector.ts'
 import { LinearizabilityCheck, type LinearizabilityOptions } from './check-linearizability.ts'
 import { AT_START } from './initial-values.ts'
 import type { Model } from './model.ts'
+import { MODELS } from './models.ts'
 import type { Counterexample, LinearizabilityResult, OperationInfo } from './result.ts'
 
 export const LINEARIZABLE = 'linearizable'
@@ -18,7 +19,7 @@ const PREFIX_SHOWN = 64
 const STATES_SHOWN = 3
 
 /**
- * Wraps a model as a checker, whose findings have explanations like those of `trial check`.
+ * Wraps a model as a checker for `checkers` of a workload. Its findings have the explanations of `trial check`.
  * @example
  * ```ts
  * import { linearizabilityChecker, MODELS } from 'kafka-trial'
@@ -66,6 +67,9 @@ export function linearizabilityChecker(model: Model, options: Omit<Linearizabili
     name: LINEARIZABLE,
     describes:
       'one order of all operations, consistent with real time, explains every result (--model selects the data type)',
+    ...(MODELS[model.name] === model && {
+      builtInModel: { name: model.name, isIndependent: options.independent === true },
+    }),
     check(history, context): CheckResult {
       const check = begin(context)
       for (const operation of history) check.add(operation)

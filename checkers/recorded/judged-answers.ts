@@ -8,7 +8,7 @@ import type { Operation } from '../../src/history/operation.ts'
 import { LINEARIZABLE } from '../linearizability/linearizability-checker.ts'
 import { OPERATION_ROLES } from './operation-roles.ts'
 import { ReadsAndWrites } from './reads-and-writes.ts'
-import type { RunningCheck } from './running-check.ts'
+import type { JudgingCheck } from './running-check.ts'
 import { UnknownOperations } from './unknown-operations.ts'
 
 /** Limit of operation names in the message. */
@@ -20,15 +20,15 @@ export class JudgedAnswers {
    * Checkers that have found nothing to judge so far. `functions`: names of the operations that have completed with ok,
    * at most `MAX_NAMED`.
    */
-  private readonly idle: Set<RunningCheck>
+  private readonly idle: Set<JudgingCheck>
   private readonly functions = new Set<string>()
-  private readonly accesses = new Map<RunningCheck, ReadsAndWrites>()
+  private readonly accesses = new Map<JudgingCheck, ReadsAndWrites>()
   private readonly unknown: UnknownOperations
   /** Idle checkers that know one of the operations that have completed with ok. */
-  private readonly knowing = new Set<RunningCheck>()
+  private readonly knowing = new Set<JudgingCheck>()
 
   /** @param model that of the checker `linearizable` */
-  constructor(checks: readonly RunningCheck[], model: string | undefined) {
+  constructor(checks: readonly JudgingCheck[], model: string | undefined) {
     this.idle = new Set(checks)
     const rolesOf = new Map(
       checks.map(check => [check, OPERATION_ROLES[check.name === LINEARIZABLE ? model! : check.name] ?? undefined]),
@@ -54,14 +54,19 @@ export class JudgedAnswers {
   }
 
   /** Returns the result of a checker, but `unknown` instead of `valid` when the checker had nothing to judge. */
-  resultOf(check: RunningCheck, result: CheckResult, independent: boolean): CheckResult {
+  resultOf(check: JudgingCheck, result: CheckResult, independent: boolean): CheckResult {
     if (result.verdict !== 'valid') return result
-    const untested = this.accesses.get(check)?.whyUntested(independent)
-    const reason = this.unknown.whyMissed(check) ?? (this.idle.has(check) ? this.whyIdle(check, untested) : untested)
+    const reason = this.whyUnchecked(check, independent)
     return reason === undefined ? result : { ...result, verdict: 'unknown', reason }
   }
 
-  private whyIdle(check: RunningCheck, untested: string | undefined): string {
+  /** Undefined if the checker could have failed. */
+  whyUnchecked(check: JudgingCheck, independent: boolean): string | undefined {
+    const untested = this.accesses.get(check)?.whyUntested(independent)
+    return this.unknown.whyMissed(check) ?? (this.idle.has(check) ? this.whyIdle(check, untested) : untested)
+  }
+
+  private whyIdle(check: JudgingCheck, untested: string | undefined): string {
     if (this.knowing.has(check))
       return (
         untested ??

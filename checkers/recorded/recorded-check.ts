@@ -116,7 +116,7 @@ export class RecordedCheck {
   }
 }
 
-function contextOf(settings: CheckSettings, expired: () => boolean): CheckContext {
+export function contextOf(settings: CheckSettings, expired: () => boolean): CheckContext {
   return {
     guarantees: guaranteesFor(settings.guarantees),
     // The drain is a last round of polls that reads every partition to its end, so that it shows lost records. Without

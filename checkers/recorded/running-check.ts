@@ -25,6 +25,9 @@ export interface RunningCheck {
   concerns(operation: Operation): boolean
 }
 
+/** The part of a check that tells whether it had anything to check. */
+export type JudgingCheck = Pick<RunningCheck, 'name' | 'judges' | 'concerns'>
+
 /** `independent`: whether each key is judged separately; undefined: detected from the values. */
 export function beginCheck(
   { keys, make }: SelectedChecker,

@@ -59,6 +59,8 @@ export function findCauses(
   const given = (finding.causes ?? []).map(cause => ({ cause }))
   // What a bug of Kafka or of a client library has caused is no mistake of the user.
   if (finding.isUsers !== true || finding.known !== undefined || finding.guarantee !== null) return given
+  // The detectors follow a record, and would take a number in the title for its id.
+  if (finding.historyChecker !== undefined && finding.records === undefined) return given
   const ofCalls = callEvidenceOf(finding)
   if (ofCalls !== undefined) return [...staleView(ofCalls, run), ...given].slice(0, 1)
   const reads = factsOf('client-polled', 'polled', timeline, trace).filter(

@@ -46,7 +46,7 @@ export function barsHtml(drawn: readonly OperationBar[], total: number): string 
 <p class="legend">${has(one => one.order !== null, '① an order that explains the responses before')}${has(({ part }) => part === 'impossible', '✗ no order explains it')}${has(({ part }) => part === 'evidence', '! the finding names it')}${has(({ outcome }) => outcome === 'info', 'dashed: outcome unknown, it may take effect at any later time')}<span>${drawn.filter(({ isFault }) => !isFault).length} of ${total} operations are drawn</span></p>`
 }
 
-function cycleHtml(cycle: ReportedCycle): string {
+export function cycleHtml(cycle: ReportedCycle): string {
   const transactions = cycle.transactions.map(({ name, process, operation, text }) => {
     const place = operation === null ? '' : `, <a href="#t=${operation}">#${operation}</a>`
     return `<tr><th scope="row">${escapeHtml(name)}, process ${escapeHtml(process)}${place}</th><td><code>${escapeHtml(text)}</code></td></tr>`

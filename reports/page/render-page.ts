@@ -10,7 +10,7 @@
  * - `[data-copy]` is a button that copies the text of the element with that id. `#theme` changes light and dark.
  * - `.js` and `.js-only` are shown when the root element has the class `scripted`.
  */
-import { barsHtml } from '../history/finding-html.ts'
+import { barsHtml, cycleHtml } from '../history/finding-html.ts'
 import { LATENCY_STYLE, latencyPlotHtml } from '../history/latency-plot.ts'
 import { PICTURE_STYLE } from '../history/picture-style.ts'
 import { labelled } from '../host-labels.ts'
@@ -60,7 +60,8 @@ export function renderPage({ model: withIds, run, script, style }: PageParts): s
 function bodyHtml(model: ReportModel, run: PackedRun | null, plot: string): string {
   const { picture, sideBySide, verdict } = model
   const isUnnamed = verdict.causes?.[0]?.code === 'first-difference'
-  const bars = picture === undefined ? '' : `\n<section id="picture">${barsHtml(picture.bars, picture.total)}</section>`
+  const drawn = picture && (picture.cycle ? cycleHtml(picture.cycle) : barsHtml(picture.bars, picture.total))
+  const bars = drawn === undefined ? '' : `\n<section id="picture">${drawn}</section>`
   const runs = sideBySide === undefined ? '' : sideBySideHtml(sideBySide, isUnnamed)
   return `${headerHtml(model)}
 <main class="fitted">

@@ -73,8 +73,8 @@ function causesHtml(causes: readonly ToldCause[]): string {
   ])
 }
 
-function noCauseHtml({ isOwnAnomaly }: ReportModel): string {
-  return isOwnAnomaly === true
+function noCauseHtml({ isOwnAnomaly, historyChecker }: ReportModel): string {
+  return isOwnAnomaly === true && historyChecker === undefined
     ? '<p data-unknown>Not known. Your own <code>check</code> reported this, and the run shows none of the mistakes ' +
         'that Kafka Trial recognises.</p>'
     : '<p data-unknown>Not known. The steps below show what happened.</p>'
@@ -114,7 +114,7 @@ export function clusterNoteHtml({
   return `\n<p role="note">${isClusterBug === true ? '<b>Not your code.</b> ' : ''}${escapeHtml(clusterNote)}</p>`
 }
 
-function promiseHtml({ verdict, isOwnAnomaly, picture, hostLabels }: ReportModel): string {
+function promiseHtml({ verdict, isOwnAnomaly, historyChecker, picture, hostLabels }: ReportModel): string {
   const { badge, anomaly, excuse, promise, isClientBug, knownIssue } = verdict
   if (badge === 'UNKNOWN') return 'The run could not be checked completely, so it does not count as valid.'
   if (isClientBug === true) return 'This is a known bug of your client library; the trial counts as valid.'
@@ -131,6 +131,11 @@ function promiseHtml({ verdict, isOwnAnomaly, picture, hostLabels }: ReportModel
   if (isKnown !== '') return `This is a ${issue}; the trial counts as valid.`
   if (badge === 'VALID') return 'No guarantee was broken.'
   if (anomaly === 'client-error') return 'This is an error in your own code, not a broken guarantee of Kafka.'
+  if (historyChecker?.isBuiltIn === true)
+    return (
+      `<b>Your operations fail the checker <code>${escapeHtml(historyChecker.name)}</code>.</b> ` +
+      escapeHtml(findAnomaly(anomaly)?.definition ?? '')
+    )
   const listed = isOwnAnomaly === true ? undefined : findAnomaly(anomaly)
   if (listed === undefined) return 'This is your own rule, not a guarantee of Kafka.'
   if (listed.checker === 'defineService' && listed.promise !== undefined)

@@ -63,6 +63,7 @@ export function buildStory(input: StoryInput): StoryStep[] {
   if (finding === undefined) return [...(input.ofCauses ?? [])]
   const calls = callSteps(finding, input)
   if (calls !== undefined) return inOrder([...calls, ...faultSteps(finding, { ...input, story: calls }, 0)])
+  if (finding.historyChecker !== undefined) return storyOfOperations(finding, input)
   const isOfUser = isUsersFinding(finding, input)
   const run = { ...input, finding, nameOf: namesOf(plan), programs: programsOf(plan) }
   const waits = isOfUser && finding.anomaly === 'no-progress' ? waitSteps(run) : []
@@ -71,6 +72,18 @@ export function buildStory(input: StoryInput): StoryStep[] {
   const steps = added.length === 0 ? told : inOrder([...told.filter(isNews(added)), ...added])
   const sent = isOfUser ? namedInputSteps(steps, run).slice(0, Math.max(0, MAX_STORY - steps.length)) : []
   return withDecisiveStep(sent.length === 0 ? steps : inOrder([...sent, ...steps]), { ...input, isOfUser })
+}
+
+/** The whole explanation of one of a workload's `checkers`, and what happened to the clients before its last step. */
+function storyOfOperations(finding: Finding, input: StoryInput): StoryStep[] {
+  const explained = checkerSteps({ ...finding, steps: finding.steps.filter(({ time }) => time === undefined) }, input)
+  const end = explained.some(({ time }) => time !== null) ? Math.max(...timesOf(explained)) : Infinity
+  const steps = finding.steps.filter(({ time }) => time !== undefined && time <= end)
+  const faults = faultSteps(finding, { ...input, story: explained }, 0)
+  const room = Math.max(0, MAX_STORY - explained.length - faults.length)
+  const events = checkerSteps({ ...finding, steps }, input).filter(isNews(faults))
+  const added = events.slice(Math.max(0, events.length - room)).map(step => ({ ...step, isAdded: true }))
+  return withDecisiveStep(inOrder([...explained, ...added, ...faults]), { ...input, isOfUser: false })
 }
 
 /** A user's own check has the name of its workload. */

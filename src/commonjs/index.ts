@@ -15,11 +15,21 @@ export function libraryFor(realm: Realm): typeof library {
     if (typeof check !== 'function') return definition
     return { ...definition, check: (trial: library.JudgedTrial) => check.call(definition, copyInto(realm, trial)) }
   }
+  const checkerWithCopies = <C>(checker: C): C => {
+    const { name, concerns, check } = Object(checker) as Partial<library.HistoryChecker>
+    if (typeof check !== 'function') return checker
+    const withCopy: typeof check = (history, context) => check.call(checker, copyInto(realm, history), context)
+    return { ...checker, name, concerns: concerns?.bind(checker), check: withCopy }
+  }
   return {
     ...library,
     checkHistory: (history, options) => copyInto(realm, library.checkHistory(history, options)),
     defineService: options => library.defineService(withCopies(options)),
-    defineWorkload: definition => library.defineWorkload(withCopies(definition)),
+    defineWorkload: definition =>
+      library.defineWorkload({
+        ...withCopies(definition),
+        ...(Array.isArray(definition?.checkers) && { checkers: definition.checkers.map(checkerWithCopies) }),
+      }),
   }
 }
 

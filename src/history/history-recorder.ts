@@ -19,6 +19,8 @@ type RecordedFields = { -readonly [key in keyof Operation]: Operation[key] }
  * ignored.
  */
 export interface RecordedOperation {
+  /** Of the invocation. */
+  readonly index: number
   readonly process: number
   ok(value: Json): void
   /** `value`: of the completion; absent: that of the invocation. */
@@ -137,21 +139,23 @@ class ClientLane implements ClientHistory {
     const process = this.free.pop() ?? this.recorder.takeProcess()
     const operation = new OpenOperation(this, process, f, value, extra)
     this.open.add(operation)
-    this.record(operation, 'invoke', value, undefined)
+    operation.index = this.record(operation, 'invoke', value, undefined)
     return operation
   }
 
-  record({ process, f, extra }: OpenOperation, type: OperationType, value: Json, error: string | undefined): void {
+  record({ process, f, extra }: OpenOperation, type: OperationType, value: Json, error: string | undefined): number {
     const recorded = this.recorder.next(process, type, f, value, this.node)
     // Most operations have no error. Without that field the object is smaller; long trials keep hundreds of
     // thousands.
     if (error !== undefined) recorded.error = error
     if (extra !== undefined) Object.assign(recorded, extra)
     this.recorder.history.add(recorded)
+    return recorded.index
   }
 }
 
 class OpenOperation implements RecordedOperation {
+  index = -1
   readonly process: number
   readonly f: string
   readonly extra: Extra | undefined

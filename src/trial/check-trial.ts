@@ -95,23 +95,31 @@ function faultFreeUntil({ plan, nemesis, simulation }: RunningTrial): Micros {
   return Math.min(...(nemesis?.injected.times ?? []).map(([, time]) => time))
 }
 
-/** Adds the events of the clients to findings without steps: a workload's own check does not know what led to them. */
+/** Adds the events of the clients: a workload's own check and checkers do not know what led to their findings. */
 function withSteps(result: CheckResult, steps: Finding['steps']): CheckResult {
   return {
     ...result,
-    findings: result.findings.map(finding => (finding.steps.length === 0 ? { ...finding, steps } : finding)),
+    findings: result.findings.map(finding =>
+      finding.steps.length === 0 || finding.historyChecker
+        ? { ...finding, steps: [...finding.steps, ...steps] }
+        : finding,
+    ),
   }
 }
 
 function checkHistory(
-  { workload, checkers, recorder, guarantees }: RunningTrial,
+  { workload, checkers, recorder: { history }, guarantees, outside }: RunningTrial,
   context: CheckContext,
 ): CheckResult[] {
   const ofWorkload = checkers.history.filter(({ name }) => workload.checkers.includes(name))
   // `kafka-log` checks the records themselves. Other checkers check a data type that is built on the records, and works
   // only with the guarantees in `requires`.
-  return runCheckersOnTrial(ofWorkload, recorder.history, context).map(result =>
-    result.checker === kafkaLogChecker.name ? result : requireGuarantees(result, workload.requires ?? [], guarantees),
+  return ofWorkload.flatMap(checker =>
+    checker === kafkaLogChecker
+      ? runCheckersOnTrial([checker], workload.kafkaHistory?.(history, outside) ?? history, context)
+      : runCheckersOnTrial([checker], history, context).map(result =>
+          requireGuarantees(result, workload.requires ?? [], guarantees),
+        ),
   )
 }
 

@@ -28,9 +28,14 @@ export function shapeOf(text: string): string {
 const isOfUser = (workload: string, { checker, anomaly }: Finding): boolean =>
   checker === workload || anomaly === 'client-error'
 
-/** The title of a failed assertion or a wrong state quotes values, and any title may quote generated ones. */
+/**
+ * The title of a failed assertion, a wrong state or a built-in checker quotes values, and any title may quote generated
+ * ones.
+ */
 function ownReason(finding: Finding, hasGeneratedValues = false): string {
   const isOfState = stateEvidenceOf(finding) !== undefined
+  const { historyChecker } = finding
+  if (historyChecker?.isBuiltIn === true) return JSON.stringify([finding.checker, historyChecker.name])
   const title = hasGeneratedValues || isOfState || finding.anomaly === CHECK_FAILED ? '' : shapeOf(finding.title)
   return JSON.stringify([finding.checker, title, evidenceOf(finding).place ?? null])
 }

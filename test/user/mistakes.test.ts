@@ -31,7 +31,6 @@ describe('a definition that no cluster could run', () => {
     [topic('__consumer_offsets'), /internal to Kafka/],
     [{ topics: [{ name: 'a.b' }, { name: 'a_b' }] }, /names both 'a\.b' and 'a_b'/],
     [{ topics: [{ name: 'a' }, { name: 'a' }] }, /names the topic 'a' twice/],
-    [{ topics: [] }, /has no topics/],
     [topic('a', { partitions: -1 }), /has partitions: -1 in topics\[0\], 'a'/],
     [topic('a', { partitions: 1.5 }), /has partitions: 1\.5/],
     [topic('a', { configs: { 'retention.msec': '1' } }), /topic 'a'.*Unknown topic config name: retention\.msec/],

@@ -5,6 +5,7 @@
  * is not reported as a failure of a script.
  */
 import type { Arbitrary } from 'fast-check'
+import { mergeVerdicts } from '../../checkers/compose.ts'
 import type { CheckContext, CheckResult } from '../../checkers/contract.ts'
 import type { GuaranteeId } from '../../checkers/guarantees.ts'
 import type { Task } from '../../src/base/task.ts'
@@ -36,7 +37,9 @@ import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
 import { callingFolder } from './scripts/user-place.ts'
 import { clientHost, consumerSpec, inTimeOrder } from '../draft-parts.ts'
 import type { Outside, ReadonlyOutside } from '../outside.ts'
-import { runUserCheck, userVerdict } from './scripts/user-check.ts'
+import { type HistoryChecker, type NamedChecker, operationCheckers, trialCheckers } from './scripts/history-checkers.ts'
+import { withoutRecorded } from './scripts/run-checkers.ts'
+import { runUserCheck, runUserCheckers, userVerdict } from './scripts/user-check.ts'
 import type { ArbitraryOf, Generated, RecordData, RecordHeaders } from './input/record-parts.ts'
 import { workloadInput, workloadPayload } from './input/workload-records.ts'
 import { isError } from '../../src/base/kinds.ts'
@@ -51,7 +54,7 @@ export interface WorkloadDefinition {
    */
   readonly describes?: string
   /**
-   * The topics that reference producers fill.
+   * The topics that reference producers fill. With `[]` there are no reference producers.
    * @default [{ name: 'events' }]
    */
   readonly topics?: readonly UserTopic[]
@@ -107,16 +110,18 @@ export interface WorkloadDefinition {
    */
   readonly check?: UserCheck
   /**
-   * Guarantees of the cluster that `check` relies on. Where the settings of a trial lack one, and Kafka is seen to
-   * break it, a finding about those `records` is no failure, and others make the verdict unknown.
+   * Guarantees of the cluster that `check` and `checkers` rely on. Where the settings of a trial lack one, and Kafka is
+   * seen to break it, a finding about those `records` is no failure, and others make the verdict unknown.
    * @default ['read-stays']
    */
   readonly requires?: readonly GuaranteeId[]
   /**
-   * Checkers of the history (`trial list checkers`).
+   * Checkers of the operations that `context.record` added: names of `trial check`, names with options, and checker
+   * objects. `kafka-log` checks the reference producers and the final reads. It is left out only if the list has nothing
+   * but other names of the kind `history` in `trial list checkers`, which get the history of the whole trial.
    * @default ['kafka-log']
    */
-  readonly checkers?: readonly string[]
+  readonly checkers?: readonly (string | NamedChecker | HistoryChecker)[]
   /**
    * Anomalies that this workload accepts.
    * @default []
@@ -154,7 +159,7 @@ export interface WorkloadDefinition {
  * ```
  */
 export function defineWorkload(definition: WorkloadDefinition): Workload {
-  checkDefinition(definition)
+  const warnings = checkDefinition(definition)
   const { name } = definition
   const surroundings = { feeders: feedersOf(definition), folder: callingFolder() }
   const given = givenOf(definition, surroundings.folder)
@@ -164,7 +169,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     name,
     definition: given.cluster === undefined ? definition : withCluster,
     describes: definition.describes ?? 'a workload of your own',
-    given,
+    given: warnings.length === 0 ? given : { ...given, warnings: [...warnings, ...(given.warnings ?? [])] },
     draw: shape => draw(definition, shape),
     input: workloadInput(definition),
     client: context =>
@@ -177,11 +182,15 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
         workloadPayload(definition, context.operations),
         SCRIPT_ACTIVITY.in(context.outside).transactionalIds,
       ),
-    checkers: definition.checkers ?? ['kafka-log'],
+    checkers: trialCheckers(definition.checkers),
+    ...(operationCheckers(definition.checkers).length > 0 && { kafkaHistory: withoutRecorded }),
     allowed: definition.allowed ?? [],
     isAsync: true,
     userCode: { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 },
-    runUserCheck: (history, outside) => runUserCheck(definition, history, outside),
+    async runUserCheck(history, outside) {
+      await runUserCheck(definition, history, outside)
+      await runUserCheckers(definition, history, outside)
+    },
     check(_history, context, outside) {
       const note = UNUSED_FACTOR.in(outside)
       return { ...userResult(definition, context, outside), ...(note && { notes: [note] }) }
@@ -204,7 +213,8 @@ function givenOf(definition: WorkloadDefinition, folder: string): GivenSettings 
   }
 }
 
-const feedersOf = (definition: WorkloadDefinition): string[] => feederHosts(definition.producers ?? 2)
+const feedersOf = ({ topics, producers = 2 }: WorkloadDefinition): string[] =>
+  feederHosts(topics?.length === 0 ? 0 : producers)
 
 /** Each script has one host, so its name is enough. */
 function hostLabelsOf(definition: WorkloadDefinition): UserCode['hosts'] {
@@ -216,15 +226,18 @@ function hostLabelsOf(definition: WorkloadDefinition): UserCode['hosts'] {
 }
 
 const DEFAULT_TOPICS: readonly UserTopic[] = [{ name: 'events' }]
+/** Faults aim at partitions, so a workload without any topic gets this one, which stays empty. */
+const UNUSED_TOPIC: UserTopic = { name: 'unused', partitions: 1 }
 
 /** As in Kafka, a topic that gives no number of partitions or replicas gets the default of the brokers. */
 function topicsOf(definition: WorkloadDefinition): readonly UserTopic[] {
   const { topics = DEFAULT_TOPICS, writes = [], brokerConfig, cluster } = definition
+  const all = topics.length + writes.length === 0 ? [UNUSED_TOPIC] : [...topics, ...writes]
   // `topicOnCluster` fills these in, because the files may declare the topic.
-  if (cluster !== undefined) return [...topics, ...writes]
+  if (cluster !== undefined) return all
   const { numPartitions: partitions, defaultReplicationFactor: replicationFactor } = serverConfigOf(brokerConfig)
   const defaults = { ...(partitions && { partitions }), ...(replicationFactor && { replicationFactor }) }
-  return [...topics, ...writes].map(topic => ({ ...defaults, ...givenOnly(topic) }))
+  return all.map(topic => ({ ...defaults, ...givenOnly(topic) }))
 }
 
 function draw(definition: WorkloadDefinition, shape: WorkloadShape): Arbitrary<WorkloadDraft> {
@@ -294,7 +307,7 @@ function userResult(definition: WorkloadDefinition, context: CheckContext, outsi
       return unknownResult(`client '${client}' waits for something outside the simulation, such as a real timer`)
     return unknownResult(`client '${client}' never returned: end its loop when \`context.isStopping\` is true`)
   }
-  const { findings, isOfLog } = userVerdict(outside)
+  const { findings, isOfLog, reason } = userVerdict(outside)
   const result = checkFindings(
     { name: checker, findings, requires, allowed, written: activity.writtenTopics },
     context,
@@ -302,7 +315,8 @@ function userResult(definition: WorkloadDefinition, context: CheckContext, outsi
   )
   const { topics, hasRecords } = DRAINED_LOG.in(outside)
   const emptiness = activity.emptiness(topics, hasRecords, isOfLog)
-  if (emptiness === undefined) return result
+  if (emptiness === undefined)
+    return reason === undefined ? result : { ...result, verdict: mergeVerdicts([result.verdict, 'unknown']), reason }
   return Object.keys(result.counts).length === 0 ? unknownResult(emptiness) : becauseOf(emptiness, result)
 }
 

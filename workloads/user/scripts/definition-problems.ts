@@ -3,13 +3,14 @@
  * configurations of topics must follow Kafka's rules; other names and numbers have limits of their own.
  */
 import { GUARANTEES } from '../../../checkers/guarantees.ts'
-import { HISTORY_CHECKERS } from '../../../checkers/index.ts'
 import { shownValue as shown } from '../../../src/base/shown-value.ts'
 import { clientConfigProblem } from '../../../src/config/client-problems.ts'
 import { topicConfigProblem, topicNameProblem, topicNamesCollide } from '../../../src/config/topic.ts'
 import { MAX_BROKERS } from '../../../src/config/given-settings.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { brokerConfigProblem } from './broker-config.ts'
+import { checkCheckers } from './history-checkers.ts'
+import { checkUnknownFields } from './unknown-fields.ts'
 import type { WorkloadDefinition } from '../define-workload.ts'
 import { isArbitrary } from '../../../src/base/shrinkable.ts'
 
@@ -22,13 +23,14 @@ const INTERNAL_TOPICS = ['__cluster_metadata', '__consumer_offsets', '__transact
 export const isCount = (value: unknown, least: number, most: number): boolean =>
   Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most
 
-/** @throws TrialError('config') */
-export function checkDefinition(definition: WorkloadDefinition): void {
+/** @returns warnings about the parts that have no effect @throws TrialError('config') */
+export function checkDefinition(definition: WorkloadDefinition): readonly string[] {
   const { name, clients, records = [20, 120], producers = 2, topics = [], writes = [], value, check } = definition
   checkName(name)
   const refuse = (what: string, hint: string): never => {
     throw new TrialError('config', `workload '${name}' ${what}`, hint)
   }
+  const warnings = checkUnknownFields(definition, refuse)
   if (typeof clients !== 'object' || clients === null || Object.keys(clients).length === 0)
     refuse('has no clients', 'give at least one async function in `clients`')
   for (const [client, script] of Object.entries(clients)) {
@@ -56,18 +58,14 @@ export function checkDefinition(definition: WorkloadDefinition): void {
     )
   if (!Array.isArray(topics))
     refuse(`has topics: ${shown(topics)}`, "give a list such as [{ name: 'orders', partitions: 2 }]")
-  if (definition.topics?.length === 0)
-    refuse(
-      'has no topics',
-      "leave `topics` out for one topic `events`, or give a list such as [{ name: 'orders', partitions: 2 }]",
-    )
   if (!Array.isArray(writes))
     refuse(`has writes: ${shown(writes)}`, "give a list of topics such as [{ name: 'bills', partitions: 2 }]")
   checkTopics([...topics, ...writes], refuse, index =>
     index < topics.length ? `topics[${index}]` : `writes[${index - topics.length}]`,
   )
   checkBrokers(definition, refuse)
-  checkNames(definition, refuse)
+  checkRequires(definition, refuse)
+  return [...warnings, ...checkCheckers(definition.checkers, refuse)]
 }
 
 /** Ends with an error: `what` follows the name of the workload. */
@@ -101,17 +99,11 @@ function checkBrokers({ brokerConfig = {} }: WorkloadDefinition, refuse: Refuse)
     )
 }
 
-/** Rejects unknown guarantees and checkers, with which nothing would be checked and every trial would be valid. */
-function checkNames({ requires = [], checkers = [] }: WorkloadDefinition, refuse: Refuse): void {
-  const known = {
-    requires: GUARANTEES.map(({ id }) => id),
-    checkers: HISTORY_CHECKERS.map(({ name }) => name),
-  }
-  for (const [field, names] of Object.entries({ requires, checkers })) {
-    const possible = known[field as keyof typeof known]
-    const wrong = Array.isArray(names) ? names.find(name => !possible.includes(name)) : names
-    if (wrong !== undefined) refuse(`has ${field} with ${shown(wrong)}`, `a list of: ${possible.join(', ')}`)
-  }
+/** Rejects unknown guarantees, which no trial would lack. */
+function checkRequires({ requires = [] }: WorkloadDefinition, refuse: Refuse): void {
+  const known: readonly unknown[] = GUARANTEES.map(({ id }) => id)
+  const wrong: unknown = Array.isArray(requires) ? requires.find(name => !known.includes(name)) : requires
+  if (wrong !== undefined) refuse(`has requires with ${shown(wrong)}`, `a list of: ${known.join(', ')}`)
 }
 
 /** Whether the value is valid for `partitions`, `replicationFactor` or an entry of `configs`. */

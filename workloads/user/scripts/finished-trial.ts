@@ -73,7 +73,7 @@ export interface SqliteDatabase {
   sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[]
 }
 
-/** A violation that your `check` reports. */
+/** A violation that your `check` or your own checker reports. */
 export interface UserFinding {
   /** A name of your own, such as `lost-order`; may be listed in `allowed`. */
   readonly anomaly: string
@@ -87,6 +87,13 @@ export interface UserFinding {
    * Kafka or your code is the cause.
    */
   readonly records?: readonly (NamedRecord | undefined)[]
+  /** Only from one of `checkers`: the operations that show the violation. The report tells and draws them. */
+  readonly operations?: History
+}
+
+/** A finding of one of `checkers`, with the steps that explain it. */
+export interface ExplainedFinding extends UserFinding {
+  readonly explanation?: { readonly checker: NonNullable<Finding['historyChecker']>; readonly steps: Finding['steps'] }
 }
 
 interface NamedRecord {
@@ -98,7 +105,7 @@ interface NamedRecord {
 }
 
 /** No result and `true` pass. `false`, a failed assertion and any finding fail the trial. */
-type CheckOutcome = void | boolean | Iterable<UserFinding> | AsyncIterable<UserFinding>
+export type CheckOutcome = void | boolean | Iterable<UserFinding> | AsyncIterable<UserFinding>
 
 export type UserCheck = (trial: JudgedTrial) => CheckOutcome | Promise<CheckOutcome>
 
@@ -214,7 +221,8 @@ interface CheckedFinding {
   readonly cause: FindingOrigin
 }
 
-export function findingOf(checker: string, { anomaly, title, because, evidence, records }: UserFinding): Finding {
+export function findingOf(checker: string, found: ExplainedFinding): Finding {
+  const { anomaly, title, because, evidence, records, explanation } = found
   return {
     anomaly,
     checker,
@@ -225,6 +233,7 @@ export function findingOf(checker: string, { anomaly, title, because, evidence, 
     steps: [],
     contradiction: because ?? `Your \`check\` reported this; add \`because\` to say why.`,
     isUsers: true,
+    ...(explanation?.checker && { steps: explanation.steps, historyChecker: explanation.checker }),
     ...placesOf(records),
   }
 }

@@ -25,18 +25,30 @@ const RETURNED_FALSE: UserFinding = {
 }
 
 /** @throws TrialError('config') when the check throws anything but a failed assertion, or has an invalid result */
-export async function runCheck(name: string, check: UserCheck, trial: JudgedTrial): Promise<readonly UserFinding[]> {
+export const runCheck = (name: string, check: UserCheck, trial: JudgedTrial): Promise<readonly UserFinding[]> =>
+  findingsOfCall(`the check of workload '${name}'`, () => check(trial))
+
+/**
+ * @param subject names the user's function in errors
+ * @param isWorded whether an error already says what the user must change
+ */
+export async function findingsOfCall(
+  subject: string,
+  check: () => unknown,
+  isWorded = (_error: unknown): boolean => false,
+): Promise<readonly UserFinding[]> {
   const refuse = (what: string): never => {
-    throw new TrialError('config', `the check of workload '${name}' ${what}`, HINT)
+    throw new TrialError('config', `${subject} ${what}`, HINT)
   }
   const findings: UserFinding[] = []
   let returned: unknown
   try {
     // Only the timeout of `vm` can end synchronous code that never returns.
-    const run = (): Promise<unknown> => collect(check(trial), findings)
+    const run = (): Promise<unknown> => collect(check(), findings)
     const limited = (): Promise<unknown> => runInNewContext('run()', { run }, { timeout: CHECKED_WITHIN_MS })
     returned = await (isInspected() ? run() : withinRealTime(limited(), CHECKED_WITHIN_MS))
   } catch (error) {
+    if (isWorded(error)) throw error
     if (fieldOf(error, 'code') === 'ERR_SCRIPT_EXECUTION_TIMEOUT')
       refuse(`has not returned after ${CHECKED_WITHIN_MS / 1_000} s`)
     const place = thrownAt(error)

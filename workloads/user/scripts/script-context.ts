@@ -27,6 +27,7 @@ import type { DatabaseTransaction } from '../../clients/external-database.ts'
 import type { SqlTransaction } from '../../clients/sql-database.ts'
 import { CLIENT_SETTINGS, type ClientSettings, type TimeoutName } from './client-settings.ts'
 import { DATABASE, sqlDatabaseIn } from './finished-trial.ts'
+import { RECORDED_INVOCATIONS } from './run-checkers.ts'
 import { SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
 import { TopicChanges } from './topic-changes.ts'
 import { UserCalls } from './user-calls.ts'
@@ -66,7 +67,10 @@ export interface ScriptContext {
   sleep(ms: number): Promise<void>
   /** Milliseconds since the epoch by this machine's wall clock, which may be skewed. */
   wallClock(): number
-  /** Adds an operation of your own to the history. */
+  /**
+   * Adds the invocation of an operation to the history, for `checkers` and `check`. Call it before the work begins, and
+   * complete the result when the work has ended. `f` names the operation, and `value` is its argument, or null.
+   */
   record(f: string, value: Json): OpenOperation
 }
 
@@ -138,7 +142,9 @@ export function scriptContext(context: ClientContext, supervisor: ScriptSupervis
     wallClock: () => env.wallClock(),
     record(f, value) {
       supervisor.acts()
-      return withCopies(recorder.invoke(f, copyValue(value)))
+      const operation = recorder.invoke(f, copyValue(value))
+      RECORDED_INVOCATIONS.of(outside).add(operation.index!)
+      return withCopies(operation)
     },
   }
 }

@@ -8,14 +8,14 @@ import {
   type ServiceDatabases,
   sqlDatabaseIn,
   type UserCheck,
-  type UserFinding,
 } from './finished-trial.ts'
+import { type CheckerEntry, operationCheckers } from './history-checkers.ts'
 import { runCheck } from './run-check.ts'
+import { type CheckersVerdict, runCheckers } from './run-checkers.ts'
 import type { SentRequest } from './sent-request.ts'
 import { SERVICE_CALLS } from './service-calls.ts'
 
-interface UserVerdict {
-  readonly findings: readonly UserFinding[]
+interface UserVerdict extends CheckersVerdict {
   /**
    * The check has read `log`, but no database. The result of such a check counts even if the user's own clients did
    * nothing, because the reference producers may have written the records in the log.
@@ -33,6 +33,21 @@ export function userVerdict(outside: ReadonlyOutside): UserVerdict {
   const outcome = OUTCOME.in(outside)
   if ('error' in outcome) throw outcome.error
   return outcome
+}
+
+/** Runs the checkers of a workload's recorded operations, after `runUserCheck`, and adds their outcome. */
+export async function runUserCheckers(
+  { name, checkers }: { readonly name: string; readonly checkers?: readonly CheckerEntry[] },
+  history: History,
+  outside: Outside,
+): Promise<void> {
+  try {
+    const ofCheck = userVerdict(outside)
+    const { findings, reason } = await runCheckers(name, operationCheckers(checkers), history, outside)
+    OUTCOME.set(outside, { ...ofCheck, findings: [...findings, ...ofCheck.findings], reason })
+  } catch (error) {
+    OUTCOME.set(outside, { error })
+  }
 }
 
 export async function runUserCheck(

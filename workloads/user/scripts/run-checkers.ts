@@ -1,0 +1,164 @@
+/**
+ * Runs the checkers of a user's workload over the operations of `context.record`, with the rules of `trial check`.
+ * Their findings join those of the workload's `check`, so they are shrunk, allowed and attributed alike.
+ */
+import {
+  CHECK_FAILED,
+  type CheckContext,
+  type Checker,
+  type CheckResult,
+  type Finding,
+} from '../../../checkers/contract.ts'
+import { concernOf } from '../../../checkers/compose.ts'
+import { LINEARIZABLE } from '../../../checkers/linearizability/linearizability-checker.ts'
+import { checkHistory } from '../../../checkers/recorded/check-history.ts'
+import { settingsOf } from '../../../checkers/recorded/check-settings.ts'
+import { JudgedAnswers } from '../../../checkers/recorded/judged-answers.ts'
+import { contextOf } from '../../../checkers/recorded/recorded-check.ts'
+import { shownValue } from '../../../src/base/shown-value.ts'
+import { TrialError } from '../../../src/base/trial-error.ts'
+import type { History, Operation } from '../../../src/history/operation.ts'
+import { OutsideKey, type ReadonlyOutside } from '../../outside.ts'
+import type { ExplainedFinding, UserFinding } from './finished-trial.ts'
+import { hasCheck, type HistoryChecker, type NamedChecker, optionsOf } from './history-checkers.ts'
+import { findingsOfCall } from './run-check.ts'
+
+/** The indices of the invocations that `context.record` added. The history does not mark them, to keep its digest. */
+export const RECORDED_INVOCATIONS = new OutsideKey('recorded-invocations', () => new Set<number>())
+
+/** Many operations with an unknown outcome make a search exponential, and a trial must end. */
+const SEARCH_STEPS = 5_000_000
+
+export interface CheckersVerdict {
+  readonly findings: readonly ExplainedFinding[]
+  /** Why a checker could not decide, or could not have failed. */
+  readonly reason?: string | undefined
+}
+
+/** The history without the operations of `context.record`, which may have the names of Kafka's, such as `txn`. */
+export function withoutRecorded(history: Iterable<Operation>, outside: ReadonlyOutside): History {
+  const recorded = RECORDED_INVOCATIONS.in(outside)
+  return [...history].filter(concernOf({ concerns: ({ index }) => !recorded.has(index) }))
+}
+
+/** @throws TrialError('config') when a checker has a mistake, or does not understand an operation */
+export async function runCheckers(
+  workload: string,
+  checkers: readonly (NamedChecker | HistoryChecker)[],
+  history: History,
+  outside: ReadonlyOutside,
+): Promise<CheckersVerdict> {
+  const recorded = RECORDED_INVOCATIONS.in(outside)
+  const verdicts: CheckersVerdict[] = []
+  for (const checker of checkers) {
+    const subject = `the checker '${checker.name}' of workload '${workload}'`
+    const concerns = (one: Operation): boolean =>
+      recorded.has(one.index) && (!checker.concerns || checker.concerns(one))
+    let operations: History = []
+    let result: CheckResult | undefined
+    const keepResult = (outcome: unknown): unknown => (isResult(outcome) ? void (result = outcome) : outcome)
+    const check = (): unknown => {
+      operations = history.filter(concernOf({ concerns })).filter(({ process }) => process !== 'nemesis')
+      if (operations.length === 0) return undefined
+      // A copy: the checker may sort or change it, and the report is made from the history.
+      const outcome = run(checker, structuredClone(operations), subject)
+      return isPromise(outcome) ? outcome.then(keepResult) : keepResult(outcome)
+    }
+    const own = await findingsOfCall(subject, check, isMisfit)
+    const findings = [...own.map(found => withOperations(found, checker)), ...findingsOf(checker, result, operations)]
+    const reason = findings.length > 0 ? result?.reason : whyUnknown(checker, result, operations)
+    verdicts.push({ findings, reason: reason === undefined ? undefined : `checker '${checker.name}': ${reason}` })
+  }
+  return {
+    findings: verdicts.flatMap(({ findings }) => findings),
+    reason: verdicts.find(({ reason }) => reason !== undefined)?.reason,
+  }
+}
+
+const isResult = (outcome: unknown): outcome is CheckResult =>
+  typeof outcome === 'object' && outcome !== null && 'verdict' in outcome
+
+const isPromise = (outcome: unknown): outcome is Promise<unknown> =>
+  typeof (outcome as Partial<Promise<unknown>> | undefined)?.then === 'function'
+
+const isMisfit = (error: unknown): boolean => error instanceof TrialError && error.code === 'config'
+
+function run(checker: NamedChecker | HistoryChecker, operations: History, subject: string): unknown {
+  try {
+    if (hasCheck(checker)) return checker.check(operations, checkContext())
+    const budget = checker.name === LINEARIZABLE ? { budget: SEARCH_STEPS } : {}
+    return checkHistory(operations, { ...budget, ...optionsOf(checker) })
+  } catch (error) {
+    if (!(error instanceof TrialError)) throw error
+    throw new TrialError(
+      'config',
+      `${subject} cannot check the recorded operations: ${error.message}`,
+      `${error.hint ?? ''} To leave operations out, give the checker \`concerns\`.`.trim(),
+    )
+  }
+}
+
+const checkContext = (): CheckContext => contextOf(settingsOf({ budget: SEARCH_STEPS }), () => false)
+
+/** As in `trial check`, a checker that could not have failed does not make a history valid. */
+function whyUnknown(
+  checker: NamedChecker | HistoryChecker,
+  result: CheckResult | undefined,
+  operations: History,
+): string | undefined {
+  if (operations.length === 0) return 'Nothing was checked: `context.record` added no operation that concerns it.'
+  if (result !== undefined && result.verdict !== 'valid') return result.reason ?? 'It could not decide.'
+  if (!hasCheck(checker)) return undefined
+  const { builtInModel } = checker as Partial<Checker>
+  // The name of a user's checker says nothing about its reads and writes.
+  const check = { name: builtInModel === undefined ? '' : LINEARIZABLE, judges: () => true, concerns: () => true }
+  const answers = new JudgedAnswers([check], builtInModel?.name)
+  for (const operation of operations) answers.add(operation)
+  return answers.whyUnchecked(check, builtInModel?.isIndependent === true)
+}
+
+function findingsOf(
+  checker: NamedChecker | HistoryChecker,
+  result: CheckResult | undefined,
+  operations: History,
+): ExplainedFinding[] {
+  if (result === undefined || result.verdict === 'valid' || result.verdict === 'unknown') return []
+  // In JavaScript a user's checker may return a verdict alone, as those of Jepsen do.
+  const bad = (Array.isArray(result.findings) ? result.findings : []).filter(one => one?.status === 'bad')
+  if (bad.length === 0)
+    return [{ anomaly: CHECK_FAILED, title: `Your checker '${checker.name}' returned the verdict ${result.verdict}.` }]
+  const hosts = new Map(operations.map(({ process, node }) => [String(process), node]))
+  const withHosts = (text: string): string =>
+    text.replace(/\bprocess (\d+)\b/gi, (all, process: string) =>
+      hosts.has(process) ? `${all} on ${hosts.get(process)}` : all,
+    )
+  return bad.map(({ anomaly, title, contradiction, evidence, steps = [] }: Finding) => ({
+    anomaly,
+    title: withHosts(title),
+    because: contradiction,
+    evidence,
+    explanation: {
+      checker: { name: checker.name, isBuiltIn: !hasCheck(checker) || result.checker === LINEARIZABLE },
+      steps: steps.map(({ text, operation, isReturn }) => ({
+        text: withHosts(text),
+        ...(operation !== undefined && { operation }),
+        ...(isReturn && { isReturn }),
+      })),
+    },
+  }))
+}
+
+const OUTCOMES = { invoke: 'invokes', ok: 'completes', fail: 'fails', info: 'does not learn the outcome of' } as const
+
+/** A finding of a user's own checker, with a step for each operation that it names. */
+function withOperations(found: UserFinding, { name }: Pick<HistoryChecker, 'name'>): ExplainedFinding {
+  const named = Array.isArray(found.operations) ? (found.operations as History) : []
+  const steps = named
+    .filter(one => Number.isInteger(one?.index))
+    .map(({ index, node, type, f, value }) => ({
+      text: `${node} ${OUTCOMES[type]} ${f}${value === null ? '' : `: ${shownValue(value)}`}.`,
+      operation: index,
+    }))
+  const because = found.because ?? `Your checker '${name}' reported this; add \`because\` to say why.`
+  return { ...found, because, ...(steps.length > 0 && { explanation: { checker: { name, isBuiltIn: false }, steps } }) }
+}
