@@ -199,7 +199,7 @@ export interface ControlRuns {
   /** Equal for trials whose serial runs are equal. */
   inputKey(): string
   /** A plan without faults that depends only on the workload and this number. */
-  baseline(operations: number): Promise<FinishedRun>
+  baseline(operations: number, given?: ReadonlyOutside): Promise<FinishedRun>
   serial(options: SerialRunOptions, given: ReadonlyOutside): Promise<FinishedRun>
   /** The plan of the trial without its faults, and without other conditions than those in `kept`. */
   withoutFaults(given?: ReadonlyOutside, kept?: readonly ConditionName[]): Promise<FinishedRun>
@@ -270,7 +270,7 @@ export interface Workload extends InModes {
   compare?(trial: FinishedRun, runs: ControlRuns, stateCheck?: StateCheck): Promise<void>
   /** Only of a simulated service. Makes two reference runs for the report of a trial, which differ in all that may. */
   repeatSerially?(trial: FinishedRun, runs: ControlRuns): Promise<void>
-  /** Only of a simulated service. They depend on the workload alone. */
+  /** Only of a user's workload or simulated service. They depend on the workload alone. */
   injectionPoints?(runs: ControlRuns): Promise<SurveyedPoints>
   /** Only of a service. */
   readonly facts?: ServiceFacts

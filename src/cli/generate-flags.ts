@@ -17,13 +17,13 @@ export function withGenerateFlags(command: Command): Command {
     )
     .option(
       '--faults <LIST>',
-      `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none. A service also takes the faults of ` +
+      `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none. Your own workload or service also takes the faults of ` +
         `its sweep: ${FAULT_NAMES.join(', ')}. For a command, crash means broker-crash; ` +
         'default: all, and the typical ones for a service with an entry',
     )
     .option(
       '--scenario <TEXT>',
-      "the only faults of a service's trials: 'kill before OffsetCommit, then cut after JoinGroup'",
+      "the only faults of your own workload or service: 'kill before OffsetCommit, then cut after JoinGroup'",
     )
     .addOption(conditionsOption())
     .option('--variant <NAME>', "the only input variant of a service's trials; default: a mix of the variants")

@@ -10,7 +10,10 @@ export interface InjectionPoint {
    * such as those that join a group.
    */
   readonly kind: 'fetch' | 'read' | 'write' | 'commit' | 'start'
-  readonly protocol: 'kafka' | 'http' | 'postgres' | 'mysql' | 'mongodb' | 'redis' | 'sqlite'
+  /** `database`: `context.transaction` and `context.sql` of a workload. */
+  readonly protocol: 'kafka' | 'http' | 'postgres' | 'mysql' | 'mongodb' | 'redis' | 'sqlite' | 'database'
+  /** Only of a workload with several clients: points of another client, at each of which the sweep ends a pause here. */
+  readonly untils?: readonly string[]
   /** Only if there are several real programs. The name then ends with it: `before OffsetCommit in payments`. */
   readonly program?: string | undefined
   /** It is a call to another program. */

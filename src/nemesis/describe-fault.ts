@@ -65,14 +65,15 @@ export function describeAction(action: FaultAction, { affected, isPermanent = fa
 export function describeFault(fault: Fault, faults: readonly Fault[] = []): string {
   const { when, until, permanent = false } = fault
   const hold = holdOf(fault, faults)
+  const end = until === undefined ? '' : `, or until ${describeEnd(until)}`
   if (hold !== undefined) {
     const action = retarget(actionOf(fault), target =>
       'role' in target && target.role === 'struck' ? targetsOf(hold.action)[0]! : target,
     )
-    return describeAimed(fault, hold, describeAction(action, { isPermanent: permanent, event: hold.when.on.kind })).text
+    const effect = describeAction(action, { isPermanent: permanent, event: hold.when.on.kind })
+    return describeAimed(fault, hold, effect + end).text
   }
   const event = 'at' in when ? undefined : when.on.kind
-  const end = until === undefined ? '' : `, or until ${describeEnd(until)}`
   return `${describeTrigger(when)}, ${describeAction(actionOf(fault), { isPermanent: permanent, event })}${end}`
 }
 

@@ -29,5 +29,5 @@ function holdsMessage(fault: Fault): fault is AimingHold {
   const { when, action, isMoment, isHalved } = fault
   if ('at' in when || when.on.kind !== 'injection-point' || isMoment === true || isHalved === true) return false
   if (action.kind === 'http-error') return action.once && (action.error === 'late' || action.error === 'no-response')
-  return action.kind === 'delay-message'
+  return action.kind === 'delay-message' && fault.until === undefined
 }

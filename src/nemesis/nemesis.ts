@@ -16,6 +16,7 @@ import { reportedWorld } from './reported-world.ts'
 import { type FiredFault, InjectedFaults } from './injected-faults.ts'
 import { Survival, type SurvivalBudget } from './survival.ts'
 import type { TriggerParties, TargetContext } from './target.ts'
+import type { Occurrence } from './trigger.ts'
 
 export type { SurvivalBudget } from './survival.ts'
 
@@ -105,13 +106,19 @@ export class Nemesis implements Observer {
         this.world.schedule(when.at, () => this.comeDue(fault, undefined))
         continue
       }
-      const counts = (host: string): boolean => when.onStruck !== true || this.injected.hostsOf(when.since)[0] === host
+      const counts = this.countsFor(when, when.since)
       const isInline =
         (when.on.kind === 'point-reached' && fault.action.kind === 'stall') ||
         // The message is about to ask what happens to it.
         (when.on.kind === 'injection-point' && definitionOf(fault.action.kind).needs.includes('dependencies'))
       this.wait({ when, place: from + index, counts, isInline, proceed: happening => this.comeDue(fault, happening) })
     }
+  }
+
+  /** Tells whose events count for a wait that refers to the fault with this id. */
+  private countsFor({ onStruck, onOthers }: Occurrence, id: number | undefined): (host: string) => boolean {
+    if (onOthers === true) return host => this.healers.has(id!) && !this.injected.hostsOf(id).includes(host)
+    return host => onStruck !== true || this.injected.hostsOf(id)[0] === host
   }
 
   /** Threads pass pause points too often for an observation each, so only those that faults wait for are watched. */
@@ -206,7 +213,9 @@ export class Nemesis implements Observer {
     this.report({ ...fault, action }, cause, outcome, isPermanent)
     if (heal === undefined || permanent === true) return
     this.healers.set(id, heal)
-    if (until !== undefined) this.wait({ when: until, place: this.faults.indexOf(fault), proceed: () => this.heal(id) })
+    const counts = until?.onOthers === true && { counts: this.countsFor(until, id) }
+    if (until !== undefined)
+      this.wait({ when: until, place: this.faults.indexOf(fault), ...counts, proceed: () => this.heal(id) })
     if ('durationUs' in action) world.schedule(action.durationUs, () => this.heal(id))
   }
 
@@ -255,7 +264,8 @@ export class Nemesis implements Observer {
       this.healers.size === 0 &&
       !this.waits.hasTimers &&
       !this.faults.some(
-        ({ id, when }) => ('at' in when || when.on.kind === 'injection-point') && this.pending.has(id),
+        ({ id, when }) =>
+          ('at' in when || (when.on.kind === 'injection-point' && !when.onOthers)) && this.pending.has(id),
       ) &&
       [...hosts, ...clients].every(host => this.permanent.has(host) || this.world.machine(host).isRunning)
     )

@@ -161,11 +161,11 @@ export function deedOf({ on }: Occurrence): string {
 }
 
 /** `0.19 s after the second ISR change of accounts-1`. */
-export function describeOccurrence({ on, nth, after, since }: Omit<Occurrence, 'within'>): string {
+export function describeOccurrence({ on, nth, after, since, onOthers }: Omit<Occurrence, 'within'>): string {
   // With `since`, the first `fault` event that counts is the start of the earlier fault itself.
   const isNext = on.kind === 'fault' && nth === 1 && since !== undefined
   const event = isNext ? 'start of the earlier fault' : `${ordinal(nth)} ${wordsOf(on).event}`
-  return `${after === 0 ? '' : `${duration(after)} after `}the ${event}`
+  return `${after === 0 ? '' : `${duration(after)} after `}the ${event}${onOthers ? ' of another client' : ''}`
 }
 
 /** The event that ends a fault. */
@@ -177,7 +177,8 @@ export function describeEnd({ since, ...until }: Occurrence): string {
 export function describeTrigger(when: Trigger): string {
   if ('at' in when) return `${duration(when.at)} into the fault phase`
   const event = describeOccurrence(when)
-  const earlier = when.onStruck === true ? ' on the host hit by the earlier fault' : ' after the earlier fault'
+  const following = ` ${when.onOthers === true ? 'during' : 'after'} the earlier fault`
+  const earlier = when.onStruck === true ? ' on the host hit by the earlier fault' : following
   const since = when.since === undefined || event.endsWith('earlier fault') ? '' : earlier
   const within = when.within === undefined ? '' : ` (or after ${duration(when.within)} without it)`
   return `${when.after === 0 ? 'at ' : ''}${event}${since}${within}`

@@ -71,6 +71,8 @@ export interface Occurrence {
   readonly since?: number
   /** With `since`: only events count on the host that the earlier fault has hit. */
   readonly onStruck?: boolean
+  /** Events count only while a fault lasts, and not on its host. That fault is `since`, or the one that this ends. */
+  readonly onOthers?: boolean
   /** The longest wait, from the moment at which counting begins. After that the fault fires without the event. */
   readonly within?: Micros
 }
@@ -103,6 +105,7 @@ export const isOccurrence = isShaped({
   after: isCount,
   since: isOptional(isCount),
   onStruck: isOptional(isFlag),
+  onOthers: isOptional(isFlag),
   within: isOptional(isCount),
 })
 

@@ -6,8 +6,8 @@ import type { DefectId } from '../config/defects.ts'
 import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { PinnedClientConfig } from '../config/workload.ts'
 import { CLUSTER_FAMILIES, FAULT_FAMILIES, type FaultFamily } from '../nemesis/fault.ts'
-import type { Experiment } from './sweep/experiment.ts'
-import type { ExperimentFault } from './sweep/fault-catalogue.ts'
+import { type Experiment, experimentText } from './sweep/experiment.ts'
+import { type ExperimentFault, WORKLOAD_FAULTS } from './sweep/fault-catalogue.ts'
 
 /** How many faults a plan has. */
 export const FAULT_RATES = ['low', 'normal', 'high'] as const
@@ -202,9 +202,9 @@ export interface GenerateOptions {
    * @default 'kraft'
    */
   readonly metadata?: MetadataMode
-  /** Faults that the sweep of a service has beside those of `families`. */
+  /** Faults that the sweep of a user's code has beside those of `families`. */
   readonly experiments?: readonly ExperimentFault[]
-  /** The only faults of each trial of a service. */
+  /** The only faults of each trial of a user's workload or service. */
   readonly scenario?: Experiment
   /** The only conditions of each trial of a service. Absent: a campaign chooses them for each trial. */
   readonly conditions?: Conditions
@@ -224,15 +224,11 @@ export const hasClusterFamilies = (families: readonly FaultFamily[]): boolean =>
 /** @throws TrialError('config') if the workload could get none of the requested faults, because it is no service */
 export function checkFamilies(
   { families, experiments = [], scenario }: Pick<GenerateOptions, 'families' | 'experiments' | 'scenario'>,
-  { name, isService }: { readonly name: string; readonly isService?: boolean },
+  { name, isService, userCode }: { readonly name: string; readonly isService?: boolean; readonly userCode?: object },
 ): void {
   if (isService === true) return
-  if (scenario !== undefined)
-    throw new TrialError(
-      'config',
-      `a scenario aims at the requests of a service, and '${name}' is no service`,
-      'name a workload made with defineService',
-    )
+  if (scenario !== undefined) return checkWorkloadScenario(scenario, name, userCode !== undefined)
+  if (userCode !== undefined && experiments.some(fault => WORKLOAD_FAULTS.includes(fault))) return
   const named = [...families, ...experiments]
   if (named.length === 0 || CLUSTER_FAMILIES.some(family => families.includes(family))) return
   throw new TrialError(
@@ -240,6 +236,24 @@ export function checkFamilies(
     `only services get faults of ${named.join(' and ')}, and '${name}' is no service`,
     `name a workload made with defineService, or choose among ${CLUSTER_FAMILIES.join(', ')}`,
   )
+}
+
+function checkWorkloadScenario(scenario: Experiment, name: string, isOwn: boolean): void {
+  if (!isOwn)
+    throw new TrialError(
+      'config',
+      `a scenario aims at the requests of your own code, and '${name}' is built in`,
+      'name a workload made with defineService or defineWorkload',
+    )
+  const unfit = scenario.find(
+    ({ fault, point }) => !WORKLOAD_FAULTS.includes(fault) || (fault === 'cut' && point.includes(' database ')),
+  )
+  if (unfit !== undefined)
+    throw new TrialError(
+      'config',
+      `workload '${name}' cannot get '${experimentText([unfit])}'`,
+      'only services get deploy and refuse, and lose their connection to a database; try kill, pause or delay',
+    )
 }
 
 export const DEFAULT_GENERATE_OPTIONS: GenerateOptions = Object.freeze({

@@ -53,6 +53,8 @@ export interface PlanTiming {
    * time, and the cluster is healthy.
    */
   readonly endsWhenIdle?: boolean
+  /** With `endsWhenIdle`: the phase then goes on for this time, for clients whose work needs no operations. */
+  readonly idleUs?: Micros
   /**
    * True: clients start as on a cluster in operation, where the internal topics exist and all brokers know all topics.
    */

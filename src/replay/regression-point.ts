@@ -37,7 +37,7 @@ export async function findRegressionPoint(
   isInterrupted = () => false,
 ): Promise<RegressionPoint | undefined> {
   const { plan, result, finding, model } = run
-  const isSwept = workload.injectionPoints !== undefined && canVaryPlans(backendOf(plan))
+  const isSwept = workload.isService === true && workload.injectionPoints !== undefined && canVaryPlans(backendOf(plan))
   if (!isSwept || finding === undefined || model.reproduce.expect !== 'valid' || result.faults.length === 0)
     return undefined
   if (isInterrupted()) return undefined

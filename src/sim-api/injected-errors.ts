@@ -3,6 +3,7 @@
  * is about to do an operation observes `dependency-used`, at which a fault may fire, and then asks its machine for an
  * error. Plans hold these names.
  */
+import type { Future } from '../base/task.ts'
 import type { Micros } from '../base/time.ts'
 
 /** What a service does for a record. One statement or request may be several of these. */
@@ -96,6 +97,8 @@ export interface InjectedError {
   readonly once: boolean
   /** Only for `late` and `delayed`. */
   readonly delayUs?: Micros
+  /** Only for `delayed`: the message goes on when this completes, and not after `delayUs`. */
+  readonly healed?: Future<void>
   /** The only topic or host that it hits. Absent: the first that is used. */
   readonly scope?: string
 }

@@ -271,6 +271,7 @@ function* runFaultPhase(trial: RunningTrial): Steps<void> {
   // One step more, so that the last operation has begun and can bring a fault that waits for it.
   yield { simulation, until: Math.min(end, start + lastAt + STEP_US) }
   yield* until(trial, end - simulation.now, () => isIdle(trial))
+  if (plan.timing.idleUs) yield { simulation, until: Math.min(end, simulation.now + plan.timing.idleUs) }
 }
 
 /** Heals all faults, waits until the cluster has recovered and the clients are done, and reads everything back. */

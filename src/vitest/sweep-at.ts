@@ -15,12 +15,15 @@ export async function scenariosAt(at: string, request: CampaignRequest): Promise
   const { generate, search, switches } = request
   const workload = request.workloads[0]!
   if (workload.injectionPoints === undefined || supports(workload, 'real-processes'))
-    throw new TrialError('usage', `\`at\` is for a service with an \`entry\`, which '${workload.name}' is not`)
+    throw new TrialError(
+      'usage',
+      `\`at\` is for your own workload or a service with an \`entry\`, which '${workload.name}' is not`,
+    )
   if (generate.scenario !== undefined || search === 'learning')
     throw new TrialError('usage', '`at` chooses the faults, so leave out `scenario`, `search` and `corpus`')
   workload.setup?.allow(switches.allowRealServers === true)
   const { points } = await surveyPoints(inVariant(workload, generate.variant))
-  const scenarios = experimentsAt(at, points, sweptFaults(generate))
+  const scenarios = experimentsAt(at, points, sweptFaults(generate, workload))
   if (scenarios.length > 0) return scenarios
   if (experimentsAt(at, points, EXPERIMENT_FAULTS).length > 0)
     throw new TrialError(
@@ -33,7 +36,9 @@ export async function scenariosAt(at: string, request: CampaignRequest): Promise
     .join(', ')
   throw new TrialError(
     'config',
-    `service '${workload.name}' has no injection point at '${at}', so nothing was tested; ` +
-      (current === '' ? 'its baseline has no points: see `trial doctor`' : `set \`at\` to one of: ${current}`),
+    `${workload.isService ? 'service' : 'workload'} '${workload.name}' has no injection point at '${at}', so nothing was tested; ` +
+      (current === ''
+        ? `its baseline has no points${workload.isService ? ': see `trial doctor`' : ''}`
+        : `set \`at\` to one of: ${current}`),
   )
 }

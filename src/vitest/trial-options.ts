@@ -56,18 +56,18 @@ export interface RunTrialsOptions extends Partial<
   /** Path of a config file that defines the workload. Its trials then run on worker threads. */
   readonly config?: string
   /**
-   * Families of faults. A service also takes the faults of its sweep, such as `kill` and `refuse`.
+   * Families of faults. Your own workload or service also takes the faults of its sweep, such as `kill` and `pause`.
    * @default all, and the typical ones for a service with an `entry`
    */
   readonly faults?: readonly (GenerateOptions['families'][number] | ExperimentFault | 'broker-crash')[] | 'all' | 'none'
   /**
-   * The only faults of each trial of a service. A trial in which one of them does not fire is unknown.
+   * The only faults of each trial of your own workload or service. A trial in which one does not fire is unknown.
    * @example [{ after: 'OffsetCommit', nth: 2, fault: 'broker-crash', leaderOf: 'orders' }]
    */
   readonly scenario?: readonly ScenarioStep[] | string
   /**
-   * For a regression test of a service with an `entry`: each fault of the sweep at this request gets one trial, or
-   * `seeds` trials. The test fails if the service no longer makes the request.
+   * For a regression test of your own workload, or of a service with an `entry`: each fault of the sweep at this
+   * request gets one trial, or `seeds` trials. The test fails if your code no longer makes the request.
    * @example 'postgres INSERT awards'
    */
   readonly at?: RequestName

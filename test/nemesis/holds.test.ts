@@ -2,13 +2,13 @@
 import { expect, it } from 'vitest'
 import { withoutHolds } from '../../src/nemesis/holds.ts'
 import { numberChains } from '../../src/plan/scenarios/services.ts'
-import { chainOf } from '../../src/plan/sweep/experiment-faults.ts'
+import { chainOf, SERVICE_TIMES } from '../../src/plan/sweep/experiment-faults.ts'
 import type { ExperimentFault } from '../../src/plan/sweep/fault-catalogue.ts'
 import { pointOfName } from '../../src/plan/sweep/scenario.ts'
 
 const SETTING = { instances: [], pointNames: [], sessionMs: 1, replicaLagMs: 1, commitsByTimer: false, outageMs: 1 }
 const chainAt = (fault: ExperimentFault, point: string) =>
-  chainOf(fault, { ...SETTING, point: pointOfName(point), nth: 1 })
+  chainOf(fault, { ...SETTING, ...SERVICE_TIMES, point: pointOfName(point), nth: 1 })
 
 it.each([
   ['kill', 'before Produce bills', 'crash'],

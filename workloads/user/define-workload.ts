@@ -18,6 +18,7 @@ import { runClient } from '../clients/client-script.ts'
 import { UNUSED_FACTOR } from './scripts/topic-changes.ts'
 import { SqlDatabase } from '../clients/sql-database.ts'
 import type { ClientContext, UserCode, Workload } from '../contract.ts'
+import { surveyClients } from '../injection/survey-clients.ts'
 import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
 import { checkDefinition, type Refuse } from './scripts/definition-problems.ts'
 import { DRAINED_LOG, checkFindings, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
@@ -186,6 +187,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     ...(operationCheckers(definition.checkers).length > 0 && { kafkaHistory: withoutRecorded }),
     allowed: definition.allowed ?? [],
     isAsync: true,
+    injectionPoints: runs => surveyClients(runs, Object.keys(definition.clients).length),
     userCode: { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 },
     async runUserCheck(history, outside) {
       await runUserCheck(definition, history, outside)

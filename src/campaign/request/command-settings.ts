@@ -32,11 +32,11 @@ export function checkScenario({ scenario }: GenerateOptions, workloads: readonly
     throw new TrialError('usage', 'the search that learns would vary the faults of --scenario', 'leave one of them out')
   if (
     !workloads.every(one => supports(one, 'deterministic')) &&
-    scenario.some(({ nth, leaderOf }) => (nth ?? leaderOf) !== undefined)
+    scenario.some(({ nth, leaderOf, until }) => (nth ?? leaderOf ?? until) !== undefined)
   )
     throw new TrialError(
       'usage',
-      '`nth` and `leaderOf` of a scenario are for simulated services',
+      '`nth`, `leaderOf` and `until` of a scenario are for simulated services',
       'a real process gets each fault at the first record that reaches its injection point',
     )
 }

@@ -77,7 +77,7 @@ export function listTrials(request: RunRequest, output: CliOutput): ExitCode {
     output.line(
       `${seed} ${workload.name}: ${count(plan.operations.length, 'operation')}, ` +
         `${count(plan.faults.length, 'fault')}; ` +
-        `${plan.swarm.join(', ')}${workload.isService === true ? replacementOf(job.index, request) : ''}`,
+        `${plan.swarm.join(', ')}${workload.injectionPoints ? replacementOf(job.index, request, workload) : ''}`,
     )
   }
   if (search === 'learning')
@@ -86,9 +86,9 @@ export function listTrials(request: RunRequest, output: CliOutput): ExitCode {
 }
 
 /** The length of a sweep is known only after the baseline, which `--list` does not run. */
-function replacementOf(index: number, { generate, workloads, search, kafka }: RunRequest): string {
+function replacementOf(index: number, { generate, workloads, search, kafka }: RunRequest, workload: Workload): string {
   if (generate.scenario !== undefined) return `; the scenario replaces these faults`
-  const hasSweep = search === 'random' && kafka === undefined && sweptFaults(generate).length > 0
+  const hasSweep = search === 'random' && kafka === undefined && sweptFaults(generate, workload).length > 0
   const position = hasSweep ? positionAt(Math.floor(index / workloads.length), generate) : undefined
   return position === undefined ? '' : `; experiment ${position + 1} of the sweep replaces these faults, if it exists`
 }

@@ -2,7 +2,8 @@
  * One message between an instance of a service and a broker or database is delayed or lost. A fault that waits for an
  * injection point hits the message of that point.
  */
-import { isCount } from '../../base/value-checks.ts'
+import { Future } from '../../base/task.ts'
+import { isCount, isOneOf } from '../../base/value-checks.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
@@ -11,7 +12,8 @@ const NEXT_MESSAGE = { operation: 'message', once: true } as const
 
 export const delayMessage = defineFault(
   'delay-message',
-  { target: isTarget, durationUs: isCount },
+  // `endsWhenHealed`: for a fault with `until`, which may end before its duration.
+  { target: isTarget, endsWhenHealed: isOneOf(undefined, true), durationUs: isCount },
   {
     ...COMMON,
     needs: ['dependencies'],
@@ -19,9 +21,15 @@ export const delayMessage = defineFault(
     describe: (_, { target, lasting }) => `that message of ${target} is held up ${lasting}`,
     draw: sources => ({ target: sources.server('any-client'), durationUs: sources.outageUs() }),
 
-    inject(context, { target, durationUs }) {
+    inject(context, { target, endsWhenHealed, durationUs }) {
       const host = context.hostOf(target)
-      const heal = context.world.dependencies(host).inject({ ...NEXT_MESSAGE, error: 'delayed', delayUs: durationUs })
+      const healed = endsWhenHealed && new Future<void>()
+      const delay = { ...NEXT_MESSAGE, error: 'delayed', delayUs: durationUs, ...(healed && { healed }) } as const
+      const withdraw = context.world.dependencies(host).inject(delay)
+      const heal = (): void => {
+        withdraw()
+        healed?.complete()
+      }
       return { hosts: [host], heal }
     },
   },

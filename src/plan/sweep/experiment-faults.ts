@@ -7,25 +7,36 @@ import type { AimedFault } from './experiment.ts'
 import type { ExperimentFault } from './fault-catalogue.ts'
 import { refusalOf } from './refusals.ts'
 
-/** The rest of the process goes on for this time while a write is held. */
-const HOLD_US = msToUs(1_000)
 /** Longer than the usual interval of automatic commits. */
 const TIMER_HOLD_US = msToUs(7_000)
 const MOMENT_US = msToUs(1)
 const RESTART_US = msToUs(50)
-/** Longer than the session of a broker in a typical cluster, so that a follower becomes the leader. */
-const BROKER_DOWN_US = msToUs(6_000)
 /** The controller has elected the new leaders by then, and the brokers know them. */
 const ELECTION_US = msToUs(300)
-/** After a session has expired, another instance needs this time to take over and to work. */
-const TAKE_OVER_US = msToUs(6_000)
 const BEYOND_TIMEOUT_US = msToUs(1_000)
 /** Longer than the retries of kafkajs. */
 const REFUSAL_MS = 15_000
 /** Longer than the request timeout of most clients. */
 const DELAY_MS = 35_000
 
-export interface FaultSetting {
+/** The times that depend on the timeouts of the clients and brokers. */
+export interface FaultTimes {
+  /** The rest of the process goes on for this time while a message is held. The request must not time out. */
+  readonly holdUs: Micros
+  /** Longer than the session of a broker, so that a follower becomes the leader. */
+  readonly brokerDownUs: Micros
+  /** After a session has expired, another instance needs this time to take over and to work. */
+  readonly takeOverUs: Micros
+}
+
+/** For the defaults of client libraries, on a typical cluster. */
+export const SERVICE_TIMES: FaultTimes = {
+  holdUs: msToUs(1_000),
+  brokerDownUs: msToUs(6_000),
+  takeOverUs: msToUs(6_000),
+}
+
+export interface FaultSetting extends FaultTimes {
   /** The machines of all instances. */
   readonly instances: readonly string[]
   /** Of all points in the baseline, each with and without its feed. */
@@ -40,6 +51,7 @@ export interface FaultSetting {
 interface Aim extends FaultSetting, Pick<AimedFault, 'leaderOf'> {
   readonly point: InjectionPoint
   readonly nth: number
+  readonly until?: InjectionPoint
 }
 
 const isBefore = ({ point }: Aim): boolean => point.name.startsWith('before')
@@ -93,29 +105,29 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
     // A process that is killed after its fetch has got the records.
     if (!isBefore(aim)) return whileHeld(aim, aim.point.kind === 'fetch' ? [] : forAMoment(aim), 0, killOf)
     // A commit by a timer, or by code that does not wait, passes a record whose write is still on its way.
-    const heldUs = aim.point.kind !== 'write' ? 0 : aim.commitsByTimer ? TIMER_HOLD_US : HOLD_US
+    const heldUs = aim.point.kind !== 'write' ? 0 : aim.commitsByTimer ? TIMER_HOLD_US : aim.holdUs
     return whileHeld(aim, isCall(aim) ? callError(aim, 'no-response') : delay(aim, heldUs + MOMENT_US), heldUs, killOf)
   },
 
   cut: drop,
 
   pause(aim) {
-    const durationUs = msToUs(aim.sessionMs) + TAKE_OVER_US
+    const durationUs = msToUs(aim.sessionMs) + aim.takeOverUs
     // The timers of a paused process wait too, so its request arrives after the pause.
     return whileHeld(aim, forAMoment(aim), 0, target => ({ kind: 'pause', target, durationUs }))
   },
 
   deploy(aim) {
-    const held = isCall(aim) && !isBefore(aim) ? [] : delay(aim, HOLD_US)
+    const held = isCall(aim) && !isBefore(aim) ? [] : delay(aim, aim.holdUs)
     return whileHeld(aim, held, 0, target => ({ kind: 'deploy', target, gapUs: RESTART_US }))
   },
 
   crash(aim) {
-    const crash = { when: atPoint(aim), action: killOf(brokerOf(aim), BROKER_DOWN_US) }
+    const crash = { when: atPoint(aim), action: killOf(brokerOf(aim), aim.brokerDownUs) }
     if (aim.leaderOf !== undefined) return [...forAMoment(aim), crash]
     if (aim.point.acks !== 1 || isBefore(aim)) return [...drop(aim), crash]
     // Followers fetch within a millisecond, so otherwise no crash would show what acks=1 risks.
-    const stall = { kind: 'stall-replication', target: RECEIVER, durationUs: BROKER_DOWN_US } as const
+    const stall = { kind: 'stall-replication', target: RECEIVER, durationUs: aim.brokerDownUs } as const
     return [{ when: atRequest(aim), action: stall }, crash]
   },
 
@@ -143,4 +155,24 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
   },
 }
 
-export const chainOf = (fault: ExperimentFault, aim: Aim): Chain => CHAINS[fault](aim)
+/**
+ * Ends the last fault of a chain when another client reaches a point. The message of that client is held, so that the
+ * first client acts exactly there, and does not race with the following requests.
+ */
+function endedAt(point: InjectionPoint, chain: Chain, aim: Aim): Chain {
+  const other = { ...aim, point, nth: 1 }
+  const { when, action } = chain.at(-1)!
+  const ending: FaultAction =
+    action.kind === 'delay-message'
+      ? { ...action, endsWhenHealed: true, durationUs: action.durationUs + aim.takeOverUs }
+      : action
+  const during = { since: chain.length - 1, onOthers: true }
+  return [
+    ...chain.slice(0, -1),
+    { when, action: ending, until: { ...atPoint(other), onOthers: true } },
+    ...delay(other, aim.holdUs).map(hold => ({ ...hold, when: { ...hold.when, ...during } })),
+  ]
+}
+
+export const chainOf = (fault: ExperimentFault, aim: Aim): Chain =>
+  aim.until === undefined ? CHAINS[fault](aim) : endedAt(aim.until, CHAINS[fault](aim), aim)

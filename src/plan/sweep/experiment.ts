@@ -9,17 +9,22 @@ export interface AimedFault {
   readonly nth?: number
   /** Only in a scenario: the fault hits the leader of this partition, and not the broker of the message. */
   readonly leaderOf?: { readonly topic: string; readonly partition: number }
+  /** A pause or a delay ends when another client reaches this injection point. */
+  readonly until?: string
 }
 
 /** It may have no fault. Of two faults, the second waits until the first has been injected. */
 export type Experiment = readonly AimedFault[]
 
+const stepText = ({ fault, point, until }: AimedFault): string =>
+  `${fault} ${point}${until === undefined ? '' : ` until ${until}`}`
+
 /** Such as `kill before OffsetCommit`. */
 export const experimentText = (experiment: Experiment): string =>
-  experiment.length === 0 ? 'no fault' : experiment.map(({ fault, point }) => `${fault} ${point}`).join(', then ')
+  experiment.length === 0 ? 'no fault' : experiment.map(stepText).join(', then ')
 
 export const isSameExperiment = (a: Experiment, b: Experiment): boolean =>
-  a.length === b.length && a.every(({ fault, point }, at) => fault === b[at]!.fault && point === b[at]!.point)
+  a.length === b.length && a.every((one, at) => stepText(one) === stepText(b[at]!))
 
 /** Whether the first fault of the experiment is at one of these injection points. */
 export const aimsAt = ([first]: Experiment, points: readonly { readonly name: string }[]): boolean =>

@@ -15,6 +15,11 @@ export const FAULT_NAMES = EXPERIMENT_FAULTS.map((fault): FaultName => (fault ==
 export const faultNamed = (name: FaultName | ExperimentFault): ExperimentFault =>
   name === BROKER_CRASH ? 'crash' : name
 
+/** The clients of a workload get no signals, and no errors but those of the simulated cluster. */
+export const WORKLOAD_FAULTS: readonly ExperimentFault[] = EXPERIMENT_FAULTS.filter(
+  fault => fault !== 'deploy' && fault !== 'refuse',
+)
+
 type Points = readonly InjectionPoint[]
 
 interface FaultEntry {
@@ -56,7 +61,7 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
   kill: { ofRecord: all => all.filter((one, at) => isBefore(one) || at === 0).reverse() },
   cut: {
     family: 'network',
-    ofRecord: all => all.filter(({ protocol }) => protocol !== 'sqlite'),
+    ofRecord: all => all.filter(({ protocol }) => protocol !== 'sqlite' && protocol !== 'database'),
     ofStart: point => isAfter(point) || isAt(point, 'before', CHANGING_APIS),
   },
   // After its fetch, a paused instance has records that it will work on although another instance has taken over.

@@ -1,4 +1,5 @@
 /** Which faults a sweep injects at which injection points, and in which order. */
+import { inTurns } from '../../base/in-turns.ts'
 import { below, draw32 } from '../../base/random.ts'
 import { rootOf } from '../seed-random.ts'
 import type { AimedFault, Experiment } from './experiment.ts'
@@ -29,14 +30,11 @@ export function planSweep(points: readonly InjectionPoint[], request: SweepReque
   const { faults, seed, hasGeneratedInput = false } = request
   const chosen = EXPERIMENT_FAULTS.filter(fault => faults.includes(fault))
   const isSystem = points.some(({ program }) => program !== undefined)
-  const tier = (among: (fault: ExperimentFault) => readonly InjectionPoint[]): readonly Experiment[] =>
-    inTurn(
-      chosen.map(fault => among(fault).map(({ name }) => [{ fault, point: name }])),
-      isSystem,
-    )
-  const ofTier = (wanted: RecordTier): readonly Experiment[] =>
-    tier(fault => recordPointsFor(fault, points).filter(point => tierOf(fault, point) === wanted))
-  const firstTier = ofTier('writes')
+  const tier = (among: (fault: ExperimentFault) => readonly InjectionPoint[], more: readonly Experiment[] = []) =>
+    inTurn([...chosen.map(fault => among(fault).map(({ name }) => [{ fault, point: name }])), more], isSystem)
+  const ofTier = (wanted: RecordTier, more?: readonly Experiment[]): readonly Experiment[] =>
+    tier(fault => recordPointsFor(fault, points).filter(point => tierOf(fault, point) === wanted), more)
+  const firstTier = ofTier('writes', faults.includes('pause') ? pausesUntil(points) : [])
   const ofRecords = [...firstTier, ...ofTier('reads'), ...ofTier('within-transactions')]
   // These experiments kill the service first, which a user who leaves out that fault does not want.
   const startPoints = faults.includes('kill') ? points.filter(isOfStart) : []
@@ -52,6 +50,12 @@ export function planSweep(points: readonly InjectionPoint[], request: SweepReque
   const { length = whole.length } = request
   return { experiments: Array.from({ length }, (_, at) => whole[at] ?? pair(at)), firstTier, singles }
 }
+
+/** A paused client returns while another one takes over its work. */
+const pausesUntil = (points: readonly InjectionPoint[]): readonly Experiment[] =>
+  inTurns(
+    points.map(({ name, untils = [] }) => untils.map((until): Experiment => [{ fault: 'pause', point: name, until }])),
+  )
 
 type RecordTier = 'writes' | 'reads' | 'within-transactions'
 

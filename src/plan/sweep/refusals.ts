@@ -34,6 +34,7 @@ function choiceFor({ protocol, kind, endsTransaction }: InjectionPoint): Choice 
         ? ['broker-error', 'offset-commit', 'COORDINATOR_NOT_AVAILABLE']
         : ['broker-error', 'produce', 'UNKNOWN_SERVER_ERROR']
     case 'postgres':
+    case 'database':
       if (endsTransaction === true) return ['sql-error', 'commit', 'terminated']
       return kind === 'write' ? ['sql-error', 'write', 'disk-full'] : ['sql-error', 'statement', 'terminated']
     case 'sqlite':

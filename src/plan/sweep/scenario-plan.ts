@@ -1,4 +1,4 @@
-/** The plan of a simulated service whose only faults are those of one experiment or scenario. */
+/** The plan of a user's workload or service whose only faults are those of one experiment or scenario. */
 import { below, draw32 } from '../../base/random.ts'
 import { type Micros, type Millis, msToUs } from '../../base/time.ts'
 import { type InjectionPoint, isOfStart, type SurveyedPoints } from '../../config/injection-point.ts'
@@ -10,8 +10,9 @@ import type { Plan } from '../plan.ts'
 import { numberChains } from '../scenarios/services.ts'
 import { isInstance, withOneInstance } from '../service/one-instance.ts'
 import { type AimedFault, type Experiment, experimentText } from './experiment.ts'
-import { chainOf, type FaultSetting, killOf } from './experiment-faults.ts'
+import { chainOf, type FaultSetting, killOf, SERVICE_TIMES } from './experiment-faults.ts'
 import { pointOfName } from './scenario.ts'
+import { workloadTimes } from './workload-times.ts'
 
 /** How long a fault waits for its injection point. A service may start slowly, or wait for the session of a member. */
 const WAIT_US = msToUs(40_000)
@@ -28,29 +29,34 @@ const SETTLING_US = msToUs(8_000)
 
 export interface ScenarioSetting extends SurveyedPoints {
   readonly outageMs: Millis | undefined
+  readonly isService: boolean
 }
 
 type Run = Extract<PlanOperation, { readonly f: 'run' }>
 
 /** @param calm a plan without faults */
 export function withScenario(calm: Plan, scenario: Experiment, setting: ScenarioSetting): Plan {
-  const { points } = setting
-  const pointOf = ({ point }: AimedFault): InjectionPoint & { readonly messages?: number } => ({
+  const { points, isService } = setting
+  const pointOf = ({ point }: Pick<AimedFault, 'point'>): InjectionPoint & { readonly messages?: number } => ({
     ...(points.find(({ name }) => name === point || name.startsWith(`${point} for `)) ?? pointOfName(point)),
     name: point,
   })
   const [first] = scenario
-  const restarts = scenario.length === 1 && first!.nth === undefined && isOfStart(pointOf(first!))
+  const restarts = isService && scenario.length === 1 && first!.nth === undefined && isOfStart(pointOf(first!))
   // A second instance would hide that the one which a fault has hit at its start does not recover.
   // It would also take over the backlog of an instance that is too slow for its session.
   const isSlow = scenario.length === 0 && calm.conditions?.backlog !== undefined
   const plan = restarts || isSlow ? withOneInstance(calm) : calm
+  const sessionMs = points.find(({ name }) => name === 'before JoinGroup')?.timeoutMs
+  const ofWorkload = isService ? undefined : workloadTimes(plan, sessionMs)
   const around: FaultSetting = {
     ...setting,
+    ...SERVICE_TIMES,
     instances: plan.operations.filter(isInstance).map(({ client }) => client),
     pointNames: [...new Set(points.flatMap(({ name }) => [name, name.split(' for ')[0]!]))],
-    sessionMs: points.find(({ name }) => name === 'before JoinGroup')?.timeoutMs ?? DEFAULT_SESSION_MS,
+    sessionMs: sessionMs ?? DEFAULT_SESSION_MS,
     replicaLagMs: plan.cluster.server.replicaLagTimeMaxMs,
+    ...ofWorkload,
   }
   const when = { at: Math.floor(plan.timing.chaosUs / 2) }
   const faults: Fault[] = restarts ? around.instances.map((host, id) => ({ id, when, action: killOf({ host }) })) : []
@@ -61,10 +67,12 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
     // The first two occurrences may be the first records of the batches of two instances.
     const isInBatch = plan.conditions?.fullBatches !== undefined && (point.kind === 'read' || point.kind === 'write')
     const { nth = isInBatch ? choices : 1 + below(draw32(plan.rootKey, 'nth'), choices), leaderOf } = aimed
-    const chain = chainOf(aimed.fault, { ...around, point, nth, ...(leaderOf && { leaderOf }) })
+    const until = aimed.until !== undefined && { until: pointOf({ point: aimed.until }) }
+    const chain = chainOf(aimed.fault, { ...around, point, nth, ...(leaderOf && { leaderOf }), ...until })
     faults.push(...numberChains([chain], faults.length).map(after(faults.at(-1)?.id)))
   }
-  const waitUs = (scenario.length + Number(restarts)) * WAIT_US + (restarts ? msToUs(around.sessionMs) : 0)
+  const { stepUs = WAIT_US, idleUs = 0 } = ofWorkload ?? {}
+  const waitUs = (scenario.length + Number(restarts)) * stepUs + (restarts ? msToUs(around.sessionMs) : 0) + idleUs
   const lastingUs = faults.reduce((us, fault, at) => us + (startsWith(fault, faults[at - 1]) ? 0 : lengthOf(fault)), 0)
   const lateUs = Math.ceil(EARLY_SHARE * plan.timing.chaosUs)
   const input = plan.operations.filter(({ f }) => f !== 'run').toSorted((a, b) => a.at - b.at)
@@ -91,6 +99,7 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
       ...plan.timing,
       chaosUs: plan.timing.chaosUs + waitUs + lastingUs + spreadUs + settlingUs,
       endsWhenIdle: true,
+      ...(idleUs > 0 && { idleUs }),
     },
     swarm: [...plan.swarm.filter(word => word !== 'no faults'), experimentText(scenario)],
   }

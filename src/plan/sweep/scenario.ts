@@ -8,9 +8,9 @@ import { ApiKey, type ApiName } from '../../kafka/protocol/api-keys.ts'
 import { type AimedFault, type Experiment, experimentText } from './experiment.ts'
 import { EXPERIMENT_FAULTS, type ExperimentFault, FAULT_NAMES, type FaultName, faultNamed } from './fault-catalogue.ts'
 
-const DATABASES = ['postgres', 'mysql', 'mongodb', 'redis', 'sqlite'] as const
+const DATABASES = ['postgres', 'mysql', 'mongodb', 'redis', 'sqlite', 'database'] as const
 
-/** A request of a service, as the table of `trial run` names it. */
+/** A request, as the table of `trial run` names it. `database COMMIT` is a transaction of a workload's context. */
 export type RequestName =
   | Exclude<ApiName, 'Produce' | 'Fetch'>
   | `${'Produce' | 'Fetch' | (typeof DATABASES)[number]} ${string}`
@@ -21,10 +21,16 @@ export type RequestName =
 export interface ScenarioStep {
   /** What happens. `broker-crash`, `stall-replication` and `move-leader` hit the broker of the request. */
   readonly fault: FaultName
-  /** The fault fires when the service has sent this request, and before it arrives. */
+  /** The fault fires when your code has sent this request, and before it arrives. */
   readonly before?: RequestName
   /** The fault fires when this request has had its effect, and before its response arrives. */
   readonly after?: RequestName
+  /**
+   * Ends a `pause` or a `delay` when another client or instance reaches this point, where that one then waits for a
+   * moment. If none does, the fault ends after a time limit, and the step has not fired. Not for a `command`.
+   * @example 'before InitProducerId'
+   */
+  readonly until?: `${'before' | 'after'} ${RequestName}`
   /**
    * Which occurrence, counted over all instances. Not for a `command`.
    * @default one of the first three, chosen by the seed; in later steps the first
@@ -43,6 +49,7 @@ const FIELDS: Readonly<Record<keyof ScenarioStep, (value: unknown) => boolean>> 
   fault: isText,
   before: isOptional(isText),
   after: isOptional(isText),
+  until: value => value === undefined || (isText(value) && /^(?:before|after) \S/.test(value)),
   nth: isOptional(isWholeWithin(1)),
   leaderOf: isOptional(isText),
   partition: isOptional(isCount),
@@ -50,12 +57,14 @@ const FIELDS: Readonly<Record<keyof ScenarioStep, (value: unknown) => boolean>> 
 const OF_BROKERS: readonly ExperimentFault[] = ['crash', 'stall-replication', 'move-leader']
 const COMMITS: readonly string[] = ['OffsetCommit', 'TxnOffsetCommit', 'EndTxn']
 const EXAMPLE = "for example { after: 'OffsetCommit', nth: 2, fault: 'broker-crash', leaderOf: 'orders' }"
+const UNTIL_EXAMPLE = "for example { fault: 'pause', before: 'EndTxn', until: 'after InitProducerId' }"
 
 /** Checks a scenario from a file or from another machine. */
 export const isScenario = isListOf(
   isShaped({
     fault: isOneOf(...EXPERIMENT_FAULTS),
     point: isText,
+    until: isOptional(isText),
     nth: isOptional(isWholeWithin(1)),
     leaderOf: isOptional(isShaped({ topic: isText, partition: isCount })),
   }),
@@ -73,10 +82,13 @@ export function scenarioOf(given: string | readonly ScenarioStep[]): Experiment 
 }
 
 function stepOfText(text: string): ScenarioStep {
-  const [fault, phase, ...request] = text.trim().split(/ +/)
+  const [step = '', ...ends] = text.trim().replace(/ +/g, ' ').split(' until ')
+  const [fault, phase, ...request] = step.split(' ')
+  const until = ends.length > 0 && { until: ends.join(' until ') as NonNullable<ScenarioStep['until']> }
   if (text.includes(', '))
     throw new TrialError('usage', `--scenario cannot read '${text}'`, "join its steps with ', then '")
-  if (phase === 'before' || phase === 'after') return { fault: fault as FaultName, [phase]: request.join(' ') }
+  if (phase === 'before' || phase === 'after')
+    return { fault: fault as FaultName, [phase]: request.join(' '), ...until }
   throw new TrialError('usage', `--scenario cannot read '${text}'`, "for example 'kill before OffsetCommit'")
 }
 
@@ -87,8 +99,9 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
   const given: Record<string, unknown> = { ...step }
   for (const name of Object.keys(given)) oneOf('field of a step', name, Object.keys(FIELDS))
   for (const [name, isValid] of Object.entries(FIELDS))
-    if (!isValid(given[name])) refuse(`has ${name}: ${shownValue(given[name])}`)
-  const { before, after, nth, leaderOf, partition } = step
+    if (!isValid(given[name]))
+      refuse(`has ${name}: ${shownValue(given[name])}`, name === 'until' ? UNTIL_EXAMPLE : EXAMPLE)
+  const { before, after, until, nth, leaderOf, partition } = step
   if ((before === undefined) === (after === undefined)) refuse('needs either `before` or `after`')
   const fault = faultNamed(oneOf<FaultName | 'crash'>('fault', step.fault, [...FAULT_NAMES, 'crash']))
   const point = pointOfName(before === undefined ? `after ${after}` : `before ${before}`)
@@ -108,9 +121,12 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
     refuse('cannot delay an HTTP call before it arrives', 'delay its response, with `after`')
   if (point.protocol === 'sqlite' && (before === undefined || fault === 'cut' || fault === 'delay'))
     refuse(`has ${fault} ${point.name}, but SQLite sends no messages`, "for example 'kill before sqlite COMMIT'")
+  if (until !== undefined && fault !== 'pause' && (fault !== 'delay' || point.protocol === 'http'))
+    refuse('has `until`, which ends only a pause, or the delay of a message to a broker or database', UNTIL_EXAMPLE)
   return {
     fault,
     point: point.name,
+    ...(until !== undefined && { until: pointOfName(until).name }),
     ...(nth !== undefined && { nth }),
     ...(leaderOf !== undefined && { leaderOf: { topic: leaderOf, partition: partition ?? 0 } }),
   }

@@ -1,16 +1,19 @@
-/** Which trials of a simulated service are experiments of its sweep, and which are random combinations of faults. */
+/** Which trials of a user's workload or service are experiments of its sweep, and which are random combinations of faults. */
 import type { GenerateOptions } from '../generate-options.ts'
 import { allowsTypical } from '../service/typical-cluster.ts'
-import { EXPERIMENT_FAULTS, type ExperimentFault, simulatedFamilyOf } from './fault-catalogue.ts'
+import { EXPERIMENT_FAULTS, type ExperimentFault, simulatedFamilyOf, WORKLOAD_FAULTS } from './fault-catalogue.ts'
 
 /** The first of so many trials is random, so that a short campaign has both kinds. */
 export const RANDOM_EVERY = 3
 
 /** Whoever asks for another cluster, rate or length of the faults wants random trials. */
-export function sweptFaults(options: GenerateOptions): readonly ExperimentFault[] {
+export function sweptFaults(
+  options: GenerateOptions,
+  workload?: { readonly isService?: boolean },
+): readonly ExperimentFault[] {
   const { families, experiments = [], faultRate, chaosMs } = options
   const isUsual = allowsTypical(options) && faultRate === 'normal' && chaosMs === 0
-  return EXPERIMENT_FAULTS.filter(
+  return (workload === undefined || workload.isService === true ? EXPERIMENT_FAULTS : WORKLOAD_FAULTS).filter(
     fault => experiments.includes(fault) || (isUsual && families.includes(simulatedFamilyOf(fault))),
   )
 }

@@ -2,10 +2,11 @@
  * Defines the interface between a trial and the runtime that runs the service under test inside the simulation. The
  * runtime implements `ServiceRuntime`, and the trial gives each process its `Surroundings`.
  */
+import type { MessageGate } from '../../../workloads/injection/failing-connection.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Env } from '../../sim-api/env.ts'
 import type { HTTP_ERRORS } from '../../sim-api/injected-errors.ts'
-import type { Connection, Frame } from '../../sim-api/network.ts'
+import type { Connection } from '../../sim-api/network.ts'
 import type { ConnectionTap } from '../../kafka/wire/tap/tap.ts'
 import type { ConnectionObserver } from '../databases/sqlite/connection.ts'
 import type { Storage } from '../databases/sqlite/storage.ts'
@@ -104,12 +105,6 @@ export interface ByteTap {
   /** Is called before the bytes leave the service. The tap must call `send` to pass them on. */
   sends(bytes: Uint8Array, send: () => void): void
   received(bytes: Uint8Array): void
-}
-
-/** Sees each message of one connection before a fault can refuse, delay or drop it. */
-export interface MessageGate {
-  readonly request: (frame: Frame) => void
-  readonly response: (frame: Frame) => void
 }
 
 /** The latency that a trial adds to the messages of one connection. */

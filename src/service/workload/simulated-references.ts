@@ -19,7 +19,8 @@ import { CALLER_HOST } from '../requests/sent-requests.ts'
 import { WAITS_LONG } from '../traffic/expectations.ts'
 import { IS_INPUT_SENT, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { type SurveyedPoints, withViews } from '../../config/injection-point.ts'
-import { type HideSecrets, POINT_SURVEY, PointSurvey } from '../injection/point-survey.ts'
+import { type HideSecrets, POINT_SURVEY, PointSurvey } from '../../../workloads/injection/point-survey.ts'
+import { endpointsOf, withEndpoint } from '../injection/call-names.ts'
 import { loadOf } from './baseline-load.ts'
 import { RUN_COVERAGE, RunCoverage } from '../coverage/run-coverage.ts'
 import { closedGuards } from '../coverage/closed-guards.ts'
@@ -64,7 +65,10 @@ export class SimulatedReferences {
   /** Returns the injection points that the baseline has shown, so they cost no extra run. */
   async injectionPoints(runs: ControlRuns, hide: HideSecrets, folder: string): Promise<SurveyedPoints> {
     const load = loadOf(await this.baseline(runs))
-    const { points, commitsByTimer } = this.survey!.result(hide)
+    const { points, commitsByTimer } = this.survey!.result(hide, calls => {
+      const endpoints = endpointsOf(calls)
+      return name => withEndpoint(name, endpoints)
+    })
     return {
       points: this.definition.api ? withViews(points) : points,
       commitsByTimer,

@@ -173,7 +173,7 @@ export class SimulatedTrial {
       return generate.conditions && whyNotAsNamed(plan, this.workload, result)
     const names = recordPointNames(await surveyPoints(this.workload)).join(', ') || 'none'
     const what = scenario ? unfiredText(scenario) : 'the chosen faults fit no injection point'
-    return `${what}; the injection points of a record are: ${names}`
+    return `${what}; the injection points of ${this.workload.isService === true ? 'a record' : 'its work'} are: ${names}`
   }
 
   private failing(result: TrialResult, shrunk: ShrunkFailure): Partial<TrialSummary> {
@@ -189,9 +189,10 @@ export class SimulatedTrial {
 
   private async mayShrink(result: TrialResult, failure: ShrunkFailure): Promise<boolean> {
     const { job, options, workload, turn } = this
+    const isSweptService = turn !== undefined && workload.isService === true
     // A service with one duplicate has them in many trials, and a traced run for each would take long.
-    if (turn !== undefined && isDuplicate(failure.finding)) this.beforeShrinking = { countsFrom: turn.firstTierEnd }
-    else if (turn !== undefined && options.hasOneFailure !== true)
+    if (isSweptService && isDuplicate(failure.finding)) this.beforeShrinking = { countsFrom: turn.firstTierEnd }
+    else if (isSweptService && options.hasOneFailure !== true)
       this.beforeShrinking = { cause: await causeCodeOf(failure, workload, options) }
     const summary = summaryOf(result, performance.now() - this.started)
     this.isRepeated = !(await this.running.host.onFailure({ ...job, ...summary, ...this.failing(result, failure) }))

@@ -1,4 +1,4 @@
-/** Decides which trials of a simulated service are the experiments of its sweep, and sums up their results. */
+/** Decides which trials of a user's workload or service are the experiments of its sweep, and sums up their results. */
 import type { Workload } from '../../../workloads/contract.ts'
 import type { Sweep, TriedExperiment } from '../../plan/sweep/sweep.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
@@ -26,7 +26,7 @@ export const hasSweep = (
   workload: Workload,
 ): boolean =>
   workload.injectionPoints !== undefined &&
-  sweptFaults(generate).length > 0 &&
+  sweptFaults(generate, workload).length > 0 &&
   search !== 'learning' &&
   generate.scenario === undefined
 
@@ -42,7 +42,7 @@ export async function sweepTurnOf(
   // The first trial is random, and should not wait for the baselines of the mixed input.
   const isFirst = index < sweepsEvery && hasRandomTrials(generate)
   const survey = await (isFirst ? surveyPoints(workload, progress) : sweptPoints(workload, options, progress))
-  const { singles, firstTier } = planSweep(survey.points, { faults: sweptFaults(generate), seed })
+  const { singles, firstTier } = planSweep(survey.points, { faults: sweptFaults(generate, workload), seed })
   const turn = Math.floor(index / sweepsEvery)
   const position = positionAt(turn, generate)
   const chosen =

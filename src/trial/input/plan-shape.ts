@@ -241,6 +241,7 @@ const PLAN = {
     chaosUs: isTime,
     settleUs: isTime,
     endsWhenIdle: isOptional(isFlag),
+    idleUs: isOptional(isTime),
     warmsUp: isOptional(isFlag),
   }),
   defects: isListOf(isNameIn('defect', isDefectId)),

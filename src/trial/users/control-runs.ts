@@ -2,7 +2,7 @@
 import type { ControlRuns, FinishedRun, Workload } from '../../../workloads/contract.ts'
 import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
 import { brokersNeeded } from '../../config/given-settings.ts'
-import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
+import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../plan/generate-options.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { FEW_EMPTY_RECORDS } from '../../plan/savings.ts'
@@ -39,7 +39,7 @@ export function controlRuns(
         plan.cluster.server.pausedCleanup,
         plan.conditions?.downtime,
       ]),
-    baseline: operations => run(baselinePlan(workload, operations)),
+    baseline: (operations, given) => run(baselinePlan(workload, operations), given),
     serial(options, given) {
       const serial = serialPlan(baselinePlan(workload, options.operations), plan, options)
       if (options.input === 'baseline') return run(serial, given)
@@ -54,11 +54,13 @@ export function controlRuns(
   }
 }
 
+/** The options of a cluster that survives the loss of a broker, unless the user's files describe the cluster. */
+export const safeCluster = ({ given }: Workload): Partial<Pick<GenerateOptions, 'profile' | 'brokers'>> =>
+  given?.cluster === undefined ? { profile: 'safe', brokers: Math.max(3, brokersNeeded(given)) } : {}
+
 /** Depends on the workload alone, so every worker and every replay gets the same run. */
 export function baselinePlan(workload: Workload, operations: number): Plan {
-  const safe = { profile: 'safe', brokers: Math.max(3, brokersNeeded(workload.given)) } as const
-  const cluster = workload.given?.cluster === undefined ? safe : {}
-  const fixed = { workload: workload.name, ...cluster, chaosMs: BASELINE_MS, operations }
+  const fixed = { workload: workload.name, ...safeCluster(workload), chaosMs: BASELINE_MS, operations }
   // It is to show what good records do, so it has no broken ones, no backlog and no late topic.
   const plain: Workload = { ...workload, draw: shape => workload.draw(shape).map(({ feeding: _, ...draft }) => draft) }
   return withoutFaults(generatePlan('baseline', { ...DEFAULT_GENERATE_OPTIONS, ...fixed, families: [] }, plain))

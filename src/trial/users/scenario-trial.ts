@@ -1,4 +1,4 @@
-/** Makes and checks the trials of a simulated service whose faults aim at the injection points of its baseline. */
+/** Makes and checks the trials of a user's workload or service whose faults aim at the injection points of its baseline. */
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { partitionName } from '../../base/partition-name.ts'
@@ -8,14 +8,14 @@ import type { Fault } from '../../nemesis/fault.ts'
 import type { GenerateOptions } from '../../plan/generate-options.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import type { Plan } from '../../plan/plan.ts'
-import type { AimedFault, Experiment } from '../../plan/sweep/experiment.ts'
+import { type AimedFault, type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
 import { withScenario } from '../../plan/sweep/scenario-plan.ts'
 import { gotErrorMark } from '../coverage/service-coverage.ts'
 import { unfiredFaults } from '../pins/unfired-faults.ts'
 import { ExceededLimit } from '../../../workloads/outside.ts'
 import { limitedControlRuns, type RunOptions } from '../run-plan.ts'
 import type { TrialResult } from '../trial-result.ts'
-import { baselinePlan } from './control-runs.ts'
+import { baselinePlan, safeCluster } from './control-runs.ts'
 import { withMaskedErrors } from './masked-run.ts'
 
 type Progress = Pick<RunOptions, 'progress'>
@@ -53,7 +53,11 @@ export async function planOfSeed(
   if (scenario === undefined) return generatePlan(seed, options, workload)
   const calm = calmPlanFor(seed, options, workload)
   const survey = await surveyPoints(inVariant(workload, calm.variant), progress)
-  return withScenario(calm, scenario, { ...survey, outageMs: workload.outageMs })
+  return withScenario(calm, scenario, {
+    ...survey,
+    outageMs: workload.outageMs,
+    isService: workload.isService === true,
+  })
 }
 
 /**
@@ -62,8 +66,11 @@ export async function planOfSeed(
  */
 function calmPlanFor(seed: string, options: GenerateOptions, workload: Workload): Plan {
   const { scenario = [] } = options
+  // A service has a typical cluster. On a random one, the faults of a workload could exceed the budget and not fire.
+  const isOpen = workload.isService !== true && options.profile === 'any' && options.brokers === 0
+  const calm = { ...options, ...(isOpen && !options.beyondBudget && safeCluster(workload)), families: [] }
   const draw = (attempt: number): Plan => ({
-    ...generatePlan(attempt === 0 ? seed : `${seed}/${attempt}`, { ...options, families: [] }, workload),
+    ...generatePlan(attempt === 0 ? seed : `${seed}/${attempt}`, calm, workload),
     seed,
   })
   const first = draw(0)
@@ -99,6 +106,6 @@ export const recordPointNames = ({ points }: SurveyedPoints): readonly string[] 
 
 /** Begins the reason of an unknown verdict. */
 export function unfiredText(scenario: Experiment): string {
-  const steps = scenario.map(({ fault, point, nth }) => `${fault} ${point}${nth === undefined ? '' : ` (nth: ${nth})`}`)
+  const steps = scenario.map(one => `${experimentText([one])}${one.nth === undefined ? '' : ` (nth: ${one.nth})`}`)
   return `'${steps.join(', then ')}' did not fire`
 }

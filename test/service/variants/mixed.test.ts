@@ -79,7 +79,7 @@ function recordsOf(workload: Workload, { variant, operations }: Plan) {
 describe.each(['1', '2', '3', '4'])('the plan of seed %s', seed => {
   it('has lasting entities with steps before and after the fault, single records and large amounts', () => {
     const workload = accounts('balance')
-    const setting = { points: [], commitsByTimer: false, outageMs: undefined }
+    const setting = { points: [], commitsByTimer: false, outageMs: undefined, isService: true }
     const plan = withScenario(calmPlan(workload, `${SHARED}+large-amounts`, seed), [PAUSE], setting)
     const { records, entities } = recordsOf(workload, plan)
     const lasting = entities.filter(steps => steps.length > 2 && steps[0]!.isSpared)
@@ -105,7 +105,7 @@ describe.each(['1', '2', '3', '4'])('the plan of seed %s', seed => {
 
   it('sends requests throughout an outage, and the last ones after it', () => {
     const calm = calmPlan(withRoute(), SHARED, seed)
-    const setting = { points: [], commitsByTimer: false, outageMs: 60_000 }
+    const setting = { points: [], commitsByTimer: false, outageMs: 60_000, isService: true }
     const { operations } = withScenario(calm, [{ fault: 'refuse', point: 'before OffsetCommit' }], setting)
     const seconds = operations.flatMap(({ f, at }) => (f === 'request' ? at / 1e6 : []))
     expect(seconds.filter(at => at > 10 && at < 60).length).toBeGreaterThan(5)

@@ -11,6 +11,7 @@ import { type Micros, msToUs } from '../../../src/base/time.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../../src/config/client.ts'
 import type { Env } from '../../../src/sim-api/env.ts'
 import type { ClientContext, Edge } from '../../contract.ts'
+import { ClientPoints } from '../../injection/client-points.ts'
 import type { ConsumerWatch } from './async-consumer.ts'
 import { CLIENT_SETTINGS, type ClientSettings } from './client-settings.ts'
 import { type ReaderActivity, SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
@@ -127,6 +128,7 @@ class Supervisor implements ScriptSupervisor {
   readonly edge: WatchedEdge
   readonly activity: ScriptActivity
   readonly settings: ClientSettings
+  readonly points: ClientPoints | undefined
   /** Completes when the script has polled for `QUIET_MS` after the stop signal, without reading or sending a record. */
   readonly rested = new Future<void>()
   private readonly context: ClientContext
@@ -144,6 +146,7 @@ class Supervisor implements ScriptSupervisor {
     this.edge = new WatchedEdge(context.edge)
     this.activity = SCRIPT_ACTIVITY.of(outside)
     this.settings = CLIENT_SETTINGS.of(outside)
+    this.points = ClientPoints.of(context)
     this.processNumber = this.activity.starts(spec.host)
     stop.onSettled(() => void (this.stoppedAt = env.now()))
   }
@@ -208,7 +211,10 @@ class Supervisor implements ScriptSupervisor {
       get isStopping() {
         return isStopping()
       },
-      subscribes: topics => reader.subscribes(topics),
+      subscribes: topics => {
+        reader.subscribes(topics)
+        this.points?.reads(topics)
+      },
       polls: () => {
         reader.polls()
         return !this.hasRested()
@@ -216,6 +222,7 @@ class Supervisor implements ScriptSupervisor {
       closes: () => reader.closes(),
       returns: records => {
         reader.returns(records, this.context.env.now())
+        this.points?.polled(records)
         if (records > 0) this.quietSince = undefined
       },
     }

@@ -23,6 +23,7 @@ import { AsyncProducer } from './async-producer.ts'
 import { AsyncShareConsumer } from './async-share-consumer.ts'
 import { checkGroup, checkTime } from './check-arguments.ts'
 import type { ClientContext, OpenOperation } from '../../contract.ts'
+import type { ClientPoints } from '../../injection/client-points.ts'
 import type { DatabaseTransaction } from '../../clients/external-database.ts'
 import type { SqlTransaction } from '../../clients/sql-database.ts'
 import { CLIENT_SETTINGS, type ClientSettings, type TimeoutName } from './client-settings.ts'
@@ -77,6 +78,8 @@ export interface ScriptContext {
 /** Observes the script's calls and provides the stop signal. */
 export interface ScriptSupervisor {
   readonly isStopping: boolean
+  /** Undefined in a run that does not use injection points. */
+  readonly points: ClientPoints | undefined
   /** Creates the promises of the script's clients. */
   readonly edge: ClientContext['edge'] & { sleep(future: Future<void>, env: Env): Promise<void> }
   /** Called when the script creates a client, begins a transaction of the database or records an operation. */
@@ -93,7 +96,7 @@ export function scriptContext(context: ClientContext, supervisor: ScriptSupervis
   const changes = new TopicChanges(context)
   const timeouts = spec.config
   const clientId = spec.host
-  const calls = new UserCalls(env, supervisor.edge, folder)
+  const calls = new UserCalls(supervisor.points?.env ?? env, supervisor.edge, folder)
   const { membership, delivery } = timesFor(timeouts.requestTimeoutMs ?? DEFAULT_PRODUCER_CONFIG.requestTimeoutMs)
   const usual: Timeouts = { ...timeouts, ...membership, ...delivery }
   const own = <C extends object>(client: string, given: C | undefined): C => {
@@ -155,17 +158,21 @@ function databasesOf(
   calls: UserCalls,
 ): Pick<ScriptContext, 'transaction' | 'sql'> {
   const database = DATABASE.of(outside)
+  const commit = <T>(begin: () => Future<T>): Future<T> => supervisor.points?.transaction(begin) ?? begin()
   return {
     transaction(work) {
       supervisor.acts()
       // `failure` finds no error: what the work returns is no result of a client, even if it has a field `error`.
       const call = { name: 'transaction', failure: () => ({}) }
-      return calls.promise(call, () => database.transaction(env, work, () => calls.currentLine()))
+      return calls.promise(call, () => commit(() => database.transaction(env, work, () => calls.currentLine())))
     },
     sql(work) {
       supervisor.acts()
       const call = { name: 'sql', failure: () => ({}) }
-      return calls.promise(call, () => sqlDatabaseIn(outside).transaction(env, work, () => calls.currentLine()))
+      return calls.promise(call, () => {
+        const sql = sqlDatabaseIn(outside)
+        return commit(() => sql.transaction(env, work, () => calls.currentLine()))
+      })
     },
   }
 }

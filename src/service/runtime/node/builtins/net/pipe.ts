@@ -8,7 +8,7 @@ import { GatewayConnection, isBadRequest } from '../../../../../kafka/wire/gatew
 import { Authentication, SCRAM_PASSWORD } from '../../../../../kafka/wire/sasl/authentication.ts'
 import type { Incarnation } from '../../incarnation.ts'
 import type { Address, ByteTap } from '../../../runtime.ts'
-import { FailingConnection } from './failing-connection.ts'
+import { FailingConnection } from '../../../../../../workloads/injection/failing-connection.ts'
 
 export interface Pipe {
   readonly isOpen: boolean

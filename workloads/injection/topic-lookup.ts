@@ -1,5 +1,5 @@
 /** Translates between the names and the ids of topics. A service may create a topic at any time. */
-import type { LogEnd } from '../../../workloads/contract.ts'
+import type { LogEnd } from '../contract.ts'
 
 export function topicLookup(ends: () => Iterable<LogEnd>) {
   const [ids, names] = [new Map<string, string>(), new Map<string, string>()]

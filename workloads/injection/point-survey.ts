@@ -1,9 +1,9 @@
 /**
- * Collects the injection points that a simulated service passes in its baseline (the run without faults), and merges
+ * Collects the injection points that a user's code passes in its baseline (the run without faults), and merges
  * those that are equivalent. The sweep then aims faults at each of them.
  */
-import { optionalKey } from '../../../workloads/outside.ts'
-import { type Micros, msToUs } from '../../base/time.ts'
+import { optionalKey } from '../outside.ts'
+import { type Micros, msToUs } from '../../src/base/time.ts'
 import {
   type InjectionPoint,
   isOfStart,
@@ -12,13 +12,15 @@ import {
   type SurveyedPoint,
   type SurveyedPoints,
   withoutGenerated,
-} from '../../config/injection-point.ts'
-import { endpointsOf, withEndpoint } from './call-names.ts'
+} from '../../src/config/injection-point.ts'
 
 export const POINT_SURVEY = optionalKey<PointSurvey>('service-point-survey')
 
 /** Masks only the secrets of the service's project. The thread's secrets would depend on its earlier trials. */
 export type HideSecrets = (text: string) => string
+
+/** Learns from the names of all HTTP calls of the baseline which of them go to the same endpoint. */
+export type CallNamer = (calls: readonly string[]) => (name: string) => string
 
 interface Place {
   /** How often the point has come for one record. */
@@ -39,16 +41,16 @@ export class PointSurvey {
     this.workedAt = time
   }
 
-  result(hide: HideSecrets): SurveyedPoints {
+  result(hide: HideSecrets = text => text, namerOf?: CallNamer): SurveyedPoints {
     const { commitsByTimer } = this
     const isCall = ({ protocol }: InjectionPoint): boolean => protocol === 'http'
     const namesHosts = new Set(this.passed.flatMap(({ point }) => (isCall(point) ? point.scope : []))).size > 1
     const passed = this.passed.filter(({ point }) => !isCall(point) || point.name.includes(' /') !== namesHosts)
     const namesFeeds = new Set(passed.flatMap(({ feed }) => feed ?? [])).size > 1
     const calls = passed.filter(({ point }) => isCall(point) && point.name.startsWith('before'))
-    const endpoints = endpointsOf(calls.map(({ point }) => withoutHost(point.name).slice('before '.length)))
+    const withEndpoint = namerOf?.(calls.map(({ point }) => withoutHost(point.name).slice('before '.length)))
     const callName = ({ name, scope }: InjectionPoint): string => {
-      const call = withEndpoint(withoutHost(name), endpoints)
+      const call = withEndpoint?.(withoutHost(name)) ?? withoutHost(name)
       return namesHosts ? withHost(call, scope!) : call
     }
     const points = new Map<string, SurveyedPoint & Place>()
