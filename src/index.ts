@@ -52,6 +52,7 @@ export type {
   SqliteDatabase,
   UserFinding,
 } from '../workloads/user/scripts/finished-trial.ts'
+export type { ClientOperation, FaultTarget, NemesisContext, NemesisFault } from '../workloads/user/nemesis-context.ts'
 export type { ScriptContext } from '../workloads/user/scripts/script-context.ts'
 export type { HistoryChecker, NamedChecker } from '../workloads/user/scripts/history-checkers.ts'
 export { KafkaError, TransactionError } from '../workloads/user/scripts/kafka-errors.ts'

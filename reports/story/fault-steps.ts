@@ -1,6 +1,7 @@
 /** The faults that a failure needs, as steps of its story. */
 import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Finding } from '../../checkers/contract.ts'
+import { isOfNemesis } from '../../src/plan/nemesis-plan.ts'
 import { HELD_WRITE } from '../../src/sim-api/observations/service.ts'
 import { chainTo } from '../../src/trace/timeline/chain.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
@@ -29,8 +30,13 @@ export function faultSteps(finding: Finding, run: BrokenRun, since: number): Sto
   )
   const chain = all.length <= FEW_FAULTS ? [] : chainTo(run.timeline, whatBroke(finding, run))
   const needed = all.length <= FEW_FAULTS ? all : all.filter(({ index }) => chain.some(({ event }) => event === index))
+  // A user's nemesis may cut a client off long before the harm, which then happens while the fault still lasts.
+  const stillLasts = (fault: TimelineEvent): boolean =>
+    run.timeline.faults.some(
+      span => span.id === faultBegunIn(fault) && isOfNemesis(span) && span.to !== null && span.to >= since,
+    )
   return needed
-    .filter(({ index }) => !isTold(events[index]!) && !isBefore(events[index]!, since))
+    .filter(({ index }) => !isTold(events[index]!) && (!isBefore(events[index]!, since) || stillLasts(events[index]!)))
     .slice(-FEW_FAULTS)
     .map(({ index, text }) => {
       const { time, source } = events[index]!

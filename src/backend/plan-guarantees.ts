@@ -24,7 +24,7 @@ export function guaranteeConfigOf(plan: Plan): GuaranteeConfig {
   const acks = producers.map(producer => (producer.acks === -1 ? 2 : producer.acks))
   const weakest = ([0, 1, -1] as const)[Math.min(2, ...acks)] ?? -1
   const minIsr = plan.topics.map(topic => smallestMinIsr(plan, topic))
-  const lossy = plan.faults.filter(({ action }) => losesData(action)).length
+  const lossy = plan.faults.filter(({ action }) => losesData(action)).length + nemesisCrashes(plan)
   const minInsyncReplicas = Math.min(...minIsr, ...plan.topics.map(topic => topic.replicationFactor))
   return {
     acks: weakest,
@@ -59,10 +59,14 @@ export function guaranteeConfigOf(plan: Plan): GuaranteeConfig {
  * While one broker has lost data, every other unclean stop counts like a loss of data (see nemesis/survival.ts). With
  * `beyondBudget` all brokers may fail together.
  */
-function allUncleanStops({ cluster, faults }: Plan): number {
-  const brokers = brokersOf(cluster).length
-  return faults.reduce((sum, { action }) => sum + uncleanStops(action, brokers), 0)
+function allUncleanStops(plan: Plan): number {
+  const brokers = brokersOf(plan.cluster).length
+  return plan.faults.reduce((sum, { action }) => sum + uncleanStops(action, brokers), nemesisCrashes(plan))
 }
+
+/** The faults of a user's nemesis are not known in advance: it may ask for a power failure of every broker. */
+const nemesisCrashes = ({ nemesis, cluster }: Plan): number =>
+  nemesis?.families.includes('crash') === true ? brokersOf(cluster).length : 0
 
 /**
  * Number of brokers that may have lost unsynced data at the same time without the loss of an acknowledged record: one

@@ -162,7 +162,7 @@ export class Nemesis implements Observer {
       this.inject(fault, this.causeOf(happening))
     } catch (error) {
       if (!(error instanceof Refusal)) throw error
-      this.skipped.push({ id: fault.id, why: error.message })
+      this.skip(fault.id, error.message)
     }
   }
 
@@ -242,6 +242,20 @@ export class Nemesis implements Observer {
     const fault: Fault = { id: this.nextId, when: { at: 0 }, action }
     this.faults.push(fault)
     this.survival.withoutLimit(() => this.comeDue(fault, undefined))
+  }
+
+  /** Immediately injects a fault that the plan does not have. Returns the reason if it was skipped. */
+  injectWithinBudget(id: number, action: FaultAction): string | undefined {
+    const fault: Fault = { id, when: { at: 0 }, action }
+    this.faults.push(fault)
+    this.comeDue(fault, undefined)
+    return this.skipped.findLast(one => one.id === id)?.why
+  }
+
+  /** Counts a fault as skipped, and returns the reason. */
+  skip(id: number, why: string): string {
+    this.skipped.push({ id, why })
+    return why
   }
 
   /** Ends the faults that last now, on one host or on all; others may follow. */
@@ -329,7 +343,8 @@ export class Nemesis implements Observer {
     this.observeEnd(lost.id)
   }
 
-  private heal(id: number): void {
+  /** Ends one fault, if it lasts now. */
+  heal(id: number): void {
     const healer = this.healers.get(id)
     if (healer === undefined) return
     this.healers.delete(id)

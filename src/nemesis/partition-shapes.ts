@@ -181,7 +181,7 @@ export function cutOf(
   return { group, pairs: between(group, from, direction) }
 }
 
-function between(group: readonly string[], others: readonly string[], direction: Direction): readonly Pair[] {
+export function between(group: readonly string[], others: readonly string[], direction: Direction): readonly Pair[] {
   const pairs: Pair[] = []
   for (const host of group) {
     for (const other of others) {

@@ -16,7 +16,8 @@ import { type AllScenarios, generateScenarios, NO_SCENARIOS } from './scenarios/
 import { compression } from './scenarios/cluster/compression.ts'
 import { drawSchedule, type Schedule } from './scenarios/schedule.ts'
 import { type DrawnPlan, withFaultsChanged, withPrelude } from './scenarios/prelude.ts'
-import type { GenerateOptions } from './generate-options.ts'
+import { checkFamilies, type GenerateOptions } from './generate-options.ts'
+import { nemesisPlanFor } from './nemesis-plan.ts'
 import { type LatencyModel, PLAN_FORMAT, type Plan, type PlanTiming } from './plan.ts'
 import { drawBasis, type PlanBasis, type WorkloadGenerator } from './plan-basis.ts'
 import { inProportion } from './proportions.ts'
@@ -38,7 +39,17 @@ export function generatePlan(seed: string, options: GenerateOptions, workload: W
 }
 
 /** The plan of a seed, and the part of its faults that a search may vary. */
-export function drawPlan(seed: string, options: GenerateOptions, given: WorkloadGenerator): DrawnPlan {
+export function drawPlan(seed: string, options: GenerateOptions, workload: WorkloadGenerator): DrawnPlan {
+  const nemesis = workload.definition?.nemesis === undefined ? undefined : nemesisPlanFor(options.families)
+  if (nemesis === undefined) return drawWithFaults(seed, options, workload)
+  checkFamilies(options, workload)
+  // A nemesis takes the place of the random faults.
+  const { plan, schedule } = drawWithFaults(seed, { ...options, families: [] }, workload)
+  const swarm = [...plan.swarm.filter(word => word !== 'no faults' && word !== 'aimed faults'), 'nemesis']
+  return { plan: { ...plan, nemesis, swarm }, schedule }
+}
+
+function drawWithFaults(seed: string, options: GenerateOptions, given: WorkloadGenerator): DrawnPlan {
   const workload = (options.variant !== undefined && given.variants?.workload(options.variant)) || given
   const { rootKey, random } = rootOf(seed)
   const basis = drawBasis(seed, options, workload, random)

@@ -29,6 +29,7 @@ export interface WorkloadGenerator extends InModes {
   readonly variant?: string
   /** Absent for built-in workloads. */
   readonly userCode?: object
+  readonly definition?: { readonly name: string; readonly nemesis?: unknown }
   readonly variants?: { workload(name: string): WorkloadGenerator | undefined }
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
 }

@@ -13,6 +13,7 @@ import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { UnusualSetting } from '../config/unusual-settings.ts'
 import type { ClientSpec, PlanOperation, TopicSpec } from '../config/workload.ts'
 import type { Fault } from '../nemesis/fault.ts'
+import type { NemesisPlan } from './nemesis-plan.ts'
 import type { ServedSession } from './served-session.ts'
 
 export const PLAN_FORMAT = 1
@@ -83,6 +84,8 @@ export interface Plan {
   readonly clients: readonly ClientSpec[]
   readonly operations: readonly PlanOperation[]
   readonly faults: readonly Fault[]
+  /** Present if the `nemesis` of the user's workload runs. */
+  readonly nemesis?: NemesisPlan
   /** Only of a service. */
   readonly conditions?: Conditions
   /** The plan has the operations and faults that its conditions add; see `applyConditions`. */

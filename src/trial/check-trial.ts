@@ -67,7 +67,7 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
     )
     results.push(withSteps(own, clientEvents.steps))
   }
-  const reason = trial.driver.whyUnchecked
+  const reason = trial.driver.whyUnchecked ?? trial.userNemesis?.whyUnchecked
   if (reason !== undefined) liveness.push(unknown(workload.name, reason))
   return [...results, ...liveness]
 }

@@ -16,6 +16,7 @@ export function sizeOf(plan: Plan, virtualUs: number): PlanSize {
     // A fault with `isMoment` was removed. Only its time remains, because other faults count from it.
     faults:
       withoutHolds(plan.faults).filter(({ isMoment }) => isMoment !== true).length +
+      (plan.nemesis?.only?.length ?? 0) +
       (plan.choices.mode === 'explicit' ? plan.choices.fired.length : 0),
     servers: plan.cluster.servers.length,
     partitions: plan.topics.reduce((sum, topic) => sum + topic.partitions, 0),

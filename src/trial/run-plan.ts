@@ -229,6 +229,7 @@ async function finishAsync(trial: RunningTrial): Promise<Recovery | undefined> {
 function* runSteps(trial: RunningTrial): Steps<Recovery | undefined> {
   if (!(yield* startCluster(trial))) return undefined
   yield* runFaultPhase(trial)
+  if (trial.userNemesis) yield* until(trial, trial.userNemesis.overtimeUs, trial.userNemesis.hasReturned)
   return yield* endTrial(trial)
 }
 

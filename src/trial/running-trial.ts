@@ -39,6 +39,7 @@ import { SituationRecorder } from './coverage/situations.ts'
 import { FaultsAtWork } from './coverage/faults-at-work.ts'
 import { ServiceCoverage } from './coverage/service-coverage.ts'
 import { expiryObserver } from './users/expiry-observer.ts'
+import { UserNemesis } from './users/user-nemesis.ts'
 import type { History } from '../history/operation.ts'
 import type { ColumnarTrace } from '../trace/columnar-trace.ts'
 
@@ -108,6 +109,8 @@ export class RunningTrial {
   readonly recreated: ReadonlySet<string>
   /** Undefined until the fault phase begins. */
   nemesis: Nemesis | undefined = undefined
+  /** Runs the `nemesis` of a user's workload, if the plan has it. */
+  userNemesis: UserNemesis | undefined = undefined
   faultsBeganAt: Micros = 0
 
   constructor(stored: Plan, workload: Workload, options: RunOptions) {
@@ -173,6 +176,7 @@ export class RunningTrial {
     this.situations?.begin(world.now, plan.timing.chaosUs)
     this.nemesis = new Nemesis(world, view, plan.faults, driver)
     this.nemesis.activate()
+    if (plan.nemesis !== undefined) this.userNemesis = new UserNemesis(this, this.nemesis, plan.nemesis)
   }
 
   get topics(): readonly TopicSpec[] {

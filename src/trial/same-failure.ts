@@ -69,12 +69,15 @@ export function reasonOf(workload: string, finding: Finding, cause?: string): st
 }
 
 /** The plan without faults and other disturbances. */
-export function withoutFaults(plan: Plan): Plan {
+export function withoutFaults({ nemesis: _, ...plan }: Plan): Plan {
   return { ...plan, faults: [], choices: { mode: 'explicit', fired: [] } }
 }
 
-const hasFaults = ({ faults, choices }: Plan): boolean =>
-  faults.length > 0 || choices.mode === 'drawn' || choices.fired.length > 0
+const hasFaults = ({ faults, choices, nemesis }: Plan): boolean =>
+  faults.length > 0 ||
+  (nemesis !== undefined && nemesis.only?.length !== 0) ||
+  choices.mode === 'drawn' ||
+  choices.fired.length > 0
 
 type Run = (plan: Plan) => Promise<TrialResult | undefined>
 

@@ -11,6 +11,7 @@ import { withoutHolds } from '../nemesis/holds.ts'
 import type { Element } from '../plan/shrink/elements.ts'
 import { withExplicitChoices } from '../plan/explicit-choices.ts'
 import { withoutNeeds } from '../plan/needs.ts'
+import { isOfNemesis, withListedFaults } from '../plan/nemesis-plan.ts'
 import type { Plan } from '../plan/plan.ts'
 import { isTypicalPlan } from '../plan/service/typical-cluster.ts'
 import { type RemainingElement, shrink, type Shrunk } from '../plan/shrink/shrink.ts'
@@ -102,7 +103,8 @@ export function unshrunk(
 }
 
 function sizeBefore({ plan, result }: Pick<FailedTrial, 'plan' | 'result'>): PlanSize {
-  return { ...sizeOf(plan, result.virtualUs), faults: withoutHolds(plan.faults).length + result.choicesFired.length }
+  const faults = [...withoutHolds(plan.faults), ...result.faults.filter(isOfNemesis), ...result.choicesFired].length
+  return { ...sizeOf(plan, result.virtualUs), faults }
 }
 
 export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureOptions): Promise<ShrunkFailure> {
@@ -122,7 +124,7 @@ export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureO
     const spent = executions
     const { onExecution } = options
     const attempt = new ShrinkAttempt(
-      failed,
+      { ...failed, plan: withListedFaults(failed.plan, failed.result.faults) },
       onExecution === undefined ? options : { ...options, onExecution: count => onExecution(spent + count) },
       runCandidate,
       runSmallest,

@@ -33,6 +33,7 @@ import {
   userTopicSpec,
 } from './fed-topics.ts'
 import { type ClusterDefinition, givenClusterOf } from './given-cluster.ts'
+import type { NemesisContext } from './nemesis-context.ts'
 import { runScript, type Script, type ScriptSurroundings } from './scripts/run-script.ts'
 import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
 import { callingFolder } from './scripts/user-place.ts'
@@ -103,6 +104,12 @@ export interface WorkloadDefinition {
   readonly headers?: RecordHeaders | Generated<RecordHeaders>
   /** Your clients: each runs as a process on a machine of its own. */
   readonly clients: Readonly<Record<string, Script>>
+  /**
+   * Injects and heals faults in virtual time, in place of the random faults. It gets a `NemesisContext`. Faults that
+   * it leaves are healed before the final reads.
+   * @default random faults
+   */
+  readonly nemesis?: ((nemesis: NemesisContext) => Promise<void>) | undefined
   /** SQL statements that create the tables of `context.sql`, an SQLite database that outlives the clients. */
   readonly schema?: string
   /**

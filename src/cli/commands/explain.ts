@@ -20,6 +20,7 @@ import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
 import { describeUpstream } from '../../config/known-issues/upstream.ts'
 import { type InModes, MODE_NAMES } from '../../config/metadata-modes.ts'
 import { describeFault, FAULT_DESCRIPTIONS } from '../../nemesis/describe-fault.ts'
+import { describeNemesisFault } from '../../plan/nemesis-plan.ts'
 import { withoutHolds } from '../../nemesis/holds.ts'
 import type { FaultKind } from '../../nemesis/fault.ts'
 import { describeChoice } from '../../trace/words/describe-choice.ts'
@@ -221,6 +222,7 @@ async function explainRun(name: string, flags: ExplainFlags, output: CliOutput):
       `${plan.topics.map(({ name, partitions, replicationFactor }) => `${name} (${count(partitions, 'partition')}, RF ${replicationFactor})`).join(', ')}`,
     `${count(plan.operations.length, 'client operation')} by ${plan.clients.map(({ host, kind }) => `${host} (${kind})`).join(', ')}`,
     ...withoutHolds(plan.faults).map(fault => `fault: ${describeFault(fault, plan.faults)}`),
+    ...(plan.nemesis ? (plan.nemesis.only?.map(describeNemesisFault) ?? ['all faults of the nemesis']) : []),
     ...(plan.choices.mode === 'explicit'
       ? plan.choices.fired.map(choice => `randomness: ${describeChoice(choice)}`)
       : ['randomness: generated']),

@@ -3,12 +3,15 @@
  * lost if their connection is closed before.
  */
 import fc from 'fast-check'
-import { isCount, isOneOf } from '../../base/value-checks.ts'
+import { isCount, isListOf, isOneOf, isOptional, isShaped, isShapedBy, isText } from '../../base/value-checks.ts'
 import {
+  between,
   COMMON_SHAPES,
+  type Cut,
   cutOf,
   describeBlocked,
   describeGroup,
+  type Direction,
   DIRECTIONS,
   PARTITION_SHAPES,
 } from '../partition-shapes.ts'
@@ -17,10 +20,17 @@ import { listed } from '../../base/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse, type InjectionContext } from './injection.ts'
 
+interface Sides {
+  readonly group: readonly string[]
+  readonly from?: readonly string[] | undefined
+}
+
 const fields = {
   shape: isOneOf(...PARTITION_SHAPES),
   direction: isOneOf(...DIRECTIONS),
   target: isTarget,
+  /** In place of the shape: the hosts that are cut off, and those that they cannot reach (absent: all others). */
+  sides: isOptional(isShapedBy<Sides>(() => isShaped({ group: isListOf(isText), from: isOptional(isListOf(isText)) }))),
   durationUs: isCount,
 }
 
@@ -28,9 +38,11 @@ export const networkPartition = defineFault('partition', fields, {
   family: 'partition',
   needs: ['network'],
   summary: "hosts are cut into groups, in any of Jepsen's shapes, both ways or one way; messages are held or lost",
-  describe: ({ shape, direction }, { affected, target, lasting }) =>
+  describe: ({ shape, direction, sides }, { affected, target, lasting }) =>
     `network partition around ${affected ?? describeGroup(shape, target)} ${lasting}` +
-    describeBlocked(shape, direction),
+    (sides?.from
+      ? ` (only messages to and from ${listed(sides.from)} are blocked)`
+      : describeBlocked(shape, direction)),
 
   schedule: 'general',
   weight: 4,
@@ -41,7 +53,7 @@ export const networkPartition = defineFault('partition', fields, {
     durationUs: sources.outageUs(),
   }),
 
-  inject(context, { shape, direction, target }) {
+  inject(context, { shape, direction, target, sides }) {
     const { world, view } = context
     const host = context.hostOf(target)
     const pick = 'pick' in target ? target.pick : 0
@@ -54,7 +66,10 @@ export const networkPartition = defineFault('partition', fields, {
       leaders: leadersOf(context),
       rackOf: (server: string) => world.rackOf(server),
     }
-    const { group, pairs } = cutOf(shape, direction, { target: host, pick }, roles)
+    const { group, pairs } =
+      sides === undefined
+        ? cutOf(shape, direction, { target: host, pick }, roles)
+        : cutBetween(sides, direction, context)
     if (pairs.length === 0) refuse('nothing to cut')
     for (const [from, to] of pairs) world.network.block(from, to)
     return {
@@ -66,6 +81,14 @@ export const networkPartition = defineFault('partition', fields, {
   },
   cost: () => HARMLESS,
 })
+
+function cutBetween(sides: Sides, direction: Direction, { world }: InjectionContext<never>): Cut {
+  const all = [...world.hosts, ...world.clients]
+  const { group: named, from = all } = sides
+  const group = all.filter(host => named.includes(host))
+  const others = all.filter(host => from.includes(host) && !group.includes(host))
+  return { group, pairs: between(group, others, direction) }
+}
 
 function leadersOf({ view }: InjectionContext<never>): readonly string[] {
   const leaders = view.partitions().map(({ topic, partition }) => view.leaderOf(topic, partition))

@@ -3,6 +3,7 @@ import { describeUnusual } from '../../config/unusual-settings.ts'
 import { describeFault } from '../../nemesis/describe-fault.ts'
 import { describeChoice } from '../../trace/words/describe-choice.ts'
 import type { Element } from './elements.ts'
+import { describeNemesisFault, isOfNemesis } from '../nemesis-plan.ts'
 import type { Plan } from '../plan.ts'
 import { storedInputOf } from '../../config/input.ts'
 
@@ -17,6 +18,7 @@ export function describeElement(plan: Plan, element: Element): string {
         : `${operation.client}: ${operation.f} #${operation.id}`
     }
     case 'fault': {
+      if (isOfNemesis(element)) return describeNemesisFault(element.id)
       const fault = plan.faults.find(({ id }) => id === element.id)
       return fault === undefined
         ? `fault ${element.id}`

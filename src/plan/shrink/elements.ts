@@ -42,6 +42,7 @@ export function elementsOf(plan: Plan): readonly Element[] {
   const faults = withoutHolds(plan.faults)
   for (const { id, isMoment, isHalved } of faults)
     if (isMoment !== true && isHalved !== true) elements.push({ kind: 'fault', id })
+  for (const id of plan.nemesis?.only ?? []) elements.push({ kind: 'fault', id })
   if (plan.choices.mode === 'explicit')
     for (const choice of plan.choices.fired) elements.push({ kind: 'choice', key: choice.key })
   for (const site of plan.buggify ?? []) elements.push({ kind: 'buggify', site })
@@ -95,7 +96,7 @@ export function keepElements(whole: Plan, elements: readonly Element[], kept: re
         : left.operations.has(firstSteps.get(one.id) ?? one.id),
     )
     .flatMap(operation => fitOperation(operation, partitionCounts))
-  const { buggify, choices } = plan
+  const { buggify, choices, nemesis } = plan
   return {
     ...plan,
     cluster: {
@@ -108,6 +109,7 @@ export function keepElements(whole: Plan, elements: readonly Element[], kept: re
     operations,
     ...(buggify === undefined ? {} : { buggify: buggify.filter(site => left.sites.has(site)) }),
     faults,
+    ...(nemesis?.only && { nemesis: { ...nemesis, only: nemesis.only.filter(id => left.faults.has(id)) } }),
     choices:
       choices.mode === 'explicit'
         ? { mode: 'explicit', fired: choices.fired.filter(choice => left.choices.has(choice.key)) }

@@ -26,6 +26,8 @@ export const hasSweep = (
   workload: Workload,
 ): boolean =>
   workload.injectionPoints !== undefined &&
+  // A nemesis takes the place of the sweep, unless the user has named one of its faults.
+  (workload.definition?.nemesis === undefined || (generate.experiments ?? []).length > 0) &&
   sweptFaults(generate, workload).length > 0 &&
   search !== 'learning' &&
   generate.scenario === undefined

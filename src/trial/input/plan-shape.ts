@@ -25,7 +25,7 @@ import { BROKEN_KINDS } from '../../config/feeding.ts'
 import { isKnownIssueId } from '../../config/known-issues/known-issues.ts'
 import { isServerConfig } from '../../config/server-checks.ts'
 import type { PlanOperation } from '../../config/workload.ts'
-import { isFault } from '../../nemesis/fault.ts'
+import { CLUSTER_FAMILIES, isFault } from '../../nemesis/fault.ts'
 import { isConditions } from '../../plan/conditions/named-conditions.ts'
 import { loadData } from '../../../workloads/user/input/stored-data.ts'
 
@@ -223,6 +223,13 @@ const PLAN = {
   clients: isListWithin(isClient, 0, MAX_CLIENTS),
   operations: isListOf(isOperation),
   faults: isListOf(isFault),
+  nemesis: isOptional(
+    isShaped({
+      families: isListOf(isOneOf(...CLUSTER_FAMILIES)),
+      millisecondUs: isWholeWithin(1, 1_000_000),
+      only: isOptional(isListOf(isCount)),
+    }),
+  ),
   conditions: isOptional(isConditions),
   isApplied: check('absent', value => value === undefined),
   variant: isOptional(isText),

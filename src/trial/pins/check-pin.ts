@@ -4,6 +4,7 @@ import { count, listed } from '../../base/words.ts'
 import { describeFault } from '../../nemesis/describe-fault.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import { describeTrigger } from '../../nemesis/trigger-words.ts'
+import { describeNemesisFault } from '../../plan/nemesis-plan.ts'
 import { besideClusterBugs } from '../attribution/cluster-bugs.ts'
 import type { FailedTrial } from '../shrink-failure.ts'
 import { whyUnknown } from '../trial-result.ts'
@@ -75,6 +76,9 @@ function whyUntested(run: RunWithPoints, required: readonly number[]): string | 
   const missing = missingFaults(run, required)
   if (missing.length > 0)
     return `${count(missing.length, 'pinned fault')} cannot fire: ${missing.map(one => named(one, run)).join('; ')}`
+  const listedIds = run.plan.nemesis?.only ?? []
+  const unfired = listedIds.filter(id => !run.result.faults.some(fault => fault.id === id))
+  if (unfired.length > 0) return `${listed(unfired.map(describeNemesisFault))} did not fire: run new trials`
   const [lost] = lostChoices(run)
   if (lost !== undefined && run.result.faults.length + run.result.choicesFired.length === 0) return lost
   if (passes(run)) return undefined

@@ -50,6 +50,11 @@ export function checkDefinition(definition: WorkloadDefinition): readonly string
     )
   if (check !== undefined && typeof check !== 'function')
     refuse(`has a check that is ${shown(check)}`, '`check` is a function of the finished trial')
+  if (definition.nemesis !== undefined && typeof definition.nemesis !== 'function')
+    refuse(
+      `has a nemesis that is ${shown(definition.nemesis)}`,
+      "`nemesis` is an async function, such as async nemesis => { nemesis.crash('broker-1') }",
+    )
   const problem = clientConfigProblem(definition.producerConfig ?? {})
   if (problem !== undefined)
     refuse(

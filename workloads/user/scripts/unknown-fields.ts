@@ -21,6 +21,7 @@ const WORKLOAD_FIELDS = Object.keys({
   key: true,
   headers: true,
   clients: true,
+  nemesis: true,
   schema: true,
   check: true,
   requires: true,

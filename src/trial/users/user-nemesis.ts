@@ -1,0 +1,268 @@
+/**
+ * Runs the `nemesis` function of a user's workload, and passes its faults to the trial's `Nemesis`. The function
+ * belongs to no machine, so no fault hits it. It runs in turns: at the start of the fault phase, and when one of its
+ * sleeps ends. Whatever else resumes it, such as a real timer, would differ in a replay, so it is an error.
+ */
+import type { Workload } from '../../../workloads/contract.ts'
+import type {
+  ClientOperation,
+  FaultTarget,
+  NemesisContext,
+  NemesisFault,
+} from '../../../workloads/user/nemesis-context.ts'
+import { checkTime } from '../../../workloads/user/scripts/check-arguments.ts'
+import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
+import type { DrivenTrial } from '../../backend/backend.ts'
+import { draw32, unit } from '../../base/random.ts'
+import { shownValue } from '../../base/shown-value.ts'
+import type { Future } from '../../base/task.ts'
+import { type Micros, msToUs } from '../../base/time.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { duration } from '../../base/words.ts'
+import { definitionOf, type FaultAction, isAction, UNTIL_HEALED } from '../../nemesis/fault.ts'
+import type { Nemesis } from '../../nemesis/nemesis.ts'
+import { FIRST_NEMESIS_ID, type NemesisPlan } from '../../plan/nemesis-plan.ts'
+import { NemesisTargets } from './nemesis-targets.ts'
+
+/** The fault phase waits at most this long for the function to return, so that a short plan does not cut it off. */
+const OVERTIME_MS = 20_000
+/** More calls than this in one turn are a loop that never sleeps. */
+const MAX_CALLS_AT_ONCE = 100_000
+const ONLY_SLEEP = 'await only nemesis.sleep(ms): no real timers, sockets or files'
+
+interface Trial extends DrivenTrial {
+  readonly workload: Workload
+  /** Completes when the fault phase is over. */
+  readonly stopClients: Future<void>
+}
+
+type Targets = FaultTarget | readonly FaultTarget[]
+const skippedFault = (why: string): NemesisFault => ({ skipped: why, targets: [], heal() {} })
+
+export class UserNemesis {
+  readonly overtimeUs: Micros
+  private readonly trial: Trial
+  private readonly nemesis: Nemesis
+  private readonly plan: NemesisPlan
+  private readonly targets: NemesisTargets
+  private readonly stopsAt: Micros
+  private readonly history: ClientOperation[] = []
+  /** The number of the trial's operations that were examined for `history`. */
+  private examined = 0
+  private nextId = FIRST_NEMESIS_ID
+  private draws = 0
+  private sleeps = 0
+  private callsAtOnce = 0
+  /** Turns that have begun and not ended. Several sleeps may end at one instant. */
+  private turns = 0
+  private isDone = false
+  /** The first mistake of the function. It ends the run even if the function catches it. */
+  private mistake: TrialError | undefined = undefined
+
+  /** @throws TrialError('config') if the workload has no such function */
+  constructor(trial: Trial, nemesis: Nemesis, plan: NemesisPlan) {
+    const { workload, world } = trial
+    const script = workload.definition?.nemesis
+    if (script === undefined)
+      throw new TrialError(
+        'config',
+        `workload '${workload.name}' has no nemesis`,
+        'the plan was made with another version of the workload',
+      )
+    this.trial = trial
+    this.nemesis = nemesis
+    this.plan = plan
+    this.targets = new NemesisTargets(trial.plan, trial.view, workload.userCode?.hosts ?? {})
+    this.overtimeUs = OVERTIME_MS * plan.millisecondUs
+    this.stopsAt = world.now + trial.plan.timing.chaosUs
+    const started = new Promise<void>(start => this.turnAfter(0, start))
+    started
+      .then(() => script(this.context()))
+      .then(
+        () => (this.isDone = true),
+        (error: unknown) => this.fail(error),
+      )
+  }
+
+  readonly hasReturned = (): boolean => this.isDone
+
+  /** A trial that has stopped the function before its first fault has not tested what the user meant. */
+  get whyUnchecked(): string | undefined {
+    if (this.isDone || this.nextId > FIRST_NEMESIS_ID) return undefined
+    const waited = duration(this.trial.plan.timing.chaosUs + this.overtimeUs)
+    return `the nemesis was stopped after ${waited}, before its first fault`
+  }
+
+  private context(): NemesisContext {
+    const { trial, targets } = this
+    const durationUs = UNTIL_HEALED
+    const on = (target: FaultTarget, actionOn: (target: { readonly host: string }) => FaultAction): NemesisFault =>
+      this.inject([[target]], ([hosts]) => actionOn({ host: hosts![0]! }))
+    const isStopping = (): boolean => !this.mayAct() || trial.world.now >= this.stopsAt
+    const history = (): readonly ClientOperation[] => (this.mayAct() ? this.clientOperations() : [])
+    return {
+      clients: targets.clients.map(targets.nameOf),
+      brokers: [...trial.view.brokers],
+      get history() {
+        return history()
+      },
+      get isStopping() {
+        return isStopping()
+      },
+      sleep: ms => this.sleep(ms),
+      random: () => (this.mayAct() ? unit(draw32(trial.plan.rootKey, 'nemesis', this.draws++)) : 0),
+      partition: (group, options) => this.partition(group, options?.from),
+      crash: (which, options) =>
+        on(which, target => ({ kind: 'crash', target, machine: options?.powerFailure === true, durationUs })),
+      shutDown: which => on(which, target => ({ kind: 'restart', target: this.server(target), durationUs })),
+      pause: which => on(which, target => ({ kind: 'pause', target, durationUs })),
+      skewClock: (which, ms) =>
+        on(which, target => timed('skewClock', ms, { kind: 'clock-step', target, stepMs: Math.round(ms), durationUs })),
+      slow: (which, ms) =>
+        on(which, target => timed('slow', ms, { kind: 'slow', target, extraUs: Math.round(msToUs(ms)), durationUs })),
+      resetConnections: which => on(which, target => ({ kind: 'break', target })),
+      healAll: () => {
+        if (this.mayAct()) for (let id = FIRST_NEMESIS_ID; id < this.nextId; id++) this.nemesis.heal(id)
+      },
+    }
+  }
+
+  private sleep(ms: number): Promise<void> {
+    this.checked(() => checkTime('sleep', ms))
+    return new Promise(wake => {
+      if (!this.mayAct()) return
+      this.sleeps++
+      this.turnAfter(Math.min(UNTIL_HEALED, Math.max(1, ms) * this.plan.millisecondUs), () => {
+        this.sleeps--
+        wake()
+      })
+    })
+  }
+
+  /** The promise jobs of the function run between the event that resumes it and the next one. */
+  private turnAfter(delay: Micros, resume: () => void): void {
+    const { world, stopClients } = this.trial
+    world.schedule(delay, () => {
+      if (stopClients.isSettled) return
+      this.turns++
+      this.callsAtOnce = 0
+      resume()
+      world.simulation.edge.touched()
+      world.schedule(0, () => {
+        this.turns--
+        if (!this.isDone && this.sleeps === 0)
+          this.fail(new TrialError('config', 'it waits for something outside the simulation', ONLY_SLEEP))
+      })
+    })
+  }
+
+  /** False after the fault phase, and outside of a turn. */
+  private mayAct(): boolean {
+    if (++this.callsAtOnce > MAX_CALLS_AT_ONCE)
+      throw this.fail(new TrialError('config', 'it loops without waiting', 'await nemesis.sleep(ms) in each round'))
+    if (this.trial.stopClients.isSettled) return false
+    if (this.turns === 0)
+      this.fail(new TrialError('config', 'it was resumed by something outside the simulation', ONLY_SLEEP))
+    return this.mistake === undefined
+  }
+
+  private checked<T>(check: () => T): T {
+    try {
+      return check()
+    } catch (error) {
+      throw this.fail(error)
+    }
+  }
+
+  /** Ends the run at its next event. */
+  private fail(error: unknown): TrialError {
+    if (this.mistake !== undefined) return this.mistake
+    const place = thrownAt(error)
+    const [what, hint] =
+      error instanceof TrialError
+        ? [`cannot run: ${error.message}`, error.hint]
+        : [`threw ${String(error)}`, 'a nemesis only injects faults; assertions belong in `check`']
+    const subject = `the nemesis of workload '${this.trial.workload.name}'`
+    const mistake = new TrialError('config', `${subject} ${what}${place === undefined ? '' : ` (${place})`}`, hint)
+    this.trial.world.schedule(0, () => {
+      throw mistake
+    })
+    return (this.mistake = mistake)
+  }
+
+  private partition(group: Targets, from: Targets | undefined): NemesisFault {
+    const named = (from === undefined ? [group] : [group, from]).map(side => [side].flat())
+    return this.inject(named, ([hosts = [], others]) => ({
+      kind: 'partition',
+      shape: 'one',
+      direction: 'both',
+      target: { host: hosts[0]! },
+      sides: { group: hosts, from: others },
+      durationUs: UNTIL_HEALED,
+    }))
+  }
+
+  /** @param actionOn gets the hosts of each list of targets */
+  private inject(
+    named: readonly (readonly FaultTarget[])[],
+    actionOn: (hosts: readonly (readonly string[])[]) => FaultAction,
+  ): NemesisFault {
+    if (!this.mayAct()) return skippedFault('the fault phase is over')
+    const { trial, targets, nemesis, plan } = this
+    const id = this.nextId++
+    const hosts = this.checked(() =>
+      named.map((side, index) =>
+        side.map((one, place) => targets.hostOf(one, draw32(trial.plan.rootKey, 'nemesis-target', id, index, place))),
+      ),
+    )
+    if (!hosts.every(isFound)) return skippedFault(nemesis.skip(id, 'no such target now'))
+    const action = this.checked(() => actionOn(hosts))
+    const { family } = definitionOf(action.kind)
+    const why = !plan.families.includes(family)
+      ? nemesis.skip(id, `the run has no faults of the family '${family}'`)
+      : plan.only?.includes(id) === false
+        ? nemesis.skip(id, 'shrinking has removed it')
+        : nemesis.injectWithinBudget(id, action)
+    if (why !== undefined) return skippedFault(why)
+    return {
+      skipped: undefined,
+      targets: [...new Set(hosts[0])].map(targets.nameOf),
+      heal: () => (this.mayAct() ? nemesis.heal(id) : undefined),
+    }
+  }
+
+  private server(target: { readonly host: string }): { readonly host: string } {
+    if (this.trial.world.hosts.includes(target.host)) return target
+    const name = this.targets.nameOf(target.host)
+    throw new TrialError(
+      'config',
+      `shutDown was given the client '${name}'`,
+      'it stops servers; use crash for a client',
+    )
+  }
+
+  /** Copies, so that the function cannot change what the checkers see. */
+  private clientOperations(): readonly ClientOperation[] {
+    const { operations } = this.trial.recorder.history
+    for (const operation of operations.slice(this.examined)) {
+      const { node = '' } = operation
+      if (this.targets.clients.includes(node))
+        this.history.push({ ...structuredClone(operation), client: this.targets.nameOf(node) })
+    }
+    this.examined = operations.length
+    return [...this.history]
+  }
+}
+
+const isFound = (hosts: readonly (string | undefined)[]): hosts is string[] =>
+  hosts.length > 0 && !hosts.includes(undefined)
+
+/** @throws TrialError('config') if the time that the user has given makes no valid action */
+function timed(call: string, ms: unknown, action: FaultAction): FaultAction {
+  if (typeof ms === 'number' && isAction(action)) return action
+  throw new TrialError(
+    'config',
+    `${call} was given ${shownValue(ms)}`,
+    `it takes milliseconds: ${call}('broker-1', 500)`,
+  )
+}
