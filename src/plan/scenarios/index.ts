@@ -2,6 +2,7 @@
  * All scenarios (`scenario.ts`). Their order numbers the faults of a plan, and each is drawn from what the earlier ones
  * have left: a change of the order changes what seeds draw.
  */
+import { drawClientFaults } from './client-faults.ts'
 import { drawAbsence } from './cluster/absence.ts'
 import { drawBadRequests, drawCoincidences } from './cluster/coincidences.ts'
 import { drawExpiry } from './cluster/expiry.ts'
@@ -81,6 +82,9 @@ const testsCluster: Condition = bounds =>
 
 const takesAdmins: Condition = bounds =>
   mayAddOperations(bounds) && (hasPlainClients(bounds) || isPipeline(bounds) || workloadIn('compacted-table')(bounds))
+
+/** The workloads and services of users have no name here (`PlanBasis.workload`). */
+const isOwnWorkload: Condition = bounds => workloadIn('')(bounds) && bounds.basis.draft.services === undefined
 
 const allClients = (bounds: ScenarioBounds) => ({ clients: [...bounds.clients, ...addedClientsOf(bounds)] })
 
@@ -207,6 +211,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   { stream: 'unusual-settings', draw: drawUnusualSettings, when: testsCluster },
 
+  { stream: 'client-faults', draw: drawClientFaults, faults: 'unlimited', when: isOwnWorkload },
   { stream: 'services', draw: drawServices, faults: 'unlimited' },
   { stream: 'deploys', draw: drawDeploys, faults: 'unlimited' },
   { stream: 'dependencies', draw: drawDependencies, faults: 'unlimited' },
