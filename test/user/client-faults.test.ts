@@ -45,6 +45,7 @@ const probe = (allowsLoss = true): Workload =>
           repeat(context, [], () => consumer.poll(50)),
         ])
       },
+      peer: context => context.transaction(tx => tx.put('peer', true)),
     },
     *check({ log }) {
       seen.timestamps = log['beats-0']!.map(({ record }) => record!.timestamp)
@@ -58,7 +59,7 @@ const planOf = (seed: number, options: Partial<GenerateOptions>): Plan =>
   generatePlan(`client-faults-${seed}`, { ...DEFAULT_GENERATE_OPTIONS, workload: 'probe', ...options }, PROBE)
 
 const plans = (options: Partial<GenerateOptions>): Plan[] =>
-  Array.from({ length: 12 }, (_, seed) => planOf(seed, options))
+  Array.from({ length: 20 }, (_, seed) => planOf(seed, options))
 
 const durationMsOf = ({ action }: Fault): number => ('durationUs' in action ? action.durationUs / 1_000 : 0)
 const sessionMsOf = (plan: Plan): number => 2 * plan.clients[0]!.config.requestTimeoutMs!
@@ -77,18 +78,16 @@ describe('plans', () => {
     const drawn = plans({ families: [family], faultRate: 'high' })
     const long = drawn.flatMap(longFaultsOf).map(({ action }) => action.kind)
     expect([...new Set(long)].sort()).toEqual(kinds)
-    for (const { faults, swarm } of drawn) {
-      expect(swarm.includes(WORDS)).toBe(kinds.length > 0)
-      expect(new Set(faults.map(({ id }) => id)).size).toBe(faults.length)
-    }
+    expect(drawn.some(({ swarm }) => swarm.includes(WORDS))).toBe(kinds.length > 0)
+    for (const { faults } of drawn) expect(new Set(faults.map(({ id }) => id)).size).toBe(faults.length)
   })
 
-  it('have at most one such fault at the low rate, and up to five at the high rate', () => {
+  it('have at most one such fault at the low rate, and none to five at the high rate', () => {
     const counts = (faultRate: 'low' | 'high'): number[] =>
       plans({ families: ['partition'], faultRate }).map(({ faults }) => faults.filter(namesClient).length)
     expect(Math.max(...counts('low'))).toBe(1)
-    expect(Math.min(...counts('high'))).toBeGreaterThanOrEqual(1)
-    expect(Math.max(...counts('high'))).toBeOneOf([3, 4, 5])
+    expect(Math.min(...counts('high'))).toBe(0)
+    expect(Math.max(...counts('high'))).toBeOneOf([2, 3, 4, 5])
   })
 
   it('of built-in workloads have none', () => {
@@ -100,7 +99,7 @@ describe('plans', () => {
 function planWith(kind: FaultKind, fits = (_: Fault): boolean => true): { plan: Plan; fault: Fault } {
   const options = { brokers: 1, chaosMs: 5_000 }
   const isAtWork = ({ when }: Fault): boolean => ('at' in when ? when.at > 1_000_000 : when.on.apiKey !== undefined)
-  for (let seed = 0; seed < 100; seed++) {
+  for (let seed = 0; seed < 300; seed++) {
     const drawn = planOf(seed, { ...options, families: [definitionOf(kind).family], faultRate: 'high' })
     const fault = longFaultsOf(drawn).find(one => one.action.kind === kind && isAtWork(one) && fits(one))
     if (fault === undefined) continue

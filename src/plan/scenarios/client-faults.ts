@@ -15,12 +15,10 @@ import { drawOne } from '../seed-random.ts'
 import type { ScenarioBounds, ScenarioParts } from './scenario.ts'
 import { RECEIVER } from './services.ts'
 
-/** How many of these faults a plan has, in addition to all others. */
-const COUNTS: { readonly [R in FaultRate]: { readonly minLength: number; readonly maxLength: number } } = {
-  low: { minLength: 0, maxLength: 1 },
-  normal: { minLength: 0, maxLength: 3 },
-  high: { minLength: 1, maxLength: 5 },
-}
+/** Percentage of the plans with these faults. A client that is away does no work that another fault could interrupt. */
+const SHARE = 50
+/** The most of these faults in a plan, in addition to all others. */
+const MOST_FAULTS: { readonly [R in FaultRate]: number } = { low: 1, normal: 3, high: 5 }
 
 /** Faults begin in this first part of their phase, because its end heals them. */
 const LATEST_START = 0.6
@@ -30,6 +28,8 @@ const HEARTBEAT = { apiKey: ApiKey.Heartbeat, orApiKey: ApiKey.ConsumerGroupHear
 interface ClientFault {
   readonly kind: FaultKind
   readonly weight: number
+  /** The fault matters only if another client can take over. */
+  readonly needsPeer?: true
   readonly draw: (bounds: ScenarioBounds, host: string) => Arbitrary<FaultDraft>
 }
 
@@ -37,19 +37,24 @@ const CLIENT_FAULTS: readonly ClientFault[] = [
   { kind: 'partition', weight: 3, draw: isolation },
   { kind: 'clog', weight: 2, draw: cutFromCoordinator },
   { kind: 'clog', weight: 1, draw: cutFromBroker },
-  { kind: 'pause', weight: 3, draw: longPause },
+  { kind: 'pause', weight: 3, needsPeer: true, draw: longPause },
   { kind: 'clock-step', weight: 2, draw: wrongClock },
 ]
 
 export function drawClientFaults(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { basis, schedule, families, others } = bounds
   const hosts = schedule.bounds.underTest
-  const allowed = CLIENT_FAULTS.filter(({ kind }) => families.includes(definitionOf(kind).family))
-  if (hosts.length === 0 || allowed.length === 0) return {}
+  const allowed = CLIENT_FAULTS.filter(
+    ({ kind, needsPeer }) => families.includes(definitionOf(kind).family) && (needsPeer !== true || hosts.length > 1),
+  )
+  if (hosts.length === 0 || allowed.length === 0 || drawOne(fc.nat(99), random) >= SHARE) return {}
   const fault = fc
     .constantFrom(...hosts)
     .chain(host => fc.oneof(...allowed.map(({ weight, draw }) => ({ weight, arbitrary: draw(bounds, host) }))))
-  const drafts = drawOne(fc.array(fault, { ...COUNTS[basis.options.faultRate], size: 'max' }), random)
+  const drafts = drawOne(
+    fc.array(fault, { minLength: 1, maxLength: MOST_FAULTS[basis.options.faultRate], size: 'max' }),
+    random,
+  )
   // The faults that are left of the schedule need not have consecutive ids.
   const firstId = Math.max(-1, ...others.map(({ id }) => id)) + 1
   return {
