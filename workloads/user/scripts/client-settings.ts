@@ -17,6 +17,7 @@ const EXPIRIES = {
   'max.poll.interval.ms': 2,
   'delivery.timeout.ms': 1,
   'request.timeout.ms': 4,
+  'default.api.timeout.ms': 1,
 } as const
 
 export type TimeoutName = keyof typeof EXPIRIES

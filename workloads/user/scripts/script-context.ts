@@ -135,6 +135,8 @@ export function scriptContext(context: ClientContext, supervisor: ScriptSupervis
     },
     admin(given) {
       const config = { ...DEFAULT_ADMIN_CONFIG, clientId, ...timeouts, ...own('admin', given) }
+      // A call about a deleted topic is retried for all of this time, which the plan does not cover.
+      CLIENT_SETTINGS.of(outside).setsTimeout('default.api.timeout.ms', config.defaultApiTimeoutMs, 0)
       return new AsyncAdmin(calls, config, changes)
     },
     ...databasesOf(context, supervisor, calls),
