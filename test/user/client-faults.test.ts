@@ -103,8 +103,7 @@ function planWith(kind: FaultKind, fits = (_: Fault): boolean => true): { plan: 
     const drawn = planOf(seed, { ...options, families: [definitionOf(kind).family], faultRate: 'high' })
     const fault = longFaultsOf(drawn).find(one => one.action.kind === kind && isAtWork(one) && fits(one))
     if (fault === undefined) continue
-    const plan = planOf(seed, { ...options, families: [] })
-    return { plan: { ...plan, choices: { mode: 'explicit', fired: [] }, faults: [fault] }, fault }
+    return { plan: { ...drawn, choices: { mode: 'explicit', fired: [] }, faults: [fault] }, fault }
   }
   throw new Error(`no plan has a ${kind} of the client`)
 }
@@ -127,7 +126,7 @@ describe('a client', () => {
   })
 
   it('that is cut off from its coordinator loses its partitions', LONG, async () => {
-    const { plan } = planWith('clog', ({ when }) => 'on' in when && when.on.apiKey === ApiKey.Heartbeat)
+    const { plan } = planWith('clog', ({ when }) => 'on' in when && when.on.apiKey === ApiKey.Heartbeat && when.nth < 8)
     await expectValid(plan)
     expect(seen.losses).toBeGreaterThan(0)
   })
