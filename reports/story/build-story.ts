@@ -19,6 +19,7 @@ import { faultSteps } from './fault-steps.ts'
 import { userText } from './finding-fields.ts'
 import { forgottenSteps } from './forgotten-state.ts'
 import { withFatesOfSends } from './fate-of-sends.ts'
+import { handoverSteps } from './handover-steps.ts'
 import { programsOf, withProgram } from './host-names.ts'
 import { idleFor, withoutSideEffects } from './idle-events.ts'
 import { namedInputSteps, type SentInput } from './input-steps.ts'
@@ -28,7 +29,7 @@ import { withOutputs } from './output-steps.ts'
 import { findRemoved, type RecordRemovals, removedRecordSteps } from './removed-record.ts'
 import { renumberedSteps } from './renumbered-batches.ts'
 import { sentRecordSteps } from './sent-record.ts'
-import type { StoryStep } from './story.ts'
+import { type StoryStep, withoutRepeats } from './story.ts'
 import { tellingEvents } from './telling-events.ts'
 import { type RankedStep, userSteps, type UserStory } from './user-steps.ts'
 import { waitSteps } from './wait-steps.ts'
@@ -58,7 +59,24 @@ const OF_CONTEXT: ReadonlySet<StoryStep['code']> = new Set(['sent', 'appended', 
 /** What happened this long before the first step may have led to it. */
 const BEFORE_US = 1_500_000
 
-export function buildStory(input: StoryInput): StoryStep[] {
+export const buildStory = (input: StoryInput): StoryStep[] => withoutRepeats(withHandovers(storyOf(input), input))
+
+/** Only for the clients of a workload: the causes of a service already tell of the rebalances that matter. */
+function withHandovers(story: readonly StoryStep[], input: StoryInput): readonly StoryStep[] {
+  const { plan, finding, timeline } = input
+  if (finding === undefined || !isUsersFinding(finding, input) || finding.anomaly === 'no-progress') return story
+  if (story.some(({ isOfKafka }) => isOfKafka) || !timeline.events.some(({ code }) => code === 'call-begun'))
+    return story
+  const run = { ...input, ...spanOf(story, timeline), nameOf: namesOf(plan) }
+  const handovers = handoverSteps(story, run).filter(isNews(story.filter(({ code }) => code !== 'event')))
+  // In a full story they displace the last steps that only give context.
+  const others = story.filter(isNews(handovers))
+  const context = others.filter(({ code, isAdded, isDecisive }) => isAdded && !isDecisive && OF_CONTEXT.has(code))
+  const displaced = context.toReversed().slice(0, Math.max(0, others.length + handovers.length - MAX_STORY))
+  return handovers.length === 0 ? story : inOrder([...story.filter(step => !displaced.includes(step)), ...handovers])
+}
+
+function storyOf(input: StoryInput): StoryStep[] {
   const { plan, finding } = input
   if (finding === undefined) return [...(input.ofCauses ?? [])]
   const calls = callSteps(finding, input)
@@ -83,7 +101,9 @@ function storyOfOperations(finding: Finding, input: StoryInput): StoryStep[] {
   const room = Math.max(0, MAX_STORY - explained.length - faults.length)
   const events = checkerSteps({ ...finding, steps }, input).filter(isNews(faults))
   const added = events.slice(Math.max(0, events.length - room)).map(step => ({ ...step, isAdded: true }))
-  return withDecisiveStep(inOrder([...explained, ...added, ...faults]), { ...input, isOfUser: false })
+  // An operation is decisive, even if something happens to its client at the same time.
+  const run = { ...input, isOfUser: false }
+  return withDecisiveStep(inOrder([...withDecisiveStep(explained, run), ...added, ...faults]), run)
 }
 
 /** A user's own check has the name of its workload. */
@@ -270,8 +290,8 @@ function mostTelling(
   const ofClients = given
     .filter(({ time }) => times.length === 0 || time === null || time <= to)
     .map(step => ({ step, worth: step.time !== null && step.time >= from ? CLIENT_WORTH : CLIENT_BEFORE_WORTH }))
-  const ranked = [...steps, ...ofClients].sort((a, b) => b.worth - a.worth).slice(0, count)
-  return ranked.map(({ step }) => ({ ...step, isAdded: true }))
+  const ranked = [...steps, ...ofClients].sort((a, b) => b.worth - a.worth)
+  return withoutRepeats(ranked.map(({ step }) => ({ ...step, isAdded: true }))).slice(0, count)
 }
 
 /**

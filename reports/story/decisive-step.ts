@@ -21,6 +21,8 @@ const HARMS: ReadonlySet<StoryStep['code']> = new Set([
 /** Until its offset is committed, a record whose work has failed can still come again. */
 const isHarm = (step: StoryStep): boolean => HARMS.has(step.code) || 'leavesUndone' in step
 
+const isRepeat = (step: StoryStep): boolean => 'isRepeat' in step && step.isRepeat === true
+
 interface Run {
   readonly timeline: Timeline
   readonly history: readonly Operation[]
@@ -55,7 +57,7 @@ export function withDecisiveStep(
   const decisive =
     (cause && stepOfCause(cause, earlier)) ??
     earlier.find(({ code }) => code === 'waiting' && !earlier.some(step => step.code === 'cause')) ??
-    (isOfUser ? earlier.findLast(isHarm) : undefined) ??
+    (isOfUser ? (earlier.findLast(isHarm) ?? earlier.findLast(isRepeat)) : undefined) ??
     earlier.findLast(({ code }) => code !== 'event' && code !== 'fault' && code !== 'sent') ??
     timed.at(-1)
   return steps.map(step => (step === decisive ? { ...step, isDecisive: true } : step))

@@ -25,7 +25,7 @@ export function repeatedSteps(subject: StorySubject, record: PartitionOffset, ru
   const sends = sent.map((index, nth) => {
     const event = timeline.events[index]!
     const text = `${nameOf(event.host)} sends ${subject.name}${nth === 0 ? '' : AGAIN}.`
-    return stepAt({ code: 'sent' }, text, index, event)
+    return stepAt({ code: 'sent', isRepeat: nth > 0 }, text, index, event)
   })
   return [...appended, ...sends].map(step => ({ step, worth: WORTH }))
 }
@@ -33,7 +33,7 @@ export function repeatedSteps(subject: StorySubject, record: PartitionOffset, ru
 const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
 /** Other records of the topic with the same key and value. */
-function copiesOf({ partition, offset }: PartitionOffset, { partitions }: Timeline): PartitionOffset[] {
+export function copiesOf({ partition, offset }: PartitionOffset, { partitions }: Timeline): PartitionOffset[] {
   const text = partitions[partition]?.records[offset]
   if (text === undefined) return []
   return Object.entries(partitions).flatMap(([name, { records }]) =>

@@ -21,9 +21,13 @@ export type StoryFact =
       /** The record has no result, and will not come again. */
       readonly leavesUndone?: true
     }
+  | { readonly code: 'fenced'; readonly client: string; readonly fenced: string }
+  /** `isRepeat`: the story also tells of an earlier poll or send of the record. */
+  | { readonly code: 'polled' | 'sent'; readonly isRepeat?: boolean }
   | {
       readonly code:
         | 'appended'
+        | 'assigned'
         | 'cause'
         | 'commit-requested'
         | 'deploy'
@@ -36,9 +40,9 @@ export type StoryFact =
         | 'output-written'
         | 'overtaken'
         | 'partition-added'
-        | 'polled'
         | 'process-ended'
         | 'process-restarted'
+        | 'producer-initialized'
         | 'query-failed'
         | 'rebalance'
         | 'record-held'
@@ -48,8 +52,8 @@ export type StoryFact =
         | 'renumbered'
         | 'request'
         | 'retried'
+        | 'revoked'
         | 'row-read'
-        | 'sent'
         | 'session-expired'
         | 'state-forgotten'
         | 'transaction-ended'
@@ -82,6 +86,23 @@ export type StoryStep = StoryFact & {
 /** @param decisive one of the steps */
 export const ofKafka = (steps: readonly StoryStep[], decisive: StoryStep): StoryStep[] =>
   steps.map(step => ({ ...step, isOfKafka: true, ...(step === decisive && { isDecisive: true }) }))
+
+/** A checker needs each of its sentences for its argument, even two about one event. */
+function isSame(a: StoryStep, b: StoryStep): boolean {
+  if (a.time !== b.time) return false
+  if (a.text === b.text) return true
+  // No event stands for the commit of offsets in a transaction.
+  if ('offset' in a && 'offset' in b && a.partition === b.partition && a.offset === b.offset)
+    return a.client === b.client
+  return b.isAdded && b.event !== null && a.event === b.event && (a.code === b.code || b.code === 'event')
+}
+
+/** Of steps that tell the same, the first stays, and is decisive if any of them is. */
+export function withoutRepeats(steps: readonly StoryStep[]): StoryStep[] {
+  return steps
+    .filter((step, at) => !steps.some((other, place) => isSame(other, step) && (place < at || !isSame(step, other))))
+    .map(step => (steps.some(one => one.isDecisive && isSame(step, one)) ? { ...step, isDecisive: true } : step))
+}
 
 /** A step about the event with this index in the timeline. */
 export function stepAt(fact: StoryFact, text: string, index: number, { time, source }: TimelineEvent): StoryStep {

@@ -16,7 +16,7 @@ import { missedSteps } from './missed-record.ts'
 import { addedPartitionSteps } from './added-partition.ts'
 import { appendSteps } from './append-steps.ts'
 import { orderStory } from './order-steps.ts'
-import { repeatedSteps } from './repeated-record.ts'
+import { copiesOf, repeatedSteps } from './repeated-record.ts'
 import { requestStory } from './request-steps.ts'
 import { rowSteps } from './row-steps.ts'
 import { serviceSteps } from './service-steps.ts'
@@ -92,7 +92,8 @@ export function userSteps(run: UserRun): UserStory {
       }
     }
     const repeated = repeatedSteps(subject, record, run)
-    const missed = polls.length === 0 ? missedSteps(subject, { ...record, writtenAt }, all, run) : []
+    const isCopyRead = repeated.length > 0 && copiesOf(record, timeline).some(copy => pollsOf(copy, facts).length > 0)
+    const missed = polls.length === 0 && !isCopyRead ? missedSteps(subject, { ...record, writtenAt }, all, run) : []
     steps.push(...repeated, ...addedPartitionSteps(record, timeline), ...missed)
     isOfReading = repeated.length === 0 && polls.length + missed.length > 0
   }
@@ -124,12 +125,9 @@ function storyOfInputs(facts: UserFacts, run: UserRun): UserStory {
   const isTraceable = all.some(({ step }) => step.code === 'written')
   const shown = all.filter(({ step }) => isTraceable || (step.code !== 'not-written' && step.code !== 'process-ended'))
   const ends = deathSteps(facts, run).map(step => ({ step, worth: 5 }))
-  const steps = [...shown, ...ends].filter(
-    ({ step }, at, list) => step.event === null || list.findIndex(other => other.step.event === step.event) === at,
-  )
   const hosts = shown.flatMap(({ step: { event } }) => (event === null ? [] : [timeline.events[event]!.host]))
   return {
-    steps,
+    steps: [...shown, ...ends],
     partition: finding.key ?? null,
     hosts: new Set(hosts),
     since: 0,
@@ -189,7 +187,7 @@ function pollSteps(
       const text = data.isFetched
         ? `${nameOf(event.host)} reads ${name}${again}, at offset ${record.offset} of ${record.partition}.`
         : `${nameOf(event.host)} gets ${name}${again} from poll()${batch}.`
-      return stepAt({ code: 'polled' }, text, index, event)
+      return stepAt({ code: 'polled', isRepeat: nth > 0 }, text, index, event)
     })
 }
 
