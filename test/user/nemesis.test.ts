@@ -119,6 +119,23 @@ describe('a nemesis', () => {
     expect(result.owed).toContain('no-loss')
   })
 
+  it('finds hosts by their roles, and heals all its faults at once', LONG, async () => {
+    const result = await run(async nemesis => {
+      await nemesis.sleep(300)
+      nemesis.resetConnections('any-client')
+      nemesis.shutDown({ leaderOf: 'events' })
+      nemesis.partition(['active-controller', 'writer'])
+      await nemesis.sleep(200)
+      nemesis.healAll()
+      await nemesis.sleep(1_000)
+    })
+    expect(result).toMatchObject({ verdict: 'valid', skippedFaults: [] })
+    expect(result.faults.map(({ hosts }) => hosts[0]!.split('-')[0])).toEqual(['client', 'broker', 'controller'])
+    const timesOf = (f: string): number[] => result.history.filter(one => one.f === f).map(({ time }) => time)
+    const healedAt = timesOf('fault-start')[0]! + 200_000
+    expect(timesOf('fault-stop')).toEqual([healedAt, healedAt])
+  })
+
   it('is stopped if it never returns, and leaves the verdict unknown if it has done nothing', LONG, async () => {
     const idle = await run(nemesis => nemesis.sleep(Infinity))
     expect(idle).toMatchObject({ verdict: 'unknown', drained: true })
