@@ -52,8 +52,8 @@ export class TransactionPreconditions {
     'log-append': ({ topic, batch }, _node, time) => {
       if (topic === TRANSACTION_TOPIC) this.firstClockOffsetMs ??= batch.maxTimestamp - usToMs(time)
     },
-    fault: ({ fault }) => {
-      this.hasClockFault ||= fault.startsWith('clock-')
+    fault: ({ fault, phase, hitsOnlyClients }) => {
+      this.hasClockFault ||= phase === 'start' && hitsOnlyClients !== true && fault.startsWith('clock-')
       this.mayHaveHarmedFiles ||= !KEEPS_FILES.has(fault)
     },
   }
@@ -95,8 +95,8 @@ export class TransactionPreconditions {
   }
 
   /**
-   * transaction-timeout-by-wall-clock: a fault has changed a clock, or the coordinator's clock has moved against true
-   * time, as when a trial skips time.
+   * transaction-timeout-by-wall-clock: a fault has changed a server's clock, or the coordinator's clock has moved
+   * against true time, as when a trial skips time.
    */
   hasWrongClock(wallClock: number | undefined, time: number): boolean {
     if (this.hasClockFault) return true

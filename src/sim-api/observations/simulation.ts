@@ -23,6 +23,7 @@ export type SimulationObservation =
       readonly id: number
       readonly fault: string
       readonly text: string
+      readonly hitsOnlyClients?: true
     }
   /** A fault holds a task at this pause point. */
   | { readonly kind: 'thread-stalled'; readonly point: string }

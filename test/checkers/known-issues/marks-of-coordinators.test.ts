@@ -204,6 +204,7 @@ verifies(
   { kind: 'transaction-begins-in-future', transactionalId: 'x', aheadMs: 5, partitions: [] },
   [fault('clock-step')],
   [fault('crash')],
+  [{ kind: 'fault', phase: 'start', id: 0, fault: 'clock-step', text: '', hitsOnlyClients: true }],
 )
 
 const billing = { groupId: 'billing', sendOrder: 1 }
