@@ -20,7 +20,7 @@ import { listed } from '../../base/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse, type InjectionContext } from './injection.ts'
 
-interface Sides {
+type Sides = {
   readonly group: readonly string[]
   readonly from?: readonly string[] | undefined
 }
