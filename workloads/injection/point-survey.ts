@@ -20,7 +20,7 @@ export const POINT_SURVEY = optionalKey<PointSurvey>('service-point-survey')
 export type HideSecrets = (text: string) => string
 
 /** Learns from the names of all HTTP calls of the baseline which of them go to the same endpoint. */
-export type CallNamer = (calls: readonly string[]) => (name: string) => string
+type CallNamer = (calls: readonly string[]) => (name: string) => string
 
 interface Place {
   /** How often the point has come for one record. */

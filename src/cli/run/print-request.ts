@@ -2,11 +2,12 @@
 import { pathHere, withCommandName } from '../../replay/shell-command.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { plannedJobs, planOfJob } from '../../subjects/simulation/jobs.ts'
+import { hasSweep } from '../../subjects/simulation/sweep-trials.ts'
 import { conditionsText } from '../../plan/conditions/named-conditions.ts'
 import { ALL_FAMILIES, hasClusterFamilies } from '../../plan/generate-options.ts'
 import { metadataOf } from '../../plan/metadata-mode.ts'
 import { allowsTypical } from '../../plan/service/typical-cluster.ts'
-import { positionAt, sweptFaults } from '../../plan/sweep/sweep-turns.ts'
+import { positionAt } from '../../plan/sweep/sweep-turns.ts'
 import { FAULT_NAMES, faultNamed } from '../../plan/sweep/fault-catalogue.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { releaseOfBuild } from '../../trial/released/releases.ts'
@@ -88,8 +89,8 @@ export function listTrials(request: RunRequest, output: CliOutput): ExitCode {
 /** The length of a sweep is known only after the baseline, which `--list` does not run. */
 function replacementOf(index: number, { generate, workloads, search, kafka }: RunRequest, workload: Workload): string {
   if (generate.scenario !== undefined) return `; the scenario replaces these faults`
-  const hasSweep = search === 'random' && kafka === undefined && sweptFaults(generate, workload).length > 0
-  const position = hasSweep ? positionAt(Math.floor(index / workloads.length), generate) : undefined
+  const isSwept = kafka === undefined && hasSweep({ generate, search }, workload)
+  const position = isSwept ? positionAt(Math.floor(index / workloads.length), generate) : undefined
   return position === undefined ? '' : `; experiment ${position + 1} of the sweep replaces these faults, if it exists`
 }
 
