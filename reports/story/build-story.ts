@@ -96,7 +96,7 @@ function storyOf(input: StoryInput): StoryStep[] {
 function storyOfOperations(finding: Finding, input: StoryInput): StoryStep[] {
   const explained = checkerSteps({ ...finding, steps: finding.steps.filter(({ time }) => time === undefined) }, input)
   const end = explained.some(({ time }) => time !== null) ? Math.max(...timesOf(explained)) : Infinity
-  const steps = finding.steps.filter(({ time }) => time !== undefined && time <= end)
+  const steps = finding.steps.filter(({ time }) => time !== undefined && time < end)
   const faults = faultSteps(finding, { ...input, story: explained }, 0)
   const room = Math.max(0, MAX_STORY - explained.length - faults.length)
   const events = checkerSteps({ ...finding, steps }, input).filter(isNews(faults))

@@ -134,7 +134,7 @@ function findingsOf(
     )
   return bad.map(({ anomaly, title, contradiction, evidence, steps = [] }: Finding) => ({
     anomaly,
-    title: withHosts(title),
+    title,
     because: contradiction,
     evidence,
     explanation: {
