@@ -94,7 +94,9 @@ function storyOf(input: StoryInput): StoryStep[] {
 
 /** The whole explanation of one of a workload's `checkers`, and what happened to the clients before its last step. */
 function storyOfOperations(finding: Finding, input: StoryInput): StoryStep[] {
-  const explained = checkerSteps({ ...finding, steps: finding.steps.filter(({ time }) => time === undefined) }, input)
+  const given = checkerSteps({ ...finding, steps: finding.steps.filter(({ time }) => time === undefined) }, input)
+  // Recording is no event of the timeline. An event at the same time belongs to another call, on another line.
+  const explained = given.map((step): StoryStep => ({ ...step, event: null, source: null, staysWithNext: true }))
   const end = explained.some(({ time }) => time !== null) ? Math.max(...timesOf(explained)) : Infinity
   const steps = finding.steps.filter(({ time }) => time !== undefined && time < end)
   const faults = faultSteps(finding, { ...input, story: explained }, 0)
@@ -309,7 +311,8 @@ function inOrder(steps: readonly StoryStep[]): StoryStep[] {
   let last = Number.NEGATIVE_INFINITY
   const placed = steps.map((step, place) => {
     if (step.isAdded) return { step, place, at: step.time ?? Number.POSITIVE_INFINITY }
-    last = Math.max(last, step.time ?? last)
+    const next = step.staysWithNext && steps.slice(place).find(({ isAdded, time }) => !isAdded && time !== null)
+    last = Math.max(last, step.time ?? next?.time ?? last)
     return { step, place, at: last }
   })
   return placed.sort((a, b) => a.at - b.at || eventOrder(a.step, b.step) || a.place - b.place).map(({ step }) => step)

@@ -77,6 +77,8 @@ export type StoryStep = StoryFact & {
   readonly source: string | null
   /** True: the step comes from the events of the run. False: the checker that found the failure gave it. */
   readonly isAdded: boolean
+  /** If the step has no time, no added step comes between it and the next step of its checker. */
+  readonly staysWithNext?: true
   /** With this step the harm is final. One step of a story has it, unless none has a time. */
   readonly isDecisive?: true
   /** It tells how Kafka lost or repeated the record on which a user's code has failed. */
