@@ -121,7 +121,7 @@ describe('checkers of recorded operations', () => {
 
   it.each([
     ['a cycle', STALE_LIST, 'list-append', 'aria-label="Cycle"'],
-    ['bars', STALE, rising, 'class="bar ok evidence'],
+    ['bars', STALE, rising, 'class="bar evidence ok"'],
   ] as const)('draw %s in the report', LONG, async (_, calls, checker, picture) => {
     const workload = recording(calls, { checkers: [checker] })
     const options = { workload, seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out }

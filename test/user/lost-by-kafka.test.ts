@@ -123,3 +123,19 @@ describe('the default check of services', () => {
     expect(verdict).toBe('valid')
   })
 })
+
+it('is unknown whether Kafka has caused the finding of a checker, unless `requires` is empty', LONG, async () => {
+  const verdictWith = async (more: { readonly requires?: [] }) => {
+    const client = (context: ScriptContext) => (context.record('read', null).ok(7), reader(context))
+    const workload = defineWorkload({
+      name: 'mine',
+      topics: [{ name: 'orders', partitions: 2 }],
+      records: [20, 20],
+      clients: { client },
+      checkers: [{ name: 'linearizable', model: 'register', initial: 0 }],
+      ...more,
+    })
+    return (await run(workload, LOSS)).verdict
+  }
+  expect([await verdictWith({}), await verdictWith({ requires: [] })]).toEqual(['unknown', 'invalid'])
+})
