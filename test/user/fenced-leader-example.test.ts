@@ -1,0 +1,45 @@
+/** Runs the suite of examples/fenced-leader in vitest, and replays the failure that it expects. */
+import { spawnSync } from 'node:child_process'
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { afterAll, expect, it } from 'vitest'
+import { leaderWorkload, restoreThenFence } from '../../examples/fenced-leader/leader.ts'
+import { replayToken } from '../../src/vitest/index.ts'
+import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
+import { LONG } from '../long.ts'
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+/** Vite would transform a linked package, which it does not do with an installed one. */
+const CONFIG = 'export default { test: { server: { deps: { external: [/dist/] } } } }'
+
+afterAll(removeFolders)
+
+it('passes the correct leader, and draws and replays the ticket that the other issues twice', LONG, async () => {
+  const cwd = emptyFolder()
+  cpSync(join(ROOT, 'examples/fenced-leader'), cwd, { recursive: true })
+  mkdirSync(join(cwd, 'node_modules'))
+  symlinkSync(ROOT, join(cwd, 'node_modules/kafka-trial'))
+  symlinkSync(join(ROOT, 'node_modules/vitest'), join(cwd, 'node_modules/vitest'))
+  writeFileSync(join(cwd, 'vitest.config.mjs'), CONFIG)
+  const suite = join(cwd, 'leader.test.ts')
+  writeFileSync(suite, readFileSync(suite, 'utf8').replaceAll('seeds: 10', 'seed: 1, seeds: 1, shrinkBudget: 3'))
+
+  const vitest = spawnSync(process.execPath, ['node_modules/vitest/vitest.mjs', 'run'], { cwd, encoding: 'utf8' })
+  expect(vitest.status, vitest.stderr).toBe(0)
+  const files = readdirSync(join(cwd, 'reports'), { recursive: true, encoding: 'utf8' })
+  const pathOf = (name: string): string =>
+    join(
+      cwd,
+      'reports',
+      files.find(file => file.endsWith(name))!,
+    )
+  expect(readFileSync(pathOf('report.html'), 'utf8').includes('class="bar impossible ok"')).toBe(true)
+  const workloads = [leaderWorkload('restores-first', restoreThenFence)]
+  const again = await replayToken(pathOf('repro.trial.json'), {
+    expect: 'nonlinearizable',
+    workloads,
+    out: emptyFolder(),
+  })
+  expect(again.verdict).toBe('invalid')
+})
