@@ -105,9 +105,9 @@ interface NamedRecord {
 }
 
 /** No result and `true` pass. `false`, a failed assertion and any finding fail the trial. */
-export type CheckOutcome = void | boolean | Iterable<UserFinding> | AsyncIterable<UserFinding>
+export type UserCheckOutcome = void | boolean | Iterable<UserFinding> | AsyncIterable<UserFinding>
 
-export type UserCheck = (trial: JudgedTrial) => CheckOutcome | Promise<CheckOutcome>
+export type UserCheck = (trial: JudgedTrial) => UserCheckOutcome | Promise<UserCheckOutcome>
 
 export const DRAINED_LOG = new OutsideKey('drained-log', () => new DrainedLog([]))
 export const DATABASE = new OutsideKey('database', () => new ExternalDatabase())

@@ -10,7 +10,7 @@ import { shownValue as shown } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { History, Operation } from '../../../src/history/operation.ts'
 import type { Refuse } from './definition-problems.ts'
-import type { CheckOutcome } from './finished-trial.ts'
+import type { UserCheckOutcome } from './finished-trial.ts'
 
 /**
  * A checker of the operations that `context.record` added: your own, or the result of `linearizabilityChecker`.
@@ -42,7 +42,10 @@ export interface HistoryChecker {
    * Fails the trial as the `check` of a workload does: by a failed assertion, by returning false, or by yielding
    * `UserFinding`s. It may also return the result of another checker, to which it passes `context`.
    */
-  check(history: History, context: CheckContext): CheckOutcome | CheckResult | Promise<CheckOutcome | CheckResult>
+  check(
+    history: History,
+    context: CheckContext,
+  ): UserCheckOutcome | CheckResult | Promise<UserCheckOutcome | CheckResult>
 }
 
 /**
@@ -59,19 +62,19 @@ export interface NamedChecker extends Omit<CheckHistoryOptions, 'checkers' | 'de
   concerns?(invocation: Operation): boolean
 }
 
-export type CheckerEntry = string | NamedChecker | HistoryChecker
+export type WorkloadChecker = string | NamedChecker | HistoryChecker
 
 /** The names that built-in workloads use, too. They get the history of the whole trial, with its guarantees. */
-const isOfTrial = (entry: CheckerEntry): entry is string => HISTORY_CHECKERS.some(({ name }) => name === entry)
+const isOfTrial = (entry: WorkloadChecker): entry is string => HISTORY_CHECKERS.some(({ name }) => name === entry)
 
 export const hasCheck = (checker: NamedChecker | HistoryChecker): checker is HistoryChecker => 'check' in checker
 
 /** The entries that check only the operations of `context.record`. */
-export const operationCheckers = (entries: readonly CheckerEntry[] = []): (NamedChecker | HistoryChecker)[] =>
+export const operationCheckers = (entries: readonly WorkloadChecker[] = []): (NamedChecker | HistoryChecker)[] =>
   entries.filter(entry => !isOfTrial(entry)).map(entry => (typeof entry === 'string' ? { name: entry } : entry))
 
 /** The other entries. `kafka-log` stays beside a checker of operations, so that a failure of Kafka is seen as one. */
-export function trialCheckers(entries: readonly CheckerEntry[] = [kafkaLogChecker.name]): readonly string[] {
+export function trialCheckers(entries: readonly WorkloadChecker[] = [kafkaLogChecker.name]): readonly string[] {
   const names = entries.filter(isOfTrial)
   return names.length === entries.length ? names : [...new Set([kafkaLogChecker.name, ...names])]
 }
@@ -83,7 +86,7 @@ export function optionsOf({ name, concerns: _, ...options }: NamedChecker): Chec
 const HINT = "a list such as ['list-append', { name: 'linearizable', model: 'register' }, { name: 'mine', check }]"
 
 /** Rejects entries with which nothing would be checked. @returns a warning for each option without an effect */
-export function checkCheckers(entries: readonly CheckerEntry[] | undefined = [], refuse: Refuse): string[] {
+export function checkCheckers(entries: readonly WorkloadChecker[] | undefined = [], refuse: Refuse): string[] {
   if (!Array.isArray(entries)) refuse(`has checkers with ${shown(entries)}`, HINT)
   return operationCheckers(entries).flatMap(checker => {
     if (typeof checker !== 'object' || typeof checker?.name !== 'string')

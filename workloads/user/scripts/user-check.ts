@@ -9,7 +9,7 @@ import {
   sqlDatabaseIn,
   type UserCheck,
 } from './finished-trial.ts'
-import { type CheckerEntry, operationCheckers } from './history-checkers.ts'
+import { type WorkloadChecker, operationCheckers } from './history-checkers.ts'
 import { runCheck } from './run-check.ts'
 import { type CheckersVerdict, runCheckers } from './run-checkers.ts'
 import type { SentRequest } from './sent-request.ts'
@@ -37,7 +37,7 @@ export function userVerdict(outside: ReadonlyOutside): UserVerdict {
 
 /** Runs the checkers of a workload's recorded operations, after `runUserCheck`, and adds their outcome. */
 export async function runUserCheckers(
-  { name, checkers }: { readonly name: string; readonly checkers?: readonly CheckerEntry[] },
+  { name, checkers }: { readonly name: string; readonly checkers?: readonly WorkloadChecker[] },
   history: History,
   outside: Outside,
 ): Promise<void> {
