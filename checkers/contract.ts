@@ -115,8 +115,8 @@ export interface Finding {
   readonly isBuiltIn?: true
   /**
    * Only with `isUsers`: the entry of a workload's `checkers` that explains the finding by operations of
-   * `context.record`. Its steps come first in `steps`, and have no `time`. `isBuiltIn`: the anomaly and the evidence are
-   * those of `trial check`.
+   * `context.record`. Its steps come first in `steps`, and have no `time`. `isBuiltIn`: the anomaly and the evidence
+   * are those of `trial check`.
    */
   readonly historyChecker?: { readonly name: string; readonly isBuiltIn: boolean }
   /** Only with `isUsers`: the records that the finding is about. Absent: they are not known. */

@@ -125,8 +125,8 @@ export interface WorkloadDefinition {
   readonly requires?: readonly GuaranteeId[]
   /**
    * Checkers of the operations that `context.record` added: names of `trial check`, names with options, and checker
-   * objects. `kafka-log` checks the reference producers and the final reads. It is left out only if the list has nothing
-   * but other names of the kind `history` in `trial list checkers`, which get the history of the whole trial.
+   * objects. `kafka-log` checks the reference producers and the final reads. It is left out only if the list has
+   * nothing but other names of the kind `history` in `trial list checkers`, which get the history of the whole trial.
    * @default ['kafka-log']
    */
   readonly checkers?: readonly (string | NamedChecker | HistoryChecker)[]

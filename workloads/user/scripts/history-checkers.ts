@@ -108,7 +108,7 @@ function checkOptions(checker: NamedChecker, refuse: Refuse): string[] {
     const hint =
       'step' in checker
         ? 'for a model, write linearizabilityChecker(model)'
-        : `${near === undefined ? '' : `did you mean '${near}'? `}Known are ${names.join(', ')}, and objects with \`check\``
+        : `${near === undefined ? '' : `did you mean '${near}'? `}Known are ${names.join(', ')}`
     refuse(`has checkers with ${shown(name)}`, hint)
   }
   if (name === 'linearizable' && typeof checker.model !== 'string')
