@@ -1,5 +1,7 @@
 /** The `nemesis` of a user's workload: what clients see of its faults, and how they replay, shrink and are refused. */
 import { describe, expect, it } from 'vitest'
+import { KAFKA_CAPABILITIES } from '../../src/backend/kafka/fit-plan.ts'
+import { SIMULATED } from '../../src/backend/simulated/simulated-backend.ts'
 import { defineWorkload, type NemesisContext, type ScriptContext, type Workload } from '../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
@@ -146,6 +148,35 @@ describe('a nemesis', () => {
       }
     })
     expect(endless).toMatchObject({ verdict: 'valid', faults: { length: 1 } })
+  })
+
+  it('gets more time for its first fault, so that a loop which finds no target does not pass', LONG, async () => {
+    const pausingAfter =
+      (ticks: number): Script =>
+      async nemesis => {
+        while (!nemesis.isStopping) {
+          await nemesis.sleep(500)
+          if (nemesis.history.filter(({ f }) => f === 'tick').length > 2 * ticks) nemesis.pause('ticker')
+        }
+      }
+    expect(await run(pausingAfter(30))).toMatchObject({ verdict: 'valid', faults: { length: 1 } })
+    expect(await run(pausingAfter(Infinity))).toMatchObject({ verdict: 'unknown', faults: [] })
+  })
+
+  it('leaves the verdict unknown if the chosen families have none of its faults', LONG, async () => {
+    const result = await run(async nemesis => void nemesis.pause('ticker'), { families: ['clock'] })
+    expect(result).toMatchObject({ verdict: 'unknown', faults: [] })
+  })
+
+  it('leaves the verdict unknown on a backend that cannot inject one of its faults', LONG, async () => {
+    const workload = workloadOf(async nemesis => {
+      nemesis.pause('ticker')
+      nemesis.skewClock('ticker', 1_000)
+    })
+    const backend = { ...SIMULATED, capabilities: KAFKA_CAPABILITIES }
+    const verdictWith = async (options: Partial<GenerateOptions>) =>
+      (await runTrial(planOf(workload, options), workload, { backend })).verdict
+    expect([await verdictWith({}), await verdictWith({ families: ['crash'] })]).toEqual(['unknown', 'valid'])
   })
 
   it('shrinks to the fault that the failure needs', LONG, async () => {

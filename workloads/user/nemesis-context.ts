@@ -33,7 +33,7 @@ export interface NemesisContext {
   readonly brokers: readonly string[]
   /** What your clients have done so far, including the operations of `context.record`. */
   readonly history: readonly ClientOperation[]
-  /** True when the planned time for faults is over. A loop should end then. */
+  /** True when the planned time for faults is over, and the function has asked for a fault. A loop should end then. */
   readonly isStopping: boolean
   /** Waits for virtual milliseconds, at least one. Await nothing else. */
   sleep(ms: number): Promise<void>

@@ -19,7 +19,7 @@ import type { Future } from '../../base/task.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { duration } from '../../base/words.ts'
-import { definitionOf, type FaultAction, isAction, UNTIL_HEALED } from '../../nemesis/fault.ts'
+import { definitionOf, type FaultAction, type FaultFamily, isAction, UNTIL_HEALED } from '../../nemesis/fault.ts'
 import type { Nemesis } from '../../nemesis/nemesis.ts'
 import { FIRST_NEMESIS_ID, type NemesisPlan } from '../../plan/nemesis-plan.ts'
 import { NemesisTargets } from './nemesis-targets.ts'
@@ -56,6 +56,10 @@ export class UserNemesis {
   /** Turns that have begun and not ended. Several sleeps may end at one instant. */
   private turns = 0
   private isDone = false
+  /** The number of faults that were skipped because the run does not have their family. */
+  private excluded = 0
+  /** The family of a fault that the backend could not inject. */
+  private impossible: FaultFamily | undefined = undefined
   /** The first mistake of the function. It ends the run even if the function catches it. */
   private mistake: TrialError | undefined = undefined
 
@@ -86,9 +90,17 @@ export class UserNemesis {
 
   readonly hasReturned = (): boolean => this.isDone
 
-  /** A trial that has stopped the function before its first fault has not tested what the user meant. */
+  private get hasAsked(): boolean {
+    return this.nextId > FIRST_NEMESIS_ID
+  }
+
+  /** Why the trial has not tested what the user meant. */
   get whyUnchecked(): string | undefined {
-    if (this.isDone || this.nextId > FIRST_NEMESIS_ID) return undefined
+    if (this.impossible !== undefined)
+      return `this backend cannot inject the ${this.impossible} faults of the nemesis; leave that family out of --faults`
+    if (this.hasAsked && this.excluded === this.nextId - FIRST_NEMESIS_ID)
+      return 'the nemesis has injected nothing, because --faults leaves out the families of its faults'
+    if (this.isDone || this.hasAsked) return undefined
     const waited = duration(this.trial.plan.timing.chaosUs + this.overtimeUs)
     return `the nemesis was stopped after ${waited}, before its first fault`
   }
@@ -98,7 +110,8 @@ export class UserNemesis {
     const durationUs = UNTIL_HEALED
     const on = (target: FaultTarget, actionOn: (target: { readonly host: string }) => FaultAction): NemesisFault =>
       this.inject([[target]], ([hosts]) => actionOn({ host: hosts![0]! }))
-    const isStopping = (): boolean => !this.mayAct() || trial.world.now >= this.stopsAt
+    // A loop that still waits for the moment of its first fault must not end as if it had tested something.
+    const isStopping = (): boolean => !this.mayAct() || (trial.world.now >= this.stopsAt && this.hasAsked)
     const history = (): readonly ClientOperation[] => (this.mayAct() ? this.clientOperations() : [])
     return {
       clients: targets.clients.map(targets.nameOf),
@@ -217,12 +230,14 @@ export class UserNemesis {
     )
     if (!hosts.every(isFound)) return skippedFault(nemesis.skip(id, 'no such target now'))
     const action = this.checked(() => actionOn(hosts))
-    const { family } = definitionOf(action.kind)
-    const why = !plan.families.includes(family)
-      ? nemesis.skip(id, `the run has no faults of the family '${family}'`)
-      : plan.only?.includes(id) === false
-        ? nemesis.skip(id, 'shrinking has removed it')
-        : nemesis.injectWithinBudget(id, action)
+    const { family, needs } = definitionOf(action.kind)
+    if (plan.only?.includes(id) === false) return skippedFault(nemesis.skip(id, 'shrinking has removed it'))
+    if (!plan.families.includes(family)) {
+      this.excluded++
+      return skippedFault(nemesis.skip(id, `the run has no faults of the family '${family}'`))
+    }
+    if (needs.some(need => !trial.world.capabilities.includes(need))) this.impossible = family
+    const why = nemesis.injectWithinBudget(id, action)
     if (why !== undefined) return skippedFault(why)
     return {
       skipped: undefined,
