@@ -49,8 +49,7 @@ export function linearizabilityChecker(model: Model, options: Omit<Linearizabili
       finish() {
         const result = check.finish()
         const found = new FindingCollector(LINEARIZABLE, guarantees)
-        for (const counterexample of result.counterexamples)
-          found.add('nonlinearizable', () => bodyOf(counterexample, model))
+        for (const counterexample of result.counterexamples) found.add('nonlinearizable', () => bodyOf(counterexample))
         const checked = found.result(result.verdict === 'unknown' ? reasonOf(result) : undefined)
         const isPuzzling = known < calls && calls <= explainedUpTo && result.verdict === 'valid'
         return result.wrongPartitions === 0
@@ -98,14 +97,19 @@ function reasonOf({ exhausted, explored }: LinearizabilityResult): string {
   )
 }
 
-function bodyOf(
-  { key, impossible, first, why, against, prefix, states }: Counterexample,
-  model: Model,
-): FindingBody<'nonlinearizable'> {
+function bodyOf({
+  key,
+  impossible,
+  first,
+  why,
+  against,
+  prefix,
+  states,
+}: Counterexample): FindingBody<'nonlinearizable'> {
   const where = key === null ? '' : ` on key ${JSON.stringify(key)}`
   const steps: ExplanationStep[] = [
     ...against.map(one => stepOf(one)),
-    ...before(prefix?.length ?? 0, where, statesIn(states, model)),
+    ...before(prefix?.length ?? 0, where, statesIn(states)),
     {
       ...stepOf(
         impossible,
@@ -141,10 +145,10 @@ function before(operations: number, where: string, state: string): ExplanationSt
   return [{ text: `${explained}${where} can be explained${after}.` }]
 }
 
-function statesIn(states: readonly string[], { name }: Model): string {
+function statesIn(states: readonly string[]): string {
   if (states.length === 0) return ''
-  const others = states.length > STATES_SHOWN ? `, or in one of ${states.length - STATES_SHOWN} other states` : ''
-  return `the ${name.replaceAll('-', ' ')} is ${states.slice(0, STATES_SHOWN).join(', or ')}${others}`
+  const others = states.length > STATES_SHOWN ? `, or one of ${states.length - STATES_SHOWN} other states` : ''
+  return `the state is ${states.slice(0, STATES_SHOWN).join(', or ')}${others}`
 }
 
 function ordersOf(result: LinearizabilityResult): ExplainingOrder[] {

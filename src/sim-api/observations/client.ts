@@ -165,6 +165,7 @@ export type ClientObservation =
       readonly reason: 'initial' | 'out-of-range' | 'truncation'
       /** Value of auto.offset.reset; absent: the settings of the client are not known. */
       readonly strategy?: string
+      readonly hasNoGroup?: true
     }
   | {
       readonly kind: 'client-truncation-detected'

@@ -38,7 +38,7 @@ function factOf(event: Observation, client: string): StepFact | undefined {
     case 'mark':
       return { code: 'left-group', client }
     case 'client-position-reset': {
-      if (event.reason === 'truncation') return undefined
+      if (event.reason === 'truncation' || (event.reason === 'initial' && event.hasNoGroup)) return undefined
       const code = event.reason === 'initial' ? 'no-committed-offset' : 'offset-out-of-range'
       return { code, partition: partitionName(event.topic, event.partition) }
     }
@@ -135,7 +135,7 @@ export class ClientEvents implements Observer {
   }
 
   private resetText(
-    { topic, partition, from, to, reason, strategy }: ObservationOf<'client-position-reset'>,
+    { topic, partition, from, to, reason, strategy, hasNoGroup }: ObservationOf<'client-position-reset'>,
     node: string,
   ): string | undefined {
     const name = partitionName(topic, partition)
@@ -145,6 +145,7 @@ export class ClientEvents implements Observer {
       return `${client} went back in ${name} from offset ${from} to ${to}: the log was truncated.`
     if (reason === 'out-of-range')
       return `${client} went from offset ${from} of ${name} to ${to} (${setting}), since ${from} is not in the log.`
+    if (hasNoGroup) return to === 0 ? undefined : `${client} began ${name} at offset ${to} (${setting}).`
     const isFirst = !this.begun.has(`${node} ${name}`)
     this.begun.add(`${node} ${name}`)
     // A new reader is expected to begin with the first record, so this explains nothing.

@@ -73,3 +73,8 @@ it('names a position that moved, but not that a new reader begins with the first
     'client-3 (billing) went back in orders-1 from offset 9 to 4: the log was truncated.',
   ])
 })
+
+it('names no group for a consumer that has none, and expects each of them to begin with the first record', () => {
+  const [first, later] = [0, 7].map(to => ({ ...reset(-1, to, 'initial'), hasNoGroup: true as const }))
+  expect(stepsAfter(first!, first!, later!)).toEqual([expect.not.stringContaining('group')])
+})

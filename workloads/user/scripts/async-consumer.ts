@@ -242,7 +242,8 @@ export class AsyncConsumer {
     const result = await this.inTurn(call, this.consumer.poll(timeoutMs))
     this.watch.returns(result.records.length)
     const strategy = this.config.autoOffsetReset
-    for (const reset of result.resets) env.observe({ kind: 'client-position-reset', ...reset, strategy })
+    const group = this.config.groupId === null && ({ hasNoGroup: true } as const)
+    for (const reset of result.resets) env.observe({ kind: 'client-position-reset', ...reset, strategy, ...group })
     // The failure is definite (`true`), because a failed poll has returned no records.
     if (result.error !== undefined) throw new KafkaError(result.error, true)
     return result.records.map(consumed)
