@@ -175,3 +175,18 @@ describe('a definition', () => {
     expect(planOf({ topics: undefined })).toMatchObject({ topics: [{ name: 'events' }], clients: { length: 3 } })
   })
 })
+
+it('lets the clients go on until each recorded function has succeeded once', async () => {
+  async function slowStarter(context: ScriptContext): Promise<void> {
+    context.record('write', 1).ok(1)
+    context.record('read', null).fail('not ready')
+    // The fault phase ends long before this.
+    await context.sleep(1_000)
+    while (!context.isStopping) {
+      context.record('read', null).ok(1)
+      await context.sleep(10)
+    }
+  }
+  const { verdict, history } = await run([], { clients: { slowStarter }, checkers: [register] })
+  expect([verdict, history.filter(({ f, type }) => f === 'read' && type === 'ok').length]).toEqual(['valid', 1])
+})

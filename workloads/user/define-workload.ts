@@ -169,7 +169,8 @@ export interface WorkloadDefinition {
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   const warnings = checkDefinition(definition)
   const { name } = definition
-  const surroundings = { feeders: feedersOf(definition), folder: callingFolder() }
+  const checksOperations = operationCheckers(definition.checkers).length > 0
+  const surroundings = { feeders: feedersOf(definition), folder: callingFolder(), checksOperations }
   const given = givenOf(definition, surroundings.folder)
   // Workers on other machines compare definitions, and so also what the files of the cluster say.
   const withCluster = { ...definition, described: given.cluster }
@@ -191,7 +192,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
         SCRIPT_ACTIVITY.in(context.outside).transactionalIds,
       ),
     checkers: trialCheckers(definition.checkers),
-    ...(operationCheckers(definition.checkers).length > 0 && { kafkaHistory: withoutRecorded }),
+    ...(checksOperations && { kafkaHistory: withoutRecorded }),
     allowed: definition.allowed ?? [],
     isAsync: true,
     injectionPoints: runs => surveyClients(runs, Object.keys(definition.clients).length),

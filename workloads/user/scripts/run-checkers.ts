@@ -26,6 +26,9 @@ import { findingsOfCall } from './run-check.ts'
 /** The indices of the invocations that `context.record` added. The history does not mark them, to keep its digest. */
 export const RECORDED_INVOCATIONS = new OutsideKey('recorded-invocations', () => new Set<number>())
 
+/** For each function that `context.record` has invoked, whether one of its operations has completed with `ok`. */
+export const RECORDED_FUNCTIONS = new OutsideKey('recorded-functions', () => new Map<string, boolean>())
+
 /** Many operations with an unknown outcome make a search exponential, and a trial must end. */
 const SEARCH_STEPS = 5_000_000
 

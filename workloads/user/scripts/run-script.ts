@@ -14,6 +14,7 @@ import type { ClientContext, Edge } from '../../contract.ts'
 import { ClientPoints } from '../../injection/client-points.ts'
 import type { ConsumerWatch } from './async-consumer.ts'
 import { CLIENT_SETTINGS, type ClientSettings } from './client-settings.ts'
+import { RECORDED_FUNCTIONS } from './run-checkers.ts'
 import { type ReaderActivity, SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
 import { type ScriptContext, scriptContext, type ScriptSupervisor } from './script-context.ts'
 
@@ -34,17 +35,19 @@ export interface ScriptSurroundings {
   readonly feeders: readonly string[]
   /** Folder of the workload's definition. */
   readonly folder: string
+  /** The workload has checkers of the operations that `context.record` adds. */
+  readonly checksOperations: boolean
 }
 
 export function* runScript(
   name: string,
   script: Script,
   context: ClientContext,
-  { feeders, folder }: ScriptSurroundings,
+  surroundings: ScriptSurroundings,
 ): Task<void> {
   const { env, stop, settleUs } = context
-  const supervisor = new Supervisor(context, feeders)
-  const ended = context.edge.wrap(() => script(scriptContext(context, supervisor, folder)))
+  const supervisor = new Supervisor(context, surroundings)
+  const ended = context.edge.wrap(() => script(scriptContext(context, supervisor, surroundings.folder)))
   context.edge.watch(() => !ended.isSettled && supervisor.isIdle)
   // Completes at the first of three events: the script ends, it only polls without result, or the time is nearly over.
   const first = new Future<void>()
@@ -133,16 +136,16 @@ class Supervisor implements ScriptSupervisor {
   readonly rested = new Future<void>()
   private readonly context: ClientContext
   private readonly processNumber: number
-  private readonly feeders: readonly string[]
+  private readonly surroundings: ScriptSurroundings
   private stoppedAt: Micros | undefined = undefined
   private hasToStop = false
   /** Since when polls after the stop signal have returned no records, and the script has sent none. */
   private quietSince: Micros | undefined = undefined
 
-  constructor(context: ClientContext, feeders: readonly string[]) {
+  constructor(context: ClientContext, surroundings: ScriptSurroundings) {
     const { env, spec, stop, outside } = context
     this.context = context
-    this.feeders = feeders
+    this.surroundings = surroundings
     this.edge = new WatchedEdge(context.edge)
     this.activity = SCRIPT_ACTIVITY.of(outside)
     this.settings = CLIENT_SETTINGS.of(outside)
@@ -158,9 +161,10 @@ class Supervisor implements ScriptSupervisor {
     } = this
     // Read the clock in any case: it detects loops that check `isStopping` without waiting.
     const now = env.now()
-    if (stoppedAt === undefined || this.feeders.some(isBusy)) return false
+    if (stoppedAt === undefined || this.surroundings.feeders.some(isBusy)) return false
     // The limit ends scripts with records that are never read, for instance because a partition is paused.
-    this.hasToStop ||= this.hasReadAll || now - stoppedAt >= settleUs / 2 + this.settings.waitedUs
+    this.hasToStop ||=
+      (this.hasReadAll && !this.lacksOperations) || now - stoppedAt >= settleUs / 2 + this.settings.waitedUs
     return this.hasToStop
   }
 
@@ -226,6 +230,13 @@ class Supervisor implements ScriptSupervisor {
         if (records > 0) this.quietSince = undefined
       },
     }
+  }
+
+  /** Faults may have kept all operations of one kind from succeeding. A checker could then not fail the trial. */
+  private get lacksOperations(): boolean {
+    if (!this.surroundings.checksOperations) return false
+    const succeeded = [...RECORDED_FUNCTIONS.in(this.context.outside).values()]
+    return succeeded.length === 0 || succeeded.includes(false)
   }
 
   private get hasReadAll(): boolean {

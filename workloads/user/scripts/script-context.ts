@@ -28,7 +28,7 @@ import type { DatabaseTransaction } from '../../clients/external-database.ts'
 import type { SqlTransaction } from '../../clients/sql-database.ts'
 import { CLIENT_SETTINGS, type ClientSettings, type TimeoutName } from './client-settings.ts'
 import { DATABASE, sqlDatabaseIn } from './finished-trial.ts'
-import { RECORDED_INVOCATIONS } from './run-checkers.ts'
+import { RECORDED_FUNCTIONS, RECORDED_INVOCATIONS } from './run-checkers.ts'
 import { SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
 import { TopicChanges } from './topic-changes.ts'
 import { UserCalls } from './user-calls.ts'
@@ -149,7 +149,16 @@ export function scriptContext(context: ClientContext, supervisor: ScriptSupervis
       supervisor.acts()
       const operation = recorder.invoke(f, copyValue(value))
       RECORDED_INVOCATIONS.of(outside).add(operation.index!)
-      return withCopies(operation)
+      const functions = RECORDED_FUNCTIONS.of(outside)
+      if (!functions.has(f)) functions.set(f, false)
+      const open = withCopies(operation)
+      return {
+        ...open,
+        ok(result) {
+          open.ok(result)
+          functions.set(f, true)
+        },
+      }
     },
   }
 }
