@@ -75,7 +75,7 @@ function served(call: ApiCall, run: FindingRun): Pick<OperationBar, 'lane' | 'no
 /** The axis counts the events of the history, so a fault lies between two of them. */
 function faultBars(bars: readonly OperationBar[], { history, timeline }: FindingRun): readonly OperationBar[] {
   const last = Math.max(...bars.map(({ from, to }) => to ?? from))
-  const faults = timeline.faults.filter(({ from }) => from <= history[last]!.time).slice(-MAX_FAULTS)
+  const faults = timeline.faults.filter(({ from, isHold }) => !isHold && from <= history[last]!.time).slice(-MAX_FAULTS)
   return faults.map(({ text, from, to }, at): OperationBar => {
     const placeOf = (time: number, side: number): number =>
       history.findLastIndex(operation => operation.time < time) + (2 * at + side) / (2 * MAX_FAULTS + 1)

@@ -37,9 +37,12 @@ interface Known {
   readonly isPermanent?: boolean
   /** The event that the fault waits for. */
   readonly event?: TriggerEvent['kind'] | undefined
+  /** The injection point at which it has fired, if the sentence stands without its trigger. */
+  readonly point?: string | undefined
 }
 
-export function describeAction(action: FaultAction, { affected, isPermanent = false, event }: Known = {}): string {
+export function describeAction(action: FaultAction, known: Known = {}): string {
+  const { affected, isPermanent = false, event, point } = known
   const nameOf = (target: Target): string => describeTarget(target, event)
   const [target] = targetsOf(action)
   const durationUs = 'durationUs' in action ? action.durationUs : 0
@@ -48,6 +51,7 @@ export function describeAction(action: FaultAction, { affected, isPermanent = fa
   return definitionOf(action.kind).describe(action, {
     ...(affected === undefined ? {} : { affected }),
     target: affected ?? (target === undefined ? '' : nameOf(target)),
+    message: point && describeMessage(point),
     nameOf,
     lasting: isPermanent ? 'permanently' : isOpen ? 'until this is healed' : `for ${lasting}`,
     restart: isPermanent

@@ -95,7 +95,7 @@ export class InjectedFaults {
       const { fault, cause, name, hosts, involved } = injected
       const happened = { ...fault, action: asHappened(injected) }
       const isPermanent = isGone(injected)
-      const effect = describeAction(happened.action, { affected: name, isPermanent })
+      const effect = effectOf(injected)
       const hold = holds[index]
       return {
         id: fault.id,
@@ -114,12 +114,18 @@ export class InjectedFaults {
   readonly wordsFor = (recorded: string, time: Micros | undefined): string | undefined => {
     const same = this.all.filter(injected => injected.recorded === recorded)
     const injected = same.find(one => one.time === time) ?? same.at(-1)
-    return injected && describeAction(asHappened(injected), { affected: injected.name, isPermanent: isGone(injected) })
+    return injected && effectOf(injected)
   }
 }
 
 /** A host that should have stayed down permanently may be needed again at the end. */
 const isGone = ({ isPermanent, end }: Injected): boolean => isPermanent && end === undefined
+
+function effectOf(injected: Injected): string {
+  const { when } = injected.fault
+  const point = 'on' in when && when.on.kind === 'injection-point' ? when.on.name : undefined
+  return describeAction(asHappened(injected), { affected: injected.name, isPermanent: isGone(injected), point })
+}
 
 function settingOf(action: FaultAction): Pick<FiredFault, 'setting'> {
   if (action.kind === 'alter-config') return { setting: { name: action.name, of: action.topic } }

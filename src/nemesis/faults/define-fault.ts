@@ -57,6 +57,8 @@ interface Words {
    * the end of the sentence.
    */
   readonly target: string
+  /** `the response to ...`: the message of the injection point at which the fault has fired. */
+  readonly message?: string | undefined
   /** For actions with several targets. */
   readonly nameOf: (target: Target) => string
   /** `for 2.1 s`, or `permanently`. */

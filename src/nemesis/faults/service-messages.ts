@@ -10,6 +10,8 @@ import { defineFault, HARMLESS } from './define-fault.ts'
 const COMMON = { family: 'network', schedule: 'apart', weight: 1, cost: () => HARMLESS } as const
 const NEXT_MESSAGE = { operation: 'message', once: true } as const
 
+const messageOf = (target: string, message = 'that message'): string => `${message} of ${target}`
+
 export const delayMessage = defineFault(
   'delay-message',
   // `endsWhenHealed`: for a fault with `until`, which may end before its duration.
@@ -18,7 +20,7 @@ export const delayMessage = defineFault(
     ...COMMON,
     needs: ['dependencies'],
     summary: 'the message of a service at an injection point is delayed, with what follows on its connection',
-    describe: (_, { target, lasting }) => `that message of ${target} is held up ${lasting}`,
+    describe: (_, { target, lasting, message }) => `${messageOf(target, message)} is held up ${lasting}`,
     draw: sources => ({ target: sources.server('any-client'), durationUs: sources.outageUs() }),
 
     inject(context, { target, endsWhenHealed, durationUs }) {
@@ -42,7 +44,7 @@ export const dropMessage = defineFault(
     ...COMMON,
     needs: ['dependencies'],
     summary: 'the message of a service at an injection point is lost, and its connection is reset',
-    describe: (_, { target }) => `that message of ${target} is lost, and its connection is reset`,
+    describe: (_, { target, message }) => `${messageOf(target, message)} is lost, and its connection is reset`,
     draw: sources => ({ target: sources.server('any-client') }),
 
     inject(context, { target }) {

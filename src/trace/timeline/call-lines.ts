@@ -8,6 +8,8 @@ export class CallLines {
   /** Row -> its line in `lines`. */
   private readonly rows: Int32Array
   private readonly lines: (string | null)[] = [null]
+  /** By host: the line of its last call of `initTransactions`. */
+  private readonly initLines = new Map<string, string | null>()
 
   constructor(rows: number) {
     this.rows = new Int32Array(rows)
@@ -15,7 +17,7 @@ export class CallLines {
 
   /** @param cause row that led to this one; -1: none */
   add(event: TraceEvent, row: number, cause: number): void {
-    const own = ownLine(event)
+    const own = this.ownLine(event)
     if (own !== undefined) this.rows[row] = this.lines.push(own) - 1
     else if (cause >= 0) this.rows[row] = this.rows[cause]!
   }
@@ -23,9 +25,14 @@ export class CallLines {
   of(row: number): string | null {
     return this.lines[this.rows[row]!]!
   }
-}
 
-/** Undefined: the event does not name its line. */
-function ownLine(event: TraceEvent): string | null | undefined {
-  return event.type === 'observation' && 'source' in event.event ? event.event.source : undefined
+  /** Undefined: the event does not name its line. */
+  private ownLine(traced: TraceEvent): string | null | undefined {
+    if (traced.type !== 'observation') return undefined
+    const { event, node } = traced
+    if (event.kind === 'call-begun' && event.call === 'initTransactions') this.initLines.set(node, event.source)
+    // After a pause, the chain of causes may lead to another call of the process.
+    if (event.kind === 'client-transaction' && event.phase === 'initialized') return this.initLines.get(node)
+    return 'source' in event ? event.source : undefined
+  }
 }

@@ -28,8 +28,9 @@ export class Faults {
     if (phase === 'start') {
       // The recording of a real process has only a text for a connection that was reset, with the names of both ends.
       const fault = this.injected.get(id) ?? { id, hosts: [], involved: [...known].filter(host => hasName(text, host)) }
-      const { hosts, effect = text, setting, involved = [] } = fault
-      this.spans.push({ id, kind, text: effect, hosts, involved, from: time, to: null, ...(setting && { setting }) })
+      const { hosts, effect = text, setting, involved = [], isHold } = fault
+      const optional = { ...(setting && { setting }), ...(isHold && { isHold }) }
+      this.spans.push({ id, kind, text: effect, hosts, involved, from: time, to: null, ...optional })
       return
     }
     const span = this.spans.findLast(each => each.id === id)

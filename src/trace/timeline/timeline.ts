@@ -49,6 +49,8 @@ export interface FaultSpan {
   readonly setting?: { readonly name: string; readonly of: string }
   /** Further hosts that it concerns, such as all that a network partition cuts off. */
   readonly involved?: readonly string[]
+  /** The fault has only held a message at which another fault was aimed. */
+  readonly isHold?: true
   readonly from: number
   /** Null: it lasted until the end of the run. */
   readonly to: number | null
