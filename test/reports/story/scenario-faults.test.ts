@@ -5,7 +5,7 @@ import { LONG } from '../../long.ts'
 import { tracedRun } from '../own-workloads.ts'
 import { leaseWithChecker } from './handover-workloads.ts'
 import { scenarioOf } from '../../../src/plan/sweep/scenario.ts'
-import { planOfSeed, recordPointNames, surveyPoints, wasInjected } from '../../../src/trial/users/scenario-trial.ts'
+import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 
 it('names the held request and the line that fences, and draws no hold that only aims a fault', LONG, async () => {
   const scenario = scenarioOf('pause before InitProducerId until after EndTxn')
