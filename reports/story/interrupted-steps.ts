@@ -1,4 +1,5 @@
 /** Tells which client died, such as while it handled the records of a poll, and what it had written by then. */
+import { count } from '../../src/base/words.ts'
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
@@ -33,23 +34,26 @@ function interruption(
   { trace, nameOf }: InterruptedRun,
 ): StoryStep | undefined {
   const open = new Map<number, ObservationOf<'call-begun'>>()
-  let rows = 0
+  let [rows, sends] = [0, 0]
   for (let row = poll.row + 1; row < stop.row; row++) {
     const traced = trace.at(row)
     if (traced.type !== 'observation' || traced.node !== poll.host) continue
     const { event } = traced
     if (event.kind === 'call-begun') {
       if (event.call === 'poll') return undefined
+      if (event.call === 'send') sends++
       open.set(event.id, event)
     } else if (event.kind === 'call-ended') open.delete(event.id)
     else if (event.kind === 'database-written') rows += event.rows.length
   }
   const [call] = open.values()
   const where = call === undefined ? '' : ` in ${call.call}()`
+  const writes = [
+    ...(rows === 0 ? [] : [`written ${rows === 1 ? 'a row' : `${rows} rows`}`]),
+    ...(sends === 0 ? [] : [`made ${count(sends, 'send')}`]),
+  ]
   const done =
-    rows === 0
-      ? `before it has written anything for ${name}`
-      : `after it has written ${rows === 1 ? 'a row' : `${rows} rows`}`
+    writes.length === 0 ? `before it has written anything for ${name}` : `after it has ${writes.join(' and ')}`
   const text = `${nameOf(stop.host)} dies${where}, ${done}.`
   return {
     code: 'process-ended',

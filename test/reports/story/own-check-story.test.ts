@@ -239,6 +239,18 @@ describe('the story of a user’s own check', () => {
     ])
   })
 
+  it('counts a send as a write of a client that dies', () => {
+    const story = told(
+      [
+        [1_000_000, 'client-1', polled(4)],
+        [1_010_000, 'client-1', { kind: 'call-begun', id: 1, call: 'send', given: 'payouts', source: 'billing.ts:11' }],
+        [1_100_000, 'client-1', { kind: 'process-stopped', how: 'crash', reason: 'killed' }],
+      ],
+      { title: 'Order 17 was paid twice.', key: 'orders-0', offset: 4 },
+    )
+    expect(story.find(({ code }) => code === 'process-ended')?.text).toMatch(/after .* 1 send/)
+  })
+
   it('has the call that failed much later, and no line of code at a fault', () => {
     const call = { id: 1, call: 'send', source: 'billing.ts:11' }
     const fault: Observation = { kind: 'fault', phase: 'start', id: 0, fault: 'partition', text: 'network partition' }
