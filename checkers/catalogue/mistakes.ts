@@ -314,6 +314,8 @@ export interface Cause {
   readonly fix?: string
   /** The facts of `text`, for programs. */
   readonly evidence: { readonly [field: string]: Json }
+  /** The numbers of the steps of the story that prove it, from 1. Absent if a checker has named the cause. */
+  readonly steps?: readonly number[]
 }
 
 export const losesWork = ({ code }: Cause): boolean => (MISTAKES[code] as Mistake).harm === 'loss'

@@ -1,6 +1,7 @@
 /**
  * Names the causes of a finding about a user's code. Each detector looks for the evidence of some entries of the
- * catalogue of mistakes (checkers/catalogue/mistakes.ts). To name a further mistake, add its entry and its detector.
+ * catalogue of mistakes (checkers/catalogue/mistakes.ts). To name a further mistake, add its entry and its detector,
+ * and say in `refinements.ts` which causes it explains.
  */
 import { callEvidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { isOfClientRule } from '../../checkers/clients/client-causes.ts'
@@ -10,6 +11,7 @@ import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
 import { workLog } from '../story/work-log.ts'
 import { firstDifferenceCause, isContradicted, overtakenWrite, repeatedWrite } from './first-difference.ts'
+import { chooseClaims } from './choose-claims.ts'
 import { withClientAdvice } from './client-advice.ts'
 import { droppedByClient } from './dropped-by-client.ts'
 import { keyInParallel } from './key-order.ts'
@@ -29,7 +31,7 @@ import { beganAtEnd, callWithoutTimeout, endlessLoop, oldTimestamp, repeatedInpu
 import { unreadResult } from './unread-topics.ts'
 import { stateCauses } from './wrong-state.ts'
 
-/** The first that finds anything has the last word: those that explain more come before those that they lead to. */
+/** All of them run, and their order means nothing. */
 const DETECTORS: readonly Detector[] = [
   endlessLoop,
   stalledProcess,
@@ -51,9 +53,11 @@ const DETECTORS: readonly Detector[] = [
   repeatedWork,
 ]
 
+/** @param arrange lets a test run the detectors in another order */
 export function findCauses(
   run: ServiceRun & Pick<Scene, 'difference'>,
   textOf: Scene['textOf'],
+  arrange = (detectors: readonly Detector[]) => detectors,
 ): readonly FoundCause[] {
   const { finding, timeline, trace } = run
   const given = (finding.causes ?? []).map(cause => ({ cause }))
@@ -80,15 +84,10 @@ export function findCauses(
   const state = stateEvidenceOf(finding)
   // The other detectors follow an id, and would take a write without it for a missing write.
   const named = state === undefined ? DETECTORS : [() => stateCauses(state, scene), repeatedWrite, overtakenWrite]
-  for (const detect of [...named, ...(given.length > 0 ? [] : [firstDifferenceCause])]) {
-    const found = detect(scene).filter(({ cause }) => !isContradicted(cause, scene))
-    if (found.length === 0) continue
-    const steps = found.flatMap(one => one.steps ?? [])
-    // The wire has shown a wrong setting of a client, which leads to what the detectors find.
-    if (given.length > 0) return [{ ...given[0]!, steps }]
-    // Several partitions may have the same cause. Any other is a symptom of the first.
-    const same = found.filter(({ cause }) => cause.code === found[0]!.cause.code)
-    return same.map(one => ({ ...one, cause: withClientAdvice(one.cause, scene) }))
-  }
-  return given.slice(0, 1)
+  const claims = arrange(named).flatMap(detect => detect(scene).filter(({ cause }) => !isContradicted(cause, scene)))
+  const chosen = chooseClaims(claims, finding.anomaly === 'no-progress')
+  // The wire has shown a wrong setting of a client, which leads to what the detectors find.
+  if (given.length > 0) return [{ ...given[0]!, steps: chosen.flatMap(({ steps }) => steps ?? []) }]
+  if (chosen.length === 0) return firstDifferenceCause(scene)
+  return chosen.map(one => ({ ...one, cause: withClientAdvice(one.cause, scene) }))
 }

@@ -22,7 +22,7 @@ export interface Scene extends ServiceRun {
 
 export interface FoundCause {
   readonly cause: Cause
-  /** Its evidence, where the story would not show it otherwise. */
+  /** The events that prove it. With the one that has `isDecisive`, the mistake takes effect. */
   readonly steps?: readonly StoryStep[]
 }
 

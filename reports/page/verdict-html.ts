@@ -21,9 +21,11 @@ ${hasFinding || verdict.causes !== undefined ? answersHtml(model) : ''}
 function answersHtml(model: ReportModel): string {
   // The line that is shown below the causes needs no mention in their texts.
   const causes = toldCauses(
-    model.verdict.causes?.map(({ source, ...cause }) =>
-      source === undefined || source === sourceOfCause(model.verdict) ? cause : { ...cause, source },
-    ),
+    model.verdict.causes?.map(({ source, steps, ...cause }) => ({
+      ...cause,
+      ...(steps && { text: `${cause.text} See ${steps.length === 1 ? 'step' : 'steps'} ${steps.join(', ')}.` }),
+      ...(source !== undefined && source !== sourceOfCause(model.verdict) && { source }),
+    })),
   )
   const { settings, when, wrongClocks } = model.verdict
   const clocks =

@@ -6,6 +6,7 @@ import { join, relative } from 'node:path'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { buildReport, type ReportSize } from '../../reports/build-report.ts'
+import { withStepNumbers } from '../../reports/causes/choose-claims.ts'
 import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
 import { neededClocks } from '../../reports/clock-sentence.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
@@ -183,7 +184,7 @@ export function describeRun(
     story,
     program,
     sideBySide,
-    causes: causes.length > 0 ? causes.map(({ cause }) => cause) : causesInKafka(subject, plan, result),
+    causes: causes.length > 0 ? causes.map(one => withStepNumbers(one, story)) : causesInKafka(subject, plan, result),
     findings: result.findings,
     ...notesAndWarnings(result),
     counterexample: counterexampleOf(applied, varied.input, subject, result.history, userCode?.firstId),

@@ -1,0 +1,48 @@
+/** Tests which claim wins if several fit, and that the order of the detectors does not matter. */
+import { expect, it } from 'vitest'
+import { type Cause, type CauseCode, causeOf, MISTAKES } from '../../checkers/catalogue/mistakes.ts'
+import { refines } from '../../checkers/catalogue/refinements.ts'
+import { chooseClaims, withStepNumbers } from '../../reports/causes/choose-claims.ts'
+import type { FoundCause } from '../../reports/causes/scene.ts'
+import { verdictHtml } from '../../reports/page/verdict-html.ts'
+import { type StoryStep, untimed } from '../../reports/story/story.ts'
+import { model } from './model.ts'
+
+const step = (event: number, text = ''): StoryStep => ({ ...untimed({ code: 'cause' }, text), time: event, event })
+
+const claim = (code: CauseCode, at = 1, evidence: Cause['evidence'] = {}): FoundCause => ({
+  cause: causeOf(code, '', evidence),
+  steps: [{ ...step(at), isDecisive: true }],
+})
+
+const permutations = <T>(items: readonly T[]): T[][] =>
+  items.length < 2
+    ? [[...items]]
+    : items.flatMap((item, at) => permutations(items.toSpliced(at, 1)).map(rest => [item, ...rest]))
+
+it('has no cause that refines itself through others', () => {
+  expect((Object.keys(MISTAKES) as CauseCode[]).filter(code => refines(code, code))).toEqual([])
+})
+
+it.each([
+  ['refines the others', [claim('swallowed-error'), claim('write-not-awaited'), claim('commit-before-work')], [0]],
+  ['refines another through a third', [claim('marked-done-before-work'), claim('commit-before-work')], [0]],
+  ['is the earliest of its code', [claim('applied-twice', 2), claim('applied-twice', 1)], [1]],
+  ['has steps', [{ ...claim('swallowed-error'), steps: [] }, claim('commit-before-work')], [1]],
+  ['has no rival', [claim('swallowed-error'), claim('commit-before-work'), claim('lost-update')], []],
+])('chooses only a claim that %s, in any order', (_, claims, chosen) => {
+  for (const order of permutations(claims)) expect(chooseClaims(order, false)).toEqual(chosen.map(at => claims[at]))
+})
+
+it('keeps one claim for each partition of a stall', () => {
+  const at = (partition: string, code: CauseCode = 'poison-record', time = 1) => claim(code, time, { partition })
+  const claims = [at('a-0'), at('a-1'), at('a-1', 'poison-record', 2), at('a-2', 'stuck-partition')]
+  for (const order of permutations(claims)) expect(chooseClaims(order, true)).toEqual(claims.slice(0, 2))
+})
+
+it('numbers the steps that prove a cause, and shows them on the page', () => {
+  const found = { ...claim('lost-update'), steps: [step(7), step(3)] }
+  const cause = withStepNumbers(found, [step(3, 'in other words'), step(5), step(7)])
+  expect(cause.steps).toEqual([1, 3])
+  expect(verdictHtml({ ...model(), verdict: { ...model().verdict, causes: [cause] } })).toContain('steps 1, 3')
+})
