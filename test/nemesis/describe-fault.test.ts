@@ -187,7 +187,19 @@ const CASES: readonly (readonly [string, FaultAction])[] = [
     { kind: 'http-error', target: HOST, operation: 'call', error: 'late', once: true, delayUs: durationUs, durationUs },
   ],
   [
-    'broker-2 gets MESSAGE_TOO_LARGE for each Produce request, for 0.25 s',
+    'broker-2 gets 503 Service Unavailable for each HTTP call to http://pay.test, for 0.25 s',
+    {
+      kind: 'http-error',
+      target: HOST,
+      operation: 'call',
+      error: '503',
+      once: false,
+      scope: 'http://me:secret@pay.test',
+      durationUs,
+    },
+  ],
+  [
+    'broker-2 gets MESSAGE_TOO_LARGE for each Produce request to one topic, for 0.25 s',
     { kind: 'broker-error', target: HOST, operation: 'produce', error: 'MESSAGE_TOO_LARGE', once: false, durationUs },
   ],
   [

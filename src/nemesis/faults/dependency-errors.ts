@@ -7,6 +7,7 @@ import { isCount, isFlag, isOneOf, isOptional, isText } from '../../base/value-c
 import { duration } from '../../base/words.ts'
 import {
   BROKER_ERRORS,
+  type DependencyOperation,
   HTTP_ERRORS,
   INJECTED_ERRORS,
   type InjectedErrorName,
@@ -17,6 +18,14 @@ import {
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'
+
+/** An error of a call or a Produce request hits only one host or topic, even if it lasts. */
+function scopeText(operation: DependencyOperation, once: boolean, scope: string | undefined): string {
+  const noun = operation === 'call' ? 'host' : operation.startsWith('produce') ? 'topic' : undefined
+  if (noun === undefined) return ''
+  if (scope === undefined) return once ? '' : ` to one ${noun}`
+  return ` to ${noun === 'host' ? scope.replace(/\/\/.*@/, '//') : `topic ${scope}`}`
+}
 
 function dependencyError<const K extends string>(kind: K, errors: object, summary: string) {
   const names = Object.keys(errors) as InjectedErrorName[]
@@ -34,10 +43,10 @@ function dependencyError<const K extends string>(kind: K, errors: object, summar
     family: 'dependency',
     needs: ['dependencies'],
     summary,
-    describe({ operation, error, once, delayUs }, { target, lasting }) {
+    describe({ operation, error, once, delayUs, scope }, { target, lasting }) {
       const isServer = kind === 'store-error' || (kind === 'sql-error' && !operation.startsWith('sqlite'))
       const what = delayUs === undefined ? INJECTED_ERRORS[error].text : `the response ${duration(delayUs)} late`
-      const hit = `${once ? 'one' : 'each'} ${OPERATIONS[operation]}`
+      const hit = `${once ? 'one' : 'each'} ${OPERATIONS[operation]}${scopeText(operation, once, scope)}`
       const effect = isServer ? `fails ${hit} with ${what}` : `gets ${what} for ${hit}`
       return `${target} ${effect}${once ? '' : `, ${lasting}`}`
     },
