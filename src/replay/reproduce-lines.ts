@@ -97,7 +97,7 @@ export function confirmLines(folder: string, home: Home, isOfRunningCluster: boo
   return { command: trialCommand(...(words ?? ['confirm', pathHere(folder), ...configFlags(home)])), vitest: '' }
 }
 
-const configFlags = (home: Home): string[] =>
+export const configFlags = (home: Home): string[] =>
   typeof home === 'string' || resolve(home.config) === findConfigFile(process.cwd())
     ? []
     : ['--config', pathHere(home.config)]

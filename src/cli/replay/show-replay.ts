@@ -20,6 +20,7 @@ import { openReporters, type ReporterFlags } from '../reporters/reporter-option.
 import { showUntil, stepThrough } from '../step/look-at-run.ts'
 import { virtualTime, wholeNumber } from '../suggest.ts'
 import { outcomeOfReplay, printComparison, printReplay } from './print-replay.ts'
+import { recommendCampaign } from './recommend-campaign.ts'
 import type { Switches } from '../../config/switches.ts'
 
 type Programs = NonNullable<ReplaySettings['programs']>
@@ -51,6 +52,7 @@ export async function showReplay(
   const interrupt = onInterrupt(output, 'interrupted: stopping the processes')
   const replayed = await replay(target, { ...settings, signal: interrupt.signal }, output).finally(interrupt.done)
   await printReplay(replayed, output)
+  recommendCampaign(target, replayed, settings, flags, output)
   return reporters.deliver(outcomeOfReplay(replayed), interrupt.code)
 }
 
@@ -83,6 +85,7 @@ async function showPlan(
   if (flags.step === true) await stepThrough(run.timeline, until, output)
   if (isLook(flags)) return hasDiverged ? ExitCode.Determinism : ExitCode.Valid
   if (hasDiverged) await printReplay(replayed, output)
+  recommendCampaign({ kind: 'plan', reproduction }, replayed, settings, flags, output)
   if (file !== undefined) output.attempt(() => writeWhole(file, toJson(planFileOf(run))))
   await replayed.pendingReport?.write()
   return reporters.deliver(outcomeOfReplay(replayed))

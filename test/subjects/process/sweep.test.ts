@@ -106,7 +106,10 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     const fixed = projectWith(['none'])
     const replayed = await trial(fixed, 'replay', join(folder, dirname(report)), '--no-report')
     expect(replayed.code, replayed.stderr).toBe(1)
-    expect((await trial(fixed, 'replay', token)).code).toBe(0)
+    expect(await trial(fixed, 'replay', token)).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^next: .* run /m),
+    })
   })
 
   it('that commit by a timer while their write is held get that cause', NIGHTLY, async () => {
