@@ -280,7 +280,7 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     definition:
       'A record was never handled, because the group of the service had no committed offset for its partition and ' +
       'started after it. This happens at a first deployment, to a new partition, and to a service that makes ' +
-      'up a group id at each start. Begin at the earliest offset: `trial explain begins-at-end` shows how.',
+      'up a group id at each start. See `trial explain begins-at-end`.',
     forbiddenBy: ['read-stays'],
     promise: 'A service handles each record from its first start on.',
     example: [

@@ -1,5 +1,4 @@
 /** Tells the signals of a deploy that has ended a process of the story, and what that process left pending. */
-import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { exitText } from '../../src/trace/words/deploys.ts'
@@ -8,10 +7,7 @@ import { type Fact, factsOf, processOf } from './user-facts.ts'
 import type { RankedStep, UserRun, UserStory } from './user-steps.ts'
 
 const WORTH = 10
-const WITHOUT_LISTENER =
-  'Node ends at once, so each deploy is a crash. A listener should stop taking work, wait for the work in progress, ' +
-  'and then disconnect.'
-const TOO_SLOW = 'End the process sooner, or set `gracePeriodMs` to what your orchestrator allows.'
+const GRACE_PERIOD = '`gracePeriodMs` says how long it may take.'
 
 /** `ends (exit code 143)`, if a deploy has ended the process that this event reports as stopped. */
 export function endInDeploy(stop: TimelineEvent, trace: ColumnarTrace, verb?: string): string | undefined {
@@ -30,10 +26,10 @@ export function withDeploys(story: UserStory, run: UserRun): UserStory {
   const signals = factsOf('service-signalled', 'note', timeline, trace)
   if (signals.length === 0) return story
   const stops = factsOf('process-stopped', 'stopped', timeline, trace)
-  const told = (fact: Pick<Fact<'service-exited'>, 'index' | 'event'>, advice = ''): RankedStep => ({
+  const told = (fact: Pick<Fact<'service-exited'>, 'index' | 'event'>, hint = ''): RankedStep => ({
     step: stepAt(
       { code: 'deploy' },
-      `${nameOf(fact.event.host)} ${fact.event.text}. ${advice}`.trim(),
+      `${nameOf(fact.event.host)} ${fact.event.text}. ${hint}`.trim(),
       fact.index,
       fact.event,
     ),
@@ -51,16 +47,11 @@ export function withDeploys(story: UserStory, run: UserRun): UserStory {
       worth: WORTH,
     })
     steps = [
-      ...own.map(signal => told(signal, adviceFor(signal.data))),
+      ...own.map(signal => told(signal, signal.data.signal === 'SIGKILL' ? GRACE_PERIOD : '')),
       ...(steps.some(({ step }) => step.event === end)
         ? steps.map(one => (one.step.event === end ? withExit(one) : one))
         : [...steps, told(exit)]),
     ]
   }
   return { ...story, steps }
-}
-
-function adviceFor({ signal, hasListener }: ObservationOf<'service-signalled'>): string {
-  if (signal === 'SIGKILL') return TOO_SLOW
-  return hasListener ? '' : WITHOUT_LISTENER
 }

@@ -1,4 +1,7 @@
-/** Declares what a built-in check of services reports: a finding like those of users' checks, with typed evidence. */
+/**
+ * Declares what a built-in check of services reports: a finding like those of users' checks, with typed evidence. It
+ * says what happened and why that is wrong. It does not know the mistake, so only a cause may advise a change of code.
+ */
 import type { EvidenceByAnomaly } from '../../checkers/evidence/evidence.ts'
 import type { ServiceEvidence } from '../../checkers/evidence/of-services.ts'
 import type { UserFinding } from '../../workloads/user/scripts/finished-trial.ts'

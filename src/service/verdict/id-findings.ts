@@ -22,7 +22,7 @@ export interface CheckedRun {
   readonly steps: readonly CheckedStep[]
   readonly baseline: ServiceBaseline
   readonly sinks: Sinks
-  /** The run had no fault and no condition, so the service may drop records on purpose, and the advice says so. */
+  /** The run had no fault and no condition, so the service may drop records on purpose, and the finding says so. */
   readonly isFaultFree?: boolean
 }
 

@@ -21,9 +21,6 @@ import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { type OrderedStep, precedes, recordSequences, requestSequences, type Sequence } from './ordered-steps.ts'
 
 export const OUT_OF_ORDER = 'out-of-order'
-const ADVICE =
-  'Process the records of a key one after the other: await each before the next begins, and retry it in place.'
-const GUARD = `${ADVICE} An instance that has lost its partition may still write: let only newer records replace rows.`
 
 interface Effect {
   readonly place: string
@@ -227,7 +224,7 @@ function findingOf(reordering: Reordering): ServiceFinding<'out-of-order'> {
     ...common,
     because:
       `Both have the key ${key}, and ${position.topic}-${position.partition} has record ${id} first: at offset ` +
-      `${earlier.from}, and record ${later.id} at offset ${later.from}. ${writes.isOverwrite ? GUARD : ADVICE}`,
+      `${earlier.from}, and record ${later.id} at offset ${later.from}.`,
     evidence: { id, key, ...position, later: { id: later.id, offset: later.from }, ...writes },
     records: [position, later.position!],
   }

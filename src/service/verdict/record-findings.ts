@@ -117,7 +117,7 @@ export function handledUncommitted({ id, results, isAborted }: CheckedStep): Ser
     title: `Record ${id} was handled, but ${isAborted ? 'its transaction was aborted' : 'it is in no topic'}.`,
     because:
       `${listed(places)} ${places.length === 1 ? 'has' : 'have'} its id, so the service got a record that was never ` +
-      `committed.${isAborted ? ' A consumer skips such records only with `isolation.level=read_committed`.' : ''}`,
+      'committed.',
     evidence: { id, places },
   }
 }
@@ -134,7 +134,7 @@ export function undeclaredNote(run: RunObservation): string {
         '`writes` or `sinks`; a topic that a service should read does not, because that would hide its unread records. '
 }
 
-const times = (count: number): string => ['once', 'twice'][count - 1] ?? `${count} times`
+export const times = (count: number): string => ['once', 'twice'][count - 1] ?? `${count} times`
 
 function listed(names: readonly string[], between = ', '): string {
   const named = names.slice(0, MAX_NAMED).join(between)

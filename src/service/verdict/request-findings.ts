@@ -9,7 +9,7 @@ import type { SentRequest } from '../../../workloads/user/scripts/sent-request.t
 import { isResultRow, isTopic } from '../observation/locate-steps.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
 import type { CheckedRun } from './id-findings.ts'
-import { NEW_GROUP, undeclaredTopics } from './record-findings.ts'
+import { NEW_GROUP, times, undeclaredTopics } from './record-findings.ts'
 import { shortened } from '../../base/shortened.ts'
 
 const MAX_SHOWN = 300
@@ -20,7 +20,7 @@ export function lostRequest(step: CheckedStep, checked: CheckedRun): UserFinding
   const { source, missed, results, intermediate } = step
   // The request's record still waits for a stuck consumer, which is reported separately.
   if (checked.run.isStuck && hasRecord(step)) return undefined
-  if (step.resetTo !== undefined) return skippedByNewGroup(step.request!)
+  if (step.resetTo !== undefined) return skippedByNewGroup(step.request!, step.resetTo)
   const accepted = checked.steps.filter(one => one.source === source && one.isAcknowledged)
   if (step.isAcknowledged) return notHandled(step, accepted, checked)
   // The request's record may be input for another service. Then `missed` only has the results of that service.
@@ -38,14 +38,10 @@ const evidenceOf = ({ id, route, body, host, response }: SentRequest) => ({
   status: response?.status ?? null,
 })
 
-const DUAL_WRITE =
-  'A process can end between a write to the database and one to Kafka (a dual write). Write the record to an outbox ' +
-  'table in the transaction of the row, and let a relay send it.'
-
 function notHandled(
   step: CheckedStep,
   others: readonly CheckedStep[],
-  { definition, run, sinks }: CheckedRun,
+  { definition, run }: CheckedRun,
 ): ServiceFinding<'never-handled'> {
   const { reached, missed, hasResult: isPartial } = step
   const { id, route, response } = step.request!
@@ -54,15 +50,10 @@ function notHandled(
   const where = reached.length === 0 ? '' : `in ${reached.join(', ')}, but `
   const working = others.filter(one => one.reached.length > 0)
   const usual = [...new Set(working.flatMap(one => one.reached))].slice(0, 4).join(', ')
-  const compared = `${working.length} of ${others.length} other accepted requests had a side effect (${usual}). `
+  const compared = ` ${working.length} of ${others.length} accepted requests had a side effect (${usual}).`
   // The trial need not read the topics between programs.
   const isHandedOn = definition.services !== undefined && run.writes.some(one => isTopic(one.sink) && one.ids.has(id))
-  const advice =
-    isPartial && reached.some(sink => isResultRow(sink, sinks)) && !hasRecord(step) && others.some(hasRecord)
-      ? DUAL_WRITE
-      : reached.some(isTopic) || isHandedOn
-        ? 'Its record is in Kafka, so the step after that has failed.'
-        : 'Respond only when the work is safe: await each send and COMMIT, and respond with an error if one fails.'
+  const inKafka = hasRecord(step) || isHandedOn ? ' Its record is in Kafka.' : ''
   const unread =
     undeclared.length === 0 || isHandedOn ? '' : ` The trial does not read ${undeclared.join(', ')}: see \`writes\`.`
   return {
@@ -72,7 +63,7 @@ function notHandled(
       : reached.length === 0
         ? `${start} was never handled: no row, output record or successful HTTP call contains its id.`
         : `${start} was never handled: it only got as far as ${reached.join(', ')}.`,
-    because: `Its caller will not send it again. ${working.length === 0 ? '' : compared}${advice}${unread}`,
+    because: `Its caller will not send it again.${working.length === 0 ? '' : compared}${inKafka}${unread}`,
     evidence: { ...evidenceOf(step.request!), reached, ...(isPartial && { missed }) },
   }
 }
@@ -83,14 +74,14 @@ function halfWritten({ id, source: route, request, reached, missed }: CheckedSte
     title:
       `Request ${id} (${route}) got no response, and was handled only in part: it is in ${reached.join(', ')}, but ` +
       `not in ${missed.join(' or ')}.`,
-    because: `It may have all of its side effects or none. ${DUAL_WRITE}`,
+    because: 'A request without a response must have all of its side effects or none.',
     evidence: { ...evidenceOf(request!), reached, missed },
   }
 }
 
 export function repeatedRequest(
   step: CheckedStep,
-  { sink: place, effects: same }: RepeatedEffect,
+  { sink: place, effects: same, expected }: RepeatedEffect,
 ): ServiceFinding<'handled-twice'> {
   const { repeatedBy } = step
   const request = step.request!
@@ -98,7 +89,7 @@ export function repeatedRequest(
   return {
     anomaly: 'handled-twice',
     title: `Request ${request.id} (${request.route}) was sent ${sent} ${place} has it ${same.length} times.`,
-    because: 'The service has repeated a write.',
+    because: `The request must take effect only ${times(expected)} there.`,
     evidence: {
       ...evidenceOf(request),
       ...(repeatedBy && { repeatedBy }),
@@ -108,11 +99,11 @@ export function repeatedRequest(
   }
 }
 
-function skippedByNewGroup(request: SentRequest): ServiceFinding<'skipped-by-new-group'> {
+function skippedByNewGroup(request: SentRequest, resetTo: number): ServiceFinding<'skipped-by-new-group'> {
   return {
     anomaly: NEW_GROUP,
     title: `The record of request ${request.id} was skipped: the group had no committed offset and started after it.`,
-    because: 'Begin at the earliest offset (`trial explain begins-at-end`).',
+    because: `Kafka had stored the record, but the group began to read its partition at offset ${resetTo}.`,
     evidence: evidenceOf(request),
   }
 }

@@ -1,6 +1,7 @@
 /** Tests the check by ids, the roles of sinks, and what the baseline says about a service. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { type Mistake, MISTAKES } from '../../../checkers/catalogue/mistakes.ts'
 import { Sinks } from '../../../src/service/definition/sinks.ts'
 import type { ObservedStep } from '../../../src/service/observation/observation.ts'
 import { intermediateTopics } from '../../../src/service/observation/observe-run.ts'
@@ -101,6 +102,20 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     const model: Model = { handle, hasRequests: true, step: n => n === 2 && requestOf(n, undefined) }
     const outcomes = ['row', 'record', 'drop'].map(fault => outcome(model, [0, [2, fault]]))
     expect(await Promise.all(outcomes)).toEqual(['never-handled', 'never-handled', 'valid'])
+  })
+
+  it('give no advice on an accepted request whose row has no record, since they do not know the mistake', async () => {
+    const handle: Handler = ({ id, fault }, world) => (world.claim('orders', id), fault ?? world.send('events', id))
+    const model: Model = { handle, hasRequests: true, ...(hasSinks && { sinks: { 'topic events': {} } }) }
+    const [finding] = (await verdictOf(model, [0, [2, 'down']], hasSinks)).findings
+    expect(finding).toMatchObject({
+      anomaly: 'never-handled',
+      evidence: { id: idOf(2), reached: ['table orders'], missed: ['topic events'] },
+    })
+    const text = JSON.stringify(finding)
+    const fixes = Object.values<Mistake>(MISTAKES).flatMap(({ fix }) => fix ?? [])
+    expect(fixes.filter(fix => text.includes(fix))).toEqual([])
+    expect(text).not.toMatch(/outbox|dual write|await/i)
   })
 
   it('accept a filter that the baseline has not met, and late work', async () => {
