@@ -234,7 +234,7 @@ export class Nemesis implements Observer {
       isPermanent,
       recorded,
     })
-    this.world.observeFault('start', id, action.kind, sentence, recorded, hosts)
+    this.world.observeFault('start', id, action.kind, sentence, recorded)
   }
 
   /** Immediately injects a fault that the plan does not have, also beyond the survivability budget. */

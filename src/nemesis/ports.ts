@@ -203,14 +203,7 @@ interface CommonPort {
    * Reports that a fault begins or ends. `text` is for readers, `recorded` for the history; both are empty at the
    * end.
    */
-  observeFault(
-    phase: 'start' | 'stop',
-    id: number,
-    kind: string,
-    text: string,
-    recorded: string,
-    hosts?: readonly string[],
-  ): void
+  observeFault(phase: 'start' | 'stop', id: number, kind: string, text: string, recorded: string): void
   /** Records what a fault changes, and then changes it. Only in runs with a trace. */
   disturb?<T>(node: string, effect: FaultEffect, change: () => T): T
 }

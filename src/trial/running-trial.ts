@@ -159,8 +159,9 @@ export class RunningTrial {
       lateFixes: options.lateFixes ?? (plan.lateFixes && new LateFixes(plan.lateFixes)),
       ...(options.flip === undefined ? {} : { flip: options.flip }),
     })
-    this.world.observeFault = (phase, id, fault, text, recorded, hosts = []): void => {
+    this.world.observeFault = (phase, id, fault, text, recorded): void => {
       this.recorder.fault(phase, id, recorded)
+      const hosts = this.nemesis?.injected.hostsOf(id) ?? []
       const hitsOnlyClients = hosts.length > 0 && hosts.every(host => this.world.clients.includes(host))
       this.simulation.observe({ kind: 'fault', phase, id, fault, text, ...(hitsOnlyClients && { hitsOnlyClients }) })
     }

@@ -149,16 +149,7 @@ export function scriptContext(context: ClientContext, supervisor: ScriptSupervis
       supervisor.acts()
       const operation = recorder.invoke(f, copyValue(value))
       RECORDED_INVOCATIONS.of(outside).add(operation.index!)
-      const functions = RECORDED_FUNCTIONS.of(outside)
-      if (!functions.has(f)) functions.set(f, false)
-      const open = withCopies(operation)
-      return {
-        ...open,
-        ok(result) {
-          open.ok(result)
-          functions.set(f, true)
-        },
-      }
+      return recorded(operation, f, RECORDED_FUNCTIONS.of(outside))
     },
   }
 }
@@ -218,9 +209,13 @@ function noteTimeouts(settings: ClientSettings, given: Timeouts, usual: Timeouts
 }
 
 /** The history keeps a result as it was, whatever the script does with the object later. */
-function withCopies(operation: OpenOperation): OpenOperation {
+function recorded(operation: OpenOperation, f: string, hasSucceeded: Map<string, boolean>): OpenOperation {
+  if (!hasSucceeded.has(f)) hasSucceeded.set(f, false)
   return {
-    ok: result => operation.ok(copyValue(result)),
+    ok(result) {
+      operation.ok(copyValue(result))
+      hasSucceeded.set(f, true)
+    },
     fail: error => operation.fail(error),
     info: error => operation.info(error),
   }
