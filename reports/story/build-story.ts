@@ -1,6 +1,6 @@
 /**
  * Builds the story of a failure. The steps of the checker are the story. Where it gives none, or leaves gaps, events of
- * the run are added while there is room.
+ * the run are added while there is room. `story-rules.ts` then adds what no story may lack.
  */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
@@ -22,14 +22,15 @@ import { withFatesOfSends } from './fate-of-sends.ts'
 import { handoverSteps } from './handover-steps.ts'
 import { programsOf, withProgram } from './host-names.ts'
 import { idleFor, withoutSideEffects } from './idle-events.ts'
-import { namedInputSteps, type SentInput } from './input-steps.ts'
+import type { SentInput } from './input-steps.ts'
 import { leaderChangeSteps } from './leader-changes.ts'
 import { lostMembershipSteps } from './lost-membership.ts'
 import { withOutputs } from './output-steps.ts'
 import { findRemoved, type RecordRemovals, removedRecordSteps } from './removed-record.ts'
 import { renumberedSteps } from './renumbered-batches.ts'
 import { sentRecordSteps } from './sent-record.ts'
-import { type StoryStep, withoutRepeats } from './story.ts'
+import { completed, MAX_STORY, OF_CONTEXT, type StoryRun } from './story-rules.ts'
+import { inOrder, isNews, type StoryStep, withoutRepeats } from './story.ts'
 import { tellingEvents } from './telling-events.ts'
 import { type RankedStep, userSteps, type UserStory } from './user-steps.ts'
 import { waitSteps } from './wait-steps.ts'
@@ -46,50 +47,47 @@ export interface StoryInput {
   readonly ofCauses?: readonly StoryStep[]
   /** The first of these causes. */
   readonly cause?: Cause | undefined
+  /** The plan is shrunk or is a scenario, so the failure is taken to need each of its faults. */
+  readonly isMinimal?: boolean
   /** What the trial has sent to a user's code. */
   readonly inputs?: readonly SentInput[]
 }
 
-/** The terminal shows no more steps. */
-export const MAX_STORY = 12
 const MAX_STEPS = 7
 const MAX_WAITS = 4
 const OF_FATE: ReadonlySet<StoryStep['code']> = new Set(['appended', 'output-written'])
-const OF_CONTEXT: ReadonlySet<StoryStep['code']> = new Set(['sent', 'appended', 'polled', 'request', 'written'])
 /** What happened this long before the first step may have led to it. */
 const BEFORE_US = 1_500_000
 
-export const buildStory = (input: StoryInput): StoryStep[] => withoutRepeats(withHandovers(storyOf(input), input))
-
-/** Only for the clients of a workload: the causes of a service already tell of the rebalances that matter. */
-function withHandovers(story: readonly StoryStep[], input: StoryInput): readonly StoryStep[] {
-  const { plan, finding, timeline } = input
-  if (finding === undefined || !isUsersFinding(finding, input) || finding.anomaly === 'no-progress') return story
-  if (story.some(({ isOfKafka }) => isOfKafka) || !timeline.events.some(({ code }) => code === 'call-begun'))
-    return story
-  const run = { ...input, ...spanOf(story, timeline), nameOf: namesOf(plan) }
-  const handovers = handoverSteps(story, run).filter(isNews(story.filter(({ code }) => code !== 'event')))
-  // In a full story they displace the last steps that only give context.
-  const others = story.filter(isNews(handovers))
-  const context = others.filter(({ code, isAdded, isDecisive }) => isAdded && !isDecisive && OF_CONTEXT.has(code))
-  const displaced = context.toReversed().slice(0, Math.max(0, others.length + handovers.length - MAX_STORY))
-  return handovers.length === 0 ? story : inOrder([...story.filter(step => !displaced.includes(step)), ...handovers])
+export function buildStory(input: StoryInput): StoryStep[] {
+  const { plan, finding, timeline, ofCauses = [] } = input
+  if (finding === undefined) return withoutRepeats(ofCauses)
+  const isOfUser = isUsersFinding(finding, input)
+  const run = { ...input, finding, isOfUser, nameOf: namesOf(plan), programs: programsOf(plan) }
+  const story = completed(draftOf(run), run)
+  // Only for the clients of a workload: the causes of a service already tell of the rebalances that matter.
+  if (!isOfUser || finding.anomaly === 'no-progress' || story.some(({ isOfKafka }) => isOfKafka)) return story
+  if (!timeline.events.some(({ code }) => code === 'call-begun')) return story
+  const handovers = handoverSteps(story, { ...run, ...spanOf(story, timeline) })
+  return completed([...story, ...handovers.filter(isNews(story.filter(({ code }) => code !== 'event')))], run)
 }
 
-function storyOf(input: StoryInput): StoryStep[] {
-  const { plan, finding } = input
-  if (finding === undefined) return [...(input.ofCauses ?? [])]
-  const calls = callSteps(finding, input)
-  if (calls !== undefined) return inOrder([...calls, ...faultSteps(finding, { ...input, story: calls }, 0)])
-  if (finding.historyChecker !== undefined) return storyOfOperations(finding, input)
-  const isOfUser = isUsersFinding(finding, input)
-  const run = { ...input, finding, nameOf: namesOf(plan), programs: programsOf(plan) }
-  const waits = isOfUser && finding.anomaly === 'no-progress' ? waitSteps(run) : []
-  const told = withCauses(input)
-  const added = waits.filter(isNews(told.filter(({ code }) => code === 'cause'))).slice(0, MAX_WAITS)
-  const steps = added.length === 0 ? told : inOrder([...told.filter(isNews(added)), ...added])
-  const sent = isOfUser ? namedInputSteps(steps, run).slice(0, Math.max(0, MAX_STORY - steps.length)) : []
-  return withDecisiveStep(sent.length === 0 ? steps : inOrder([...sent, ...steps]), { ...input, isOfUser })
+/** The steps that are told besides those of the causes. */
+function draftOf(run: StoryRun): StoryStep[] {
+  const { finding, timeline, isOfUser, ofCauses = [], cause } = run
+  const calls = callSteps(finding, run)
+  if (calls !== undefined) return calls
+  if (finding.historyChecker !== undefined) return storyOfOperations(finding, run)
+  const isStuck = finding.anomaly === 'no-progress'
+  const waits = isOfUser && isStuck ? waitSteps(run).filter(isNews(ofCauses)).slice(0, MAX_WAITS) : []
+  // Restarts and rebalances around a stuck record are symptoms, and a row may have dozens of other writers.
+  if (ofCauses.length > 0 && (isStuck || stateEvidenceOf(finding) || cause?.code === 'first-difference')) return waits
+  const steps = ownSteps(run)
+  if (!ofCauses.some(({ isOfKafka }) => isOfKafka)) return [...steps.filter(isNews(waits)), ...waits]
+  // The causes tell of the sends. Of all else that the user's code did, only its input and its results matter.
+  return steps.filter(
+    ({ code, event }) => OF_CONTEXT.has(code) && timeline.events[event ?? -1]?.code !== 'service-sent',
+  )
 }
 
 /** The whole explanation of one of a workload's `checkers`, and what happened to the clients before its last step. */
@@ -99,7 +97,7 @@ function storyOfOperations(finding: Finding, input: StoryInput): StoryStep[] {
   const explained = given.map((step): StoryStep => ({ ...step, event: null, source: null, staysWithNext: true }))
   const end = explained.some(({ time }) => time !== null) ? Math.max(...timesOf(explained)) : Infinity
   const steps = finding.steps.filter(({ time }) => time !== undefined && time < end)
-  const faults = faultSteps(finding, { ...input, story: explained }, 0)
+  const faults = faultSteps(finding, { ...input, story: explained })
   const room = Math.max(0, MAX_STORY - explained.length - faults.length)
   const events = checkerSteps({ ...finding, steps }, input).filter(isNews(faults))
   const added = events.slice(Math.max(0, events.length - room)).map(step => ({ ...step, isAdded: true }))
@@ -112,44 +110,13 @@ function storyOfOperations(finding: Finding, input: StoryInput): StoryStep[] {
 const isUsersFinding = ({ checker }: Finding, { plan, isShipped = false }: StoryInput): boolean =>
   checker === plan.workload && !isShipped
 
-function withCauses(input: StoryInput): StoryStep[] {
-  const { finding, timeline, trace, history, ofCauses = [], cause } = input
-  if (finding?.anomaly === 'no-progress' && ofCauses.length > 0) {
-    // All else that happens around a stuck record, such as restarts and rebalances, is a symptom.
-    const story = ofCauses.slice(0, MAX_STEPS + 1)
-    return inOrder([...story, ...faultSteps(finding, { timeline, trace, history, story }, 0)])
-  }
-  if (
-    finding !== undefined &&
-    ofCauses.length > 0 &&
-    (stateEvidenceOf(finding) || cause?.code === 'first-difference')
-  ) {
-    // A row may have dozens of writers, and the cause has chosen the steps that matter, the most telling first.
-    const since = cause?.code === 'first-difference' ? 0 : Math.min(...timesOf(ofCauses))
-    const faults = faultSteps(finding, { timeline, trace, history, story: ofCauses }, since)
-    return inOrder([...ofCauses.slice(0, MAX_STORY - faults.length), ...faults])
-  }
-  const steps = ownSteps(input)
-  if (finding !== undefined && ofCauses.some(({ isOfKafka }) => isOfKafka)) {
-    // The causes tell of the sends. Of all else that the user's code did, only its input and its results matter.
-    const isContext = ({ code, event }: StoryStep): boolean =>
-      OF_CONTEXT.has(code) && timeline.events[event ?? -1]?.code !== 'service-sent'
-    const story = inOrder([...steps.filter(isContext).filter(isNews(ofCauses)), ...ofCauses])
-    return inOrder([...story, ...faultSteps(finding, { timeline, trace, history, story }, 0)])
-  }
-  return ofCauses.length === 0 ? steps : inOrder([...steps.filter(isNews(ofCauses)), ...ofCauses])
-}
-
-function ownSteps(input: StoryInput): StoryStep[] {
-  const { plan, finding, timeline, trace, history } = input
-  if (finding === undefined) return []
-  const nameOf = namesOf(plan)
+function ownSteps(input: StoryRun): StoryStep[] {
+  const { plan, finding, timeline, trace, history, nameOf, isOfUser } = input
   const ofChecker = withoutLateCauses(checkerSteps(finding, { timeline, trace, history }))
   const all = withOutputs(ofChecker, history, finding.anomaly === 'duplicate-output')
   // The steps of a user's finding only list what happened to the clients (`client-events.ts`): `userSteps` adds what
   // became of the record that the finding is about.
-  const isOfUser = isUsersFinding(finding, input)
-  const run = { ...input, finding, nameOf, programs: programsOf(plan), isReal: plan.served !== undefined }
+  const run = { ...input, isReal: plan.served !== undefined }
   const names = namesInSteps(finding, ofChecker, timeline)
   const isNamed = (name: string): boolean => names.has(name) || (isOfUser && hasName(userText(finding), name))
   const told: UserStory = isOfUser
@@ -182,7 +149,7 @@ function ownSteps(input: StoryInput): StoryStep[] {
   const facts = isOfUser
     ? mostTelling(others, ofRecord, told.steps, maxSteps)
     : withLeaders(merged(withoutGap(given, removed, timeline), whatRemoved))
-  const faults = faultSteps(finding, { timeline, trace, history, story: facts }, since)
+  const faults = faultSteps(finding, { ...input, story: facts })
   const room = maxSteps - faults.length
   const steps = [
     ...(isOfUser ? mostTelling(others, ofRecord, told.steps, room) : withoutReads(facts, room)),
@@ -260,12 +227,6 @@ const withReasons = (steps: readonly RankedStep[], given: readonly StoryStep[]):
     worth,
   }))
 
-/** Whether none of the given steps tells of the same event. */
-const isNews =
-  (given: readonly StoryStep[]) =>
-  ({ event }: StoryStep): boolean =>
-    event === null || given.every(step => step.event !== event)
-
 const timesOf = (steps: readonly StoryStep[]): number[] => steps.flatMap(({ time }) => (time === null ? [] : [time]))
 
 /** `client-4 (billing)`, as in the steps of findings. */
@@ -304,21 +265,4 @@ function withoutReads(steps: readonly StoryStep[], count: number): StoryStep[] {
   const reads = steps.filter(step => step.code === 'read' && step.client === 'client-drain').slice(0, -1)
   const surplus = new Set(reads.slice(0, Math.max(0, steps.length - count)))
   return steps.filter(step => !surplus.has(step))
-}
-
-/** In order of time, but steps of the checker keep their order. An added step without a time ends the story. */
-function inOrder(steps: readonly StoryStep[]): StoryStep[] {
-  let last = Number.NEGATIVE_INFINITY
-  const placed = steps.map((step, place) => {
-    if (step.isAdded) return { step, place, at: step.time ?? Number.POSITIVE_INFINITY }
-    const next = step.staysWithNext && steps.slice(place).find(({ isAdded, time }) => !isAdded && time !== null)
-    last = Math.max(last, step.time ?? next?.time ?? last)
-    return { step, place, at: last }
-  })
-  return placed.sort((a, b) => a.at - b.at || eventOrder(a.step, b.step) || a.place - b.place).map(({ step }) => step)
-}
-
-/** Of two added steps at the same time, that of the earlier event comes first. */
-function eventOrder(a: StoryStep, b: StoryStep): number {
-  return a.isAdded && b.isAdded && a.event !== null && b.event !== null ? a.event - b.event : 0
 }

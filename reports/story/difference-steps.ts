@@ -10,6 +10,7 @@ import { mayHaveChanged, type Work, workLog } from './work-log.ts'
 import { isSameProcess } from './user-facts.ts'
 
 const LONGEST = 200
+const MAX_STEPS = 10
 
 const isRead = ({ isWrite, query }: Work): boolean => !isWrite && !(query && isControl(query.data))
 
@@ -51,7 +52,7 @@ export function differenceSteps(difference: FirstDifference, decisive: Work | un
     ...stepsFor(own.filter(one => mayHaveChanged(one) && one.index <= difference.index).slice(-3), run),
     ...stepsFor([reason?.work ?? own.findLast(one => isRead(one) && one.index <= difference.index)], run),
   ]
-  return steps.filter(({ event }, at) => steps.findIndex(one => one.event === event) === at)
+  return steps.filter(({ event }, at) => steps.findIndex(one => one.event === event) === at).slice(0, MAX_STEPS)
 }
 
 function missingStep({ writer, write }: FirstDifference): StoryStep {

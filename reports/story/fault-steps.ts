@@ -1,48 +1,57 @@
 /** The faults that a failure needs, as steps of its story. */
 import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Finding } from '../../checkers/contract.ts'
-import { isOfNemesis } from '../../src/plan/nemesis-plan.ts'
 import { HELD_WRITE } from '../../src/sim-api/observations/service.ts'
 import { chainTo } from '../../src/trace/timeline/chain.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-import { isBefore } from './events-at.ts'
-import { stepAt, type StoryStep } from './story.ts'
+import { isNews, stepAt, type StoryStep } from './story.ts'
 import { type BrokenRun, whatBroke } from './what-broke.ts'
 
-/** A shrunk plan has few faults. If more than this fired, only those that led to what broke are told. */
+/** A plan with so few faults may be a shrunk one that is replayed. */
 const FEW_FAULTS = 3
+const SOON_US = 1_000_000
 
-/**
- * @param run its `story` has the steps that were found so far, without those for faults
- * @param since what clients did before this time does not concern the record
- */
-export function faultSteps(finding: Finding, run: BrokenRun, since: number): StoryStep[] {
-  const { events } = run.timeline
-  const isTold = (fault: TimelineEvent): boolean =>
-    run.story.some(
-      step =>
-        (step.code === 'fault' && step.id === faultBegunIn(fault)) ||
-        // Or a step tells how this fault stopped the process of a client, or sent it SIGTERM.
-        (step.time === fault.time && step.event !== null && isEnd(events[step.event]!, fault.host)),
-    )
-  const all = events.flatMap((event, index) =>
-    event.code === 'fault' && event.kind === 'fault' ? [{ index, text: event.text }] : [],
-  )
-  const chain = all.length <= FEW_FAULTS ? [] : chainTo(run.timeline, whatBroke(finding, run))
-  const needed = all.length <= FEW_FAULTS ? all : all.filter(({ index }) => chain.some(({ event }) => event === index))
-  // A user's nemesis may cut a client off long before the harm, which then happens while the fault still lasts.
-  const stillLasts = (fault: TimelineEvent): boolean =>
-    run.timeline.faults.some(
-      span => span.id === faultBegunIn(fault) && isOfNemesis(span) && span.to !== null && span.to >= since,
-    )
-  return needed
-    .filter(({ index }) => !isTold(events[index]!) && (!isBefore(events[index]!, since) || stillLasts(events[index]!)))
-    .slice(-FEW_FAULTS)
-    .map(({ index, text }) => {
-      const { time, source } = events[index]!
-      const said = isHeldWrite(events[index]!, run.timeline) ? `At this point ${text}.` : `Fault: ${text}.`
-      return { code: 'event', text: said, time, event: index, operation: null, source, isAdded: true }
+/** Its `story` has the steps that were found so far. */
+type FaultyRun = BrokenRun & { readonly isMinimal?: boolean }
+
+/** The steps for those faults of the failure that the story lacks. */
+export function faultSteps(finding: Finding, run: FaultyRun): StoryStep[] {
+  const { timeline, story } = run
+  const choices = run.isMinimal === true ? choiceSteps([], 0, Infinity, timeline).filter(isNews(story)) : []
+  const faults = neededFaults(finding, run).flatMap(index => {
+    const event = timeline.events[index]!
+    if (story.some(step => tellsFault(step, event, timeline))) return []
+    const text = isHeldWrite(event, timeline) ? `At this point ${event.text}.` : `Fault: ${event.text}.`
+    return [stepAt({ code: 'event' }, text, index, event)]
+  })
+  return [...faults, ...choices]
+}
+
+/** Of many faults: the last ones that led to what broke, or else those that hit a client of the story meanwhile. */
+function neededFaults(finding: Finding, run: FaultyRun): number[] {
+  const { timeline, story } = run
+  const { events, faults } = timeline
+  const all = events.flatMap(({ code, kind }, index) => (code === 'fault' && kind === 'fault' ? [index] : []))
+  if (run.isMinimal === true || all.length <= FEW_FAULTS) return all
+  const chain = chainTo(timeline, whatBroke(finding, run))
+  const causing = all.filter(index => chain.some(({ event }) => event === index))
+  const isNear = (index: number): boolean => {
+    const fault = events[index]!
+    const end = faults.findLast(({ id, from }) => id === faultBegunIn(fault) && from <= fault.time)?.to ?? Infinity
+    return story.some(({ event }) => {
+      const { host = '', time = 0, kind } = events[event ?? -1] ?? {}
+      const isHit = kind !== 'fault' && host.startsWith('client') && fault.involved.includes(host)
+      return isHit && time >= fault.time - SOON_US && time <= end + SOON_US
     })
+  }
+  return (causing.length > 0 ? causing : all.filter(isNear)).slice(-FEW_FAULTS)
+}
+
+/** A step may also tell how the fault stopped the process of a client, or sent it SIGTERM. */
+function tellsFault(step: StoryStep, fault: TimelineEvent, { events }: Timeline): boolean {
+  if (step.code === 'fault') return step.id === faultBegunIn(fault)
+  const told = events[step.event ?? -1]
+  return told === fault || (told !== undefined && step.time === fault.time && isEnd(told, fault.host))
 }
 
 /**

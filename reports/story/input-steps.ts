@@ -4,8 +4,8 @@ import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { findSubject, type PartitionOffset } from './find-subject.ts'
 import { reportedIds } from './finding-fields.ts'
-import type { StoryStep } from './story.ts'
-import { userFacts } from './user-facts.ts'
+import { stepAt, type StoryStep } from './story.ts'
+import { factsOf, userFacts } from './user-facts.ts'
 import type { UserRun } from './user-steps.ts'
 
 /** A record or an HTTP request that the trial has sent to the user's code. */
@@ -33,10 +33,20 @@ export function sentStep({ id, text, host, time, operation }: SentInput, name = 
   return { code: 'sent', text: sentence, host, time, event: null, operation, source: null, isAdded: true }
 }
 
-/** Steps for the records that the finding names, unless the story already begins with what was sent. */
-export function namedInputSteps(story: readonly StoryStep[], run: UserRun): StoryStep[] {
-  const { finding, timeline, trace, inputs = [] } = run
-  if (inputs.length === 0 || story.some(({ code }) => code === 'sent')) return []
+/** The steps with which the records or requests that the finding names enter the run. */
+export function namedInputSteps(run: UserRun): StoryStep[] {
+  const { finding, timeline, trace, nameOf } = run
+  const requests = reportedIds(finding).flatMap(id => {
+    const got = factsOf('service-requested', 'call', timeline, trace).find(({ data }) => String(data.id) === id)
+    return got
+      ? [stepAt({ code: 'request' }, `${nameOf(got.event.host)} ${got.event.text}.`, got.index, got.event)]
+      : []
+  })
+  return [...requests, ...namedRecordSteps(run)]
+}
+
+function namedRecordSteps({ finding, timeline, trace, inputs = [] }: UserRun): StoryStep[] {
+  if (inputs.length === 0) return []
   const ids = idsIn(finding)
   const subject = ids.length > 0 ? undefined : findSubject(finding, userFacts(timeline, trace).writes, timeline)
   const record = subject?.record
@@ -48,9 +58,9 @@ export function namedInputSteps(story: readonly StoryStep[], run: UserRun): Stor
     place == null ? undefined : timeline.partitions[place.partition]?.records[place.offset]
   const alike = records.filter(({ place }) => textAt(place) !== undefined && textAt(place) === textAt(record))
   const named = records.some(isNamed) || alike.length > 1 ? records.filter(isNamed) : alike
-  return named.length > MAX_INPUTS
-    ? []
-    : named.map(input => sentStep(input, subject?.isNamedByOffset ? undefined : subject?.name))
+  // A row may have many writers besides the record of the title.
+  const told = named.length > MAX_INPUTS ? named.filter(({ id }) => reportedIds(finding).includes(String(id))) : named
+  return told.map(input => sentStep(input, subject?.isNamedByOffset ? undefined : subject?.name))
 }
 
 const idsIn = (finding: Finding): number[] => [

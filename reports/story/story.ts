@@ -106,6 +106,10 @@ export function withoutRepeats(steps: readonly StoryStep[]): StoryStep[] {
     .map(step => (steps.some(one => one.isDecisive && isSame(step, one)) ? { ...step, isDecisive: true } : step))
 }
 
+/** Where a story has these steps, counted from 0. */
+export const positionsIn = (story: readonly StoryStep[], steps: readonly StoryStep[]): number[] =>
+  story.flatMap((told, at) => (steps.some(step => isSame(told, step)) ? [at] : []))
+
 /** A step about the event with this index in the timeline. */
 export function stepAt(fact: StoryFact, text: string, index: number, { time, source }: TimelineEvent): StoryStep {
   return { ...fact, text, time, event: index, operation: null, source, isAdded: true }
@@ -121,3 +125,26 @@ export const untimed = (fact: StoryFact, text: string): StoryStep => ({
   source: null,
   isAdded: true,
 })
+
+/** Whether none of the given steps tells of the same event. */
+export const isNews =
+  (given: readonly StoryStep[]) =>
+  ({ event }: StoryStep): boolean =>
+    event === null || given.every(step => step.event !== event)
+
+/** In order of time, but steps of the checker keep their order. An added step without a time ends the story. */
+export function inOrder(steps: readonly StoryStep[]): StoryStep[] {
+  let last = Number.NEGATIVE_INFINITY
+  const placed = steps.map((step, place) => {
+    if (step.isAdded) return { step, place, at: step.time ?? Number.POSITIVE_INFINITY }
+    const next = step.staysWithNext && steps.slice(place).find(({ isAdded, time }) => !isAdded && time !== null)
+    last = Math.max(last, step.time ?? next?.time ?? last)
+    return { step, place, at: last }
+  })
+  return placed.sort((a, b) => a.at - b.at || eventOrder(a.step, b.step) || a.place - b.place).map(({ step }) => step)
+}
+
+/** Of two added steps at the same time, that of the earlier event comes first. */
+function eventOrder(a: StoryStep, b: StoryStep): number {
+  return a.isAdded && b.isAdded && a.event !== null && b.event !== null ? a.event - b.event : 0
+}

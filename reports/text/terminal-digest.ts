@@ -8,7 +8,7 @@ import type { ReportModel, ReportStep } from '../report-model.ts'
 import { acceptLines, causeLines, closingLines, field, ONLY_IF_INTENDED, toldCauses } from './cause-lines.ts'
 import { markdownCode, markdownText } from './markdown.ts'
 import { counterexampleParts } from '../counterexample.ts'
-import { MAX_STORY } from '../story/build-story.ts'
+import { MAX_STORY } from '../story/story-rules.ts'
 
 /**
  * @param report the path of the page; null: none is written
@@ -16,7 +16,9 @@ import { MAX_STORY } from '../story/build-story.ts'
  */
 export function terminalDigest(model: ReportModel, report: string | null, isVerbose = report === null): string {
   const { verdict, reproduce } = withLabels(model)
-  const steps = verdict.whatHappened.slice(0, isVerbose ? undefined : MAX_STORY)
+  const ofCauses = verdict.causes?.flatMap(cause => cause.steps ?? []) ?? []
+  const shown = Math.max(MAX_STORY, ...ofCauses)
+  const steps = verdict.whatHappened.slice(0, isVerbose ? undefined : shown)
   const omitted = verdict.whatHappened.length - steps.length
   const word = wordOf(verdict)
   const faults = faultList(model).length

@@ -171,6 +171,7 @@ export function describeRun(
     finding: told,
     history: result.history,
     isShipped: isShipped(workload),
+    isMinimal: isMinimal(request),
   })
   const size = sizeOf(plan, result.virtualUs)
   const { before = size, after = size, executions = 0, cutShort = false, remaining = [] } = request
@@ -213,6 +214,9 @@ export function describeRun(
   const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
   return { ...run, model: withUserCode(withRepetition(withClocks(report, run), request), run), ...passedOn(request) }
 }
+
+const isMinimal = ({ remaining = [], cutShort, origin, repeated }: ReportRequest): boolean =>
+  (remaining.length > 0 && cutShort !== true) || origin?.options.scenario !== undefined || repeated !== undefined
 
 const withClocks = (model: ReportModel, { plan, result, subject }: Omit<TracedRun, 'model'>): ReportModel => ({
   ...model,

@@ -16,7 +16,15 @@ const ENTRIES = new Map([
 /** Files that tests write elsewhere stand for a user's project, which the product has to load without this help. */
 const isSource = url => url?.startsWith(ROOT) && /\.ts(?:\?|$)/.test(url)
 
+/** Each story that a test makes, also through the product, is checked for the rules of stories. */
+const CHECKED_STORY = `${ROOT}test/reports/story/checked-story.ts`
+/** Reworded events name no record. */
+const UNCHECKED = [CHECKED_STORY, `${ROOT}test/reports/reworded-events.ts`]
+const buildsStories = url =>
+  url === `${ROOT}src/replay/failure-report.ts` || (url?.startsWith(`${ROOT}test/`) && !UNCHECKED.includes(url))
+
 export function resolve(specifier, context, next) {
+  if (specifier.endsWith('/build-story.ts') && buildsStories(context.parentURL)) return next(CHECKED_STORY, context)
   return next((isSource(context.parentURL) && ENTRIES.get(specifier)) || specifier, context)
 }
 

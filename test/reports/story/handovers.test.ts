@@ -1,6 +1,6 @@
 /** Tests that the story of a workload shows the rebalance and the fencing before its finding, and no step twice. */
 import { describe, expect, it } from 'vitest'
-import { MAX_STORY } from '../../../reports/story/build-story.ts'
+import { MAX_STORY } from '../../../reports/story/story-rules.ts'
 import { type StoryStep, untimed, withoutRepeats } from '../../../reports/story/story.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { storedPlan, tracedRun } from '../own-workloads.ts'

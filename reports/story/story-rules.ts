@@ -1,0 +1,50 @@
+/**
+ * The last stage of every story. Whatever its draft has, the story follows the record of its title, has the faults
+ * that the failure needs and all steps of its causes, tells nothing twice, and is decided where its cause says.
+ */
+import type { Finding } from '../../checkers/contract.ts'
+import type { StoryInput } from './build-story.ts'
+import { withDecisiveStep } from './decisive-step.ts'
+import { faultSteps } from './fault-steps.ts'
+import { namedInputSteps } from './input-steps.ts'
+import { relaySteps } from './relay-steps.ts'
+import type { ServiceRun } from './service-steps.ts'
+import { inOrder, isNews, positionsIn, type StoryStep, withoutRepeats } from './story.ts'
+
+export type StoryRun = StoryInput & ServiceRun & { readonly finding: Finding; readonly isOfUser: boolean }
+
+/** The terminal shows no more steps, unless they prove a cause. */
+export const MAX_STORY = 12
+export const OF_CONTEXT: ReadonlySet<StoryStep['code']> = new Set(['sent', 'appended', 'polled', 'request', 'written'])
+
+export function completed(draft: readonly StoryStep[], run: StoryRun): StoryStep[] {
+  const { finding, isOfUser, ofCauses = [] } = run
+  // A checker needs its own sentences for its argument. Other steps give way to those of the causes.
+  const own = draft.filter(step => !step.isAdded || isNews(ofCauses)(step))
+  const told = decided(inOrder(withoutRepeats([...own, ...ofCauses])), run)
+  const faults = faultSteps(finding, { ...run, story: told })
+  const ofSubject = isOfUser ? [...namedInputSteps(run), ...relaySteps(run)] : []
+  const isTold = ({ operation }: StoryStep): boolean =>
+    operation !== null && told.some(step => step.code === 'sent' && step.operation === operation)
+  const lacking = ofSubject.filter(step => isNews(told)(step) && !isTold(step))
+  const story = decided(inOrder(withoutRepeats([...lacking, ...told, ...faults])), run)
+  return isOfUser ? shortened(story, [...ofCauses, ...ofSubject]) : story
+}
+
+/** Several causes may each mark a step, and so may the draft. The first cause decides. */
+function decided(story: readonly StoryStep[], run: StoryRun): StoryStep[] {
+  const [at] = positionsIn(story, run.ofCauses?.filter(({ isDecisive }) => isDecisive).slice(0, 1) ?? [])
+  if (at === undefined) return withDecisiveStep(story, run)
+  return story.map(({ isDecisive: _, ...step }, place) => (place === at ? { ...step, isDecisive: true } : step))
+}
+
+/** A story that is too long loses its lines of the log, and then the last steps that only give context. */
+function shortened(story: readonly StoryStep[], needed: readonly StoryStep[]): StoryStep[] {
+  const kept = positionsIn(story, needed)
+  const spare = story.filter(({ isAdded, isDecisive }, at) => isAdded && !isDecisive && !kept.includes(at)).reverse()
+  const surplus = [
+    ...spare.filter(({ code }) => code === 'logged'),
+    ...spare.filter(({ code }) => OF_CONTEXT.has(code)),
+  ].slice(0, Math.max(0, story.length - MAX_STORY))
+  return story.filter(step => !surplus.includes(step))
+}
