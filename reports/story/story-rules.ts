@@ -24,8 +24,9 @@ export function completed(draft: readonly StoryStep[], run: StoryRun): StoryStep
   const told = decided(inOrder(withoutRepeats([...own, ...ofCauses])), run)
   const faults = faultSteps(finding, { ...run, story: told })
   const ofSubject = isOfUser ? [...namedInputSteps(run), ...relaySteps(run)] : []
-  const isTold = ({ operation }: StoryStep): boolean =>
-    operation !== null && told.some(step => step.code === 'sent' && step.operation === operation)
+  // The story of a repeated record tells each send by its event.
+  const isTold = ({ code, operation }: StoryStep): boolean =>
+    code === 'sent' && told.some(step => step.code === code && (step.event !== null || step.operation === operation))
   const lacking = ofSubject.filter(step => isNews(told)(step) && !isTold(step))
   const story = decided(inOrder(withoutRepeats([...lacking, ...told, ...faults])), run)
   return isOfUser ? shortened(story, [...ofCauses, ...ofSubject]) : story

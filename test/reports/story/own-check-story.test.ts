@@ -215,7 +215,7 @@ describe('the story of a user’s own check', () => {
     expect(story.map(({ text }) => text)).toContain('Fault: client-1 crashes.')
   })
 
-  it('tells of a crash once, and of no crash before the record was there', () => {
+  it('tells of each crash once, also of one before the record was there', () => {
     const crash = (id: number): Observation => ({
       kind: 'fault',
       phase: 'start',
@@ -234,6 +234,7 @@ describe('the story of a user’s own check', () => {
       { title: 'Order 17 was never handled.', key: 'orders-0', offset: 4 },
     )
     expect(story.map(({ text }) => text)).toEqual([
+      'Fault: crash 0.',
       'client-1 gets record 17 from poll().',
       'client-1 dies, before it has written anything for record 17.',
     ])
