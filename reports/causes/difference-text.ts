@@ -30,7 +30,7 @@ export function shownResult(work: Work): string {
 export function differenceText(difference: FirstDifference, log: WorkLog): string {
   const { reason } = difference
   const start = deliveryText(difference, log) + (reason ? reasonText(reason) : '')
-  return start + effectText(difference) + earlierText(difference)
+  return start + effectText(difference, log) + earlierText(difference)
 }
 
 function deliveryText({ writer, delivery }: FirstDifference, { deliveries }: WorkLog): string {
@@ -52,9 +52,26 @@ function reasonText({ work, usual, other }: ResultDifference): string {
   return `${got} In ${REFERENCE} it returns ${shownResult(usual)}${because ?? ''}. Then `
 }
 
-function effectText({ kind, write, counterpart, reason, overwritten }: FirstDifference): string {
+/** The writes of a run that are of the same kind as the one that differs, and for the same record. */
+export const writesLike = ({ write, writer: { id } }: FirstDifference, { works }: WorkLog): Work[] =>
+  works.filter(
+    one =>
+      one.isWrite &&
+      one.change === write.change &&
+      (one.ids.includes(id) || one.during.some(({ writer }) => writer.id === id)),
+  )
+
+/** The try of a missing write. Undefined: the run shows none. */
+export const vainWrite = (difference: FirstDifference, log: WorkLog): Work | undefined =>
+  difference.kind === 'missing' ? writesLike(difference, log).findLast(one => !mayHaveChanged(one)) : undefined
+
+function effectText(difference: FirstDifference, log: WorkLog): string {
+  const { kind, write, counterpart, reason, overwritten } = difference
   const there = reason?.usual === undefined ? `in ${REFERENCE}` : 'there'
   const [name, other] = [nameOfWrite(write), overwritten && (writerOf(overwritten)?.name ?? 'another record')]
+  if (vainWrite(difference, log)) return `${name} had no effect, unlike ${there}.`
+  // A request that a fault has dropped on its way is in no event, so only a result shows that the service has decided.
+  if (kind === 'missing' && reason === undefined) return `${name} is missing. The service makes it ${there}.`
   if (kind === 'missing') return `the service left out ${name}, which it makes ${there}.`
   if (kind === 'late') return `${name} came after the write for ${other}, and replaced it. It comes first ${there}.`
   if (counterpart === undefined) return `the service made ${name}, which it does not make ${there}.`

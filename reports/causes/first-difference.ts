@@ -6,8 +6,9 @@ import { differenceSteps, removalSteps } from '../story/difference-steps.ts'
 import { isOfMissingResult } from '../story/finding-fields.ts'
 import { type FirstDifference, idsInQuestion, isEqualRepeat, removalOf } from '../story/first-difference.ts'
 import { setsActualValue, touchesSink } from '../story/row-match.ts'
-import { workLog, writerOf } from '../story/work-log.ts'
-import { differenceText, nameOfWrite, quoted, shownResult } from './difference-text.ts'
+import { accessStep } from '../story/state-steps.ts'
+import { mayHaveChanged, workLog, writerOf } from '../story/work-log.ts'
+import { differenceText, nameOfWrite, quoted, shownResult, vainWrite, writesLike } from './difference-text.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 
 /** A delivery has repeated a write that an earlier one had made, and the state differs by it. */
@@ -56,7 +57,13 @@ export const firstDifferenceCause: Detector = scene => {
   if (removed !== undefined) return [removed]
   if (difference === undefined) return []
   const { kind, write, reason } = difference
-  const decisive = reason?.work ?? (kind === 'missing' ? undefined : write)
+  const [made, usual] = [workLog(scene), difference.comparison.reference].map(
+    log => writesLike(difference, log).filter(mayHaveChanged).length,
+  )
+  // The comparison gives each write to the records that its process has read. It may carry the ids of others too.
+  if (kind === 'missing' && made! >= usual!) return []
+  const vain = vainWrite(difference, workLog(scene))
+  const decisive = reason?.work ?? (kind === 'missing' ? vain : write)
   const evidence = {
     ...fieldsOf(difference),
     difference: kind,
@@ -69,7 +76,8 @@ export const firstDifferenceCause: Detector = scene => {
     evidence,
     decisive?.event.source,
   )
-  return [{ cause, steps: differenceSteps(difference, decisive, scene) }]
+  const steps = differenceSteps(difference, decisive, scene)
+  return [{ cause, steps: vain && vain !== decisive ? [accessStep(vain, scene), ...steps] : steps }]
 }
 
 /** A service that has left out a write because of what it read from another record has not lost that write. */
@@ -100,10 +108,11 @@ function removedRecord(scene: Scene): FoundCause | undefined {
       : undefined
   if (found === undefined) return undefined
   const { removal } = found
+  const vain = difference && vainWrite(difference, workLog(scene))
   const text =
     `Record ${id} was stored in ${removal.place}. Then ${nameOf(removal.event.host)} removed rows there: ` +
     `${quoted(removal.contents[0]!)} returned ${shownResult(removal)}.` +
-    (difference === undefined ? '' : ` The service never made ${nameOfWrite(difference.write)} for it.`)
+    (vain === undefined ? '' : ` For this record, ${nameOfWrite(vain)} had no effect.`)
   const evidence = { id: Number(id), difference: 'removed', place: removal.place }
   return { cause: causeOf('first-difference', text, evidence, removal.event.source), steps: removalSteps(found, scene) }
 }

@@ -1,9 +1,11 @@
 /** Finds that one process had two records of a key in work at once, and so let the later one overtake the earlier. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
+import { type Attempt, attemptText } from '../story/attempts.ts'
 import { isOfReordering, reportedIds, userText } from '../story/finding-fields.ts'
+import { stepAt } from '../story/story.ts'
 import { idsIn, isSameProcess } from '../story/user-facts.ts'
-import { type Detector, idAt, type Scene } from './scene.ts'
+import { decisive, type Detector, idAt, type Scene } from './scene.ts'
 
 const TOGETHER_US = 50_000
 
@@ -22,8 +24,9 @@ export const keyInParallel: Detector = scene => {
   // After an error, a restart or a detour through a topic, the order may be lost in another way. Then the two writes
   // must have begun together.
   const isPlain = first.every(one => one.error === undefined && isSameProcess(one, earlier.read))
+  const overtakenBy = (write: Attempt) => first.find(one => one.place === write.place && isSameProcess(one, write))
   const overtaking = second.find(write => {
-    const own = first.find(one => one.place === write.place && isSameProcess(one, write))
+    const own = overtakenBy(write)
     if (!isPlain && !(own && Math.abs(write.event.time - own.event.time) < TOGETHER_US)) return false
     if (own === undefined || own.index === write.index) return false
     // A call is one event, without a separate response. One that waited for another would come later.
@@ -34,7 +37,12 @@ export const keyInParallel: Detector = scene => {
     `${nameOf(overtaking.event.host)} began its ${overtaking.kind} for record ${later.id} before that for record ` +
     `${earlier.id} had ended, which comes earlier in ${earlier.partition}.`
   const evidence = { id: Number(earlier.id), laterId: Number(later.id), partition: earlier.partition }
-  return [{ cause: causeOf('key-in-parallel', text, evidence, overtaking.event.source) }]
+  const stepOf = (write: Attempt, id: string) => {
+    const begins = `${nameOf(write.event.host)} begins its ${attemptText(write)} for record ${id}.`
+    return stepAt({ code: 'written' }, begins, write.index, write.event)
+  }
+  const steps = [stepOf(overtakenBy(overtaking)!, earlier.id), decisive(stepOf(overtaking, later.id))]
+  return [{ cause: causeOf('key-in-parallel', text, evidence, overtaking.event.source), steps }]
 }
 
 function deliveriesOf(id: string, { reads, timeline }: Scene) {

@@ -10,7 +10,7 @@ import { setsActualValue } from '../story/row-match.ts'
 import { holdsLock, isInsert, valuesIn } from '../story/service-queries.ts'
 import { accessStep } from '../story/state-steps.ts'
 import { isSameProcess } from '../story/user-facts.ts'
-import type { Detector, FoundCause, Scene } from './scene.ts'
+import { decisive, type Detector, type FoundCause, type Scene } from './scene.ts'
 
 interface ReadThenWrite {
   readonly read: Work
@@ -46,6 +46,11 @@ function handlerOf(write: Work, { nameOf }: Scene): string {
   return `${nameOf(write.event.host)}${writer === undefined ? '' : ` for ${writer.name}`}`
 }
 
+const stepsUpTo = (earlier: readonly Work[], last: Work, scene: Scene) => [
+  ...earlier.map(one => accessStep(one, scene)),
+  decisive(accessStep(last, scene)),
+]
+
 const idsOf = (...writes: Work[]): number[] => writes.flatMap(one => writerOf(one)?.id ?? []).map(Number)
 
 export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): FoundCause | undefined {
@@ -70,7 +75,7 @@ export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): Found
       'either had committed its write. The second write then overwrote the first.'
     return {
       cause: causeOf('lost-update', text, { place, ids: idsOf(other.write, write) }, read.event.source),
-      steps: [other.read, read, other.write, write].map(one => accessStep(one, scene)),
+      steps: stepsUpTo([other.read, read, other.write], write, scene),
     }
   }
   return undefined
@@ -98,7 +103,7 @@ export function checkThenInsert({ evidence, accesses, ofSink }: RowCase, scene: 
     const fields = { place, ids: idsOf(first.write, second.write) }
     return {
       cause: causeOf('check-then-insert', text, fields, second.read.event.source),
-      steps: [first.read, second.read, first.write, second.write].map(one => accessStep(one, scene)),
+      steps: stepsUpTo([first.read, second.read, first.write], second.write, scene),
     }
   }
   return undefined

@@ -5,13 +5,15 @@ import { OwnOffsetCommits } from '../../checkers/groups/own-offset-commits.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
 import { isOfDuplicate } from '../story/finding-fields.ts'
-import { commitAfter } from '../story/service-commits.ts'
+import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
 import { isSameWork, type RecordCase } from '../story/service-steps.ts'
 import type { ServiceWrite } from '../story/service-writes.ts'
-import { stepAt } from '../story/story.ts'
+import { accessStep } from '../story/state-steps.ts'
+import { stepAt, type StoryStep } from '../story/story.ts'
 import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type Attempt, attemptText } from '../story/attempts.ts'
-import { type Detector, type FoundCause, recordBefore, recordFields, type Scene } from './scene.ts'
+import { workLog } from '../story/work-log.ts'
+import { decisive, type Detector, type FoundCause, recordBefore, recordFields, type Scene } from './scene.ts'
 import { IDEMPOTENCY_HEADER } from '../../src/base/idempotency-header.ts'
 
 const SAME_KEY =
@@ -25,9 +27,20 @@ export const repeatedWork: Detector = scene => {
   const second = done.find((write, nth) => done.slice(0, nth).some(earlier => isSameWork(earlier, write)))
   if (second === undefined) return []
   const first = done.find(write => isSameWork(write, second))!
-  const found =
-    offByOne(told, scene) ?? deliveredAgain(told, first, second, scene) ?? retried(told, first, second, scene)
-  return found === undefined ? [] : [found]
+  return [
+    offByOne(told, scene),
+    deliveredAgain(told, first, second, scene),
+    retried(told, first, second, scene),
+  ].filter(found => found !== undefined)
+}
+
+const writeStep = (write: ServiceWrite, again: string, { name }: RecordCase, { nameOf }: Scene): StoryStep =>
+  stepAt({ code: 'written' }, `${nameOf(write.event.host)} ${write.text(name, again)}.`, write.index, write.event)
+
+function readStep({ index, event }: Fact<'client-polled'>, again: string, told: RecordCase, scene: Scene): StoryStep {
+  const { partition, offset } = told.record
+  const text = `${scene.nameOf(event.host)} reads ${told.name}${again}, at offset ${offset} of ${partition}.`
+  return stepAt({ code: 'polled', isRepeat: again !== '' }, text, index, event)
 }
 
 function offByOne(told: RecordCase, scene: Scene): FoundCause | undefined {
@@ -61,7 +74,7 @@ function offByOne(told: RecordCase, scene: Scene): FoundCause | undefined {
   const step = `${who} asks to commit offset ${offset} of ${partition}, which is that of ${told.name} itself.`
   return {
     cause: causeOf('commit-off-by-one', text, { ...recordFields(told), group, committed: offset }, commit.data.source),
-    steps: [stepAt({ code: 'cause' }, step, commit.index, commit.event)],
+    steps: [decisive(stepAt({ code: 'cause' }, step, commit.index, commit.event))],
   }
 }
 
@@ -72,16 +85,28 @@ function deliveredAgain(
   told: RecordCase,
   first: ServiceWrite,
   second: ServiceWrite,
-  { timeline, trace, nameOf, attempts }: Scene,
+  scene: Scene,
 ): FoundCause | undefined {
+  const { timeline, trace, nameOf, attempts } = scene
   const [read, again] = [readBefore(first, told), readBefore(second, told)]
   if (read === undefined || again === undefined || read === again) return undefined
   const commit = commitAfter(read, told.record, timeline, trace, again.index)
   // Then something else has set the reader back, such as a new group or a seek.
   if (commit?.isConfirmed === true) return undefined
+  const steps = [
+    readStep(read, '', told, scene),
+    writeStep(first, '', told, scene),
+    readStep(again, ' again', told, scene),
+    decisive(writeStep(second, ' again', told, scene)),
+  ]
+  if (commit?.error !== undefined) {
+    const asks = commitText(commit, `offset ${commit.offset} of ${told.record.partition}`, told.name)
+    const text = `${nameOf(commit.event.host)} ${asks}.`
+    steps.push(stepAt(commitFact(commit, told.record), text, commit.index, commit.event))
+  }
   if (factsOf('service-commits', 'call', timeline, trace).length === 0) {
     const text = `No process ever asked to commit an offset, so ${nameOf(again.event.host)} read ${told.name} again.`
-    return { cause: causeOf('never-commits', text, recordFields(told)) }
+    return { cause: causeOf('never-commits', text, recordFields(told)), steps }
   }
   const why = commit?.error === undefined ? 'before its offset was committed' : `but its commit got ${commit.error}`
   const text =
@@ -91,7 +116,7 @@ function deliveredAgain(
   const differ = headers.length === 0 ? '' : ` The two calls have different values in ${headers.join(' and ')}.`
   const evidence = { ...recordFields(told), place: first.place, ...(headers.length > 0 && { headers }) }
   const cause = causeOf('not-idempotent', text + differ, evidence, second.event.source)
-  return { cause: headers.length === 0 ? cause : { ...cause, fix: SAME_KEY } }
+  return { cause: headers.length === 0 ? cause : { ...cause, fix: SAME_KEY }, steps }
 }
 
 /** A receiver cannot recognise a repeated call by a key that is new each time. */
@@ -109,16 +134,22 @@ function retried(told: RecordCase, first: ServiceWrite, second: ServiceWrite, sc
   if (readBefore(first, told) !== readBefore(second, told)) return undefined
   const attempt = scene.attempts.find(({ index, ids }) => index === first.index && ids.includes(told.id))
   if (attempt === undefined || (attempt.end !== undefined && attempt.error === undefined)) return undefined
-  return { cause: retriedWrite(attempt, told.name, { ...recordFields(told), place: first.place }, scene.nameOf) }
+  return {
+    cause: retriedWrite(attempt, told.name, { ...recordFields(told), place: first.place }, scene.nameOf),
+    steps: [writeStep(first, '', told, scene), decisive(writeStep(second, ' again', told, scene))],
+  }
 }
 
 /** The caller has sent this request only once. */
-function retriedForRequest({ finding, attempts, nameOf }: Scene): FoundCause[] {
-  const { id, request, place } = serviceEvidence(finding)
+function retriedForRequest(scene: Scene): FoundCause[] {
+  const { id, request, place } = serviceEvidence(scene.finding)
   if (request === undefined || id === undefined || place === undefined) return []
-  const [first, second] = attempts.filter(one => one.ids.includes(String(id)) && isSameSink(one.place, place))
+  const [first, second] = workLog(scene).works.filter(
+    one => one.isWrite && one.ids.includes(String(id)) && isSameSink(one.place, place),
+  )
   if (second === undefined || (first!.end !== undefined && first!.error === undefined)) return []
-  return [{ cause: retriedWrite(first!, `request ${id}`, { id, place }, nameOf) }]
+  const steps = [accessStep(first!, scene), decisive(accessStep(second, scene))]
+  return [{ cause: retriedWrite(first!, `request ${id}`, { id, place }, scene.nameOf), steps }]
 }
 
 function retriedWrite(attempt: Attempt, name: string, evidence: Cause['evidence'], nameOf: Scene['nameOf']): Cause {

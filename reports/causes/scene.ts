@@ -29,6 +29,8 @@ export interface FoundCause {
 /** Returns nothing unless the run has the evidence. */
 export type Detector = (scene: Scene) => readonly FoundCause[]
 
+export const decisive = (step: StoryStep): StoryStep => ({ ...step, isDecisive: true })
+
 /** Undefined: the record shows none. */
 export const idAt = (partition: string, offset: number, { partitions }: Timeline): string | undefined =>
   idsIn(partitions[partition]?.records[offset] ?? '')[0]

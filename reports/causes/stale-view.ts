@@ -3,7 +3,8 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { CallEvidence } from '../../checkers/evidence/of-services.ts'
 import { endAt, positionsAt, responseTo } from '../story/call-steps.ts'
 import type { ServiceRun } from '../story/service-steps.ts'
-import type { FoundCause } from './scene.ts'
+import { stepAt } from '../story/story.ts'
+import { decisive, type FoundCause } from './scene.ts'
 
 export function staleView({ impossible, against }: CallEvidence, run: ServiceRun): readonly FoundCause[] {
   const response = responseTo(impossible.id, run)
@@ -21,5 +22,8 @@ export function staleView({ impossible, against }: CallEvidence, run: ServiceRun
     `${run.nameOf(response.event.host)} responded before it had fetched offset ${position} of ${partition}, which ` +
     'was in the log when an earlier call returned.'
   const evidence = { id: impossible.id, partition, offset: position }
-  return [{ cause: causeOf('stale-view', text, evidence, response.event.source) }]
+  const stepOf = ({ data, index, event }: typeof response) =>
+    stepAt({ code: 'request' }, `${run.nameOf(event.host)} responds to call ${data.id}.`, index, event)
+  const steps = [stepOf(earlier.find(({ event }) => event.time === time)!), decisive(stepOf(response))]
+  return [{ cause: causeOf('stale-view', text, evidence, response.event.source), steps }]
 }

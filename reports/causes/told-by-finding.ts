@@ -3,26 +3,40 @@ import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../src/base/words.ts'
 import { EPOCH_MS, msToUs } from '../../src/base/time.ts'
-import { untimed } from '../story/story.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
+import { sinkName } from '../../src/base/sink-name.ts'
+import { attemptText } from '../story/attempts.ts'
+import { holds } from '../story/find-subject.ts'
+import { touchesSink } from '../story/row-match.ts'
+import { accessStep, deliverySteps } from '../story/state-steps.ts'
+import { stepAt } from '../story/story.ts'
+import { isHarness } from '../story/telling-events.ts'
+import { factsOf } from '../story/user-facts.ts'
+import { mayHaveChanged, workLog } from '../story/work-log.ts'
 import { lateStart } from './late-start.ts'
-import { type Detector, idAt, recordFrom } from './scene.ts'
+import { decisive, type Detector, idAt, recordFrom } from './scene.ts'
 
 export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
   const { livelock } = serviceEvidence(finding)
   if (finding.anomaly !== 'no-progress' || livelock === undefined) return []
   const { host, partition, offset, rounds, committed } = livelock
-  const id = idAt(partition, recordFrom(partition, offset, timeline), timeline)
+  const record = { partition, offset: recordFrom(partition, offset, timeline) }
+  const id = idAt(partition, record.offset, timeline)
+  const fetches = reads.filter(read => read.event.host === host && holds(read, record))
+  const [first, last] = [fetches[0], fetches.at(-1)]
+  if (first === undefined || last === undefined) return []
   const although = committed === null ? '' : `, although it had committed offset ${committed}`
   const text = `${nameOf(host)} fetched ${partition} ${rounds} times in a row from offset ${offset}${although}.`
   const evidence = { id: id === undefined ? null : Number(id), partition, offset, rounds, committed }
-  const { source } = reads.findLast(({ event }) => event.host === host)?.event ?? {}
-  return [
-    { cause: causeOf('position-not-advanced', text, evidence, source), steps: [untimed({ code: 'cause' }, text)] },
+  const steps = [
+    stepAt({ code: 'polled' }, `${nameOf(host)} fetches offset ${offset} of ${partition}.`, first.index, first.event),
+    decisive(stepAt({ code: 'cause' }, text, last.index, last.event)),
   ]
+  return [{ cause: causeOf('position-not-advanced', text, evidence, last.event.source), steps }]
 }
 
 export const beganAtEnd: Detector = scene => {
-  const { finding } = scene
+  const { finding, timeline, trace, reads, nameOf } = scene
   const { id, topic, partition, offset, beganAt } = serviceEvidence(finding)
   const name = `${topic}-${partition}`
   // The verdict knows only of consumers that have asked for their offsets.
@@ -32,20 +46,42 @@ export const beganAtEnd: Detector = scene => {
   const text =
     `The group had committed nothing in ${name}, so the service began at the end, offset ${beganAt}. Until its first ` +
     'commit there, each restart of the consumer skips what waits or has failed.'
-  return [{ cause: causeOf('begins-at-end', text, { id: id!, partition: name, offset: offset!, beganAt }) }]
+  const start =
+    factsOf('client-position-reset', 'polled', timeline, trace).find(
+      ({ data, event }) =>
+        partitionName(data.topic, data.partition) === name && data.to === beganAt && !isHarness(event.host),
+    ) ?? reads.find(({ data }) => data.partitions.some(one => partitionName(one.topic, one.partition) === name))
+  if (start === undefined) return []
+  const begins = `${nameOf(start.event.host)} begins to read ${name} at offset ${beganAt}, after record ${id}.`
+  const steps = [decisive(stepAt({ code: 'cause' }, begins, start.index, start.event))]
+  return [{ cause: causeOf('begins-at-end', text, { id: id!, partition: name, offset: offset!, beganAt }), steps }]
 }
 
-export const oldTimestamp: Detector = ({ finding }) => {
-  const { expired } = serviceEvidence(finding)
+export const oldTimestamp: Detector = scene => {
+  const { finding, timeline } = scene
+  const { id, expired } = serviceEvidence(finding)
   // A short retention also removes records that were new.
   if (expired === undefined || expired.timestamp >= EPOCH_MS) return []
   const text =
     `The service wrote to ${expired.partition} with timestamps up to ${new Date(expired.timestamp).toISOString()}. ` +
     `Retention counts from the timestamp, and retention.ms is ${expired.retentionMs}.`
-  return [{ cause: causeOf('old-timestamp', text, expired) }]
+  const send = workLog(scene).works.find(
+    one => one.ids.includes(String(id)) && one.place === sinkName('topic', expired.partition.replace(/-\d+$/, '')),
+  )
+  const index = timeline.events.findIndex(
+    ({ kind, about }, at) => at > (send?.index ?? 0) && kind === 'retention' && about.includes(expired.partition),
+  )
+  const event = timeline.events[index]
+  if (event === undefined) return []
+  const removal = stepAt({ code: 'record-removed' }, `${event.host} ${event.text}.`, index, event)
+  const steps = [...(send ? [accessStep(send, scene)] : []), decisive(removal)]
+  return [{ cause: causeOf('old-timestamp', text, expired), steps }]
 }
 
-export const repeatedInput: Detector = ({ finding }) => {
+const ends = <T>(items: readonly T[]): T[] => items.filter((_, at) => at === 0 || at === items.length - 1)
+
+export const repeatedInput: Detector = scene => {
+  const { finding } = scene
   const { id, place, repeatedBy } = serviceEvidence(finding)
   if (finding.anomaly !== 'handled-twice' || repeatedBy === undefined) return []
   const repeat = {
@@ -54,7 +90,14 @@ export const repeatedInput: Detector = ({ finding }) => {
     operator: `An operator reset the group to an offset before record ${id}`,
   }[repeatedBy]
   const text = `${repeat}, and the service repeated its write to ${place}.`
-  return [{ cause: causeOf('repeated-input', text, { id: id!, place: place!, repeatedBy }) }]
+  const { deliveries, works } = workLog(scene)
+  const own = deliveries.filter(({ writer }) => writer.id === String(id))
+  const writes = works.filter(one => mayHaveChanged(one) && one.ids.includes(String(id)) && touchesSink(one, place!))
+  const steps = [
+    ...ends(own).map(one => deliverySteps(one, scene)[0]!),
+    ...ends(writes).map(one => accessStep(one, scene)),
+  ].map((step, at, all) => (at === all.length - 1 ? decisive(step) : step))
+  return [{ cause: causeOf('repeated-input', text, { id: id!, place: place!, repeatedBy }), steps }]
 }
 
 export const callWithoutTimeout: Detector = ({ finding, attempts, nameOf }) => {
@@ -62,7 +105,10 @@ export const callWithoutTimeout: Detector = ({ finding, attempts, nameOf }) => {
   if (finding.anomaly !== 'waited-too-long' || call === undefined || id === undefined || waitedMs === undefined)
     return []
   const attempt = attempts.find(one => one.kind === 'call' && one.end === undefined && one.ids.includes(String(id)))
-  const who = attempt === undefined ? 'The service' : nameOf(attempt.event.host)
+  if (attempt === undefined) return []
+  const who = nameOf(attempt.event.host)
   const text = `${who} waited ${duration(msToUs(waitedMs))} for its call ${call}, with record ${id} in work.`
-  return [{ cause: causeOf('call-without-timeout', text, { id, call, waitedMs }, attempt?.event.source) }]
+  const begins = `${who} begins its ${attemptText(attempt)} for record ${id}, and gets no response.`
+  const steps = [decisive(stepAt({ code: 'cause' }, begins, attempt.index, attempt.event))]
+  return [{ cause: causeOf('call-without-timeout', text, { id, call, waitedMs }, attempt.event.source), steps }]
 }

@@ -7,23 +7,24 @@ import { isBaselineError } from '../story/finding-fields.ts'
 import type { WriterDelivery, WritingStep } from '../story/deliveries.ts'
 import { type RowCase, rowCase } from '../story/row-case.ts'
 import { mayBeOf, mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
-import { isInSink, setsActualValue } from '../story/row-match.ts'
+import { resultOf } from '../story/compare-runs.ts'
+import { isInSink, placesWritten, setsActualValue, touchesSink } from '../story/row-match.ts'
 import { recordCase } from '../story/service-steps.ts'
 import { accessStep, commitOf, deliverySteps, failedStep, writerSteps } from '../story/state-steps.ts'
-import { stepAt } from '../story/story.ts'
 import { isSameProcess } from '../story/user-facts.ts'
+import { nameOfWrite, shownResult } from './difference-text.ts'
 import { lostWork } from './lost-work.ts'
 import { checkThenInsert, lostUpdate } from './races.ts'
-import type { FoundCause, Scene } from './scene.ts'
+import { decisive, type FoundCause, type Scene } from './scene.ts'
 
-type WriterDetector = (writer: WritingStep, row: RowCase, scene: Scene) => FoundCause | undefined
+type WriterDetector = (writer: WritingStep, row: RowCase, scene: Scene) => FoundCause | FoundCause[] | undefined
 
 export function stateCauses(evidence: StateEvidence, scene: Scene): readonly FoundCause[] {
   const row = rowCase(evidence, workLog(scene))
-  let found = lostUpdate(row, scene) ?? checkThenInsert(row, scene)
-  for (const detect of [usedFallback, appliedTwice, leftUnfinished, lostWrite])
-    for (const writer of row.writers) found ??= detect(writer, row, scene)
-  return found === undefined ? [] : [found]
+  const ofWriters = [usedFallback, appliedTwice, leftUnfinished, lostWrite].flatMap(detect =>
+    row.writers.flatMap(writer => detect(writer, row, scene) ?? []),
+  )
+  return [...[lostUpdate, checkThenInsert].flatMap(detect => detect(row, scene) ?? []), ...ofWriters]
 }
 
 const recordOf = (writer: WritingStep, { deliveries }: RowCase) => deliveries.find(one => one.writer === writer)?.record
@@ -73,7 +74,7 @@ const usedFallback: WriterDetector = (writer, row, scene) => {
       { ...fieldsOf(writer, row), error },
       failed.event.source ?? write.event.source,
     ),
-    steps: [...deliverySteps(delivery, scene), failedStep(failed, scene), accessStep(write, scene)],
+    steps: [...deliverySteps(delivery, scene), failedStep(failed, scene), decisive(accessStep(write, scene))],
   }
 }
 
@@ -120,35 +121,55 @@ const appliedTwice: WriterDetector = (writer, row, scene) => {
       cause: causeOf(code, text, fieldsOf(writer, row), second.event.source),
       steps: [
         ...[...new Set([delivery, again])].flatMap(one => deliverySteps(one, scene)),
-        ...[first, second].map(one => accessStep(one, scene)),
+        accessStep(first, scene),
+        decisive(accessStep(second, scene)),
       ],
     }
   }
   return undefined
 }
 
-/** One delivery wrote the row and was interrupted. The last one met the row, did nothing else, and committed. */
+/** One delivery wrote a mark and was interrupted. The last one met the mark, changed nothing more, and committed. */
 const leftUnfinished: WriterDetector = (writer, row, scene) => {
   const { evidence, accesses, ofSink, deliveries } = row
-  const mark = accesses.findLast(one => one.isWrite && one.effect === 'done') ?? accesses.find(mayHaveChanged)
-  if (evidence.difference !== 'changed' || mark === undefined || writerOf(mark) !== writer) return undefined
-  const [first, last] = [deliveryOf(mark, writer), deliveries.findLast(one => one.writer === writer)!]
-  const met = accesses.filter(({ during }) => during.includes(last))
-  const isSkipped =
-    met.length > 0 &&
-    met.every(one => hasSucceeded(one) && (!one.isWrite || (one.work === mark.work && one.effect === 'none')))
-  if (first === last || !isSkipped || commitOf(first, scene) || !commitOf(last, scene)) return undefined
+  const begun = accesses.findLast(one => one.isWrite && one.effect === 'done') ?? accesses.find(mayHaveChanged)
+  if (evidence.difference !== 'changed' || begun === undefined || writerOf(begun) !== writer) return undefined
+  const [first, last] = [deliveryOf(begun, writer), deliveries.findLast(one => one.writer === writer)!]
+  if (first === last || commitOf(first, scene) || !commitOf(last, scene)) return undefined
   // If other rows get no further write either, the first delivery was complete, and its value is wrong.
   const isLacking = ({ isWrite, work }: Work): boolean =>
-    isWrite && work !== mark.work && !accesses.some(one => one.work === work && one.effect === 'done')
+    isWrite && work !== begun.work && !accesses.some(one => one.work === work && one.effect === 'done')
   if (ofSink.length > accesses.length && !ofSink.some(isLacking)) return undefined
+  const own = workLog(scene).works.filter(
+    one => writerOf(one) === writer || accesses.some(({ index }) => index === one.index),
+  )
+  const [earlier = [], again = []] = [first, last].map(one => own.filter(({ during }) => during.includes(one)))
+  const usual = scene.difference?.comparison.workFor(writer.id, true) ?? earlier
+  const guard = again.findLast(one => {
+    const same = usual.find(({ step }) => step === one.step)
+    return same !== undefined && resultOf(same) !== resultOf(one) && !(one.isWrite && mayHaveChanged(one))
+  })
+  if (guard === undefined || again.some(one => !hasSucceeded(one) || (one.index > guard.index && mayHaveChanged(one))))
+    return undefined
+  const mark = earlier.findLast(
+    one =>
+      mayHaveChanged(one) &&
+      (guard.isWrite ? one.step === guard.step : placesWritten(one).some(place => touchesSink(guard, place))),
+  )
+  if (mark === undefined) return undefined
   const text =
-    `One delivery of ${writer.name} wrote the row in ${evidence.place}, and did not finish. When the record came ` +
-    `again, ${scene.nameOf(last.start.event.host)} met that row and committed the offset without the rest of the work.`
-  const failed = failuresIn(first, scene).find(one => one.index > mark.index && !isInSink(one.place, evidence.place))
+    `One delivery of ${writer.name} made ${nameOfWrite(mark)}, and did not finish. When the record came again, ` +
+    `${scene.nameOf(guard.event.host)} got ${shownResult(guard)} there, and committed the offset without the rest ` +
+    'of the work.'
+  const failed = failuresIn(first, scene).find(one => one.index > mark.index)
   return {
-    cause: causeOf('marked-done-before-work', text, fieldsOf(writer, row), mark.event.source),
-    steps: [...writerSteps(writer, row, scene), ...(failed === undefined ? [] : [failedStep(failed, scene)])],
+    cause: causeOf('marked-done-before-work', text, fieldsOf(writer, row), guard.event.source),
+    steps: [
+      decisive(accessStep(guard, scene)),
+      accessStep(mark, scene),
+      ...[first, last].flatMap(one => deliverySteps(one, scene)),
+      ...(failed === undefined ? [] : [failedStep(failed, scene)]),
+    ],
   }
 }
 
@@ -181,11 +202,9 @@ const lostWrite: WriterDetector = (writer, row, scene) => {
     writes: [],
     isInQuestion: (other: string) => isInSink(other, place),
   }
-  const [found] = lostWork({ ...scene, finding, attempts, told })
-  if (found === undefined) return undefined
-  const marks = (found.cause.code === 'marked-done-before-work' ? told.elsewhere.slice(0, 2) : []).map(one =>
-    stepAt({ code: 'written' }, `${scene.nameOf(one.event.host)} ${one.text(name, '')}.`, one.index, one.event),
-  )
   const late = failed.filter(({ during }) => during.length === 0).slice(-1)
-  return { ...found, steps: [...writerSteps(writer, row, scene), ...marks, ...late.map(one => accessStep(one, scene))] }
+  return lostWork({ ...scene, finding, attempts, told }).map(({ cause, steps = [] }) => {
+    const around = [...writerSteps(writer, row, scene), ...late.map(one => accessStep(one, scene))]
+    return { cause, steps: [...steps, ...around.filter(({ event }) => !steps.some(one => one.event === event))] }
+  })
 }

@@ -92,7 +92,7 @@ export class RunComparison {
   }
 
   /** Undefined: all results of the delivery were as in the reference run. */
-  reasonFor({ kind, writer: { id }, delivery, index }: WriteDifference): ResultDifference | undefined {
+  reasonFor({ kind, writer: { id }, delivery, index, write }: WriteDifference): ResultDifference | undefined {
     const all = this.workFor(id).filter(({ during }) => during.includes(delivery!))
     const isRetried = (one: Work): boolean =>
       one.isInterrupted && all.some(later => later.index > one.index && later.step === one.step && !later.isInterrupted)
@@ -105,8 +105,10 @@ export class RunComparison {
         ? { work, usual }
         : []
     })
+    // The result that has ended the work is the last one before the place of the missing write.
+    const guard = found.findLast(({ usual }) => kind === 'missing' && (usual?.index ?? 0) < write.index)
     // An INSERT that meets its row on the way is usually harmless, so a read explains more.
-    const last = found.findLast(({ work }) => !work.isWrite || work.error !== undefined) ?? found.at(-1)
+    const last = guard ?? found.findLast(({ work }) => !work.isWrite || work.error !== undefined) ?? found.at(-1)
     return last && { ...last, other: last.usual && this.writeBehind(last.work, last.usual) }
   }
 

@@ -45,6 +45,13 @@ function explain(finding: Partial<Finding>, steps: readonly Step[], serial: (var
   const logOf = (variant: number) => workLog(runOf(serial(variant), records), true)
   const difference = firstDifference(run, [logOf(1), logOf(2)])
   const found = findCauses({ ...run, difference }, () => undefined)
+  expect(
+    findCauses(
+      { ...run, difference },
+      () => undefined,
+      all => all.toReversed(),
+    ),
+  ).toEqual(found)
   const [cause] = found.map(one => one.cause)
   const story = buildStory({ ...run, plan: SMALL, history: [], cause, ofCauses: found.flatMap(one => one.steps ?? []) })
   const told = story.map(({ code, event }) => `${code} ${run.timeline.events[event ?? -1]?.host ?? ''}`.trim())
@@ -226,6 +233,29 @@ it.each([
     serial,
   )
   expect([cause?.code, difference?.kind]).toEqual([code, 'late'])
+})
+
+it('names the statement that has ended the work, and not an earlier read that differs too', () => {
+  const begins = (host: string, rows: number): Step[] => [
+    [host, 0],
+    [host, `SELECT count(*) FROM logins WHERE id = ${FIRST}`, `SELECT 1 {"count":${rows}}`],
+    [host, `UPDATE jobs SET taken = true WHERE id = ${FIRST} AND NOT taken`, `UPDATE ${rows}`],
+  ]
+  const serial = (): Step[] => [...begins(A, 1), [A, `INSERT INTO mails VALUES (${FIRST})`, 'INSERT 0 1']]
+  const { cause } = explain(missing(FIRST, 'table mails'), begins(A, 0), serial)
+  expect(cause).toMatchObject({ code: 'first-difference', evidence: { result: 'UPDATE 0', expected: 'UPDATE 1' } })
+})
+
+it('shows the try of a missing write, and does not say that the service has left it out', () => {
+  const mails = `INSERT INTO mails VALUES (${FIRST})`
+  const steps = (sql: string): Step[] => [
+    [A, 0],
+    [A, sql, 'INSERT 0 1'],
+  ]
+  const undone: Step[] = [...steps(`${mails}…`), [A, 'ROLLBACK', 'ROLLBACK']]
+  const { cause, story } = explain(missing(FIRST, 'table mails'), undone, () => steps(mails))
+  expect(cause!.text).not.toMatch(/left out|never made/)
+  expect(story.find(({ isDecisive }) => isDecisive)?.code).toBe('written')
 })
 
 it('keeps the cause that the wire has shown', () => {

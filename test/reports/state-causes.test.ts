@@ -65,6 +65,13 @@ function explain(evidence: Finding['evidence'], steps: readonly Step[], anomaly 
   const { trace } = service
   const run = { finding, trace, timeline: buildTimeline(trace, { servers: [], faults: [] }), nameOf: String }
   const found = findCauses(run, () => undefined)
+  expect(
+    findCauses(
+      run,
+      () => undefined,
+      detectors => detectors.toReversed(),
+    ),
+  ).toEqual(found)
   const story = buildStory({ ...run, plan: SMALL, history: [], ofCauses: found.flatMap(one => one.steps ?? []) })
   return { finding, codes: found.map(({ cause }) => cause.code), evidence: found[0]?.cause.evidence, story }
 }
@@ -191,6 +198,17 @@ describe('a value with too little work', () => {
   ])('has the causes %j', (codes, steps) => {
     expect(explain(balance(110), [...begun, ...steps]).codes).toEqual(codes)
   })
+})
+
+it('names the mark that has ended a redelivery, and not a harmless write before it', () => {
+  const opens = (host: string, rows: number) =>
+    sql(host, 'INSERT INTO balances (account) VALUES (7) ON CONFLICT DO NOTHING', `INSERT 0 ${rows}`)
+  const marks = (host: string, rows: number) =>
+    sql(host, 'INSERT INTO seen VALUES (1000000) ON CONFLICT DO NOTHING', `INSERT 0 ${rows}`)
+  const steps = [read(A, 0), opens(A, 1), marks(A, 1), kill(A), read(B, 0), opens(B, 0), marks(B, 0), commit(B, 1)]
+  const { codes, story } = explain(balance(0, { writers: [writer(0)] }), steps)
+  expect(codes).toEqual(['marked-done-before-work'])
+  expect(story.filter(({ isDecisive }) => isDecisive)).toMatchObject([{ code: 'written', time: 70_000 }])
 })
 
 describe('a lost record', () => {
