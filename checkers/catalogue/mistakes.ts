@@ -122,6 +122,11 @@ export const MISTAKES = {
       'Change the value in one statement, such as `SET total = total + $1`, `$inc` or `INCRBY`. Or read it with ' +
       '`FOR UPDATE` in a transaction, or check a version and retry.',
   },
+  'stale-cache': {
+    harm: 'loss',
+    evidence: 'A process read and wrote a row, another one changed it, and the first overwrote that without a read.',
+    fix: 'Clear the state in memory whenever partitions are assigned or revoked, and read it again.',
+  },
   'check-then-insert': {
     evidence: 'Two handlers looked for the same row before either had committed it, and both inserted it.',
     fix: 'Add a unique constraint, and let the insert decide, with `ON CONFLICT DO NOTHING` or an upsert.',

@@ -33,6 +33,7 @@ const REFINES: Readonly<Partial<Record<CauseCode, readonly CauseCode[]>>> = {
   'repeated-input': ['not-idempotent', 'retried-write'],
   'retry-without-idempotence': ['retried-write'],
   'check-then-insert': ['never-commits', 'commit-off-by-one', 'repeated-input', 'applied-twice'],
+  'stale-cache': ['applied-twice'],
   'lost-update': ['key-in-parallel', 'applied-twice'],
   'handler-slower-than-session': ['check-then-insert', 'consumer-stopped'],
 

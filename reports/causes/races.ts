@@ -1,4 +1,4 @@
-/** Finds two handlers that read a row before the write of either was visible, and then both acted on what they read. */
+/** Finds a handler that acted on what it had read from a row, although another one had written that row meanwhile. */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
@@ -11,6 +11,8 @@ import { holdsLock, isInsert, valuesIn } from '../story/service-queries.ts'
 import { accessStep } from '../story/state-steps.ts'
 import { isSameProcess } from '../story/user-facts.ts'
 import { decisive, type Detector, type FoundCause, type Scene } from './scene.ts'
+
+const MAX_OVERWRITTEN = 4
 
 interface ReadThenWrite {
   readonly read: Work
@@ -79,6 +81,34 @@ export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): Found
     }
   }
   return undefined
+}
+
+/** A process that read a row once went on writing it from memory, although another process had changed it since. */
+export function staleCache({ evidence, accesses }: RowCase, scene: Scene): FoundCause | undefined {
+  const { place, difference, drift } = evidence
+  const changes = accesses.filter(({ isWrite, effect }) => isWrite && effect === 'done')
+  const last = changes.at(-1)
+  if (difference !== 'changed' || drift === 'surplus' || !last || !setsActualValue(last, evidence)) return undefined
+  const own = accesses.filter(one => isSameProcess(one, last))
+  const read = own.findLast(({ isWrite, index }) => !isWrite && index < last.index)
+  const other = changes.findLast(one => !isSameProcess(one, last))
+  if (read === undefined || other === undefined || other.index < read.settled) return undefined
+  const write = changes.find(({ index }) => index > other.index)!
+  // A late or repeated write for an old record needs no memory to bring an old value back.
+  const isForNewRecords =
+    write.during.length > 0 && write.during.every(({ start, previous }) => !previous && start.index > other.settled)
+  // If the process has read the row for this write too, it is no value that it had kept.
+  const kept = own.findLast(one => changes.includes(one) && one.index > read.index && one.index < other.index)
+  if (!isForNewRecords || kept?.work !== write.work || write.work !== last.work) return undefined
+  const overwritten = changes.filter(one => one.index > kept.index && one.index < write.index)
+  const [who, whose] = [scene.nameOf(write.event.host), scene.nameOf(other.event.host)]
+  const text =
+    `${who} read a row of ${place}, and wrote it. Then ${whose} changed that row. ${who} did not read it again, ` +
+    'and its next write overwrote that change.'
+  return {
+    cause: causeOf('stale-cache', text, { place, ids: idsOf(other, write) }, write.event.source),
+    steps: stepsUpTo([read, kept, ...overwritten.slice(-MAX_OVERWRITTEN)], write, scene),
+  }
 }
 
 /** The other row may differ in all but the values that were looked up, so this searches the whole sink. */

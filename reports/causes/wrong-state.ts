@@ -14,7 +14,7 @@ import { accessStep, commitOf, deliverySteps, failedStep, writerSteps } from '..
 import { isSameProcess } from '../story/user-facts.ts'
 import { nameOfWrite, shownResult } from './difference-text.ts'
 import { lostWork } from './lost-work.ts'
-import { checkThenInsert, lostUpdate } from './races.ts'
+import { checkThenInsert, lostUpdate, staleCache } from './races.ts'
 import { decisive, type FoundCause, type Scene } from './scene.ts'
 
 type WriterDetector = (writer: WritingStep, row: RowCase, scene: Scene) => FoundCause | FoundCause[] | undefined
@@ -24,7 +24,7 @@ export function stateCauses(evidence: StateEvidence, scene: Scene): readonly Fou
   const ofWriters = [usedFallback, appliedTwice, leftUnfinished, lostWrite].flatMap(detect =>
     row.writers.flatMap(writer => detect(writer, row, scene) ?? []),
   )
-  return [...[lostUpdate, checkThenInsert].flatMap(detect => detect(row, scene) ?? []), ...ofWriters]
+  return [...[lostUpdate, staleCache, checkThenInsert].flatMap(detect => detect(row, scene) ?? []), ...ofWriters]
 }
 
 const recordOf = (writer: WritingStep, { deliveries }: RowCase) => deliveries.find(one => one.writer === writer)?.record

@@ -3,6 +3,8 @@ import { expect, it } from 'vitest'
 import type { Scene } from '../../reports/causes/scene.ts'
 import { beganAtEnd } from '../../reports/causes/told-by-finding.ts'
 import { skippedRecord } from '../../src/service/verdict/record-findings.ts'
+import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
+import { ServiceTrace } from './story/service-trace.ts'
 
 it('names the begin at the end of a partition', () => {
   const record = { topic: 'orders', partition: 1, offset: 0, value: '1000007' }
@@ -16,7 +18,12 @@ it('names the begin at the end of a partition', () => {
     times: {},
     deliveries: [],
   })
-  const found = beganAtEnd({ finding } as unknown as Scene)
+  const { trace } = new ServiceTrace()
+  const data = { partitions: [{ topic: 'orders', partition: 1, firstOffset: 2, lastOffset: 2 }] }
+  const reads = [{ data, index: 0, event: { host: 'client-3', time: 1 } }]
+  const timeline = buildTimeline(trace, { servers: [], faults: [] })
+  const found = beganAtEnd({ finding, timeline, trace, reads, nameOf: String } as unknown as Scene)
+  expect(found[0]!.steps).toMatchObject([{ event: 0, isDecisive: true }])
   expect(found).toMatchObject([
     { cause: { code: 'begins-at-end', evidence: { id: 1_000_007, partition: 'orders-1', offset: 0, beganAt: 2 } } },
   ])

@@ -47,7 +47,7 @@ const writer = (offset: number) => ({ id: 1_000_000 + offset, topic: 'orders', p
 
 function explain(evidence: Finding['evidence'], steps: readonly Step[], anomaly = 'wrong-state') {
   const service = new ServiceTrace()
-  for (const offset of [0, 1])
+  for (const offset of [0, 1, 2])
     service.write(offset * 2_000, 'client-1', 'orders', offset, `{"id":${writer(offset).id}}`)
   steps.forEach((step, nth) => step(service, (nth + 1) * 10_000))
   const finding: Finding = {
@@ -132,6 +132,26 @@ describe('a lost update', () => {
     ['both have one record', [read(A, 1), read(B, 1), get(A, 100), get(B, 100), set(A, 120), set(B, 120)]],
   ])('is not named if %s', (_, steps) => {
     expect(explain(balance(120), steps).codes).toEqual([])
+  })
+})
+
+describe('a value from the memory of a process', () => {
+  const finding = balance(120, { writers: [writer(0), writer(1), writer(2)] })
+  const first = [read(A, 0), get(A, 100), set(A, 110), commit(A, 1)]
+  const other = [read(B, 1), get(B, 110), set(B, 125), commit(B, 2)]
+
+  it('is told with the write of the other process that it has overwritten', () => {
+    const { codes, story } = explain(finding, [...first, ...other, read(A, 2), set(A, 120)])
+    expect(codes).toEqual(['stale-cache'])
+    expect(story.filter(({ code }) => code === 'written').map(({ time }) => time)).toEqual([30_000, 70_000, 100_000])
+  })
+
+  it.each([
+    ['the process reads the row again', [...first, ...other, read(A, 2), get(A, 125), set(A, 120)]],
+    ['the write is only late', [...first, read(A, 2), ...other, set(A, 120)]],
+    ['the process never reads the row', [read(A, 0), set(A, 110), commit(A, 1), ...other, read(A, 2), set(A, 120)]],
+  ])('is not named if %s', (_, steps) => {
+    expect(explain(finding, steps).codes).not.toContain('stale-cache')
   })
 })
 
