@@ -25,7 +25,6 @@ import { repeatedWork } from './repeated-work.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 import { slowHandler } from './slow-handler.ts'
 import { staleView } from './stale-view.ts'
-import { stalledProcess } from './stalled-process.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
 import { beganAtEnd, callWithoutTimeout, endlessLoop, oldTimestamp, repeatedInput } from './told-by-finding.ts'
 import { unreadResult } from './unread-topics.ts'
@@ -34,7 +33,6 @@ import { stateCauses } from './wrong-state.ts'
 /** All of them run, and their order means nothing. */
 const DETECTORS: readonly Detector[] = [
   endlessLoop,
-  stalledProcess,
   oldTimestamp,
   beganAtEnd,
   callWithoutTimeout,

@@ -7,17 +7,20 @@ import { type FoundCause, type Scene } from './scene.ts'
 /** No client backs off for so long. */
 const SILENCE_US = 30_000_000
 
-export function gaveUpOnCoordinator({ timeline, trace, nameOf }: Scene): FoundCause | undefined {
+export function gaveUpOnCoordinator({ timeline, trace, nameOf }: Scene): FoundCause[] {
   for (const { event, data } of factsOf('service-joins', 'call', timeline, trace).toReversed()) {
     const time = requestsOf(event.host, /^FindCoordinator$/, timeline).at(-1)
     if (time === undefined || requestsOf(event.host, /./, timeline).at(-1) !== time) continue
     if (timeline.events.at(-1)!.time - time < SILENCE_US) continue
     const who = nameOf(event.host)
     const text = `The consumer of ${who} found no coordinator, and stopped for ever. The process went on without it.`
-    return {
-      cause: causeOf('consumer-stopped', text, { group: data.groupId, error: null }),
-      steps: [{ ...untimed({ code: 'cause' }, `The consumer of ${who} stops asking for its coordinator.`), time }],
-    }
+    const step = untimed({ code: 'cause' }, `The consumer of ${who} stops asking for its coordinator.`)
+    return [
+      {
+        cause: causeOf('consumer-stopped', text, { group: data.groupId, error: null }),
+        steps: [{ ...step, time, isDecisive: true }],
+      },
+    ]
   }
-  return undefined
+  return []
 }

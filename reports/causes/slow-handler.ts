@@ -5,17 +5,16 @@ import { msToUs } from '../../src/base/time.ts'
 import { duration } from '../../src/base/words.ts'
 import { valueAt } from '../../src/trace/timeline/track.ts'
 import { isOfDuplicate } from '../story/finding-fields.ts'
-import { stepAt } from '../story/story.ts'
 import { type Fact, factsOf, isSameProcess, requestsOf } from '../story/user-facts.ts'
 import { type Detector, type FoundCause, recordBefore, type Scene } from './scene.ts'
-import { stuckPartitions } from './stuck-partitions.ts'
+import { decisiveAt } from './stands.ts'
+import { stoppedConsumer } from './stuck-partitions.ts'
+import { failuresIn } from './thrown-errors.ts'
 
 /** Requests that renew a session. */
 const RENEWING = /^(?:Heartbeat|OffsetCommit|JoinGroup|SyncGroup|LeaveGroup)$/
 /** Faults that make a handler slow, and leave its process free to send heartbeats. */
 const SLOWING = /^http-error$/
-const THROWING = /^(?:poison-record|connection-not-restored)$/
-const SYMPTOMS = /^(?:consumer-stopped|stuck-partition)$/
 
 export const slowHandler: Detector = scene => {
   const { finding, told, timeline, trace } = scene
@@ -27,14 +26,7 @@ export const slowHandler: Detector = scene => {
   const found = refusals.flatMap(refusal => silenceBefore(refusal, told?.reads ?? scene.reads, scene) ?? [])
   if (!isStall || found.length === 0) return found.slice(0, 1)
   // A stall needs more than one lost session: the records take too long each time, or the consumer has stopped at it.
-  const stalls = stuckPartitions(scene)
-  // kafkajs sends no heartbeats while it waits to retry a handler that has thrown.
-  if (stalls.some(({ cause }) => THROWING.test(cause.code))) return []
-  const hasStopped = stalls.some(({ cause }) => cause.code === 'consumer-stopped')
-  if (found.length === 1 && !hasStopped) return []
-  // A consumer that has got its records again is silent because it works on them, and its partitions wait for that.
-  const hasResumed = scene.reads.some(({ index }) => index > refusals.at(-1)!.index)
-  return [found.at(-1)!, ...stalls.filter(({ cause }) => (hasStopped && !hasResumed) || !SYMPTOMS.test(cause.code))]
+  return found.length > 1 || stoppedConsumer(failuresIn(scene), scene).length > 0 ? found.slice(-1) : []
 }
 
 function silenceBefore(
@@ -76,6 +68,6 @@ function silenceBefore(
   const step = `${who} gets UNKNOWN_MEMBER_ID after ${silence} without a heartbeat: group ${groupId} has removed it.`
   return {
     cause: causeOf('handler-slower-than-session', text, evidence, read.event.source),
-    steps: [stepAt({ code: 'cause' }, step, refusal.index, refusal.event)],
+    steps: [decisiveAt(step, refusal)],
   }
 }

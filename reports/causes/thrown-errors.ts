@@ -1,15 +1,18 @@
-/** The exceptions in the code of services, and the ends of their processes with an error. */
+/**
+ * The exceptions in the code of services, the errors that they log, and the ends of their processes with an error. The
+ * patterns here read the fixed log formats of kafkajs and NestJS, whatever the user's message in them says.
+ */
 import { CLEAN_EXIT } from '../../src/base/exit-reason.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
+import { loggedErrors } from '../story/service-failures.ts'
 import { factsOf, type Act, isSameProcess } from '../story/user-facts.ts'
 import type { Scene } from './scene.ts'
 
 export interface Failure extends Act {
   /** `SyntaxError: Unexpected token`, or `exit code 1`. */
   readonly error: string
-  /** False: the process has ended. */
-  readonly isThrown: boolean
+  readonly how: 'throws' | 'logs' | 'ends with'
   readonly source: string | null
   /** The record, if the client has logged it with the error. */
   readonly place: PartitionOffset | undefined
@@ -42,7 +45,7 @@ export function failuresIn({ timeline, trace, attempts }: Scene): Failure[] {
     const logged = lines.find(
       one => one.index > act.index && one.event.time === act.event.time && isSameProcess(one, act),
     )
-    return { ...act, error: data.error, isThrown: true, source: data.source, place: placeIn(logged?.data.line ?? '') }
+    return { ...act, error: data.error, how: 'throws', source: data.source, place: placeIn(logged?.data.line ?? '') }
   })
   // NestJS gives kafkajs a plain object, some time after the exception, and may never read a stack.
   const unseen = lines.flatMap(({ data, ...act }, nth): Failure[] => {
@@ -60,16 +63,20 @@ export function failuresIn({ timeline, trace, attempts }: Scene): Failure[] {
     )?.[1]
     const error = exception?.error ?? told ?? MESSAGE.exec(data.line)?.[1]?.replace(/^Internal server error$/, HIDDEN)
     const source = exception?.source ?? attempts.findLast(isJustBefore)?.event.source ?? null
-    return error === undefined ? [] : [{ ...act, error, isThrown: true, source, place }]
+    return error === undefined ? [] : [{ ...act, error, how: 'throws', source, place }]
   })
   const ends = factsOf('process-stopped', 'stopped', timeline, trace)
     .filter(({ data }) => data.how === 'halt' && data.reason !== CLEAN_EXIT)
     .map(({ data, ...act }): Failure => ({
       ...act,
       error: data.reason,
-      isThrown: false,
+      how: 'ends with',
       source: null,
       place: undefined,
     }))
-  return [...thrown, ...unseen, ...ends].sort((a, b) => a.index - b.index)
+  // Where no exception can be seen, as in other languages, the log is the only sign of one.
+  const logged = loggedErrors({ timeline, trace })
+    .filter(one => !one.isOfClient && ![...thrown, ...unseen].some(other => isSameProcess(one, other)))
+    .map((one): Failure => ({ ...one, how: 'logs', source: one.event.source, place: undefined }))
+  return [...thrown, ...unseen, ...logged, ...ends].sort((a, b) => a.index - b.index)
 }

@@ -5,16 +5,16 @@ import { parseSink } from '../../src/base/sink-name.ts'
 import { listed } from '../../src/base/words.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { shownTime } from '../page/shown-time.ts'
-import { untimed } from '../story/story.ts'
-import { factsOf } from '../story/user-facts.ts'
+import { stepAt, type StoryStep, untimed } from '../story/story.ts'
+import { type Fact, factsOf } from '../story/user-facts.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 
 interface Subscription {
   readonly group: string
   readonly topics: readonly string[]
   readonly hosts: ReadonlySet<string>
-  /** When the first of its processes that never got the topic joined. */
-  readonly joinedAt: number
+  /** That of its first process. */
+  readonly join: Fact<'service-joins'>
 }
 
 /** A regular expression in source code with a word in it. Group: its pattern. */
@@ -31,7 +31,7 @@ function subscriptions({ timeline, trace }: Scene): Subscription[] {
     )
     if (own.length === 0) return []
     const hosts = new Set(own.map(({ event }) => event.host))
-    return [{ group, topics: [...new Set(partitions.map(topicOf))], hosts, joinedAt: own[0]!.event.time }]
+    return [{ group, topics: [...new Set(partitions.map(topicOf))], hosts, join: own[0]! }]
   })
 }
 
@@ -43,33 +43,47 @@ const isUnread = (topic: string, all: readonly Subscription[], { reads }: Scene)
   reads.every(({ data }) => data.partitions.every(span => span.topic !== topic))
 
 /** For partitions of which the service has never fetched the next record. */
-export function differingSubscriptions(unread: readonly string[], { timeline, trace }: Scene): FoundCause | undefined {
-  const joins = factsOf('service-joins', 'call', timeline, trace).map(({ data }) => data)
-  for (const [group, own] of groupBy(joins, ({ groupId }) => groupId)) {
-    const all = [...new Map(own.map(({ topics = [] }) => [topics.join(), topics])).values()]
+export function differingSubscriptions(unread: readonly string[], scene: Scene): FoundCause[] {
+  const joins = factsOf('service-joins', 'call', scene.timeline, scene.trace)
+  for (const [group, own] of groupBy(joins, ({ data }) => data.groupId)) {
+    const all = [...new Map(own.map(({ data: { topics = [] } }) => [topics.join(), topics])).values()]
     // The subscription of one member grows when its pattern matches a further topic.
     const isApart = (one: readonly string[], other: readonly string[]): boolean => one.some(at => !other.includes(at))
     const first = all.find(one => unread.some(partition => one.includes(topicOf(partition))))
     const second = first && all.find(one => isApart(one, first) && isApart(first, one))
     if (first === undefined || second === undefined) continue
     const text = `In group ${group}, one member subscribed to ${listed(first)}, and another to ${listed(second)}.`
-    return { cause: causeOf('subscriptions-differ', text, { group, topics: [...first], otherTopics: [...second] }) }
+    const cause = causeOf('subscriptions-differ', text, { group, topics: [...first], otherTopics: [...second] })
+    const proof = [first, second].map(topics => own.find(({ data }) => (data.topics ?? []).join() === topics.join())!)
+    return [{ cause, steps: joinSteps(proof, scene) }]
   }
-  return undefined
+  return []
 }
+
+/** The last of these joins is decisive. */
+const joinSteps = (joins: readonly Fact<'service-joins'>[], { nameOf }: Scene): StoryStep[] =>
+  joins.map(({ index, event, data: { groupId, topics = [] } }) => {
+    const text = `${nameOf(event.host)} joins group ${groupId}${topics.length > 0 ? ` for ${listed(topics)}` : ''}.`
+    const isLast = joins.every(other => other.index <= index)
+    return { ...stepAt({ code: 'cause' }, text, index, event), ...(isLast && { isDecisive: true }) }
+  })
 
 /** For a topic of `feeds`, of which the definition says that the services read it. */
 export function unreadFeed(topic: string, scene: Scene): FoundCause | undefined {
   const all = subscriptions(scene)
   const working = all.filter(({ topics }) => topics.length > 0)
   if (working.length === 0 || !isUnread(topic, all, scene)) return undefined
-  const earlier = working.filter(({ joinedAt }) => joinedAt < createdAt(topic, scene.timeline))
+  const earlier = working.filter(({ join }) => join.event.time < createdAt(topic, scene.timeline))
   if (earlier.length > 0) return younger(topic, earlier.find(one => matches(topic, one, scene)) ?? earlier[0]!, scene)
   const joins = factsOf('service-joins', 'call', scene.timeline, scene.trace)
   if (joins.some(({ data }) => data.topics?.includes(topic) === true)) return undefined
   const read = [...new Set(working.flatMap(({ topics }) => topics))]
   const text = `No member of any group subscribed to ${topic}. The services read only ${listed(read)}.`
-  return { cause: causeOf('topic-not-subscribed', text, { topic, subscribed: read }) }
+  const steps = joinSteps(
+    working.map(({ join }) => join),
+    scene,
+  )
+  return { cause: causeOf('topic-not-subscribed', text, { topic, subscribed: read }), steps }
 }
 
 /** A lost record that one service has written to a topic for another. An output that nobody reads looks the same. */
@@ -80,7 +94,7 @@ export const unreadResult: Detector = scene => {
   for (const { place, isDone } of [...told.writes, ...told.elsewhere]) {
     const { kind, name: topic } = parseSink(place)
     if (!isDone || kind !== 'topic' || !isUnread(topic, all, scene)) continue
-    const reader = all.find(one => one.joinedAt < createdAt(topic, timeline) && matches(topic, one, scene))
+    const reader = all.find(one => one.join.event.time < createdAt(topic, timeline) && matches(topic, one, scene))
     if (reader !== undefined) return [younger(topic, reader, scene)]
   }
   return []
@@ -103,15 +117,15 @@ function matches(topic: string, { topics, hosts }: Subscription, { timeline, tex
   )
 }
 
-function younger(topic: string, { group, topics, joinedAt }: Subscription, { timeline }: Scene): FoundCause {
-  const time = createdAt(topic, timeline)
+function younger(topic: string, { group, topics, join }: Subscription, scene: Scene): FoundCause {
+  const time = createdAt(topic, scene.timeline)
   const text =
     `Topic ${topic} was created at ${shownTime(time)}, after group ${group} had subscribed to ${listed(topics)} at ` +
-    `${shownTime(joinedAt)}. No member ever subscribed to it, so nobody reads it.`
+    `${shownTime(join.event.time)}. No member ever subscribed to it, so nobody reads it.`
   return {
     cause: causeOf('topic-after-subscription', text, { topic, group, subscribed: [...topics] }),
     steps: [
-      { ...untimed({ code: 'cause' }, `Group ${group} subscribes to ${listed(topics)}.`), time: joinedAt },
+      ...joinSteps([join], scene),
       { ...untimed({ code: 'cause' }, `Topic ${topic} is created.`), time },
       untimed({ code: 'cause' }, `No member of group ${group} ever subscribes to ${topic}.`),
     ],

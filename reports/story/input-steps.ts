@@ -13,6 +13,8 @@ export interface SentInput {
   /** As the user's code knows it. */
   readonly id: number
   readonly isRequest: boolean
+  /** The trial has sent a tombstone or a malformed value. */
+  readonly isBroken?: true
   /** Its topic or route, with key and value. */
   readonly text: string
   readonly host: string

@@ -1,10 +1,10 @@
 /** Tells what became of an HTTP request of the trial: what was written for it, its response, and what came between. */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
-import { loggedMessage } from '../../src/trace/words/services.ts'
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import { endInDeploy } from './deploy-steps.ts'
 import { isAboutId, isHandedOn } from './finding-fields.ts'
+import { loggedErrors } from './service-failures.ts'
 import { queriesFor } from './service-queries.ts'
 import { type ServiceWrite, writesFor } from './service-writes.ts'
 import { stepAt, untimed } from './story.ts'
@@ -15,7 +15,6 @@ type Request = Fact<'service-requested'>
 
 const MAX_WRITES = 3
 const NO_RECORD = { partition: '', offset: -1 }
-const TELLS_OF_ERROR = /error|fail|exception|ECONN|timeout/i
 /** A later error is not known to belong to the request, unless it names it. */
 const SOON_US = 1_000_000
 
@@ -69,10 +68,7 @@ function lossSteps(request: Request, response: Fact<'service-responded'> | undef
     fact.index > request.index && processOf(fact) === processOf(request)
   const { missed } = serviceEvidence(finding)
   const lack = Array.isArray(missed) ? `request ${id} never reaches ${missed.join(' or ')}` : `request ${id} is lost`
-  const errors = factsOf('service-wrote', 'note', timeline, trace).filter(
-    one =>
-      isLater(one) && TELLS_OF_ERROR.test(loggedMessage(one.data.line)) && !/"logger":\s*"kafkajs"/.test(one.data.line),
-  )
+  const errors = loggedErrors(run).filter(one => !one.isOfClient && isLater(one))
   const error =
     errors.find(({ data }) => hasName(data.line, String(id))) ??
     errors.find(({ event }) => event.time < (response ?? request).event.time + SOON_US) ??

@@ -1,5 +1,6 @@
 /** What failed in a process of a service while it had a record that it then did not write. */
 import type { Finding } from '../../checkers/contract.ts'
+import { isLoggedError } from '../../src/base/log-message.ts'
 import { loggedMessage } from '../../src/trace/words/services.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
@@ -17,9 +18,14 @@ export interface Handling {
 }
 
 const RECORD_IDS = /(?<!\d)1\d{6}(?!\d)/g
-const TELLS_OF_ERROR = /error|fail|exception|ECONN|ETIMEDOUT|timeout|terminated/i
 /** Kafka's clients log the errors that they retry by themselves. */
 const OF_KAFKA_CLIENT = /"logger":\s*"kafkajs"/
+
+/** The lines that services have logged as errors, in the order of time. */
+export const loggedErrors = ({ timeline, trace }: { readonly timeline: Timeline; readonly trace: ColumnarTrace }) =>
+  factsOf('service-wrote', 'note', timeline, trace)
+    .filter(({ data }) => isLoggedError(data.line.split('\n', 1)[0]!))
+    .map(one => ({ ...one, error: loggedMessage(one.data.line), isOfClient: OF_KAFKA_CLIENT.test(one.data.line) }))
 
 /**
  * The first statement that failed, such as a BEGIN or a lookup. Without a connection there is no statement: then the
@@ -55,12 +61,7 @@ export function failureStep(
   }
   // The log may be about an error that the service also gets without faults.
   if (queries.some(one => isDuring(one, '') && isUsual(one))) return undefined
-  const logged = factsOf('service-wrote', 'note', timeline, trace).find(
-    one =>
-      isDuring(one, one.data.line) &&
-      TELLS_OF_ERROR.test(loggedMessage(one.data.line)) &&
-      !OF_KAFKA_CLIENT.test(one.data.line),
-  )
+  const logged = loggedErrors({ timeline, trace }).find(one => !one.isOfClient && isDuring(one, one.data.line))
   return (
     logged && stepAt({ code: 'logged' }, `${name} ${logged.event.text.replace(/\.$/, '')}.`, logged.index, logged.event)
   )

@@ -103,6 +103,7 @@ export function sentInputs({ operations }: Plan, { input, userCode }: Workload, 
     const operation = planned.get(f === 'send' ? value[0]?.[2] : value[1] - firstId)
     if (operation?.f !== f) return []
     const [id, text, place] = [firstId + operation.id, masked(input.describe(operation)), places.get(operation.id)]
-    return [{ id, isRequest: f === 'request', text, host: node, time, operation: index, place: place ?? null }]
+    const sent = { id, isRequest: f === 'request', text, host: node, time, operation: index, place: place ?? null }
+    return [operation.f === 'send' && operation.broken ? { ...sent, isBroken: true } : sent]
   })
 }

@@ -2,7 +2,7 @@
  * Tracks the fetches, heartbeats and errors of real processes. When a service makes no progress, this evidence
  * distinguishes a consumer that has stopped from a consumer that is backing off.
  */
-import { messageOf } from '../../base/log-message.ts'
+import { isLoggedError, messageOf } from '../../base/log-message.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import type { Micros } from '../../base/time.ts'
 
@@ -10,8 +10,6 @@ import type { Micros } from '../../base/time.ts'
 const MIN_REPEATS = 3
 const MAX_SHAPES = 1_000
 const MAX_LENGTH = 300
-/** Log lines have no common format, so an error is recognized by its words. */
-const NAMES_ERROR = /error|exception|fail|fatal/i
 
 export interface RepeatedError {
   readonly text: string
@@ -53,9 +51,8 @@ export class ProcessActivity {
   }
 
   logs(line: string): void {
-    const message = messageOf(line)
     // The indented lines of a stack belong to the line before them.
-    if (/^\S/.test(message) && NAMES_ERROR.test(message)) this.logged.add(this.fails(message))
+    if (/^\S/.test(line) && isLoggedError(line)) this.logged.add(this.fails(messageOf(line)))
   }
 
   /** Records an error. @returns the shape of the error */

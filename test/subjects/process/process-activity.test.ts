@@ -31,9 +31,10 @@ it('counts an error whose times and ids differ as one, and only while it keeps c
 
 it('ignores errors that also come without faults, and lines that name none', () => {
   const { activity, at } = activityAt()
-  activity.logs('metrics export failed')
+  activity.logs('ERROR no metrics')
   activity.beginExperiment()
-  for (const time of [1, 2, 3]) for (const line of ['metrics export failed', 'backing off']) at(time).logs(line)
+  for (const time of [1, 2, 3])
+    for (const line of ['ERROR no metrics', 'backing off', 'failed=0 errors=0']) at(time).logs(line)
   expect(activity.repeatedError(0, 0)).toBeUndefined()
 })
 
@@ -41,8 +42,8 @@ it('ignores a line that an earlier experiment has had, but not an exit', () => {
   const { activity, at } = activityAt()
   for (const time of [1, 2, 3]) {
     activity.beginExperiment()
-    at(time).logs('requests failed=0')
-    at(time).logs('requests failed=0')
+    at(time).logs('ERROR no route')
+    at(time).logs('ERROR no route')
     at(time).fails('exit code 1', true)
   }
   expect(activity.repeatedError(0, 0)).toMatchObject({ isExit: true, times: 3 })

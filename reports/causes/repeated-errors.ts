@@ -1,0 +1,147 @@
+/**
+ * Why a service fails again and again at the record at which a partition stands. The wording of the error decides
+ * nothing: what counts is whether a failed connection, a refused request or a fault came before it.
+ */
+import { type CauseCode, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { databaseOn } from '../../src/base/database-titles.ts'
+import type { InjectedErrorName } from '../../src/sim-api/injected-errors.ts'
+import { COMMIT_REQUEST, sendRequest } from '../../src/sim-api/observations/service.ts'
+import { hasName } from '../../src/trace/timeline/causes.ts'
+import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import { shapeOf } from '../../src/trial/same-failure.ts'
+import { hasSucceeded } from '../story/attempts.ts'
+import { stepAt } from '../story/story.ts'
+import { type Act, factsOf, idsIn, isSameProcess } from '../story/user-facts.ts'
+import { faultsDuring, type FoundCause, idAt, recordBefore, type Scene } from './scene.ts'
+import { decisiveAt, fieldsOf, hasStoppedAt, isNamedBy, readStep, type Stand, standsText } from './stands.ts'
+import type { Failure } from './thrown-errors.ts'
+
+type Setback = Pick<Act, 'index' | 'event'>
+
+const CLOSING: readonly InjectedErrorName[] = ['terminated', 'connection-lost', 'closed', 'response-lost']
+/** The codes with which a broker refuses the content of a record. */
+const OF_CONTENT = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP']
+/** The classes of SQLSTATE that tell of a connection, of its transaction or of the server. */
+const OF_SESSION = /^(?:08|25|53|57)[\dA-Z]{3}\b/
+
+/** @param failures those of the whole run, in the order of time */
+export function repeatedErrors(
+  stand: Stand,
+  stands: readonly Stand[],
+  failures: readonly Failure[],
+  scene: Scene,
+): FoundCause[] {
+  /** A failure that names no record is this one's if the last fetch before it brought no other stuck record. */
+  const follows = (failure: Failure): boolean => {
+    if (failure.place !== undefined || idsIn(failure.error).length > 0) return false
+    const read = scene.reads.findLast(one => one.index < failure.index && isSameProcess(one, failure))
+    return read !== undefined && stands.every(other => other.reads.includes(read) === (other === stand))
+  }
+  const own = failures.filter(failure => isNamedBy(failure, stand) || follows(failure))
+  // The error that lasts, not one that a fault caused on the way.
+  const last = own.findLast(({ how }) => how === 'throws') ?? own.at(-1)
+  if (last === undefined) return []
+  const isAlike = ({ error }: Failure): boolean => shapeOf(error) === shapeOf(last.error)
+  const same = own.filter(one => isAlike(one) && one.source === last.source)
+  // kafkajs repeats most errors, but stops its consumer at a TypeError or a SyntaxError.
+  const hasStopped = last.how !== 'logs' && hasStoppedAt(last, scene)
+  if (same.length < 2 && !hasStopped) return []
+
+  const claim = (code: CauseCode, at: Failure, setback?: Setback): FoundCause => {
+    const [does, times] = [`${at.how} ${at.error}`, same.length === 1 ? '' : ` (${same.length} times)`]
+    const then = hasStopped ? 'Its consumer stops, and the process goes on without it' : 'It never gets past the record'
+    const before =
+      setback === undefined
+        ? []
+        : [stepAt({ code: 'event' }, sentence(setback.event, scene), setback.index, setback.event)]
+    const text = `${standsText(stand)}: there the service ${does}${times}. ${then}.`
+    const step = decisiveAt(`${scene.nameOf(at.event.host)} ${does}. ${then}.`, at)
+    return {
+      cause: causeOf(code, text, { ...fieldsOf(stand), error: at.error, times: same.length }, at.source),
+      steps: [...before, ...readStep(stand, at, scene), { ...step, source: at.source }],
+    }
+  }
+
+  const isBroken = scene.inputs?.some(
+    ({ place, ...input }) => input.isBroken && place?.partition === stand.partition && place.offset === stand.offset,
+  )
+  // Errors that have ended with their fault did not keep the partition where it is.
+  const lasts = !hasStopped && scene.timeline.end - last.event.time < last.event.time - same[0]!.event.time
+  const isOfRecord = (failure: Failure): boolean => {
+    const since = healthyAt(stand, failure, scene)
+    if (lasts && isRefusedByDatabase(stand, failure, scene)) return true
+    if (setbacksOf(failure, since, scene).length > 0) return false
+    const faults = faultsDuring(since, failure.event.time, scene.timeline).filter(
+      ({ from, to }) => (to ?? from) > since,
+    )
+    return faults.length === 0 || (lasts && isBroken === true)
+  }
+  // An error that also comes after other records is not this record's.
+  const alike = failures.filter(one => isAlike(one) && one.place === undefined)
+  const isPeculiar = isNamedBy(last, stand) || same.length * 2 > alike.length
+  // A line of the log may be about anything, unless it began with the record and has gone on ever since.
+  if (last.how === 'logs' && (!lasts || alike[0]!.index < (stand.reads[0]?.index ?? Infinity))) return []
+  const proof = isPeculiar ? same.find(isOfRecord) : undefined
+  if (proof !== undefined) return [claim('poison-record', proof)]
+
+  // A broken record would fail with a working connection too.
+  if (!lasts || isBroken) return []
+  const first = same.find(one => isSameProcess(one, last))!
+  const setbacks = setbacksOf(first, healthyAt(stand, first, scene), scene)
+  const statements = scene.attempts.filter(one => one.kind === 'statement' && isSameProcess(one, last))
+  const lost = setbacks.find(
+    ({ index, event }) => closesConnection(event, last) && !statements.some(one => one.index > index && one.end),
+  )
+  return [
+    ...(lost === undefined ? [] : [claim('connection-not-restored', first, lost)]),
+    ...setbacks.slice(0, 1).map(setback => claim('error-repeats', first, setback)),
+  ]
+}
+
+const sentence = ({ kind, host, text }: TimelineEvent, { nameOf }: Scene): string =>
+  kind === 'fault' ? text : `${nameOf(host)} ${text.replace(/\.$/, '')}.`
+
+/** When the process last showed that it works: it began, or it wrote for the record before this one. */
+function healthyAt({ partition, offset }: Stand, failure: Failure, { timeline, trace, attempts }: Scene): number {
+  const id = idAt(partition, recordBefore(partition, offset, timeline), timeline) ?? ''
+  const isOwn = (act: Act): boolean => act.index < failure.index && isSameProcess(act, failure)
+  const write = attempts.find(one => isOwn(one) && one.isWrite && one.ids.includes(id) && hasSucceeded(one))
+  return (write ?? factsOf('process-started', 'started', timeline, trace).find(isOwn))?.event.time ?? 0
+}
+
+/** The database has understood a statement with the record's id, and has refused it, as for a duplicate key. */
+function isRefusedByDatabase(stand: Stand, failure: Failure, { attempts }: Scene): boolean {
+  const latest = attempts.findLast(
+    one => one.index < failure.index && isSameProcess(one, failure) && hasName(one.contents.join(' '), stand.id ?? ''),
+  )
+  const read = stand.reads.findLast(one => one.index < failure.index && isSameProcess(one, failure))
+  if (latest?.kind !== 'statement' || latest.isInjected || latest.index < (read?.index ?? Infinity)) return false
+  return latest.error !== undefined && !OF_SESSION.test(latest.error)
+}
+
+/** The injected errors, refused requests and failed connections of a process between a time and its failure. */
+function setbacksOf(failure: Failure, since: number, { timeline }: Scene): Setback[] {
+  const isSetback = (event: TimelineEvent): boolean => {
+    if (closesConnection(event, failure)) return true
+    if (event.code === 'dependency-failed') return event.fields.client === failure.event.host
+    if (event.host !== failure.event.host) return false
+    if (event.code === 'client-transaction') return event.kind === 'failed'
+    if (event.code !== 'service-refused' || OF_CONTENT.includes(event.fields.error)) return false
+    return [COMMIT_REQUEST, sendRequest('')].some(start => event.fields.request.startsWith(start))
+  }
+  return timeline.events
+    .slice(0, failure.index)
+    .flatMap((event, index) => (event.time >= since && isSetback(event) ? [{ index, event }] : []))
+}
+
+/** Whether the event ends a connection between the process and a database. */
+function closesConnection(event: TimelineEvent, { event: { host } }: Act): boolean {
+  if (event.code === 'dependency-failed') return event.fields.client === host && CLOSING.includes(event.fields.error)
+  if (event.code === 'process-stopped') return databaseOn(event.host) !== undefined
+  const isBreak =
+    event.code === 'connections-broken' ||
+    event.code === 'link-cut' ||
+    (event.code === 'fault' && event.fields.phase === 'start' && event.fields.fault === 'break')
+  const ends = isBreak ? [event.host, ...event.involved] : []
+  return ends.includes(host) && ends.some(one => databaseOn(one) !== undefined)
+}

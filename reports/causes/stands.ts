@@ -1,0 +1,105 @@
+/** The records at which the partitions of a stalled service stand, and when its consumers fell silent. */
+import type { Cause } from '../../checkers/catalogue/mistakes.ts'
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
+import { msToUs } from '../../src/base/time.ts'
+import { hasName } from '../../src/trace/timeline/causes.ts'
+import { hasSucceeded } from '../story/attempts.ts'
+import { holds } from '../story/find-subject.ts'
+import { stepAt, type StoryStep } from '../story/story.ts'
+import { type Act, type Fact, factsOf, isSameProcess, requestsOf } from '../story/user-facts.ts'
+import { idAt, recordFrom, type Scene } from './scene.ts'
+import type { Failure } from './thrown-errors.ts'
+
+/** The record at which a partition stands. */
+export interface Stand {
+  readonly partition: string
+  readonly offset: number
+  readonly id: string | undefined
+  readonly reads: readonly Fact<'client-polled'>[]
+}
+
+/** What waits for longer than this at the end of the run is not merely slow. */
+export const NEVER_US = 30_000_000
+/** Time that a consumer may take to stop: after an error, or at the end of the trial. */
+export const SHUTDOWN_US = 11_000_000
+const CONSUMING = /^(?:Fetch|Heartbeat|ConsumerGroupHeartbeat|JoinGroup|LeaveGroup)$/
+
+/**
+ * A client fetches and commits whole batches. Within one, the partition stands at the record that an error names, or
+ * else behind those that have their result.
+ */
+export function standOf(partition: string, unread: number, failures: readonly Failure[], scene: Scene): Stand {
+  const { timeline, attempts } = scene
+  const at = (offset: number): Stand => ({
+    partition,
+    offset,
+    id: idAt(partition, offset, timeline),
+    reads: scene.reads.filter(read => holds(read, { partition, offset })),
+  })
+  const committed = Object.values(timeline.groups).flatMap(
+    group => group.committed[partition]?.at(-1)?.[1]?.offset ?? [],
+  )
+  const first = Math.min(unread, ...committed)
+  const waiting = Object.keys(timeline.partitions[partition]?.records ?? {})
+    .map(Number)
+    .filter(offset => offset >= first)
+    .map(at)
+  const named = waiting.find(stand => failures.filter(failure => isNamedBy(failure, stand)).length > 1)
+  const isDone = ({ id = '' }: Stand): boolean => {
+    const own = attempts.filter(({ ids }) => ids.includes(id))
+    // The first of several steps may have succeeded.
+    return own.some(one => one.isWrite && hasSucceeded(one)) && hasSucceeded(own.at(-1)!)
+  }
+  return (
+    named ??
+    waiting.find(stand => stand.reads.length > 0 && !isDone(stand)) ??
+    at(recordFrom(partition, first, timeline))
+  )
+}
+
+export const isNamedBy = ({ error, place }: Failure, { partition, offset, id }: Stand): boolean =>
+  place === undefined ? hasName(error, id ?? '') : place.partition === partition && place.offset === offset
+
+export const standsText = ({ partition, offset, id }: Stand): string =>
+  `${partition} stands at ${id === undefined ? `offset ${offset}` : `record ${id} (offset ${offset})`}`
+
+export const fieldsOf = ({ partition, offset, id }: Stand): Cause['evidence'] => ({
+  id: id === undefined ? null : Number(id),
+  partition,
+  offset,
+})
+
+export const decisiveAt = (text: string, { index, event }: Pick<Act, 'index' | 'event'>): StoryStep => ({
+  ...stepAt({ code: 'cause' }, text, index, event),
+  isDecisive: true,
+})
+
+/** The last read of the record by the process that acts, up to this act. */
+export function readStep({ partition, offset, id, reads }: Stand, act: Act, { nameOf, timeline }: Scene): StoryStep[] {
+  const read = reads.findLast(one => one.index <= act.index && isSameProcess(one, act))
+  if (read === undefined) return []
+  const content = timeline.partitions[partition]?.records[offset]
+  const record = id === undefined ? 'the record' : `record ${id},`
+  const text = `${nameOf(read.event.host)} reads ${record} at offset ${offset} of ${partition}`
+  return [stepAt({ code: 'polled' }, content ? `${text}: ${content}` : `${text}.`, read.index, read.event)]
+}
+
+/** Until when the process ran. */
+export const endOf = (act: Act, { timeline, trace }: Scene): number =>
+  factsOf('process-stopped', 'stopped', timeline, trace).find(
+    ({ index, event }) => index > act.index && event.host === act.event.host,
+  )?.event.time ?? timeline.end
+
+/** When the process sent its last request as a consumer, if that was long before its end. */
+export function silentSince(act: Act, scene: Scene): number | undefined {
+  const end = endOf(act, scene)
+  const { stall } = serviceEvidence(scene.finding)
+  // A run in real time waits less long, and has itself seen that no request came in the second half of its wait.
+  const half = stall?.evidence === 'stopped-fetching' ? msToUs(stall.waitedMs) / 2 : Infinity
+  const until = end - Math.min(SHUTDOWN_US, half / 2)
+  const last = requestsOf(act.event.host, CONSUMING, scene.timeline).findLast(at => at < until)
+  return last !== undefined && last < until - Math.min(NEVER_US, half / 2) ? last : undefined
+}
+
+export const hasStoppedAt = (act: Act, scene: Scene): boolean =>
+  Math.abs((silentSince(act, scene) ?? Infinity) - act.event.time) < SHUTDOWN_US
