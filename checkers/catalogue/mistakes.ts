@@ -142,11 +142,14 @@ export const MISTAKES = {
   },
   'poison-record': {
     evidence:
-      'After reading the record at which a partition stands, the process throws each time, or its consumer stops.',
+      'The process fails each time at the record at which a partition stands, or its consumer stops there. No failed ' +
+      'connection, refused request or fault explains the error.',
     fix: 'Catch errors that a retry cannot cure, store the record in a dead-letter topic, and go on.',
   },
   'connection-not-restored': {
-    evidence: 'Each try of the record fails with the error of a connection, although all faults have ended.',
+    evidence:
+      "The process's connection to a database has failed. Since then it has had no response from a database, and " +
+      'each try of the record fails.',
     fix: 'Connect again after such an error (a pool does), or exit, so that the process is started again.',
   },
   'never-returns': {
@@ -174,7 +177,9 @@ export const MISTAKES = {
     fix: 'Replace a connection that has failed, return it to its pool on every path, and give each call a timeout.',
   },
   'error-repeats': {
-    evidence: 'A service keeps getting the same error or making dead letters, although all faults have ended.',
+    evidence:
+      'A service keeps making dead letters, or has had the same error ever since a refused request or an injected ' +
+      'error, although all faults have ended.',
     fix:
       'Some errors leave a client unusable, such as the error of a fenced producer. Create the client again ' +
       'after such an error, or exit, so that the process is started again.',
