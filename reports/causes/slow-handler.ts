@@ -8,8 +8,7 @@ import { isOfDuplicate } from '../story/finding-fields.ts'
 import { type Fact, factsOf, isSameProcess, requestsOf } from '../story/user-facts.ts'
 import { type Detector, type FoundCause, recordBefore, type Scene } from './scene.ts'
 import { decisiveAt } from './stands.ts'
-import { stoppedConsumer } from './stuck-partitions.ts'
-import { failuresIn } from './thrown-errors.ts'
+import { stuckPartitions } from './stuck-partitions.ts'
 
 /** Requests that renew a session. */
 const RENEWING = /^(?:Heartbeat|OffsetCommit|JoinGroup|SyncGroup|LeaveGroup)$/
@@ -26,7 +25,12 @@ export const slowHandler: Detector = scene => {
   const found = refusals.flatMap(refusal => silenceBefore(refusal, told?.reads ?? scene.reads, scene) ?? [])
   if (!isStall || found.length === 0) return found.slice(0, 1)
   // A stall needs more than one lost session: the records take too long each time, or the consumer has stopped at it.
-  return found.length > 1 || stoppedConsumer(failuresIn(scene), scene).length > 0 ? found.slice(-1) : []
+  const stalls = stuckPartitions(scene)
+  // kafkajs sends no heartbeats while it waits to retry a handler that has thrown for another reason.
+  const isRetrying = ({ cause, steps = [] }: FoundCause): boolean =>
+    cause.code === 'error-repeats' && !steps.some(({ event }) => refusals.some(({ index }) => index === event))
+  if (stalls.some(isRetrying)) return []
+  return found.length > 1 || stalls.some(({ cause }) => cause.code === 'consumer-stopped') ? found.slice(-1) : []
 }
 
 function silenceBefore(

@@ -133,7 +133,7 @@ function failingProcess(failures: readonly Failure[], scene: Scene): FoundCause[
 }
 
 /** A consumer that falls silent right after an error has crashed. Without one, its handler may still be waiting. */
-export function stoppedConsumer(failures: readonly Failure[], scene: Scene): FoundCause[] {
+function stoppedConsumer(failures: readonly Failure[], scene: Scene): FoundCause[] {
   const { timeline, trace } = scene
   const join = factsOf('service-joins', 'call', timeline, trace).findLast(one => silentSince(one, scene) !== undefined)
   if (join === undefined) return []
