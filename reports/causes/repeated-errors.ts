@@ -31,13 +31,7 @@ export function repeatedErrors(
   failures: readonly Failure[],
   scene: Scene,
 ): FoundCause[] {
-  /** A failure that names no record is this one's if the last fetch before it brought no other stuck record. */
-  const follows = (failure: Failure): boolean => {
-    if (failure.place !== undefined || idsIn(failure.error).length > 0) return false
-    const read = scene.reads.findLast(one => one.index < failure.index && isSameProcess(one, failure))
-    return read !== undefined && stands.every(other => other.reads.includes(read) === (other === stand))
-  }
-  const own = failures.filter(failure => isNamedBy(failure, stand) || follows(failure))
+  const own = failuresAt(stand, stands, failures, scene)
   // The error that lasts, not one that a fault caused on the way.
   const last = own.findLast(({ how }) => how === 'throws') ?? own.at(-1)
   if (last === undefined) return []
@@ -88,15 +82,26 @@ export function repeatedErrors(
   if (!lasts || isBroken) return []
   const first = same.find(one => isSameProcess(one, last))!
   const setbacks = setbacksOf(first, healthyAt(stand, first, scene), scene)
-  const statements = scene.attempts.filter(one => one.kind === 'statement' && isSameProcess(one, last))
-  const lost = setbacks.find(
-    ({ index, event }) => closesConnection(event, last) && !statements.some(one => one.index > index && one.end),
-  )
+  const lost = setbacks.filter(setback => isNeverRestored(setback, last, scene))
   return [
-    ...(lost === undefined ? [] : [claim('connection-not-restored', first, lost)]),
+    ...lost.slice(0, 1).map(setback => claim('connection-not-restored', first, setback)),
     ...setbacks.slice(0, 1).map(setback => claim('error-repeats', first, setback)),
   ]
 }
+
+function failuresAt(stand: Stand, stands: readonly Stand[], failures: readonly Failure[], scene: Scene): Failure[] {
+  /** A failure that names no record is this one's if the last fetch before it brought no other stuck record. */
+  const follows = (failure: Failure): boolean => {
+    if (failure.place !== undefined || idsIn(failure.error).length > 0) return false
+    const read = scene.reads.findLast(one => one.index < failure.index && isSameProcess(one, failure))
+    return read !== undefined && stands.every(other => other.reads.includes(read) === (other === stand))
+  }
+  return failures.filter(failure => isNamedBy(failure, stand) || follows(failure))
+}
+
+const isNeverRestored = ({ index, event }: Setback, failure: Failure, { attempts }: Scene): boolean =>
+  closesConnection(event, failure) &&
+  !attempts.some(one => one.kind === 'statement' && one.index > index && one.end && isSameProcess(one, failure))
 
 const sentence = ({ kind, host, text }: TimelineEvent, { nameOf }: Scene): string =>
   kind === 'fault' ? text : `${nameOf(host)} ${text.replace(/\.$/, '')}.`
