@@ -18,6 +18,7 @@ const SHARED_ENTRIES: Readonly<Partial<Record<CauseCode, string>>> = {
   'client-skips': 'bugs-of-a-client-library',
   'client-reuses-sequence': 'bugs-of-a-client-library',
   'client-drops-records': 'bugs-of-a-client-library',
+  'client-repeats-records': 'bugs-of-a-client-library',
   'client-library': 'bugs-of-a-client-library',
   'known-issue': 'causes-outside-your-code',
   'enabled-defect': 'causes-outside-your-code',

@@ -306,6 +306,12 @@ export const MISTAKES = {
       'Pass one record to each `send()`, and await it before the next. ' +
       '`idempotent: true` does not prevent the loss.',
   },
+  'client-repeats-records': {
+    evidence: 'Within one `send()`, kafkajs sent a record twice, and brokers acknowledged it at two offsets.',
+    fix:
+      'Pass one record to each `send()`, and await it before the next. ' +
+      'Neither `idempotent: true` nor a transaction prevents the duplicate.',
+  },
   'client-library': {
     evidence:
       'Under `trial client`, what a library told its caller differs from the log, and the cluster kept its rules.',

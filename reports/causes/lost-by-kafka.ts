@@ -8,6 +8,7 @@ import { eventsAt } from '../story/events-at.ts'
 import { choiceSteps } from '../story/fault-steps.ts'
 import {
   appendStep,
+  isAborted,
   isLost,
   lastCopyStep,
   type AppendedRecord,
@@ -51,14 +52,6 @@ function missedAmong(appends: readonly AppendedRecord[], { finding, timeline }: 
   return isMissed ? lost.filter(one => !isAborted(one, timeline)) : []
 }
 
-/** Readers would not have got the record anyway. */
-function isAborted({ partition, batch }: AppendedRecord, { partitions }: Timeline): boolean {
-  const markers = Object.values(partitions[partition]!.replicas)
-    .flatMap(({ batches }) => batches)
-    .filter(({ marker, producerId, from }) => marker !== null && producerId === batch.producerId && from > batch.from)
-  return markers.sort((a, b) => a.from - b.from)[0]?.marker === 'abort'
-}
-
 function explained(name: string, append: AppendedRecord, scene: Scene): FoundCause[] {
   const { timeline, trace } = scene
   const { partition: key, offset, batch } = append
@@ -80,7 +73,7 @@ function explained(name: string, append: AppendedRecord, scene: Scene): FoundCau
     ...choiceSteps([append.host], send.sentAt, decisive.time!, timeline),
     ...ends,
   ]
-  return causes.map((cause, nth) => ({ cause, steps: nth === 0 ? ofKafka(steps, decisive) : [] }))
+  return causes.map(cause => ({ cause, steps: ofKafka(steps, decisive) }))
 }
 
 /** Undefined: the trial itself has sent the record, and no code of the user has waited for it. */

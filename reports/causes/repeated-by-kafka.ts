@@ -1,16 +1,20 @@
-/** A user's code has failed because a producer without idempotence retried a record, and Kafka appended it twice. */
+/**
+ * A user's code has failed because its producer retried a record, and Kafka appended it twice: the producer lacks
+ * idempotence, or its library has made the retry look like a new batch.
+ */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { type BatchSend, sendsOfBatch } from '../../src/trace/timeline/batch-sends.ts'
 import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from '../story/events-at.ts'
 import { choiceSteps } from '../story/fault-steps.ts'
 import { findSubject, holds } from '../story/find-subject.ts'
-import { appendStep, isLost, type AppendedRecord, topicOf } from '../story/leader-appends.ts'
+import { appendStep, isAborted, isLost, type AppendedRecord, sequenceOf, topicOf } from '../story/leader-appends.ts'
 import { ofKafka, stepAt, type StoryStep } from '../story/story.ts'
 import { isHarness } from '../story/telling-events.ts'
-import { idsIn, type UserFacts, userFacts } from '../story/user-facts.ts'
+import { factsOf, idsIn, type UserFacts, userFacts } from '../story/user-facts.ts'
 import { appendsInQuestion } from './appends-in-question.ts'
 import { withProducerAdvice } from './producer-advice.ts'
 import { type Detector, faultsDuring, type FoundCause, type Scene } from './scene.ts'
@@ -22,21 +26,57 @@ export const repeatedByKafka: Detector = scene => {
   const { finding, timeline, trace } = scene
   if (finding.isBuiltIn === true ? finding.anomaly !== 'handled-twice' : finding.anomaly === 'no-progress') return []
   const { name = '', topics = [] } = appendsInQuestion(scene) ?? {}
-  for (const appends of topics) {
-    const kept = appends.filter(one => one.batch.producerId < 0 && !isLost(one, timeline))
+  const all = userFacts(timeline, trace)
+  const facts = { ...all, polls: all.polls.filter(({ event }) => !isHarness(event.host)) }
+  const claims = topics.flatMap(appends => {
+    const kept = appends.filter(one => !isLost(one, timeline) && !isAborted(one, timeline))
     // A title that names a key or a field of many records does not name one of these.
-    if (finding.isBuiltIn !== true && kept.some(({ text }) => text !== kept[0]!.text)) continue
-    for (const [at, first] of kept.entries()) {
+    if (finding.isBuiltIn !== true && kept.some(({ text }) => text !== kept[0]!.text)) return []
+    return kept.flatMap((first, at) => {
       const second = kept.slice(at + 1).find(({ text, batch }) => text === first.text && batch !== first.batch)
-      const sends = second && retryOf([first, second], scene)
-      if (second === undefined || sends === undefined) continue
-      const all = userFacts(timeline, trace)
-      const facts = { ...all, polls: all.polls.filter(({ event }) => !isHarness(event.host)) }
-      if (isFound([first, second], facts, scene)) return [explained(name, [first, second], sends, facts, scene)]
-    }
-  }
-  return []
+      if (second === undefined || !isFound([first, second], facts, scene)) return []
+      return [resentByClient, retriedWithoutIdempotence].flatMap(prove => prove(name, [first, second], facts, scene))
+    })
+  })
+  return claims.filter(({ cause }, at) => claims.findIndex(one => one.cause.code === cause.code) === at)
 }
+
+function resentByClient(name: string, copies: Copies, facts: UserFacts, scene: Scene): FoundCause[] {
+  const { timeline, trace, nameOf } = scene
+  const [first, second] = copies
+  const resent = factsOf('service-records-resent', 'retry', timeline, trace).find(({ data, event }) =>
+    copies.every(
+      ({ partition, batch }, nth) =>
+        partition === partitionName(data.topic, data.partition) &&
+        batch.firstOffset === data.offsets[nth] &&
+        batch.from <= event.time,
+    ),
+  )
+  if (resent === undefined) return []
+  const { software } = resent.data
+  const { producerId, producerEpoch } = first.batch
+  const sequences = copies.map(sequenceOf)
+  const why =
+    producerId < 0
+      ? ''
+      : ` The retry had sequence ${sequences[1]} instead of ${sequences[0]}, so the broker took it for a new record.`
+  const text =
+    `This is a bug of ${software}, not of your code. It retried a send for several partitions, and included ${name}, ` +
+    `whose first request succeeded.${why}`
+  const evidence = {
+    ...placesOf(copies),
+    client: 'kafkajs',
+    software,
+    ...(producerId >= 0 && { producerId, producerEpoch, sequences }),
+  }
+  const twice = `${nameOf(resent.event.host)} has acknowledgements for both copies of ${name}, within one send().`
+  const source = timeline.events[sendEvent(sendsOfBatch(second.batch.crc, timeline, trace)[0], scene) ?? -1]?.source
+  const steps = [stepAt({ code: 'retried' }, twice, resent.index, resent.event)]
+  const cause = causeOf('client-repeats-records', text, evidence, source)
+  return [{ cause, steps: withCopies(steps, name, copies, facts, scene) }]
+}
+
+const placesOf = ([first, second]: Copies) => ({ partition: second.partition, offsets: [first.offset, second.offset] })
 
 /** Undefined: the second copy is from a new send, which idempotence would not have kept out. */
 function retryOf([first, second]: Copies, scene: Scene): Sends | undefined {
@@ -77,8 +117,9 @@ const isBetween = ({ host, time }: TimelineEvent, [send, retry]: Sends): boolean
   host === send.client && time > send.sentAt && time <= retry.sentAt
 
 /** Undefined if the producer does not belong to a service. */
-const sendEvent = ({ client, sentAt }: BatchSend, { timeline: { events } }: Scene): number | undefined =>
-  eventsAt(events, sentAt).find(at => events[at]!.host === client && events[at]!.code === 'service-sent')
+const sendEvent = (send: BatchSend | undefined, { timeline: { events } }: Scene): number | undefined =>
+  send &&
+  eventsAt(events, send.sentAt).find(at => events[at]!.host === send.client && events[at]!.code === 'service-sent')
 
 /** Whether the finding is about the second copy, or about what a reader has made of it. */
 function isFound(copies: Copies, { polls, writes }: UserFacts, { finding, timeline, attempts }: Scene): boolean {
@@ -101,31 +142,37 @@ function isFound(copies: Copies, { polls, writes }: UserFacts, { finding, timeli
   )
 }
 
-function explained(name: string, copies: Copies, sends: Sends, { polls }: UserFacts, scene: Scene): FoundCause {
+/** Adds the appends of both copies, and their reads. The second append is decisive. */
+function withCopies(steps: readonly StoryStep[], name: string, copies: Copies, { polls }: UserFacts, scene: Scene) {
   const { timeline, nameOf } = scene
-  const [[first, second], [send, retry]] = [copies, sends]
+  const [first, second] = copies
   const again = appendStep(second, `${name} again`, timeline)
-  const retried = retryStep(name, sends, scene)
   const reads = copies.flatMap((copy, nth): StoryStep[] => {
     const poll = polls.find(one => holds(one, copy))
     if (poll === undefined || (nth > 0 && holds(poll, first))) return []
     const what = nth > 0 ? `the second copy of ${name}` : holds(poll, second) ? `both copies of ${name}` : name
     return [stepAt({ code: 'polled' }, `${nameOf(poll.event.host)} gets ${what}.`, poll.index, poll.event)]
   })
+  return ofKafka([appendStep(first, name, timeline), ...steps, again, ...reads], again)
+}
+
+function retriedWithoutIdempotence(name: string, copies: Copies, facts: UserFacts, scene: Scene): FoundCause[] {
+  const [first, second] = copies
+  const sends = copies.every(({ batch }) => batch.producerId < 0) ? retryOf(copies, scene) : undefined
+  if (sends === undefined) return []
+  const [send, retry] = sends
+  const retried = retryStep(name, sends, scene)
   const steps = [
-    ...choiceSteps([send.client, first.host], send.sentAt, second.batch.from, timeline),
-    appendStep(first, name, timeline),
+    ...choiceSteps([send.client, first.host], send.sentAt, second.batch.from, scene.timeline),
     ...(retried === undefined ? [] : [retried]),
-    again,
-    ...reads,
   ]
   const text =
-    `${nameOf(send.client)} got no acknowledgement for ${name}, although ${first.host} had appended it, and sent it ` +
-    'again. Without idempotence, a broker cannot tell a retry from a new batch.'
+    `${scene.nameOf(send.client)} got no acknowledgement for ${name}, although ${first.host} had appended it, and ` +
+    'sent it again. Without idempotence, a broker cannot tell a retry from a new batch.'
   const setting = { name: 'enable.idempotence', value: 'false', standard: 'true' }
-  const evidence = { partition: second.partition, offsets: [first.offset, second.offset], setting }
-  const cause = causeOf('retry-without-idempotence', text, evidence, retried?.source)
-  return { cause: withProducerAdvice(cause, 'idempotence', retry, scene), steps: ofKafka(steps, again) }
+  const cause = causeOf('retry-without-idempotence', text, { ...placesOf(copies), setting }, retried?.source)
+  const advised = withProducerAdvice(cause, 'idempotence', retry, scene)
+  return [{ cause: advised, steps: withCopies(steps, name, copies, facts, scene) }]
 }
 
 function retryStep(name: string, sends: Sends, scene: Scene): StoryStep | undefined {

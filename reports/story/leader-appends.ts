@@ -38,9 +38,32 @@ export const replicasWith = ({ partition, batch }: AppendedRecord, { partitions 
 export const isLost = (append: AppendedRecord, timeline: Timeline): boolean =>
   replicasWith(append, timeline).every(({ cell: { gone } }) => gone?.how === 'truncated' || gone?.how === 'lost')
 
+/** Readers of committed records do not get it. */
+export function isAborted({ partition, batch }: AppendedRecord, { partitions }: Timeline): boolean {
+  const markers = Object.values(partitions[partition]!.replicas)
+    .flatMap(({ batches }) => batches)
+    .filter(({ marker, producerId, from }) => marker !== null && producerId === batch.producerId && from > batch.from)
+  return markers.sort((a, b) => a.from - b.from)[0]?.marker === 'abort'
+}
+
+export const sequenceOf = ({ batch, offset }: Pick<AppendedRecord, 'batch' | 'offset'>): number =>
+  batch.sequence + offset - batch.firstOffset
+
+/** What a broker recognizes a retry by, in parentheses. Empty for a producer without idempotence. */
+export const producerText = (copy: Pick<AppendedRecord, 'batch' | 'offset'>): string =>
+  copy.batch.producerId < 0
+    ? ''
+    : ` (producer id ${copy.batch.producerId}, epoch ${copy.batch.producerEpoch}, sequence ${sequenceOf(copy)})`
+
+/** Whether leaders have appended the same key and value to its topic more than once. */
+export const isRepeated = (append: AppendedRecord, timeline: Timeline): boolean =>
+  leaderAppends(timeline).filter(one => one.text === append.text && topicOf(one) === topicOf(append)).length > 1
+
 /** @param name `record 17`, or `record 17 again` */
-export function appendStep({ partition, offset, host, batch }: AppendedRecord, name: string, timeline: Timeline) {
-  const text = `${host} appends ${name}, at offset ${offset} of ${partition}.`
+export function appendStep(append: AppendedRecord, name: string, timeline: Timeline) {
+  const { partition, offset, host, batch } = append
+  const producer = isRepeated(append, timeline) ? producerText(append) : ''
+  const text = `${host} appends ${name}, at offset ${offset} of ${partition}${producer}.`
   const event = eventAt(timeline, batch.from, { kind: 'appended', partition, host })
   return { code: 'appended', text, host, time: batch.from, event, ...ADDED } satisfies StoryStep
 }

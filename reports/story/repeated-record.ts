@@ -8,6 +8,7 @@ import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { appendSteps } from './append-steps.ts'
 import { recordFor, withoutQuotes } from './fate-of-sends.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
+import { topicOf } from './leader-appends.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
 /** With more copies than this, the value is one that all records have. */
@@ -30,14 +31,12 @@ export function repeatedSteps(subject: StorySubject, record: PartitionOffset, ru
   return [...appended, ...sends].map(step => ({ step, worth: WORTH }))
 }
 
-const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
-
 /** Other records of the topic with the same key and value. */
 export function copiesOf({ partition, offset }: PartitionOffset, { partitions }: Timeline): PartitionOffset[] {
   const text = partitions[partition]?.records[offset]
   if (text === undefined) return []
   return Object.entries(partitions).flatMap(([name, { records }]) =>
-    topicOf(name) !== topicOf(partition)
+    topicOf({ partition: name }) !== topicOf({ partition })
       ? []
       : Object.entries(records)
           .filter(([at, other]) => other === text && !(name === partition && Number(at) === offset))

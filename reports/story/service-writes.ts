@@ -6,6 +6,7 @@ import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { refusalOf } from '../../src/trace/words/services.ts'
 import type { PartitionOffset } from './find-subject.ts'
+import { producerText } from './leader-appends.ts'
 import { type Copy, copiesOf } from './stored-copies.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 
@@ -54,9 +55,11 @@ export function writesFor(
     }))
   const told = copies.filter(copy => copy.fate !== 'lost' || sends.some(send => hasConfirmed(send, copy)))
   const unstored = sends.filter(({ places }) => places.every(place => told.every(copy => copy.partition !== place)))
-  return [...told.flatMap(copy => storedBy(copy, sends)), ...unstored.slice(-1).map(unstoredWrite), ...calls].sort(
-    (a, b) => a.index - b.index,
-  )
+  return [
+    ...told.flatMap(copy => storedBy(copy, told, sends)),
+    ...unstored.slice(-1).map(unstoredWrite),
+    ...calls,
+  ].sort((a, b) => a.index - b.index)
 }
 
 function sendsWith(id: string, timeline: Timeline, trace: ColumnarTrace): Send[] {
@@ -90,7 +93,7 @@ const FATES: Readonly<Record<Copy['fate'], (place: string) => string>> = {
   open: place => `it is stored in ${place}, but its transaction is never committed`,
 }
 
-function storedBy(copy: Copy, sends: readonly Send[]): ServiceWrite[] {
+function storedBy(copy: Copy, all: readonly Copy[], sends: readonly Send[]): ServiceWrite[] {
   const { partition, offset, time, fate } = copy
   // Brokers may get requests of several processes in another order.
   const send =
@@ -98,9 +101,10 @@ function storedBy(copy: Copy, sends: readonly Send[]): ServiceWrite[] {
     sends.findLast(one => one.event.time <= time && one.places.includes(partition))
   if (send === undefined) return []
   const { index, event } = send
-  const text = (name: string, again: string): string =>
-    `writes ${name}${again}: ${FATES[fate](`${partition} at offset ${offset}`)}`
   const work = topicOf(partition)
+  const producer = all.some(other => other !== copy && topicOf(other.partition) === work) ? producerText(copy) : ''
+  const text = (name: string, again: string): string =>
+    `writes ${name}${again}: ${FATES[fate](`${partition} at offset ${offset}${producer}`)}`
   return [{ index, event, work, place: sinkName('topic', work), text, isDone: fate === 'stored' }]
 }
 

@@ -4,6 +4,7 @@ import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { PartitionOffset } from './find-subject.ts'
 
 export interface Copy extends PartitionOffset {
+  readonly batch: BatchCell
   /** When a broker first stored it. */
   readonly time: number
   /**
@@ -26,6 +27,7 @@ export function copiesOf(id: string, record: PartitionOffset, timeline: Timeline
           .map(({ offset, cells }) => ({
             partition,
             offset,
+            batch: cells[0]!,
             time: Math.min(...cells.map(({ from }) => from)),
             fate: fateOf(offset, cells, log, transactional),
           })),

@@ -62,6 +62,16 @@ export type ServiceObservation =
       readonly records: number
       readonly ids: readonly number[]
     }
+  /** Within one send, its client has sent a batch twice, and brokers have acknowledged both copies. */
+  | {
+      readonly kind: 'service-records-resent'
+      /** The name and version of the client. */
+      readonly software: string
+      readonly topic: string
+      readonly partition: number
+      /** The first offset of each copy, in ascending order. */
+      readonly offsets: readonly number[]
+    }
   /** It made an HTTP request to another host. */
   | (OfLine & {
       readonly kind: 'service-called'

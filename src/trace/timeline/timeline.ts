@@ -105,6 +105,7 @@ export interface BatchCell {
   readonly marker: 'commit' | 'abort' | null
   /** -1: without a producer id. */
   readonly producerId: number
+  readonly producerEpoch: number
   readonly sequence: number
   /** True: this replica appended the batch as the leader. False: it got it in another way, such as from the leader. */
   readonly isFirstCopy: boolean

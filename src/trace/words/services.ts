@@ -136,6 +136,13 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     label: 'records dropped',
     about: [topic],
   }),
+  'service-records-resent': ({ software, topic }) => ({
+    kind: 'retry',
+    weight: 2,
+    text: `gets a second acknowledgement for records that ${shown(software)} sent twice to ${shown(topic)} in one send`,
+    label: 'records sent twice',
+    about: [topic],
+  }),
   'service-refused': ({ request, error }) => ({
     kind: 'retry',
     weight: 1,

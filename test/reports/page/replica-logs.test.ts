@@ -11,6 +11,7 @@ const batch = (firstOffset: number, from: number, more: Partial<BatchCell> = {})
   writtenCrc: null,
   marker: null,
   producerId: -1,
+  producerEpoch: -1,
   sequence: -1,
   isFirstCopy: false,
   from,

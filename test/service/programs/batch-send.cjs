@@ -2,8 +2,9 @@
 const { Kafka } = require('kafkajs')
 
 const kafka = new Kafka({ brokers: process.env.KAFKA_BROKERS.split(',') })
-const { MODE } = process.env
+const { MODE, IDEMPOTENT } = process.env
 const producer = kafka.producer({
+  idempotent: IDEMPOTENT === 'true',
   ...(MODE === 'swallows' && { retry: { retries: 0 } }),
   ...(MODE === 'aborts' && { transactionalId: 'billing' }),
 })
@@ -15,6 +16,9 @@ const SENDS = {
   swallows: messages => producer.send({ topic, messages }).catch(console.error),
   async singly(messages) {
     for (const message of messages) await producer.send({ topic, messages: [message] })
+  },
+  async twice(messages) {
+    for (let time = 0; time < 2; time++) await producer.send({ topic, messages })
   },
   // It reuses its array too early, so a retry finds no bill in it.
   empties(messages) {

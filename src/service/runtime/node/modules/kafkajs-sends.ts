@@ -1,7 +1,8 @@
 /**
- * Detects when a `send()` of kafkajs resolves although some of its records were never acknowledged. On the wire this
- * looks like an error that the service swallowed, so only the library can show the difference. Hooks are patched into
- * its source, because wrapping its promise would change stack traces and the order of promise jobs.
+ * Detects when a `send()` of kafkajs resolves although some of its records were never acknowledged, or has records
+ * acknowledged twice. On the wire these look like an error that the service swallowed and like a second `send()`, so
+ * only the library can show the difference. Hooks are patched into its source, because wrapping its promise would
+ * change stack traces and the order of promise jobs.
  */
 import { withSlashes } from '../../../../base/native-path.ts'
 import type { Env } from '../../../../sim-api/env.ts'
@@ -28,7 +29,10 @@ export function withObservedSends(file: string, source: string, packages: Packag
   const version = JSON.stringify(packages.of(file)?.['version'])
   return source
     .replace(REQUESTS, line => `${line};${sends}.requests(topicMessages, topicData)`)
-    .replace(ACKNOWLEDGED, line => `${line};${sends}.acknowledged(topicData)`)
+    .replace(
+      ACKNOWLEDGED,
+      line => `${line};${sends}.acknowledged(topicMessages, topicData, formattedResponse, ${version})`,
+    )
     .replace(RESOLVES, line => `${line};${sends}.resolves(topicMessages, ${version})`)
 }
 
@@ -44,12 +48,14 @@ interface Messages {
 
 /** kafkajs creates this array once per call and keeps it across retries, so it identifies the call. */
 type Send = readonly (Messages & { readonly topic: string })[]
-type Request = readonly { readonly topic: string; readonly partitions: readonly Messages[] }[]
+type Batch = Messages & { readonly partition: number }
+type Request = readonly { readonly topic: string; readonly partitions: readonly Batch[] }[]
+type Response = readonly { readonly topicName: string; readonly partition: number; readonly baseOffset: string }[]
 
 export class KafkajsSends {
   private readonly env: Env
   private readonly attempts = new WeakMap<Send, readonly Request[]>()
-  private readonly successes = new WeakSet<Request>()
+  private readonly successes = new WeakMap<Request, Response>()
 
   constructor(env: Env) {
     this.env = env
@@ -59,8 +65,19 @@ export class KafkajsSends {
     if (this.env.isTraced) this.attempts.set(send, [...(this.attempts.get(send) ?? []), request])
   }
 
-  acknowledged(request: Request): void {
-    if (this.env.isTraced) this.successes.add(request)
+  acknowledged(send: Send, request: Request, response: Response, version: string): void {
+    if (!this.env.isTraced) return
+    const earlier = (this.attempts.get(send) ?? []).flatMap(one => storedBy(one, this.successes.get(one) ?? []))
+    this.successes.set(request, response)
+    for (const { topic, partition, offset, messages } of storedBy(request, response)) {
+      const first = earlier.find(
+        one => one.topic === topic && one.partition === partition && one.messages[0] === messages[0],
+      )
+      // A broker that has recognized the retry responds with the same offset.
+      if (first === undefined || first.offset === offset) continue
+      const offsets = [first.offset, offset].sort((a, b) => a - b)
+      this.env.observe({ kind: 'service-records-resent', software: `kafkajs ${version}`, topic, partition, offsets })
+    }
   }
 
   resolves(send: Send, version: string): void {
@@ -78,6 +95,14 @@ export class KafkajsSends {
     }
   }
 }
+
+/** The acknowledged batches of a request, each with the offset of its first record. */
+const storedBy = (request: Request, response: Response) =>
+  response.flatMap(({ topicName: topic, partition, baseOffset }) =>
+    (request.find(one => one.topic === topic)?.partitions ?? [])
+      .filter(batch => Number(batch.partition) === partition)
+      .map(({ messages }) => ({ topic, partition, offset: Number(baseOffset), messages })),
+  )
 
 function messagesIn(requests: readonly Request[], topic: string): ReadonlySet<Message> {
   const partitions = requests.flat().flatMap(one => (one.topic === topic ? one.partitions : []))
