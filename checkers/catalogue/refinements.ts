@@ -32,6 +32,7 @@ const REFINES: Readonly<Partial<Record<CauseCode, readonly CauseCode[]>>> = {
   'commit-off-by-one': ['not-idempotent'],
   'repeated-input': ['not-idempotent', 'retried-write'],
   'retry-without-idempotence': ['retried-write'],
+  'client-repeats-records': ['retry-without-idempotence'],
   'check-then-insert': ['never-commits', 'commit-off-by-one', 'repeated-input', 'applied-twice'],
   'stale-cache': ['applied-twice'],
   'lost-update': ['key-in-parallel', 'applied-twice'],
