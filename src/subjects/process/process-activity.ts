@@ -10,6 +10,8 @@ import type { Micros } from '../../base/time.ts'
 const MIN_REPEATS = 3
 const MAX_SHAPES = 1_000
 const MAX_LENGTH = 300
+/** A released service whose log repeats one of these words may take longer to recover, and must still pass. */
+const EXTENDS_WAIT = /error|exception|fail|fatal/i
 
 export interface RepeatedError {
   readonly text: string
@@ -28,6 +30,7 @@ interface Occurrences {
 const shapeOf = (text: string): string => text.replace(/[\da-f-]*\d[\da-f-]*/gi, '#')
 
 export class ProcessActivity {
+  private warnings: ProcessActivity | undefined
   private readonly now: () => Micros
   private fetchedAt: Micros = -Infinity
   /** When a member of each group last joined it or sent a heartbeat. */
@@ -52,7 +55,12 @@ export class ProcessActivity {
 
   logs(line: string): void {
     // The indented lines of a stack belong to the line before them.
-    if (/^\S/.test(line) && isLoggedError(line)) this.logged.add(this.fails(messageOf(line)))
+    const message = messageOf(line)
+    if (/^\S/.test(line) && isLoggedError(line)) this.logged.add(this.fails(message))
+    else if (/^\S/.test(message) && EXTENDS_WAIT.test(message)) {
+      this.warnings ??= new ProcessActivity(this.now)
+      this.warnings.logged.add(this.warnings.fails(message))
+    }
   }
 
   /** Records an error. @returns the shape of the error */
@@ -71,6 +79,13 @@ export class ProcessActivity {
     this.usual ??= new Set(this.errors.keys())
     for (const shape of this.logged) this.usual.add(shape)
     this.logged.clear()
+    this.warnings ??= new ProcessActivity(this.now)
+    this.warnings.usual = new Set([...(this.warnings.usual ?? []), ...this.warnings.logged])
+  }
+
+  /** Whether a line that is no error keeps coming. It proves no stall, and only extends the wait for a recovery. */
+  repeatsWarning(from: Micros, recently: Micros): boolean {
+    return this.warnings?.repeatedError(from, recently) !== undefined
   }
 
   /**

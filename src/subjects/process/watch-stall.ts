@@ -39,7 +39,10 @@ export async function watchStall({ cluster, until }: RecordWaits, watch: StallWa
   }
   if (recoveryMs !== undefined) return after(recoveryMs)
   const stall = await after(STALL_MS)
-  return stall?.evidence === undefined ? stall : after(CERTAIN_STALL_MS)
+  if (stall === undefined) return undefined
+  const since = cluster.tracker.progressAt
+  const mayRecover = cluster.activity.repeatsWarning(since, (since + cluster.now) / 2)
+  return stall.evidence === undefined && !mayRecover ? stall : after(CERTAIN_STALL_MS)
 }
 
 function stallAt(id: number, cluster: LiveCluster, recoveryMs: Millis | undefined): Stall {

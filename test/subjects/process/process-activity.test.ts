@@ -48,3 +48,13 @@ it('ignores a line that an earlier experiment has had, but not an exit', () => {
   }
   expect(activity.repeatedError(0, 0)).toMatchObject({ isExit: true, times: 3 })
 })
+
+it('takes a repeated line that is no error as a reason to wait, and not as evidence', () => {
+  const { activity, at } = activityAt()
+  activity.logs('export failed')
+  activity.beginExperiment()
+  for (const time of [1, 2, 3]) at(time).logs('export failed')
+  expect(activity.repeatsWarning(0, 0)).toBe(false)
+  for (const time of [4, 5, 6]) at(time).logs('call failed, retrying')
+  expect([activity.repeatsWarning(0, 0), activity.repeatedError(0, 0)]).toEqual([true, undefined])
+})
