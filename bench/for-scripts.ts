@@ -27,3 +27,8 @@ export { threadExecutor } from '../src/subjects/simulation/executors/thread-exec
 export { WorkerPool } from '../src/subjects/simulation/executors/worker-pool.ts'
 export { runPlan, runTrial } from '../src/trial/run-plan.ts'
 export { findWorkload, WORKLOADS } from '../workloads/index.ts'
+export { loadConfiguredWorkloads } from '../src/trial/input/load-config.ts'
+export { findReproduction } from '../src/replay/reproduction.ts'
+export { replayPlan } from '../src/replay/replay-pin.ts'
+export { serviceOutput } from '../src/replay/service-output.ts'
+export { terminalDigest } from '../reports/text/terminal-digest.ts'

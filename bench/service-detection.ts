@@ -1,15 +1,17 @@
-/** `npm run detect:services`: how soon a default campaign finds each faulty service. */
+/** `npm run detect:services`: how soon a default campaign finds each faulty service, or how its report explains it. */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
 import { ExitCode } from '../src/base/exit-code.ts'
 import { PACKAGE } from '../src/base/package-folder.ts'
 import { TrialError } from '../src/base/trial-error.ts'
+import { optimiseLess } from '../src/cli/run/short-campaign.ts'
 import { wholeNumber } from '../src/cli/suggest.ts'
-import { FAULTY_SERVICES } from './detect/faulty-services.ts'
+import { FAULTY_SERVICES, type FaultyService } from './detect/faulty-services.ts'
 import { MeasuredBuild } from './detect/measured-build.ts'
 import { sumOf } from './detect/processor-time.ts'
 import { SavedResults } from './detect/saved-results.ts'
+import { type Explanation, explainService, truthOf } from './detect/service-causes.ts'
 import { searchService, type ServiceFinding, type ServiceResult } from './detect/service-search.ts'
 
 interface Flags {
@@ -19,6 +21,15 @@ interface Flags {
   readonly build: string
   readonly out: string
   readonly anew?: boolean
+  readonly causes?: boolean
+}
+
+interface Measurement {
+  readonly services: readonly FaultyService[]
+  readonly build: string
+  /** Of the build. */
+  readonly id: string
+  readonly saved: SavedResults
 }
 
 const row = (name: string, trial: string, seconds: string, findings: string): string =>
@@ -35,15 +46,14 @@ function lineOf(name: string, { found, others, tried, unknown, processorSeconds 
   return row(name, found ? `${found.trial}` : `not in ${tried}`, processorSeconds.toFixed(0), findings.join('; '))
 }
 
-async function main({ only, seed, out, anew, ...flags }: Flags): Promise<void> {
-  const [build, trials] = [resolve(flags.build), wholeNumber('--trials', flags.trials, 1, 1_000)]
-  if (!existsSync(join(build, 'dist/build-id.json')))
-    throw new TrialError('usage', `'${build}' has no build of Kafka Trial`, 'run `npm run build` there')
-  const { id } = new MeasuredBuild(build, build)
-  const saved = new SavedResults(join(out, 'results.jsonl'), id, anew)
+async function measureSearch(
+  { services, build, id, saved }: Measurement,
+  { seed, out, ...flags }: Flags,
+): Promise<void> {
+  const trials = wholeNumber('--trials', flags.trials, 1, 1_000)
   const results: ServiceResult[] = []
   console.log(row('service', 'trial', 'seconds', 'finding'))
-  for (const service of FAULTY_SERVICES.filter(({ name }) => only?.includes(name) ?? true)) {
+  for (const service of services) {
     const key = [service.name, seed, trials]
     const folder = resolve(out, `${id}-${encodeURIComponent(seed)}-${trials}`, service.name)
     const result =
@@ -56,9 +66,55 @@ async function main({ only, seed, out, anew, ...flags }: Flags): Promise<void> {
   console.log(`${found} of ${results.length} found in ${seconds} processor seconds, with build ${id} and seed ${seed}`)
 }
 
+const causeRow = (name: string, cause: string, truth: string, line: string, reworded: string): string =>
+  `${name.padEnd(23)}${cause.padEnd(25)}${truth.padEnd(8)}${line.padEnd(6)}${reworded}`
+
+const causeIn = ({ fails, causes }: Explanation): string => (fails ? causes.join(', ') || 'none' : 'NO FAILURE')
+
+async function measureCauses({ services, build, id, saved }: Measurement, { out }: Flags): Promise<void> {
+  const counts = { true: 0, false: 0, absent: 0, changed: 0, lines: 0, passing: 0 }
+  const folders = resolve(out, `${id}-causes`)
+  const explain = async (service: FaultyService, isReworded: boolean): Promise<Explanation> => {
+    const key = ['causes', isReworded ? `${service.name}-reworded` : service.name]
+    const replay = { build, folder: join(folders, key[1]!), isReworded }
+    return saved.get<Explanation>(key) ?? saved.save(key, await explainService(service, replay))
+  }
+  // Each replay compiles its service and its libraries again, and ends before optimised code pays off.
+  if (process.versions.node.startsWith('20.')) optimiseLess()
+  console.log(causeRow('service', 'cause', 'truth', 'line', 'reworded'))
+  for (const service of services) {
+    const [written, other] = [await explain(service, false), await explain(service, true)]
+    const [truth, isSame] = [truthOf(written.causes, service), causeIn(written) === causeIn(other)]
+    const hasLine = written.fails && written.hasLine
+    counts[written.fails ? truth : 'passing']++
+    if (!isSame) counts.changed++
+    if (hasLine) counts.lines++
+    const reworded = `${isSame ? 'same' : `CHANGED to ${causeIn(other)}`}${other.hasOtherWords ? '' : ' (none logged)'}`
+    console.log(causeRow(service.name, causeIn(written), written.fails ? truth : '', hasLine ? 'yes' : 'no', reworded))
+  }
+  console.log(
+    `causes: ${counts.true} true, ${counts.false} false, ${counts.absent} absent, ${counts.changed} changed by other ` +
+      `words; ${counts.lines} of ${services.length} stories have the line of the mistake`,
+  )
+  if (counts.passing > 0) console.log('replace each plan in bench/detect/plans that has no failure')
+  console.log(`the reports are in ${folders}/*/failure.txt`)
+  if (counts.false + counts.changed + counts.passing > 0) process.exitCode = ExitCode.Invalid
+}
+
+async function main(flags: Flags): Promise<void> {
+  const build = resolve(flags.build)
+  if (!existsSync(join(build, 'dist/build-id.json')))
+    throw new TrialError('usage', `'${build}' has no build of Kafka Trial`, 'run `npm run build` there')
+  const { id } = new MeasuredBuild(build, build)
+  const saved = new SavedResults(join(flags.out, 'results.jsonl'), id, flags.anew)
+  const services = FAULTY_SERVICES.filter(({ name }) => flags.only?.includes(name) ?? true)
+  await (flags.causes === true ? measureCauses : measureSearch)({ services, build, id, saved }, flags)
+}
+
 const flags = new Command('detect:services')
   .description('the trial and the processor time at which each faulty service is found')
   .addOption(new Option('--only <NAME...>', 'only these services').choices(FAULTY_SERVICES.map(({ name }) => name)))
+  .addOption(new Option('--causes', 'replay the stored plans, and judge their causes').conflicts(['seed', 'trials']))
   .option('--seed <SEED>', 'base seed', 'services')
   .option('--trials <N>', 'trials at most for each service', '25')
   .option('--build <DIR>', 'the built checkout or package to measure', PACKAGE)

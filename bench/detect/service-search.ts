@@ -41,11 +41,10 @@ export interface ServiceResult {
 const PACKAGES = ['@electric-sql', 'ioredis', 'kafkajs', 'pg']
 
 /** A copy lets the config import the measured build. */
-function install(service: FaultyService, { build, folder }: ServiceSearch): void {
+export function install(service: FaultyService, { build, folder }: Pick<ServiceSearch, 'build' | 'folder'>): void {
   const modules = join(folder, 'node_modules')
   rmSync(folder, { recursive: true, force: true })
   cpSync(service.folder, folder, { recursive: true })
-  writeFileSync(join(folder, 'trials.jsonl'), '')
   mkdirSync(modules)
   symlinkSync(build, join(modules, 'kafka-trial'), 'dir')
   for (const name of PACKAGES) symlinkSync(join(PACKAGE, 'node_modules', name), join(modules, name), 'dir')
@@ -66,6 +65,7 @@ function keepFindings({ failure, cause, conditions }: TrialRecord, trial: number
 export async function searchService(service: FaultyService, search: ServiceSearch): Promise<ServiceResult> {
   const { build, seed, trials, folder } = search
   install(service, search)
+  writeFileSync(join(folder, 'trials.jsonl'), '')
   const options = `--seeds ${trials} --max-failures ${trials} --jobs 1 --no-shrink --no-report --progress none`
   const command = ['run', service.name, '--seed', seed, ...options.split(' '), '--reporter', 'jsonl']
   const child = spawn(process.execPath, [REPORTING_TIME, join(build, 'dist/src/cli/main.js'), ...command], {
