@@ -11,6 +11,8 @@ interface Labels {
   readonly mistake: string
   /** The causes that are true of it. Empty: the catalogue has no entry for its mistake. */
   readonly causes: readonly CauseCode[]
+  /** Its mistake is only a risk, which has no story. The replay adds this option to make it a failure. */
+  readonly option?: string
 }
 
 export interface FaultyService extends Labels {
@@ -29,7 +31,12 @@ const WITH_OWN_FOLDER: Readonly<Record<string, Labels>> = {
     causes: ['commit-before-work', 'write-not-awaited'],
   },
   'id-cursor': { expected: ['never-handled'], mistake: 'FROM events WHERE id > $1', causes: [] },
-  'outbox-overtaking': { expected: ['out-of-order'], mistake: 'NOT sent AND next_attempt_at <= now()', causes: [] },
+  'outbox-overtaking': {
+    expected: ['out-of-order'],
+    mistake: 'NOT sent AND next_attempt_at <= now()',
+    causes: [],
+    option: "ordered: ['POST /changes']",
+  },
   'overwritten-loss': {
     expected: ['never-handled', 'wrong-state'],
     mistake: 'c.commitOffsets(',

@@ -33,12 +33,14 @@ export async function explainService(
   service: FaultyService,
   { build, folder, isReworded }: { readonly build: string; readonly folder: string; readonly isReworded: boolean },
 ): Promise<Explanation> {
-  const { name, file, expected, mistake } = service
+  const { name, file, expected, mistake, option } = service
   const [first, last] = linesOf(mistake, file, readFileSync(join(service.folder, file), 'utf8'))
   install(service, { build, folder })
   if (isReworded) rewordFiles(folder)
   const trial = (await import(pathToFileURL(join(build, 'dist/bench/for-scripts.js')).href)) as Build
   const config = join(folder, 'trial.config.ts')
+  if (option !== undefined)
+    writeFileSync(config, readFileSync(config, 'utf8').replace('defineService({', `$& ${option},`))
   const token = readFileSync(join(PACKAGE, 'bench/detect/plans', `${name}.token`), 'utf8').trim()
   const reproduction = await trial.findReproduction(token, await trial.loadConfiguredWorkloads(config))
   const run = await trial.replayPlan(reproduction, { home: { config } })
