@@ -67,19 +67,31 @@ export const MISTAKES = {
   },
   'dual-write': {
     harm: 'loss',
-    evidence: 'A request has one of its results, and the process ended or failed before it had the other.',
+    evidence: 'A request has one of its results, and the process ended before the other write, or that write failed.',
     fix: 'Write the record to an outbox table in the transaction of the row, and let a relay send it.',
+  },
+  'cursor-skips-row': {
+    harm: 'loss',
+    evidence: 'A relay got a later row before an earlier one was committed, and then asked only for other rows.',
+    fix:
+      'Ids and timestamps are not in the order of commits. Let the relay select the rows that are not marked as ' +
+      'sent, and mark or delete each row after its send.',
   },
   'swallowed-error': {
     harm: 'loss',
     evidence:
       'A send, statement or call for the record failed, and the process committed its offset, or sent a 2xx, all the same.',
-    fix: 'Throw the error, so that the record comes again or the request fails, or store it in a dead-letter topic.',
+    fix:
+      'Neither the handler nor its framework may drop the error: the record must come again or go to a dead-letter ' +
+      'topic, and a request must fail. If the handler already throws, configure or upgrade the framework.',
   },
   'marked-done-before-work': {
     harm: 'loss',
-    evidence: 'One delivery wrote a row and not the result. The next one found that row, and skipped the record.',
-    fix: 'Write the row in one transaction with the result, or after it. For a send or a call, use an outbox.',
+    evidence:
+      'One try wrote a row and not the result. A retry or the next delivery met that row, and skipped the rest.',
+    fix:
+      'Skip a record only if its work is finished. Write the mark in one transaction with the result, or after it, ' +
+      'and go on with the work if a row is only pending.',
   },
   'commit-off-by-one': {
     evidence: 'Commits name the offset of the last record that was processed, and never the one after it.',

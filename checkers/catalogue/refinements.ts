@@ -17,6 +17,8 @@ const REFINES: Readonly<Partial<Record<CauseCode, readonly CauseCode[]>>> = {
   // To throw the error would leave the mark or the first write behind, or the commit of the later record.
   'marked-done-before-work': ['swallowed-error', 'dropped-at-sigterm'],
   'dual-write': ['swallowed-error'],
+  // The row was stored before the response or the commit.
+  'cursor-skips-row': ['dropped-at-sigterm'],
   'commit-past-work': ['swallowed-error', 'dropped-at-sigterm'],
   'call-without-timeout': ['swallowed-error'],
 

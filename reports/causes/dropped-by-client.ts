@@ -1,6 +1,6 @@
 /**
- * A client library has reported a send as successful, and has left the missing record out. Later detectors would see
- * only the failed request, and take it for an error that the service has swallowed.
+ * A client library has reported a send as successful, and has left the missing record out. The failed request alone
+ * looks like an error that the service has swallowed.
  */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
@@ -10,6 +10,7 @@ import { isMissing } from '../story/service-steps.ts'
 import { copiesOf } from '../story/stored-copies.ts'
 import { stepAt } from '../story/story.ts'
 import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { claim } from './proofs.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 
 type Drop = Fact<'service-records-dropped'>
@@ -58,8 +59,6 @@ function causeFor(drop: Drop, id: number, { attempts, nameOf }: Scene): FoundCau
     `This is a bug of ${software}, not of your code. It retried a send to ${topic} without the record for ${id}, and ` +
     `reported success. Its retry skips each broker that has responded, even one that should now get further records.`
   const step = `The send() of ${who} resolves, although no broker has acknowledged the record for ${id}.`
-  return {
-    cause: causeOf('client-drops-records', text, { id, topic, client: 'kafkajs', software }, send?.event.source),
-    steps: [stepAt({ code: 'cause' }, step, drop.index, drop.event)],
-  }
+  const cause = causeOf('client-drops-records', text, { id, topic, client: 'kafkajs', software }, send?.event.source)
+  return claim(cause, stepAt({ code: 'cause' }, step, drop.index, drop.event))
 }

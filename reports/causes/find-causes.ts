@@ -20,6 +20,7 @@ import { lostRequest } from './lost-request.ts'
 import { lostSend } from './lost-send.ts'
 import { lostWork } from './lost-work.ts'
 import { racingDeliveries } from './races.ts'
+import { passedByCursor } from './relays.ts'
 import { repeatedByKafka } from './repeated-by-kafka.ts'
 import { repeatedWork } from './repeated-work.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
@@ -44,6 +45,7 @@ const DETECTORS: readonly Detector[] = [
   lostByKafka,
   lostSend,
   lostRequest,
+  passedByCursor,
   lostWork,
   repeatedInput,
   repeatedByKafka,

@@ -6,6 +6,7 @@ import { commitAfter } from '../story/service-commits.ts'
 import { stepAt } from '../story/story.ts'
 import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
+import { claim } from './proofs.ts'
 import type { FoundCause, Scene } from './scene.ts'
 
 /** Each time that a process of the service began in this partition without a committed offset. */
@@ -37,9 +38,9 @@ export function lateStart(record: { id: number; partition: string; offset: numbe
   const text = (verb: string): string =>
     `${scene.nameOf(event.host)} ${verb} to read ${partition} at offset ${beganAt}, after record ${id}, ${why}.`
   return [
-    {
-      cause: causeOf('begins-at-end', text('began'), { id, partition, offset, beganAt }),
-      steps: [stepAt({ code: 'cause' }, text('begins'), index, event)],
-    },
+    claim(
+      causeOf('begins-at-end', text('began'), { id, partition, offset, beganAt }),
+      stepAt({ code: 'cause' }, text('begins'), index, event),
+    ),
   ]
 }

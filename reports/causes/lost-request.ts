@@ -1,13 +1,16 @@
 /** Why an HTTP request lacks a result: the order of its response and its writes decides, and what became of these. */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
-import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
-import { hasName } from '../../src/trace/timeline/causes.ts'
 import { isAboutId, isHandedOn } from '../story/finding-fields.ts'
+import { stepAt } from '../story/story.ts'
 import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type Attempt, hasSucceeded, attemptText } from '../story/attempts.ts'
+import { workLog } from '../story/work-log.ts'
 import { droppedAtSigterm, endOfProcess } from './process-ends.ts'
-import { type Detector, faultsDuring, type Scene } from './scene.ts'
+import { attemptStep, claim, endStep } from './proofs.ts'
+import { isRelayed } from './relays.ts'
+import { type Detector, faultsDuring, type FoundCause, type Scene } from './scene.ts'
 
 interface LostRequest {
   readonly request: Fact<'service-requested'>
@@ -44,42 +47,50 @@ export const lostRequest: Detector = scene => {
   }
   // Kafka or a rollback has taken a write that had succeeded.
   if (lost.wanted.some(hasSucceeded)) return []
-  const cause = halfWritten(lost, missed, scene) ?? acceptedTooEarly(lost, scene)
-  return cause === undefined ? [] : [{ cause }]
+  return lost.done.length > 0 ? halfWritten(lost, missed, scene) : acceptedTooEarly(lost, scene)
 }
 
-function halfWritten(lost: LostRequest, missed: readonly string[] | undefined, scene: Scene): Cause | undefined {
+/** A process that ends this soon after its first write may have been about to make the second. */
+const SOON_US = 1_000_000
+
+function halfWritten(lost: LostRequest, missed: readonly string[] | undefined, scene: Scene): FoundCause[] {
   const { request, wanted, done } = lost
   const { id } = request.data
-  const [first] = done
-  // With an outbox, other statements return the id, and the relay has lost it.
-  const isRelayed = factsOf('service-query-ended', 'database', scene.timeline, scene.trace).some(
-    ({ data, index }) => hasName(data.result, String(id)) && !done.some(({ end }) => end?.index === index),
-  )
-  if (first === undefined || missed === undefined || isRelayed) return undefined
-  const error = wanted.findLast(one => one.error !== undefined)?.error
+  const { works } = workLog(scene)
+  const first = done.find(({ index }) => works.some(one => one.index === index && one.effect !== 'none'))
+  if (first === undefined || missed === undefined || isRelayed(String(id), scene)) return []
+  const failed = wanted.findLast(one => one.error !== undefined)
   const end = endOfProcess(request, scene)
-  // The write of a real process is held outside the simulation for a while, before the process is killed.
-  const wasHeld = scene.isReal === true && lost.response === undefined
-  const isCut = end !== undefined && (wanted.length > 0 || wasHeld || end.event.time - first.event.time < 1_000_000)
-  if (error === undefined && !isCut) return undefined
+  const isInWork = !factsOf('service-responded', 'call', scene.timeline, scene.trace).some(({ data }) => data.id === id)
+  const isCut = end !== undefined && (wanted.length > 0 || isInWork || end.event.time - first.event.time < SOON_US)
+  if (failed === undefined && !isCut) return []
   const text =
     `${scene.nameOf(request.event.host)} wrote request ${id} to ${first.place}, and ` +
-    `${error === undefined ? `${end!.text} before it had reached` : `got ${error} from`} ${missed.join(' and ')}. ` +
+    `${failed ? `got ${failed.error} from` : `${end!.text} before it had reached`} ${missed.join(' and ')}. ` +
     'Nothing makes the two writes one.'
-  return causeOf('dual-write', text, { id, written: first.place, missed: [...missed] }, first.event.source)
+  const cause = causeOf('dual-write', text, { id, written: first.place, missed: [...missed] }, first.event.source)
+  const decisive = failed ? attemptStep(failed, scene) : endStep(end!, `request ${id}`, scene)
+  return [claim(cause, decisive, attemptStep(first, scene))]
 }
 
-function acceptedTooEarly({ request, response, wanted, done, isEarly }: LostRequest, scene: Scene): Cause | undefined {
-  if (response === undefined || done.length > 0) return undefined
+function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, scene: Scene): FoundCause[] {
+  if (response === undefined) return []
   const { id, status, source } = response.data
   const evidence = { id, status }
-  const responded = `${scene.nameOf(request.event.host)} responded to request ${id} with ${status}`
-  const own = wanted.filter(one => isSameProcess(one, request))
-  const last = own.at(-1)
+  const who = scene.nameOf(request.event.host)
+  const responded = `${who} responded to request ${id} with ${status}`
+  const step = stepAt(
+    { code: 'request' },
+    `${who} responds to request ${id} with ${status}.`,
+    response.index,
+    response.event,
+  )
+  const last = wanted.findLast(one => isSameProcess(one, request))
+  const write = last && attemptStep(last, scene)
   if (last?.error !== undefined && last.end!.index < response.index) {
     const text = `${responded}, although its ${attemptText(last)} had got ${last.error}.`
-    return causeOf('swallowed-error', text, { ...evidence, error: last.error }, last.event.source)
+    const cause = causeOf('swallowed-error', text, { ...evidence, error: last.error }, last.event.source)
+    return [claim(cause, step, write)]
   }
   const end = endOfProcess(request, scene)
   const isPending =
@@ -90,10 +101,12 @@ function acceptedTooEarly({ request, response, wanted, done, isEarly }: LostRequ
         isEarly === true ||
         // Otherwise the write may have failed with its connection before the response.
         faultsDuring(last.event.time, response.event.time - 1, scene.timeline).length === 0
-  if (!isPending) return undefined
-  const dropped = end && last?.error === undefined && droppedAtSigterm(end, responded, evidence, scene)
-  const ending =
-    last?.error === undefined ? (end === undefined ? '' : ` Then it ${end.text}.`) : ` It then got ${last.error}.`
+  if (!isPending) return []
+  const ended = last?.error === undefined ? end && endStep(end, `request ${id}`, scene) : undefined
+  const dropped = ended && droppedAtSigterm(end!, responded, evidence, scene)
+  if (dropped) return [claim(dropped, ended, step, write)]
+  const ending = last?.error === undefined ? (end ? ` Then it ${end.text}.` : '') : ` It then got ${last.error}.`
   const work = last === undefined ? 'it had written anything' : `its ${attemptText(last)} had succeeded`
-  return dropped || causeOf('response-before-write', `${responded} before ${work}.${ending}`, evidence, source)
+  const cause = causeOf('response-before-write', `${responded} before ${work}.${ending}`, evidence, source)
+  return [claim(cause, step, write, ended)]
 }

@@ -1,17 +1,19 @@
 /**
- * A record that was sent with acks=0 has never reached a log. Such a send gets no response, so later detectors
- * would take it for one that the service did not await.
+ * A record that was sent with acks=0 has never reached a log. Such a send gets no response, so it also looks like one
+ * that the service did not await.
  */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { type BatchSend, sendsWithoutAcks } from '../../src/trace/timeline/batch-sends.ts'
+import type { FaultSpan } from '../../src/trace/timeline/timeline.ts'
 import type { Attempt } from '../story/attempts.ts'
 import { isAboutId, isHandedOn } from '../story/finding-fields.ts'
 import { copiesOf } from '../story/stored-copies.ts'
 import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { endOfProcess } from './process-ends.ts'
 import { withProducerAdvice } from './producer-advice.ts'
+import { attemptStep, claim, faultStep, hasLines } from './proofs.ts'
 import { type Detector, faultsDuring, type Scene } from './scene.ts'
 
 /** The last time that a process got the record or request. */
@@ -39,7 +41,8 @@ export const lostSend: Detector = scene => {
   const requestOf = ({ kind, event }: Attempt): BatchSend | undefined =>
     kind === 'send' ? withoutAcks.find(({ sentAt }) => sentAt === event.time) : undefined
   const own = usual.findLast(one => one.ids.includes(id) && isSameProcess(one, start))
-  const send = own ?? (usual.every(requestOf) && wasDropped(start, scene) ? usual[0] : undefined)
+  const fault = droppingFault(start, scene)
+  const send = own ?? (usual.every(requestOf) && fault ? usual[0] : undefined)
   const request = send && requestOf(send)
   if (send === undefined || request === undefined) return []
   const text =
@@ -47,7 +50,8 @@ export const lostSend: Detector = scene => {
     `written to the connection. The record for ${id} was never appended, and no response could tell it that.`
   const setting = { name: 'acks', value: '0', standard: 'all' }
   const cause = causeOf('acknowledged-unreplicated', text, { acks: 0, setting }, send.event.source)
-  return [{ cause: withProducerAdvice(cause, 'acks', request, scene) }]
+  const step = own ? attemptStep(own, scene) : faultStep(fault!, scene)
+  return [claim(withProducerAdvice(cause, 'acks', request, scene), step)]
 }
 
 function inputOf({ finding, told, timeline, trace }: Scene): Input | undefined {
@@ -62,11 +66,12 @@ function inputOf({ finding, told, timeline, trace }: Scene): Input | undefined {
  * The request that an experiment drops never enters the simulation, so only its fault shows it. A process that ended
  * at that time may not have got as far as the send.
  */
-function wasDropped(start: Act, scene: Scene): boolean {
+function droppingFault(start: Act, scene: Scene): FaultSpan | undefined {
   const { time, host } = start.event
   const until = time + SOON_US
   const faults = faultsDuring(time, until, scene.timeline)
-  const isReset = faults.some(({ kind, involved = [] }) => kind === 'break' && involved.includes(host))
+  const reset = faults.find(({ kind, involved = [] }) => kind === 'break' && involved.includes(host))
   const hasEnded = (endOfProcess(start, scene)?.event.time ?? Infinity) <= until
-  return scene.isReal === true && (isReset || (faults.length > 0 && !hasEnded))
+  // Where the run has the lines of the code, it also has each send.
+  return hasLines(scene) ? undefined : (reset ?? (hasEnded ? undefined : faults[0]))
 }

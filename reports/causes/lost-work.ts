@@ -4,16 +4,19 @@
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import { parseSink, type SinkName } from '../../src/base/sink-name.ts'
+import { HELD_WRITE } from '../../src/sim-api/observations/service.ts'
 import { isBaselineError } from '../story/finding-fields.ts'
 import { commitAfter, type ServiceCommit } from '../story/service-commits.ts'
 import { failureStep } from '../story/service-failures.ts'
 import { isMissing, type RecordCase } from '../story/service-steps.ts'
+import { stepAt, type StoryStep } from '../story/story.ts'
 import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type Attempt, attemptText, withTransactionEnd } from '../story/attempts.ts'
-import { passedHeldWrite } from './held-write.ts'
+import { metMark } from './met-mark.ts'
 import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
+import { attemptStep, claim, commitStep, endStep, faultStep, isAutomatic } from './proofs.ts'
+import { isRelayed } from './relays.ts'
 import { type Detector, faultsDuring, type FoundCause, idAt, recordBefore, recordFields, type Scene } from './scene.ts'
 
 /** The delivery of the record whose commit has counted. */
@@ -25,6 +28,15 @@ export interface Delivery {
   readonly writes: readonly Attempt[]
   /** Undefined: the process ran until the trial was over. */
   readonly end: ProcessEnd | undefined
+  /** An experiment held a write of the process outside the simulation, until the record was committed. */
+  readonly isHeld: boolean
+}
+
+/** What the process saw fail before its commit. */
+interface Failure {
+  readonly text: string
+  readonly error: string | null
+  readonly step: StoryStep
 }
 
 /** How the service treated another record. */
@@ -40,7 +52,6 @@ interface Sample {
 
 /** A write that begins within this time after the commit comes from the same call of the handler. */
 const AT_ONCE_US = 50_000
-const IN_DATABASE: ReadonlySet<SinkName['kind']> = new Set(['table', 'collection', 'key'])
 const SOON_US = 1_000_000
 /** With these errors the offset may be in the coordinator's log all the same. */
 const INDEFINITE: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE', 'REQUEST_TIMED_OUT'])
@@ -54,14 +65,15 @@ export const lostWork: Detector = scene => {
   const delivery = countedDelivery(told, scene)
   const samples = samplesBeside(told, scene)
   if (delivery === undefined) return failedEarlyCommit(told, samples, scene)
-  const found =
-    markedDone(delivery, scene) ??
-    metOwnClaim(delivery, scene) ??
-    overtaken(delivery, scene) ??
-    passedHeldWrite(delivery, scene) ??
-    swallowed(delivery, samples, scene) ??
-    committedEarly(delivery, samples, scene)
-  return found === undefined ? [] : [found]
+  const failure = failureBefore(delivery, samples, scene)
+  // If the results of other records come after their commits, a guard is not needed to explain the loss.
+  const isPrompt = !delivery.isHeld && !samples.some(({ isEarly }) => isEarly)
+  return [
+    ...(isPrompt ? metMark(delivery, ({ place }) => told.isInQuestion(place), scene) : []),
+    ...overtaken(delivery, scene),
+    // A process that has seen its work fail has waited for it.
+    ...(failure === undefined ? committedEarly(delivery, samples, scene) : [swallowed(failure, delivery, scene)]),
+  ]
 }
 
 function countedDelivery(told: RecordCase, scene: Scene): Delivery | undefined {
@@ -73,7 +85,13 @@ function countedDelivery(told: RecordCase, scene: Scene): Delivery | undefined {
         one => one.ids.includes(told.id) && isWanted(one, told) && one.index > read.index && isSameProcess(one, read),
       )
       .map(one => withTransactionEnd(one, told.queries))
-    return { told, read, commit, writes, end: endOfProcess(read, scene) }
+    const end = endOfProcess(read, scene)
+    // Unlike a fault of a plan, the hold hits no host.
+    const isHeld = faultsDuring(commit.event.time, end?.event.time ?? 0, scene.timeline).some(
+      ({ kind, from, hosts, involved = [] }) =>
+        kind === HELD_WRITE && hosts.length === 0 && from >= commit.event.time && involved.includes(read.event.host),
+    )
+    return { told, read, commit, writes, end, isHeld }
   }
   return undefined
 }
@@ -90,9 +108,8 @@ function failedEarlyCommit(told: RecordCase, samples: readonly Sample[], scene: 
   const text =
     `${scene.nameOf(read.event.host)} asked to commit offset ${offset} of ${told.record.partition} before it had ` +
     `written anything for ${told.name}. It got ${error}, but such a commit may be stored all the same.`
-  const isAutomatic = data.source === null && scene.isReal !== true
-  const evidence = { ...recordFields(told), committed: offset, isAutomatic, error: error! }
-  return [{ cause: causeOf('commit-before-work', text, evidence, data.source) }]
+  const evidence = { ...recordFields(told), committed: offset, isAutomatic: isAutomatic(commit, scene), error: error! }
+  return [claim(causeOf('commit-before-work', text, evidence, data.source), commitStep(commit, told, scene))]
 }
 
 const isWanted = ({ isWrite, place }: Attempt, { isInQuestion }: RecordCase): boolean => isWrite && isInQuestion(place)
@@ -125,70 +142,31 @@ function samplesBeside(told: RecordCase, { reads, attempts, timeline, trace }: S
   )
 }
 
-/** A row from an earlier delivery has made this one skip its work. */
-function markedDone({ told, read, commit, writes }: Delivery, scene: Scene): FoundCause | undefined {
-  const mark = told.elsewhere.find(
-    ({ isDone, index, place }) => isDone && index < read.index && IN_DATABASE.has(parseSink(place).kind),
+function swallowed({ text, error, step }: Failure, { told, read, commit }: Delivery, scene: Scene): FoundCause {
+  const evidence = { ...recordFields(told), error }
+  const committed = `committed offset ${commit.offset} of ${told.record.partition}`
+  const thrown = factsOf('service-threw', 'note', scene.timeline, scene.trace).find(
+    one => one.data.caughtBy && one.index >= step.event! - 1 && one.index < commit.index && isSameProcess(one, read),
   )
-  if (mark === undefined) return undefined
-  const sink = parseSink(mark.place)
-  // A statement has only the start of the key `seen:*`, and only the end of the collection `shop.seen`.
-  const name = sink.name.replace(sink.kind === 'collection' ? /^[^.]+\./ : /\*.*/, '')
-  const found = scene.attempts.find(
-    one =>
-      one.kind === 'statement' &&
-      one.ids.includes(told.id) &&
-      one.index > read.index &&
-      one.index < commit.index &&
-      isSameProcess(one, read) &&
-      one.detail.toLowerCase().includes(name.toLowerCase()),
-  )
-  if (found === undefined || writes.length > 0) return undefined
-  // A row that something reads later, without asking for the id, is an outbox: its relay has lost the record.
-  if (told.queries.some(({ data, end }) => !data.sql.includes(told.id) && end?.data.result.includes(told.id)))
-    return undefined
-  const failed = failedBefore(mark.index, told, scene)
-  if (failed !== undefined) {
-    const text =
-      `${scene.nameOf(failed.event.host)} got ${failed.error} for ${told.name}, from its ${attemptText(failed)}. ` +
-      `All the same, it marked the record as done in ${mark.place}.`
-    return {
-      cause: causeOf('swallowed-error', text, { ...recordFields(told), error: failed.error! }, failed.event.source),
-    }
+  if (thrown === undefined) {
+    const cause = causeOf('swallowed-error', `${text} All the same, it ${committed}.`, evidence, step.source)
+    return claim(cause, commitStep(commit, told, scene), step)
   }
-  const text =
-    `The first delivery of ${told.name} wrote to ${mark.place}, but not${told.where || ' its result'}. When it came again, ` +
-    `${scene.nameOf(read.event.host)} met that ${sink.kind === 'key' ? 'key' : 'row'} ` +
-    `and committed the offset without the rest of the work.`
-  const evidence = { ...recordFields(told), place: mark.place }
-  return { cause: causeOf('marked-done-before-work', text, evidence, mark.event.source) }
-}
-
-/** The delivery that wrote the marker had tried the missing work first, so the marker did not come too early. */
-function failedBefore(markIndex: number, told: RecordCase, scene: Scene): Attempt | undefined {
-  const mark = scene.attempts.find(({ index }) => index === markIndex)
-  if (mark === undefined) return undefined
-  const read = told.reads.findLast(one => one.index < mark.index && isSameProcess(one, mark))
-  const own = scene.attempts.filter(one => one.ids.includes(told.id) && isWanted(one, told) && isSameProcess(one, mark))
-  const last = own.findLast(({ index }) => index > (read?.index ?? Infinity) && index < mark.index)
-  return last?.error !== undefined && last.end!.index < mark.index ? last : undefined
-}
-
-/** A claim had its effect but no response, so its repetition found the record claimed. */
-function metOwnClaim({ told, read, writes }: Delivery, scene: Scene): FoundCause | undefined {
-  const met = told.elsewhere.findLast(({ isUnchanged, index }) => isUnchanged === true && index > read.index)
-  const claim = scene.attempts.find(
-    one => one.place === met?.place && one.index < met.index && one.ids.includes(told.id) && one.end === undefined,
+  const framework = thrown.data.caughtBy!
+  const all = `${text} The handler threw the error, but ${framework} caught it, and the process ${committed}.`
+  const fix =
+    `Upgrade or configure ${framework}, so that a record whose handler has failed comes again. Or let the handler ` +
+    'retry until it succeeds, or store the record in a dead-letter topic.'
+  const threw = `The handler in ${scene.nameOf(read.event.host)} throws the error, and ${framework} catches it.`
+  return claim(
+    { ...causeOf('swallowed-error', all, { ...evidence, framework }, step.source), fix },
+    commitStep(commit, told, scene),
+    step,
+    stepAt({ code: 'cause' }, threw, thrown.index, thrown.event),
   )
-  if (claim === undefined || writes.length > 0) return undefined
-  const text =
-    `The ${attemptText(claim)} for ${told.name} had its effect, but no response. When it was sent again, ` +
-    `${scene.nameOf(read.event.host)} met that mark and committed the offset without the rest of the work.`
-  const evidence = { ...recordFields(told), place: claim.place }
-  return { cause: causeOf('marked-done-before-work', text, evidence, claim.event.source) }
 }
 
-function swallowed(delivery: Delivery, samples: readonly Sample[], scene: Scene): FoundCause | undefined {
+function failureBefore(delivery: Delivery, samples: readonly Sample[], scene: Scene): Failure | undefined {
   const { told, read, commit, writes } = delivery
   const isPending = ({ end }: Attempt): boolean => (end?.index ?? Infinity) > commit.index
   // The process has not given up on a write that it still repeats at the time of the commit.
@@ -198,10 +176,6 @@ function swallowed(delivery: Delivery, samples: readonly Sample[], scene: Scene)
       !writes.slice(at + 1).some(later => later.work === one.work && (later.end?.index ?? later.index) > commit.index),
   )
   const isUnusual = (one: Attempt): boolean => one.error !== undefined && !isBaselineError(scene.finding, one)
-  const named = (what: string, error: string | null, source: string | null): FoundCause => {
-    const text = `${what} All the same, it committed offset ${commit.offset} of ${told.record.partition}.`
-    return { cause: causeOf('swallowed-error', text, { ...recordFields(told), error }, source) }
-  }
   const who = scene.nameOf(read.event.host)
   const failed =
     abandoned.findLast(one => isUnusual(one) && !isPending(one)) ??
@@ -214,18 +188,17 @@ function swallowed(delivery: Delivery, samples: readonly Sample[], scene: Scene)
         isSameProcess(one, read) &&
         writes.length === 0,
     )
-  if (failed !== undefined)
-    return named(
-      `${who} got ${failed.error} for ${told.name}, from its ${attemptText(failed)}.`,
-      failed.error!,
-      failed.event.source,
-    )
+  if (failed !== undefined) {
+    const text = `${who} got ${failed.error} for ${told.name}, from its ${attemptText(failed)}.`
+    return { text, error: failed.error!, step: attemptStep(failed, scene) }
+  }
   const unanswered = abandoned.findLast(isPending)
   if (unanswered !== undefined) {
-    const what = `${who} got no response for ${told.name} to its ${attemptText(unanswered)}.`
-    return hasGivenUp(unanswered, delivery, samples, scene) ? named(what, null, unanswered.event.source) : undefined
+    const text = `${who} got no response for ${told.name} to its ${attemptText(unanswered)}.`
+    const step = attemptStep(unanswered, scene)
+    return hasGivenUp(unanswered, delivery, samples, scene) ? { text, error: null, step } : undefined
   }
-  if (writes.some(isPending) || samples.some(({ isEarly }) => isEarly)) return undefined
+  if (delivery.isHeld || writes.some(isPending) || samples.some(({ isEarly }) => isEarly)) return undefined
   // Without a connection there is no write, only an error. One during an earlier record of the fetch is not this one's.
   const before = scene.attempts.findLast(
     one => one.index < commit.index && isSameProcess(one, read) && isOfEarlier(one, told, scene),
@@ -233,14 +206,14 @@ function swallowed(delivery: Delivery, samples: readonly Sample[], scene: Scene)
   const since = { ...read, index: Math.max(read.index, before?.index ?? 0, writes.at(-1)?.index ?? 0) }
   const handling = { id: told.id, read: since, until: commit.index, queries: told.queries }
   const step = failureStep(who, handling, scene)
-  if (step !== undefined) return named(`While it had ${told.name}, ${step.text}`, null, step.source)
+  if (step !== undefined) return { text: `While it had ${told.name}, ${step.text}`, error: null, step }
   // The request that an experiment drops never enters the simulation, so only its fault shows it.
-  const isReset = faultsDuring(read.event.time, commit.event.time, scene.timeline).some(
+  const reset = faultsDuring(read.event.time, commit.event.time, scene.timeline).find(
     ({ kind, involved = [] }) => kind === 'break' && involved.includes(read.event.host),
   )
-  return scene.isReal === true && isReset && writes.length === 0 && samples.length > 0
-    ? named(`While it had ${told.name}, a connection of ${who} was reset before a request had arrived.`, null, null)
-    : undefined
+  if (reset === undefined || writes.length > 0 || samples.length === 0 || isRelayed(told.id, scene)) return undefined
+  const text = `While it had ${told.name}, a connection of ${who} was reset before a request had arrived.`
+  return { text, error: null, step: faultStep(reset, scene) }
 }
 
 function isOfEarlier({ ids }: Attempt, { record: { partition, offset } }: RecordCase, { timeline }: Scene): boolean {
@@ -269,37 +242,42 @@ const hasFailed = (write: Attempt, commit: ServiceCommit, { timeline, trace }: S
     one => one.index > write.index && one.index < commit.index && isSameProcess(one, write),
   )
 
-function committedEarly(delivery: Delivery, samples: readonly Sample[], scene: Scene): FoundCause | undefined {
-  const { told, read, commit, writes, end } = delivery
-  if (commit.data.transactionalId !== null) return undefined
+function committedEarly(delivery: Delivery, samples: readonly Sample[], scene: Scene): FoundCause[] {
+  const { told, read, commit, writes, end, isHeld } = delivery
   const early = samples.filter(({ isEarly }) => isEarly)
   const open = writes.find(one => (one.end?.index ?? Infinity) > commit.index)
-  if (open === undefined ? !wouldHaveWritten(delivery, samples, scene) : isDoubtful(open, commit, early, scene))
-    return undefined
+  const isShown =
+    open === undefined ? wouldHaveWritten(delivery, samples, scene) : !isDoubtful(open, commit, early, scene)
+  if (!isHeld && (commit.data.transactionalId !== null || !isShown)) return []
   const write = open ?? early[0]?.write
   const afterUs = open === undefined ? (early[0]?.afterUs ?? Infinity) : open.event.time - commit.event.time
   // A row or a record that was stored before the commit may hand the work on, as an outbox does.
   const isHandedOn = told.elsewhere.some(({ isDone, index }) => isDone && index < commit.index)
-  if (isHandedOn && (afterUs > AT_ONCE_US || samples.some(one => one.afterUs > AT_ONCE_US))) return undefined
+  if (!isHeld && isHandedOn && (afterUs > AT_ONCE_US || samples.some(one => one.afterUs > AT_ONCE_US))) return []
   const { source } = commit.data
-  const isAutomatic = source === null && scene.isReal !== true
+  const evidence = { ...recordFields(told), committed: commit.offset, isAutomatic: isAutomatic(commit, scene) }
   const committed =
     `${scene.nameOf(read.event.host)} committed offset ${commit.offset} of ${told.record.partition}` +
-    (isAutomatic ? ' automatically' : '')
-  const ending = open?.error !== undefined ? `That write then got ${open.error}.` : end && `Then it ${end.text}.`
-  const evidence = { ...recordFields(told), committed: commit.offset, isAutomatic }
-  // The thread of a real producer may send after the commit, so the other records show whether the code waits for it.
-  const isBegun = afterUs <= 0 || (scene.isReal === true && write?.kind === 'send' && early.some(one => one.isPassed))
+    (evidence.isAutomatic ? ' automatically' : '')
+  const ending = open?.error !== undefined ? ` That write then got ${open.error}.` : end ? ` Then it ${end.text}.` : ''
+  const ended = open?.error === undefined ? end && endStep(end, told.name, scene) : undefined
+  const steps = [commitStep(commit, told, scene), open && attemptStep(open, scene), ended] as const
+  if (isHeld) {
+    const text = `${committed} while a write was still on its way, before ${told.name} had its result.${ending}`
+    return [claim(causeOf('write-not-awaited', text, evidence), ...steps)]
+  }
   // A commit by hand right before the write is wrong whatever ends the process.
   const isDeferred = open?.error === undefined && (source === null || afterUs > AT_ONCE_US)
   const dropped = end && isDeferred && droppedAtSigterm(end, `${committed}, after ${told.name}`, evidence, scene)
-  if (dropped) return { cause: dropped }
-  if (write !== undefined && (isBegun || (isAutomatic && afterUs <= AT_ONCE_US))) {
-    const text = `${committed} without waiting for the ${write.kind} for ${told.name}. ${ending ?? ''}`.trim()
-    return { cause: causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event.source) }
+  if (dropped) return [claim(dropped, ended!, ...steps)]
+  // The thread of a producer may send after the commit, so the other records show whether the code waits for it.
+  const isBegun = afterUs <= 0 || (source === null && write?.kind === 'send' && early.some(one => one.isPassed))
+  if (write !== undefined && (isBegun || (evidence.isAutomatic && afterUs <= AT_ONCE_US))) {
+    const text = `${committed} without waiting for the ${write.kind} for ${told.name}.${ending}`
+    return [claim(causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event.source), ...steps)]
   }
-  const text = `${committed} before it had written anything${told.where} for ${told.name}. ${ending ?? ''}`.trim()
-  return { cause: causeOf('commit-before-work', text, evidence, source) }
+  const text = `${committed} before it had written anything${told.where} for ${told.name}.${ending}`
+  return [claim(causeOf('commit-before-work', text, evidence, source), ...steps)]
 }
 
 /** A write without a response may have failed with its connection, long before the commit. */

@@ -1,49 +1,68 @@
 /** Finds a commit for a later record that has passed one which its process still had in work. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import { factsOf, isSameProcess } from '../story/user-facts.ts'
-import type { Attempt } from '../story/attempts.ts'
+import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type Attempt, hasSucceeded } from '../story/attempts.ts'
 import type { Delivery } from './lost-work.ts'
+import { attemptStep, claim, commitStep, endStep } from './proofs.ts'
 import { type FoundCause, idAt, recordBefore, recordFields, recordFrom, type Scene } from './scene.ts'
 
 /** A process that has not repeated a failed write after so long has given it up. */
 const MAX_BACKOFF_US = 10_000_000
+/** A commit that follows a write within this time comes from the code that has waited for it, and not from a timer. */
+const PROMPT_US = 250_000
 
-export function overtaken({ told, read, commit, writes, end }: Delivery, scene: Scene): FoundCause | undefined {
+export function overtaken(delivery: Delivery, scene: Scene): FoundCause[] {
+  const { told, commit, writes, end, isHeld } = delivery
   const { partition, offset } = told.record
+  const before = recordBefore(partition, commit.offset, scene.timeline)
+  const later = writesAt(partition, before, commit, scene).findLast(({ index }) => index < commit.index)
+  if (before <= offset || end === undefined || !later || !hasSucceeded(later) || later.end!.index > commit.index)
+    return []
+  if (isHeld ? commit.event.time - later.end!.event.time >= PROMPT_US : !wasInWork(delivery, scene)) return []
   const last = writes.at(-1)
-  const isAutomatic = commit.data.source === null && scene.isReal !== true
-  const before = (at: number): number => recordBefore(partition, at, scene.timeline)
-  if (isAutomatic || before(commit.offset) <= offset || end === undefined || last === undefined) return undefined
-  if (last.end !== undefined && end.event.time - last.end.event.time > MAX_BACKOFF_US) return undefined
-  const commits = factsOf('service-commits', 'call', scene.timeline, scene.trace).flatMap(one =>
-    one.data.offsets.map(at => ({ ...one, partition: partitionName(at.topic, at.partition), offset: at.offset })),
-  )
-  if (commits.some(one => one.partition === partition && before(one.offset) === offset && isSameProcess(one, read)))
-    return undefined
-  const writesAt = (name: string, at: number): Attempt[] => {
-    const id = idAt(name, at, scene.timeline) ?? ''
-    return scene.attempts.filter(({ isWrite, ids }) => isWrite && ids.length === 1 && ids.includes(id))
-  }
-  const later = writesAt(partition, before(commit.offset)).find(
-    one => isSameProcess(one, read) && one.error === undefined && (one.end?.index ?? Infinity) < commit.index,
-  )
-  // A process that takes one record after the other will not retry this one: it has swallowed the error.
-  const isConcurrent = commits.some(one =>
-    writesAt(one.partition, recordFrom(one.partition, one.offset, scene.timeline)).some(
-      next =>
-        isSameProcess(next, one) &&
-        next.index < one.index &&
-        next.index > (scene.reads.findLast(got => got.index < one.index && isSameProcess(got, one))?.index ?? 0),
-    ),
-  )
-  const goesOn = writes.length > 1 && last.index > commit.index
-  if (later === undefined || !(isConcurrent || goesOn)) return undefined
-  const state = last.error === undefined ? 'had no response yet' : `had got ${last.error}`
+  const state = last?.error === undefined ? 'had no response yet' : `had got ${last.error}`
   const text =
-    `${scene.nameOf(read.event.host)} has several records in work at once. When record ${later.ids[0]} was done, it ` +
-    `committed offset ${commit.offset} of ${partition}, past ${told.name}, whose ${last.kind} ${state}. ` +
+    `${scene.nameOf(commit.event.host)} has several records in work at once. When record ${later.ids[0]} was done, it ` +
+    `committed offset ${commit.offset} of ${partition}, past ${told.name}, whose ${last?.kind ?? 'write'} ${state}. ` +
     `Then it ${end.text}.`
   const evidence = { ...recordFields(told), committed: commit.offset, laterId: Number(later.ids[0]) }
-  return { cause: causeOf('commit-past-work', text, evidence, commit.data.source) }
+  const cause = causeOf('commit-past-work', text, evidence, commit.data.source)
+  const steps = [last, later].map(one => one && attemptStep(one, scene))
+  return [claim(cause, commitStep(commit, told, scene), ...steps, endStep(end, told.name, scene))]
+}
+
+function writesAt(partition: string, offset: number, process: Act, { attempts, timeline }: Scene): Attempt[] {
+  const id = idAt(partition, offset, timeline)
+  return attempts.filter(one => one.isWrite && one.ids.length === 1 && one.ids[0] === id && isSameProcess(one, process))
+}
+
+/** Whether the process commits each record when it is done, and would still have got to this one. */
+function wasInWork({ told: { record }, commit, writes, end }: Delivery, scene: Scene): boolean {
+  const { timeline, trace, reads } = scene
+  const last = writes.at(-1)
+  if (last === undefined || end!.event.time - (last.end?.event.time ?? Infinity) > MAX_BACKOFF_US) return false
+  const commits = factsOf('service-commits', 'call', timeline, trace).flatMap(one =>
+    one.data.offsets.map(({ topic, partition: number, offset }) => {
+      const partition = partitionName(topic, number)
+      return { ...one, partition, offset, done: recordBefore(partition, offset, timeline) }
+    }),
+  )
+  if (
+    commits.some(one => one.partition === record.partition && one.done === record.offset && isSameProcess(one, commit))
+  )
+    return false
+  const waitsForNone = commits.some(one =>
+    writesAt(one.partition, one.done, one, scene).some(write => (write.end?.index ?? 0) > one.index),
+  )
+  if (commit.data.source === null && waitsForNone) return false
+  // A process that takes one record after the other will not retry this one: it has swallowed the error.
+  const isConcurrent = commits.some(one =>
+    writesAt(one.partition, recordFrom(one.partition, one.offset, timeline), one, scene).some(
+      ({ index }) =>
+        index < one.index &&
+        index > (reads.findLast(got => got.index < one.index && isSameProcess(got, one))?.index ?? 0),
+    ),
+  )
+  return isConcurrent || (writes.length > 1 && last.index > commit.index)
 }

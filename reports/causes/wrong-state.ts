@@ -7,13 +7,12 @@ import { isBaselineError } from '../story/finding-fields.ts'
 import type { WriterDelivery, WritingStep } from '../story/deliveries.ts'
 import { type RowCase, rowCase } from '../story/row-case.ts'
 import { mayBeOf, mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
-import { resultOf } from '../story/compare-runs.ts'
-import { isInSink, placesWritten, setsActualValue, touchesSink } from '../story/row-match.ts'
+import { isInSink, setsActualValue } from '../story/row-match.ts'
 import { recordCase } from '../story/service-steps.ts'
 import { accessStep, commitOf, deliverySteps, failedStep, writerSteps } from '../story/state-steps.ts'
-import { isSameProcess } from '../story/user-facts.ts'
-import { nameOfWrite, shownResult } from './difference-text.ts'
+import { type Fact, isSameProcess } from '../story/user-facts.ts'
 import { lostWork } from './lost-work.ts'
+import { metMark } from './met-mark.ts'
 import { checkThenInsert, lostUpdate, staleCache } from './races.ts'
 import { decisive, type FoundCause, type Scene } from './scene.ts'
 
@@ -129,48 +128,20 @@ const appliedTwice: WriterDetector = (writer, row, scene) => {
   return undefined
 }
 
-/** One delivery wrote a mark and was interrupted. The last one met the mark, changed nothing more, and committed. */
-const leftUnfinished: WriterDetector = (writer, row, scene) => {
-  const { evidence, accesses, ofSink, deliveries } = row
-  const begun = accesses.findLast(one => one.isWrite && one.effect === 'done') ?? accesses.find(mayHaveChanged)
-  if (evidence.difference !== 'changed' || begun === undefined || writerOf(begun) !== writer) return undefined
-  const [first, last] = [deliveryOf(begun, writer), deliveries.findLast(one => one.writer === writer)!]
-  if (first === last || commitOf(first, scene) || !commitOf(last, scene)) return undefined
-  // If other rows get no further write either, the first delivery was complete, and its value is wrong.
-  const isLacking = ({ isWrite, work }: Work): boolean =>
-    isWrite && work !== begun.work && !accesses.some(one => one.work === work && one.effect === 'done')
-  if (ofSink.length > accesses.length && !ofSink.some(isLacking)) return undefined
-  const own = workLog(scene).works.filter(
-    one => writerOf(one) === writer || accesses.some(({ index }) => index === one.index),
-  )
-  const [earlier = [], again = []] = [first, last].map(one => own.filter(({ during }) => during.includes(one)))
-  const usual = scene.difference?.comparison.workFor(writer.id, true) ?? earlier
-  const guard = again.findLast(one => {
-    const same = usual.find(({ step }) => step === one.step)
-    return same !== undefined && resultOf(same) !== resultOf(one) && !(one.isWrite && mayHaveChanged(one))
-  })
-  if (guard === undefined || again.some(one => !hasSucceeded(one) || (one.index > guard.index && mayHaveChanged(one))))
-    return undefined
-  const mark = earlier.findLast(
-    one =>
-      mayHaveChanged(one) &&
-      (guard.isWrite ? one.step === guard.step : placesWritten(one).some(place => touchesSink(guard, place))),
-  )
-  if (mark === undefined) return undefined
-  const text =
-    `One delivery of ${writer.name} made ${nameOfWrite(mark)}, and did not finish. When the record came again, ` +
-    `${scene.nameOf(guard.event.host)} got ${shownResult(guard)} there, and committed the offset without the rest ` +
-    'of the work.'
-  const failed = failuresIn(first, scene).find(one => one.index > mark.index)
-  return {
-    cause: causeOf('marked-done-before-work', text, fieldsOf(writer, row), guard.event.source),
-    steps: [
-      decisive(accessStep(guard, scene)),
-      accessStep(mark, scene),
-      ...[first, last].flatMap(one => deliverySteps(one, scene)),
-      ...(failed === undefined ? [] : [failedStep(failed, scene)]),
-    ],
-  }
+/** One try wrote the row and was interrupted. The last one met the row, and left out a write that others get. */
+const leftUnfinished: WriterDetector = (writer, { evidence, accesses, ofSink, deliveries }, scene) => {
+  const last = deliveries.findLast(one => one.writer === writer)
+  if (evidence.difference !== 'changed' || last?.record === undefined) return undefined
+  const done = new Set(accesses.filter(one => mayBeOf(one, writer) && mayHaveChanged(one)).map(({ step }) => step))
+  const isLacking = (one: Work): boolean => one.isWrite && isInSink(one.place, evidence.place) && !done.has(one.step)
+  // If the record gets no further write elsewhere either, the first try was complete, and its value is wrong.
+  const usual = scene.difference?.comparison.workFor(writer.id, true) ?? ofSink
+  const isComparable = usual !== ofSink || ofSink.length > accesses.length
+  if (isComparable && !usual.some(isLacking)) return undefined
+  const commit = commitOf(last, scene)
+  if (commit === undefined) return undefined
+  const skipped = { told: { ...writer, record: last.record }, read: last.start as Fact<'client-polled'>, commit }
+  return metMark(skipped, isLacking, scene)
 }
 
 /** A write to the row is lost for the same reasons as a whole record, so `lostWork` gets it with the writer's id. */

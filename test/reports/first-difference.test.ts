@@ -312,6 +312,7 @@ it.each([
   [false, 'commit-before-work'],
 ])('a real process that sends after its commits, with a second commit before a send: %s, has %s', (isPassed, code) => {
   const service = new ServiceTrace()
+  service.lineOfSends = null
   for (const offset of [0, 1, 2])
     service.write(offset * 2_000, 'client-1', 'orders', offset, `{"id":${FIRST + offset}}`)
   const bills = (time: number, offset: number) =>

@@ -160,7 +160,7 @@ export interface Surroundings {
   /** Receives each line of the service's output. */
   wrote(line: string): void
   /** Is called when the service reads the stack of an error that has passed through this line of the user's code. */
-  threw?(error: string, line: CodeLine): void
+  threw?(error: string, line: CodeLine, caughtBy?: string): void
   /** Is called when a call to a native add-on is refused, after which the service differs from production. */
   refused?(sentence: string): void
   /** Is called when a broker closes a connection because it does not support the version of a request. */

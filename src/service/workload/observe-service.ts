@@ -50,8 +50,13 @@ export function observeService(
     if (statement.isClaim === true && statement.place) watch?.claims.add(statement.place)
     probe?.queried(statement)
   }
-  const threw = (error: string, at: CodeLine): void =>
-    void env.observe({ kind: 'service-threw', error: shortened(error.split('\n', 1)[0]!, LONGEST), source: shown(at) })
+  const threw = (error: string, at: CodeLine, caughtBy?: string): void =>
+    void env.observe({
+      kind: 'service-threw',
+      error: shortened(error.split('\n', 1)[0]!, LONGEST),
+      source: shown(at),
+      ...(caughtBy && { caughtBy }),
+    })
   const coverage = RUN_COVERAGE.of(outside)
   // Coverage rewrites the code, which would confuse a debugger. The baseline always has it, because variants need it.
   const isCounted = probe === undefined && (coverage.isSurveyed || !(env.isTraced || isInspected()))

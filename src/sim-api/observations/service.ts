@@ -13,7 +13,12 @@ export type ServiceObservation =
   /** The service wrote a line to its output. */
   | { readonly kind: 'service-wrote'; readonly line: string; readonly source?: string | null }
   /** It has read the stack of an error that has passed through the user's code, as it does to log the error. */
-  | (OfLine & { readonly kind: 'service-threw'; readonly error: string })
+  | (OfLine & {
+      readonly kind: 'service-threw'
+      readonly error: string
+      /** The package that had called the user's code, if it reads the stack: the error has left that code. */
+      readonly caughtBy?: string
+    })
   /** A fetch has brought records of this `topic-partition`. Also made without a trace. */
   | { readonly kind: 'service-got-records'; readonly partition: string; readonly lastOffset: number }
   /** The first ApiVersions request of a process that names the software of its client. */

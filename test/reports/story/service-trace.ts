@@ -8,6 +8,8 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 export class ServiceTrace {
   readonly trace = new ColumnarTrace()
+  /** Null: the process is real, so no line of its code is known. */
+  lineOfSends: string | null = 'billing.js:12'
   private frames = 0
   /** How often the process of a host was started again, and the number of its next request: each begins with 0. */
   private readonly processes = new Map<string, { incarnation: number; next: number }>()
@@ -82,7 +84,7 @@ export class ServiceTrace {
   /** The service sends a bill. `offset`: where it is stored; null: it is not. `producerId`: in a transaction. */
   bill(time: number, host: string, offset: number | null, value: string, producerId?: number): this {
     const batches = [{ topic: 'bills', partition: 0, records: [value] }]
-    this.observe(time, host, { kind: 'service-sent', id: this.process(host).next++, batches, source: 'billing.js:12' })
+    this.observe(time, host, { kind: 'service-sent', id: this.process(host).next++, batches, source: this.lineOfSends })
     return offset === null ? this : this.write(time, host, 'bills', offset, value, producerId)
   }
 

@@ -4,6 +4,7 @@
  * numbers.
  */
 import { fileURLToPath } from 'node:url'
+import { isUserPath, userPlace } from '../../../../workloads/user/scripts/user-place.ts'
 import type { CodeMap } from './modules/code-map.ts'
 
 const MAX_CALLS = 12
@@ -66,6 +67,26 @@ export function inSource(call: NodeJS.CallSite): NodeJS.CallSite {
 export function isCalledByService(called: Function): boolean {
   const call = callsOf(called).find(one => one.isEval() || Boolean(one.getFileName()))
   return call !== undefined && (call.isEval() || files.has(call.getFileName()!))
+}
+
+/** Groups: the folder of the innermost package in a path, and its name. */
+const IN_PACKAGE = /^(.*[/\\]node_modules[/\\]((?:@[^/\\]+[/\\])?[^/\\]+)[/\\])/
+
+/**
+ * Returns the package that had called the user's code in the frames of an error, if it now reads the stack of that
+ * error, and no code of the user waits for it. Only a `StackReader` may call this, because only there V8 formats a
+ * stack without the reader.
+ */
+export function catchingPackage(frames: readonly NodeJS.CallSite[]): string | undefined {
+  const paths = frames.map(frame => frame.getFileName() ?? '')
+  const callers = paths.slice(paths.findLastIndex(isUserPath) + 1).filter(path => files.has(path))
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = MAX_LOADING_CALLS
+  const stack = String(new Error('the reader').stack)
+  Error.stackTraceLimit = stackTraceLimit
+  if (userPlace(stack) !== undefined) return undefined
+  const [running = ''] = stack.split(' at async ', 1)
+  return callers.map(path => IN_PACKAGE.exec(path)).find(found => found && running.includes(found[1]!))?.[2]
 }
 
 type Prepare = (error: Error, frames: readonly NodeJS.CallSite[]) => unknown

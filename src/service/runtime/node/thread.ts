@@ -8,7 +8,7 @@ import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
 import type { Surroundings } from '../runtime.ts'
 import { oldStyle } from './builtins/callable.ts'
 import { Pristine } from './pristine.ts'
-import { isCalledByService, prepareStacks, type StackReader } from './stacks.ts'
+import { catchingPackage, isCalledByService, prepareStacks, type StackReader } from './stacks.ts'
 
 export interface Runner {
   readonly isOver: boolean
@@ -33,7 +33,8 @@ export const noteDrained = (): void => void (running = undefined)
 const noteThrown: StackReader = (title, frames) => {
   const threw = running?.surroundings.threw
   const frame = threw && frames.find(one => isUserPath(one.getFileName() ?? ''))
-  if (frame !== undefined) threw!(title, { path: frame.getFileName()!, line: frame.getLineNumber() ?? 0 })
+  if (frame !== undefined)
+    threw!(title, { path: frame.getFileName()!, line: frame.getLineNumber() ?? 0 }, catchingPackage(frames))
 }
 
 interface Process extends Runner {

@@ -1,0 +1,86 @@
+/**
+ * A guard has met the mark of an earlier try, and the process committed the record without the rest of its work. That
+ * try is an earlier delivery, or a retry within the same one.
+ */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { attemptText, hasSucceeded } from '../story/attempts.ts'
+import { resultOf } from '../story/compare-runs.ts'
+import { placesWritten, touchesSink } from '../story/row-match.ts'
+import type { ServiceCommit } from '../story/service-commits.ts'
+import { failureStep } from '../story/service-failures.ts'
+import { isInsert } from '../story/service-queries.ts'
+import type { RecordCase } from '../story/service-steps.ts'
+import { accessStep, deliverySteps } from '../story/state-steps.ts'
+import { type Fact, isSameProcess } from '../story/user-facts.ts'
+import { mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
+import { nameOfWrite, quoted, shownResult } from './difference-text.ts'
+import { claim, commitStep } from './proofs.ts'
+import { isRelayed } from './relays.ts'
+import { faultsDuring, type FoundCause, recordFields, type Scene } from './scene.ts'
+
+interface Skipped {
+  readonly told: Pick<RecordCase, 'id' | 'name' | 'record'>
+  /** The last delivery, and its commit. */
+  readonly read: Fact<'client-polled'>
+  readonly commit: ServiceCommit
+}
+
+/** @param isLacking whether a write belongs to the work that was left undone */
+export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, scene: Scene): FoundCause[] {
+  const { told, read, commit } = skipped
+  const { works } = workLog(scene)
+  const own = works.filter(one => one.ids.includes(told.id) || writerOf(one)?.id === told.id)
+  const last = own.filter(one => one.index > read.index && isSameProcess(one, read))
+  const guard = last.findLast(one => one.index < commit.index && differs(one, own, told.id, scene))
+  if (guard === undefined || isRelayed(told.id, scene)) return []
+  const earlier = own.filter(({ index }) => index < guard.index)
+  const mark = earlier.findLast(
+    one => mayHaveChanged(one) && !isLacking(one) && placesWritten(one).some(place => touchesSink(guard, place)),
+  )
+  if (mark === undefined || (mark.index > read.index && !earlier.some(({ step }) => step === guard.step))) return []
+  // The guard has not ended the work if the process went on with it, or if something else failed afterwards.
+  const since = { ...read, index: guard.index }
+  const queries = works.flatMap(({ query }) => query ?? [])
+  const goesOn =
+    last.some(one => one.index > guard.index && (!hasSucceeded(one) || (one.isWrite && isLacking(one)))) ||
+    (guard.error === undefined && failureStep('', { id: told.id, read: since, until: commit.index, queries }, scene))
+  if (goesOn) return []
+  const first = mark.during.find(({ writer }) => writer.id === told.id)
+  const failed = earlier.findLast(
+    one => one.index > (first?.start.index ?? Infinity) && isSameProcess(one, mark) && one.error !== undefined,
+  )
+  const steps = [
+    ...(first === undefined ? [] : deliverySteps(first, scene)).filter(({ event }) => event !== commit.index),
+    ...[failed, guard, mark].map(one => one && accessStep(one, scene)),
+    commitStep(commit, told, scene),
+  ]
+  // The work was tried first, so the mark did not come too early.
+  if (failed !== undefined && failed.isWrite && isLacking(failed) && failed.index < mark.index) {
+    const text =
+      `${scene.nameOf(failed.event.host)} got ${failed.error} for ${told.name}, from its ${attemptText(failed)}. ` +
+      `All the same, it marked the record as done in ${mark.place}.`
+    const cause = causeOf('swallowed-error', text, { ...recordFields(told), error: failed.error! }, failed.event.source)
+    return [claim(cause, accessStep(mark, scene), ...steps)]
+  }
+  const text =
+    `${scene.nameOf(mark.event.host)} made ${nameOfWrite(mark)} for ${told.name}, and did not finish its work. ` +
+    `${mark.index < read.index ? 'When the record came again' : 'When it tried again'}, ${quoted(guard.contents[0]!)} ` +
+    `${guard.error === undefined ? 'returned' : 'got'} ${shownResult(guard)}, and ${scene.nameOf(read.event.host)} ` +
+    'committed the offset without the rest of the work.'
+  const evidence = { ...recordFields(told), place: mark.place, result: resultOf(guard) }
+  const cause = causeOf('marked-done-before-work', text, evidence, guard.event.source)
+  return [claim(cause, accessStep(guard, scene), ...steps)]
+}
+
+/** Whether a statement has another result than in the reference run, or without one, than in the first try. */
+function differs(work: Work, own: readonly Work[], id: string, { difference, timeline }: Scene): boolean {
+  const { query, end, error, step } = work
+  if (query === undefined || end === undefined) return false
+  // An INSERT that fails without a fault has met a constraint.
+  const isHit = work.isInjected || faultsDuring(work.event.time, end.event.time, timeline).length > 0
+  if (error !== undefined) return isInsert(query.data) && !isHit
+  const usual = [...(difference?.comparison.workFor(id, true) ?? []), ...own].find(
+    one => one !== work && one.step === step && hasSucceeded(one),
+  )
+  return usual === undefined ? work.isWrite && work.effect === 'none' : resultOf(usual) !== resultOf(work)
+}

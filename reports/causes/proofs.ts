@@ -1,0 +1,49 @@
+/** The steps with which the detectors of lost work prove their claims. */
+import type { Cause } from '../../checkers/catalogue/mistakes.ts'
+import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
+import type { FaultSpan } from '../../src/trace/timeline/timeline.ts'
+import type { Attempt } from '../story/attempts.ts'
+import { commitFact, commitText, type ServiceCommit } from '../story/service-commits.ts'
+import { howEnded, type RecordCase } from '../story/service-steps.ts'
+import { accessStep } from '../story/state-steps.ts'
+import { stepAt, type StoryStep } from '../story/story.ts'
+import type { Act } from '../story/user-facts.ts'
+import { workLog } from '../story/work-log.ts'
+import type { FoundCause, Scene } from './scene.ts'
+
+/** @param decisive the step at which the mistake takes effect */
+export const claim = (cause: Cause, decisive: StoryStep, ...others: (StoryStep | undefined)[]): FoundCause => ({
+  cause,
+  steps: [
+    { ...decisive, isDecisive: true },
+    ...others.flatMap(one => (one && one.event !== decisive.event ? one : [])),
+  ],
+})
+
+/** Without any line of the service's code, as for a real process, a missing line does not mean that a library acted. */
+export const hasLines = ({ attempts, reads }: Scene): boolean =>
+  [...attempts, ...reads].some(({ event }) => event.source !== null)
+
+export const isAutomatic = ({ data }: ServiceCommit, scene: Scene): boolean => data.source === null && hasLines(scene)
+
+export function attemptStep({ index, place }: Attempt, scene: Scene): StoryStep {
+  const work = workLog(scene).works.find(one => one.index === index && one.place === place)
+  return accessStep(work!, scene)
+}
+
+export function commitStep(commit: ServiceCommit, told: Pick<RecordCase, 'name' | 'record'>, scene: Scene): StoryStep {
+  const place = `offset ${commit.offset} of ${told.record.partition}${isAutomatic(commit, scene) ? ' automatically' : ''}`
+  const text = `${scene.nameOf(commit.event.host)} ${commitText(commit, place, told.name)}.`
+  return stepAt(commitFact(commit, told.record, true), text, commit.index, commit.event)
+}
+
+export function faultStep({ id }: FaultSpan, { timeline: { events } }: Scene): StoryStep {
+  const index = events.findIndex(event => faultBegunIn(event) === id)
+  return stepAt({ code: 'event' }, `Fault: ${events[index]!.text}.`, index, events[index]!)
+}
+
+/** @param name of the record or request whose work the end of the process cuts off */
+export function endStep({ index, event }: Act, name: string, { nameOf, trace }: Scene): StoryStep {
+  const text = `${nameOf(event.host)} ${howEnded(event, trace)} before the work for ${name} is done.`
+  return stepAt({ code: 'process-ended' }, text, index, event)
+}

@@ -1,0 +1,58 @@
+/** Finds the relay that takes the rows of an outbox, and the read with which its cursor has passed a row. */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { isOfMissingResult, reportedIds } from '../story/finding-fields.ts'
+import { placesWritten, touchesSink } from '../story/row-match.ts'
+import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
+import { idsIn } from '../story/user-facts.ts'
+import { type Work, workLog } from '../story/work-log.ts'
+import { quoted } from './difference-text.ts'
+import { claim } from './proofs.ts'
+import type { Detector, Scene } from './scene.ts'
+
+const idsFound = ({ result = '' }: Work): readonly string[] => idsIn(result)
+
+/** A relay reads the table of a write, and gets records for which it has not asked. */
+const isRelayOf = (write: Work, read: Work): boolean =>
+  !read.isWrite &&
+  idsFound(read).some(id => !read.ids.includes(id)) &&
+  placesWritten(write).some(place => touchesSink(read, place))
+
+/** Whether a row for this record is in an outbox. Then the rest of its work is up to the relay. */
+export function isRelayed(id: string, scene: Scene): boolean {
+  const { works } = workLog(scene)
+  const reads = [...works, ...(scene.difference?.comparison.reference.works ?? [])]
+  const rows = works.filter(one => one.isWrite && one.effect === 'done' && one.ids.includes(id))
+  return rows.some(row => reads.some(read => isRelayOf(row, read)))
+}
+
+/** The relay got a later row while this one was not committed yet, and from then on it asked for other rows. */
+export const passedByCursor: Detector = scene => {
+  const [id] = reportedIds(scene.finding)
+  const { works } = workLog(scene)
+  if (
+    id === undefined ||
+    !isOfMissingResult(scene.finding) ||
+    works.some(one => !one.isWrite && idsFound(one).includes(id))
+  )
+    return []
+  const rows = works.filter(one => one.query !== undefined && one.isWrite && one.effect !== 'none')
+  const own = works.filter(one => one.isWrite && one.ids.includes(id))
+  // A result shows only its first rows, so the relay may have got the row if anything was sent for it.
+  if (own.some(one => one.query === undefined)) return []
+  for (const row of rows.filter(one => own.includes(one) && one.effect === 'done'))
+    for (const read of works.filter(one => one.index > row.index && one.index < row.settled && isRelayOf(row, one))) {
+      const later = rows.find(
+        one => one.step === row.step && one.index > row.index && one.ids.some(it => idsFound(read).includes(it)),
+      )
+      const next = works.filter(one => one.step === read.step && one.index > row.settled && one.result !== undefined)
+      if (later === undefined || next.length === 0 || next.some(one => one.contents[0] === read.contents[0])) continue
+      const text =
+        `The row for ${row.during[0]?.writer.name ?? id} in ${row.place} was not committed yet when ` +
+        `${quoted(read.contents[0]!)} returned a row that was inserted after it. After the commit, the relay asked ` +
+        `${quoted(next[0]!.contents[0]!)}, and never got the row.`
+      const cause = causeOf('cursor-skips-row', text, { id: Number(id), place: row.place }, read.event.source)
+      const others = [row, later, next[0]!].map(one => accessStep(one, scene))
+      return [claim(cause, accessStep(read, scene), ...others, ...transactionEndSteps(row, scene))]
+    }
+  return []
+}

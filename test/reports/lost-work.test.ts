@@ -1,0 +1,177 @@
+/** Tests that a cause of lost work names the statement or the library that lost it. */
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import type { Finding } from '../../checkers/contract.ts'
+import { findCauses } from '../../reports/causes/find-causes.ts'
+import { buildStory } from '../../reports/story/build-story.ts'
+import { firstDifference } from '../../reports/story/first-difference.ts'
+import { workLog } from '../../reports/story/work-log.ts'
+import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
+import { LONG } from '../long.ts'
+import { SMALL } from '../plan/fixture.ts'
+import { run, SERVICE, service } from './planted-mistakes.ts'
+import { ServiceTrace } from './story/service-trace.ts'
+
+const [A, B, RELAY] = ['client-3', 'client-4', 'client-5']
+const [ID, OTHER] = [1_000_000, 1_000_001]
+type Step = (service: ServiceTrace, time: number) => unknown
+
+const read: Step = (trace, time) => trace.read(time, A, 0)
+const commit: Step = (trace, time) => trace.commit(time, A, 1, null)
+const fails: Step = (trace, time) => trace.fail(time, A, '57014 timeout')
+const kill: Step = (trace, time) => trace.observe(time, A, { kind: 'process-stopped', how: 'crash', reason: 'killed' })
+const sql =
+  (text: string, result: string | null, host = A, isOpen = false): Step =>
+  (trace, time) =>
+    trace.query(time, host, text, result, isOpen)
+const request =
+  (id: number, host = A): Step =>
+  (trace, time) =>
+    trace.observe(time, host, { kind: 'service-requested', id, method: 'POST', path: '/', body: `${id}` })
+
+function runOf(steps: readonly Step[]) {
+  const made = new ServiceTrace()
+  if (steps.includes(read)) made.write(0, 'client-1', 'orders', 0, `{"id":${ID}}`)
+  steps.forEach((step, nth) => step(made, (nth + 1) * 10_000))
+  return { trace: made.trace, timeline: buildTimeline(made.trace, { servers: [], faults: [] }), nameOf: String }
+}
+
+function explain(given: Pick<Finding, 'anomaly' | 'evidence'>, steps: readonly Step[], serial?: readonly Step[]) {
+  const common = { checker: SMALL.workload, status: 'bad', guarantee: null, steps: [], isUsers: true, isBuiltIn: true }
+  const seen = { ...runOf(steps), finding: { title: '', contradiction: '', ...common, ...given } as Finding }
+  const reference = serial && workLog(runOf(serial), true)
+  const difference = reference && firstDifference(seen, [reference, reference])
+  const found = findCauses({ ...seen, difference }, () => undefined)
+  const [cause] = found.map(one => one.cause)
+  const story = buildStory({
+    ...seen,
+    plan: SMALL,
+    history: [],
+    cause,
+    ofCauses: found.flatMap(one => one.steps ?? []),
+  })
+  return { cause, decisive: steps[story.find(({ isDecisive }) => isDecisive)!.time! / 10_000 - 1] }
+}
+
+const missing = (place: string) => ({ anomaly: 'never-handled', evidence: { id: ID, missed: [place] } })
+
+describe.each([true, false])('a mark, with a reference run: %s', hasReference => {
+  const insert = (table: string, rows: number | null) =>
+    sql(`INSERT INTO ${table} VALUES (${ID}) ON CONFLICT DO NOTHING`, rows === null ? null : `INSERT 0 ${rows}`)
+  const reference = (...steps: Step[]) => (hasReference ? [read, ...steps, commit] : undefined)
+
+  it('is the one that ended the work, and not an earlier idempotent write', () => {
+    const [begun, guard] = [[insert('customers', 1), insert('seen', 1)], insert('seen', 0)]
+    const steps = [read, ...begun, kill, read, insert('customers', 0), guard, commit]
+    const { cause, decisive } = explain(missing('table bills'), steps, reference(...begun, insert('bills', 1)))
+    expect(cause).toMatchObject({ code: 'marked-done-before-work', evidence: { place: 'table seen' } })
+    expect(decisive).toBe(guard)
+  })
+
+  it('is not an idempotent write after which the work has failed', () => {
+    const steps = [
+      read,
+      insert('customers', 1),
+      kill,
+      read,
+      insert('customers', 0),
+      insert('bills', null),
+      fails,
+      commit,
+    ]
+    const { cause } = explain(missing('table bills'), steps, reference(insert('customers', 1), insert('bills', 1)))
+    expect(cause?.code).toBe('swallowed-error')
+  })
+
+  it('is met by a retry within one delivery', () => {
+    const look = (result: string) => sql(`SELECT state FROM payments WHERE id = ${ID}`, result)
+    const [begun, guard] = [[look('SELECT 0'), insert('payments', 1)], look('SELECT 1 {"state":"pending"}')]
+    const steps = [read, ...begun, insert('bills', null), fails, guard, commit]
+    const { cause, decisive } = explain(missing('table bills'), steps, reference(...begun, insert('bills', 1)))
+    expect(cause).toMatchObject({ code: 'marked-done-before-work', evidence: { place: 'table payments' } })
+    expect(decisive).toBe(guard)
+  })
+
+  it('is met by a retry that leaves its row pending', () => {
+    const pay = (result: string | null) => sql(`UPDATE payments SET state = 'paid' WHERE id = ${ID}`, result)
+    const evidence = {
+      place: 'table payments',
+      difference: 'changed',
+      row: { id: `${ID}` },
+      values: [{ column: 'state', expected: 'paid', actual: 'pending' }],
+      writers: [{ id: ID, topic: 'orders', partition: 0, offset: 0, deliveries: 1 }],
+      diff: [],
+    }
+    const guard = insert('payments', 0)
+    const steps = [read, insert('payments', 1), pay(null), fails, guard, commit]
+    const serial = reference(insert('payments', 1), pay('UPDATE 1'))
+    const { cause, decisive } = explain({ anomaly: 'wrong-state', evidence }, steps, serial)
+    expect(cause?.code).toBe('marked-done-before-work')
+    expect(decisive).toBe(guard)
+  })
+})
+
+describe('a request whose row is never sent', () => {
+  const store = (id: number, host: string, isOpen = false) =>
+    sql(`INSERT INTO events VALUES (${id})`, 'INSERT 0 1', host, isOpen)
+  const poll = (after: number, id?: number) =>
+    sql(`SELECT * FROM events WHERE id > ${after}`, id ? `SELECT 1 {"order":${id}}` : 'SELECT 0', RELAY)
+  const passing = poll(0, OTHER)
+  const late = [request(ID), store(ID, A, true), request(OTHER, B), store(OTHER, B), passing, sql('COMMIT', 'COMMIT')]
+  const causeOf = (...steps: Step[]) => explain(missing('topic bills'), steps).cause?.code
+
+  it('is blamed on the read with which a cursor passed the uncommitted row', () => {
+    const { cause, decisive } = explain(missing('topic bills'), [...late, kill, poll(2)])
+    expect(cause).toMatchObject({ code: 'cursor-skips-row', evidence: { id: ID, place: 'table events' } })
+    expect(decisive).toBe(passing)
+  })
+
+  it('has no cause if the relay gets the row later, or has no cursor', () => {
+    expect([causeOf(...late, poll(1, ID)), causeOf(...late, poll(0))]).toEqual([undefined, undefined])
+  })
+
+  it('is a dual write only if the process ended, and no relay reads the table', () => {
+    const stored = [request(ID), store(ID, A)]
+    const codes = [causeOf(...stored, kill), causeOf(...stored), causeOf(poll(0, OTHER), ...stored, kill)]
+    expect(codes).toEqual(['dual-write', undefined, undefined])
+  })
+})
+
+const FRAMEWORK = `
+const { Kafka } = require('kafkajs')
+exports.consume = async handler => {
+  const consumer = new Kafka({ brokers: process.env.KAFKA_BROKERS.split(',') }).consumer({ groupId: 'billing' })
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run({ async eachMessage({ message }) {
+    try { await handler(message.value) } catch (error) { console.error(error.stack) }
+  } })
+}`
+const HANDLER = `
+async function charge(body) {
+  const { ok } = await fetch('http://bank.test/charges', { method: 'POST', body })
+  if (!ok) throw new Error('refused')
+}
+require('frame').consume(process.env.CATCHES ? body => charge(body).catch(console.error) : charge)`
+
+it('names the framework that drops what the handler throws, but not if the handler catches it', LONG, async () => {
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'trial-framework-')))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  mkdirSync(join(folder, 'node_modules', 'frame'), { recursive: true })
+  const kafkajs = fileURLToPath(new URL('../../node_modules/kafkajs', import.meta.url))
+  symlinkSync(kafkajs, join(folder, 'node_modules', 'kafkajs'), 'junction')
+  writeFileSync(join(folder, 'node_modules', 'frame', 'index.js'), FRAMEWORK)
+  writeFileSync(join(folder, 'main.cjs'), HANDLER)
+  const refused = {
+    when: { on: { kind: 'dependency-used', name: 'call' }, nth: 2, after: 0 },
+    action: { kind: 'http-error', target: SERVICE, operation: 'call', error: '503', once: true, durationUs: 0 },
+  } as const
+  const causeWith = async (env: Record<string, string>) => {
+    const [cause] = (await run('k', [refused], service({ entry: join(folder, 'main.cjs'), env }))).causes
+    return [cause?.code, cause?.evidence['framework']]
+  }
+  expect(await causeWith({})).toEqual(['swallowed-error', 'frame'])
+  expect(await causeWith({ CATCHES: '1' })).toEqual(['swallowed-error', undefined])
+})
