@@ -9,7 +9,7 @@ import type { FoundCause } from './scene.ts'
  * @param isStall each partition or topic has a claim of its own; any other finding has one, the earliest
  */
 export function chooseClaims(claims: readonly FoundCause[], isStall: boolean): readonly FoundCause[] {
-  const proven = claims.filter(({ steps }) => steps?.length !== 0)
+  const proven = claims.filter(({ steps }) => steps.length > 0)
   const codes = [...new Set(proven.map(({ cause }) => cause.code))]
   const best = codes.find(code => codes.every(other => other === code || refines(code, other)))
   const subjectOf = ({ cause: { evidence } }: FoundCause): string =>
@@ -29,10 +29,10 @@ export function chooseClaims(claims: readonly FoundCause[], isStall: boolean): r
 const compare = (a: string, b: string): number => Number(a > b) - Number(a < b)
 
 const decisiveAt = ({ steps }: FoundCause): number =>
-  steps?.find(({ isDecisive }) => isDecisive)?.time ?? Number.MAX_SAFE_INTEGER
+  steps.find(({ isDecisive }) => isDecisive)?.time ?? Number.MAX_SAFE_INTEGER
 
 /** The story may tell the event of a claim in its own words. */
-export function withStepNumbers({ cause, steps = [] }: FoundCause, story: readonly StoryStep[]): Cause {
+export function withStepNumbers({ cause, steps }: FoundCause, story: readonly StoryStep[]): Cause {
   const isProof = ({ event, text, time }: StoryStep): boolean =>
     steps.some(one => (one.event !== null && one.event === event) || (one.text === text && one.time === time))
   const numbers = story.flatMap((step, at) => (isProof(step) ? at + 1 : []))

@@ -60,7 +60,7 @@ export function findCauses(
   arrange = (detectors: readonly Detector[]) => detectors,
 ): readonly FoundCause[] {
   const { finding, timeline, trace } = run
-  const given = (finding.causes ?? []).map(cause => ({ cause }))
+  const given = (finding.causes ?? []).map((cause): FoundCause => ({ cause, steps: [] }))
   // What a bug of Kafka or of a client library has caused is no mistake of the user.
   if (finding.isUsers !== true || finding.known !== undefined || finding.guarantee !== null) return given
   // The detectors follow a record, and would take a number in the title for its id.
@@ -87,7 +87,7 @@ export function findCauses(
   const claims = arrange(named).flatMap(detect => detect(scene).filter(({ cause }) => !isContradicted(cause, scene)))
   const chosen = chooseClaims(claims, finding.anomaly === 'no-progress')
   // The wire has shown a wrong setting of a client, which leads to what the detectors find.
-  if (given.length > 0) return [{ ...given[0]!, steps: chosen.flatMap(({ steps }) => steps ?? []) }]
+  if (given.length > 0) return [{ ...given[0]!, steps: chosen.flatMap(({ steps }) => steps) }]
   if (chosen.length === 0) return firstDifferenceCause(scene)
   return chosen.map(one => ({ ...one, cause: withClientAdvice(one.cause, scene) }))
 }

@@ -22,8 +22,11 @@ export interface Scene extends ServiceRun {
 
 export interface FoundCause {
   readonly cause: Cause
-  /** The events that prove it. With the one that has `isDecisive`, the mistake takes effect. */
-  readonly steps?: readonly StoryStep[]
+  /**
+   * The events that prove it. With the one that has `isDecisive`, the mistake takes effect. Only a cause that a checker
+   * has named may have none.
+   */
+  readonly steps: readonly StoryStep[]
 }
 
 /** Returns nothing unless the run has the evidence. */

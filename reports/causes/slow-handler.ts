@@ -27,7 +27,7 @@ export const slowHandler: Detector = scene => {
   // A stall needs more than one lost session: the records take too long each time, or the consumer has stopped at it.
   const stalls = stuckPartitions(scene)
   // kafkajs sends no heartbeats while it waits to retry a handler that has thrown for another reason.
-  const isRetrying = ({ cause, steps = [] }: FoundCause): boolean =>
+  const isRetrying = ({ cause, steps }: FoundCause): boolean =>
     cause.code === 'error-repeats' && !steps.some(({ event }) => refusals.some(({ index }) => index === event))
   if (stalls.some(isRetrying)) return []
   return found.length > 1 || stalls.some(({ cause }) => cause.code === 'consumer-stopped') ? found.slice(-1) : []

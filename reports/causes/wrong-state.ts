@@ -174,7 +174,7 @@ const lostWrite: WriterDetector = (writer, row, scene) => {
     isInQuestion: (other: string) => isInSink(other, place),
   }
   const late = failed.filter(({ during }) => during.length === 0).slice(-1)
-  return lostWork({ ...scene, finding, attempts, told }).map(({ cause, steps = [] }) => {
+  return lostWork({ ...scene, finding, attempts, told }).map(({ cause, steps }) => {
     const around = [...writerSteps(writer, row, scene), ...late.map(one => accessStep(one, scene))]
     return { cause, steps: [...steps, ...around.filter(({ event }) => !steps.some(one => one.event === event))] }
   })

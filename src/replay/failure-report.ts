@@ -167,7 +167,7 @@ export function describeRun(
   const story = buildStory({
     ...seen,
     cause: causes[0]?.cause,
-    ofCauses: causes.flatMap(({ steps }) => steps ?? []),
+    ofCauses: causes.flatMap(({ steps }) => steps),
     finding: told,
     history: result.history,
     isShipped: isShipped(workload),

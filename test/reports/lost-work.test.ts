@@ -51,7 +51,7 @@ function explain(given: Pick<Finding, 'anomaly' | 'evidence'>, steps: readonly S
     plan: SMALL,
     history: [],
     cause,
-    ofCauses: found.flatMap(one => one.steps ?? []),
+    ofCauses: found.flatMap(one => one.steps),
   })
   return { cause, decisive: steps[story.find(({ isDecisive }) => isDecisive)!.time! / 10_000 - 1] }
 }
