@@ -6,7 +6,6 @@
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { CLIENTS } from '../../../checkers/catalogue/client-settings.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { CompressionType } from '../../base/compression-type.ts'
 import { type Blockage, blockagesBehind, type StuckServices } from './client-stalls.ts'
@@ -38,7 +37,6 @@ interface Library {
 }
 
 const PLATFORMATIC = 'https://github.com/platformatic/kafka'
-const PLATFORMATIC_CLIENT = CLIENTS['@platformatic/kafka']
 
 const LIBRARIES: Readonly<Record<string, Library>> = {
   kafkajs: {
@@ -63,7 +61,7 @@ const LIBRARIES: Readonly<Record<string, Library>> = {
         sight: 'retry to another partition',
         text:
           'chooses a partition anew when it repeats a send, so a record without a key can be stored twice, and the ' +
-          'next one taken for its repetition; a key or a partition prevents that',
+          'next one taken for its repetition',
         link: 'https://github.com/tulios/kafkajs/blob/v2.2.4/src/producer/sendMessages.js',
         mayCause: ['handled-twice', 'never-handled'],
       },
@@ -100,7 +98,7 @@ const LIBRARIES: Readonly<Record<string, Library>> = {
         sight: 'join timed out',
         text:
           'gives up a JoinGroup after `requestTimeout`, by default 30 s, while the group may wait longer for a ' +
-          `member that has crashed; in ${PLATFORMATIC_CLIENT.since} or newer, ${PLATFORMATIC_CLIENT.advice.rejoin}`,
+          'member that has crashed',
         link: `${PLATFORMATIC}/blob/v1.35.0/src/network/connection.ts`,
         mayCause: ['no-progress'],
       },

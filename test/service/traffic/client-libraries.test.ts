@@ -173,7 +173,7 @@ describe('other findings', () => {
     const bugs = bugsOf(withKafkajs, 'retry to another partition')
     const twice = bugs.ofRepetition(found('handled-twice'), 7)
     expect(twice.status).toBe('bad')
-    expect(twice.contradiction).toContain('a key or a partition prevents that')
+    expect(twice.contradiction).toContain('src/producer/sendMessages.js')
     expect(bugs.mention(found('no-progress')).contradiction).toBe('It is wrong.')
   })
 
