@@ -3,6 +3,7 @@
  * try is an earlier delivery, or a retry within the same one.
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { groupBy } from '../../src/base/group-by.ts'
 import { attemptText, hasSucceeded } from '../story/attempts.ts'
 import { resultOf } from '../story/compare-runs.ts'
 import { placesWritten, touchesSink } from '../story/row-match.ts'
@@ -31,7 +32,9 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
   const { works } = workLog(scene)
   const own = works.filter(one => one.ids.includes(told.id) || writerOf(one)?.id === told.id)
   const last = own.filter(one => one.index > read.index && isSameProcess(one, read))
-  const guard = last.findLast(one => one.index < commit.index && differs(one, own, told.id, scene))
+  const succeeded = [...(scene.difference?.comparison.workFor(told.id, true) ?? []), ...own].filter(hasSucceeded)
+  const byStep = groupBy(succeeded, ({ step }) => step)
+  const guard = last.findLast(one => one.index < commit.index && differs(one, byStep.get(one.step) ?? [], scene))
   if (guard === undefined || isRelayed(told.id, scene)) return []
   const earlier = own.filter(({ index }) => index < guard.index)
   const mark = earlier.findLast(
@@ -73,14 +76,12 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
 }
 
 /** Whether a statement has another result than in the reference run, or without one, than in the first try. */
-function differs(work: Work, own: readonly Work[], id: string, { difference, timeline }: Scene): boolean {
-  const { query, end, error, step } = work
+function differs(work: Work, succeeded: readonly Work[], { timeline }: Scene): boolean {
+  const { query, end, error } = work
   if (query === undefined || end === undefined) return false
   // An INSERT that fails without a fault has met a constraint.
   const isHit = work.isInjected || faultsDuring(work.event.time, end.event.time, timeline).length > 0
   if (error !== undefined) return isInsert(query.data) && !isHit
-  const usual = [...(difference?.comparison.workFor(id, true) ?? []), ...own].find(
-    one => one !== work && one.step === step && hasSucceeded(one),
-  )
+  const usual = succeeded.find(one => one !== work)
   return usual === undefined ? work.isWrite && work.effect === 'none' : resultOf(usual) !== resultOf(work)
 }
