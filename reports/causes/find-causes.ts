@@ -11,6 +11,7 @@ import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
 import { workLog } from '../story/work-log.ts'
 import { firstDifferenceCause, isContradicted, overtakenWrite, repeatedWrite } from './first-difference.ts'
+import { abortedRead } from './aborted-read.ts'
 import { chooseClaims } from './choose-claims.ts'
 import { withClientAdvice } from './client-advice.ts'
 import { droppedByClient } from './dropped-by-client.ts'
@@ -36,6 +37,7 @@ const DETECTORS: readonly Detector[] = [
   endlessLoop,
   oldTimestamp,
   beganAtEnd,
+  abortedRead,
   callWithoutTimeout,
   slowHandler,
   stuckPartitions,

@@ -1,0 +1,41 @@
+/** Finds a service that has asked for uncommitted records, and has got one of an aborted transaction. */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { reportedIds } from '../story/finding-fields.ts'
+import { appendStep, isAborted, leaderAppends } from '../story/leader-appends.ts'
+import { stepAt } from '../story/story.ts'
+import { workLog } from '../story/work-log.ts'
+import { claim } from './proofs.ts'
+import { type Detector, recordFields, type Scene } from './scene.ts'
+
+const READ_UNCOMMITTED = 0
+
+export const abortedRead: Detector = scene => {
+  const { finding, timeline, nameOf } = scene
+  if (finding.anomaly !== 'handled-uncommitted') return []
+  const [id] = reportedIds(finding)
+  const appends = leaderAppends(timeline)
+  return workLog(scene).deliveries.flatMap(({ writer, record, start: { index, event } }) => {
+    if (writer.id !== id || record === undefined) return []
+    const append = appends.findLast(
+      one => one.partition === record.partition && one.offset === record.offset && one.batch.from <= event.time,
+    )
+    if (append === undefined || !isAborted(append, timeline) || !readsUncommitted(event.host, scene)) return []
+    const text =
+      `${nameOf(event.host)} fetches with isolation.level=read_uncommitted, and gets ${writer.name}, whose ` +
+      'transaction is aborted.'
+    const cause = causeOf('read-uncommitted', text, recordFields({ id: writer.id, record }))
+    return [claim(cause, stepAt({ code: 'polled' }, text, index, event), appendStep(append, writer.name, timeline))]
+  })
+}
+
+/** With read_committed a broker sends aborted records too, and a client that delivers them has a bug of its own. */
+function readsUncommitted(host: string, { timeline: { messages, hosts }, trace }: Scene): boolean {
+  const { length, api, apis, from, row } = messages
+  const request = apis.indexOf('Fetch') * 2
+  const levels = new Set<number>()
+  for (let at = 0; at < length; at++) {
+    const sent = api[at] === request && hosts[from[at]!]?.name === host ? trace.at(row[at]!) : undefined
+    if (sent?.type === 'frame') levels.add((sent.frame.body as { readonly isolationLevel: number }).isolationLevel)
+  }
+  return levels.size === 1 && levels.has(READ_UNCOMMITTED)
+}
