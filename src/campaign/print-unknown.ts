@@ -1,5 +1,5 @@
 /** Prints why trials have no verdict. */
-import { shapeOf } from '../trial/same-failure.ts'
+import { shapeOf } from '../base/text-shape.ts'
 import type { UnknownTrial } from './campaign-outcome.ts'
 import type { CampaignOutput } from '../subjects/core/output.ts'
 

@@ -5,24 +5,12 @@
  * the original run did not have, and a failure that needs a fault still needs one. Otherwise shrinking could remove a
  * record that a script expects, and mistake the resulting finding for the original failure.
  */
+import { shapeOf } from '../base/text-shape.ts'
 import { CHECK_FAILED, type Finding } from '../../checkers/contract.ts'
 import { builtInEvidence, evidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { Plan } from '../plan/plan.ts'
 import { sameAnomaly, type TrialResult } from './trial-result.ts'
 import { hasStoredInput } from '../config/input.ts'
-
-/** An object in JSON, such as the value of a record: `{"id":94,"key":null}`. Objects may nest once. */
-const JSON_OBJECT = /\{\s*"(?:[^{}]|\{[^{}]*\})*\}/g
-
-/** A sentence without the parts that differ between runs: records, ids, numbers, and repeated words around them. */
-export function shapeOf(text: string): string {
-  const words = text
-    .replace(JSON_OBJECT, '')
-    .replace(/\b[0-9a-f]{8,}(?:-[0-9a-f]{4,})*\b/gi, '')
-    .replace(/\d+/g, '')
-    .split(/\s+/)
-  return words.filter((word, index) => /\p{L}/u.test(word) && word !== words[index - 1]).join(' ')
-}
 
 /** True for findings that depend on the user's code: those of the workload's own check, and errors of its clients. */
 const isOfUser = (workload: string, { checker, anomaly }: Finding): boolean =>

@@ -6,7 +6,7 @@
 import { check, isCount, isFields, isListOf, isShaped, isText } from '../../base/value-checks.ts'
 import { without } from '../../base/without.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
-import { shapeOf } from '../../trial/same-failure.ts'
+import { shapeOf } from '../../base/text-shape.ts'
 import { addSums, emptySums, type FoldedTrials, foldTrial, type Sums } from '../folded-trials.ts'
 import { BLOCK_TRIALS, type Search, trialsOfShard } from '../../subjects/simulation/search/blocks.ts'
 import type { CampaignShard } from '../../subjects/core/shards.ts'

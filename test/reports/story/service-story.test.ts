@@ -399,7 +399,7 @@ describe('the cause in the story of a service', () => {
 
   it('is the logged error if the database could not be reached', () => {
     const run = read()
-      .observe(1_100_000, 'client-3', { kind: 'service-wrote', line: 'connect ECONNREFUSED postgres:5432' })
+      .observe(1_100_000, 'client-3', { kind: 'service-wrote', line: 'Error: connect ECONNREFUSED postgres:5432' })
       .commit(1_200_000, 'client-3', 5, null)
     expect(having(told(run, LOST), 'ECONNREFUSED')).toHaveLength(1)
   })
