@@ -90,8 +90,9 @@ export const MISTAKES = {
     evidence:
       'One try wrote a row and not the result. A retry or the next delivery met that row, and skipped the rest.',
     fix:
-      'Skip a record only if its work is finished. Write the mark in one transaction with the result, or after it, ' +
-      'and go on with the work if a row is only pending.',
+      'Skip a record only if its work is finished. Write the mark in one transaction with the result, or with a ' +
+      'row of an outbox for a send. Write it after the result only if the result may be repeated. Go on with the ' +
+      'work if a row is only pending.',
   },
   'commit-off-by-one': {
     evidence: 'Commits name the offset of the last record that was processed, and never the one after it.',
@@ -110,8 +111,8 @@ export const MISTAKES = {
   'not-idempotent': {
     evidence: 'The work was done, its offset was not committed yet, and the next delivery did it again.',
     fix:
-      'Kafka delivers at least once. Make the work idempotent (a unique key, an idempotency key), or use a ' +
-      'transaction.',
+      'Kafka delivers at least once. Make the work idempotent (a unique key, an idempotency key), or commit the ' +
+      'result and the offset in one transaction. A Kafka transaction must contain the offsets (`sendOffsets`).',
   },
   'retried-write': {
     evidence: 'A write took effect without a successful response, and the process repeated it within one delivery.',
