@@ -30,7 +30,7 @@ const WITH_OWN_FOLDER: Readonly<Record<string, Labels>> = {
     mistake: 'await commit([event])',
     causes: ['commit-before-work', 'write-not-awaited'],
   },
-  'id-cursor': { expected: ['never-handled'], mistake: 'FROM events WHERE id > $1', causes: [] },
+  'id-cursor': { expected: ['never-handled'], mistake: 'FROM events WHERE id > $1', causes: ['cursor-skips-row'] },
   'outbox-overtaking': {
     expected: ['out-of-order'],
     mistake: 'NOT sent AND next_attempt_at <= now()',
@@ -43,7 +43,7 @@ const WITH_OWN_FOLDER: Readonly<Record<string, Labels>> = {
     causes: ['commit-before-work'],
   },
   profiles: { expected: ['wrong-state'], mistake: 'DO UPDATE SET version = excluded.version', causes: [] },
-  'stale-cache': { expected: ['wrong-state'], mistake: 'cache.get(key) ??', causes: [] },
+  'stale-cache': { expected: ['wrong-state'], mistake: 'cache.get(key) ??', causes: ['stale-cache'] },
   wallet: { expected: ['wrong-state'], mistake: 'SELECT balance FROM accounts', causes: ['lost-update'] },
 }
 
