@@ -67,7 +67,7 @@ describe('a healthy campaign', () => {
       invalid: 0,
       unknown: 0,
       failures: [],
-      unknownTrials: [],
+      undecided: [],
       baseSeed: 'd',
     })
     expect(stdout).toContain('2 trials of produce-consume, seed d')

@@ -86,12 +86,14 @@ describe.skipIf(process.platform !== 'linux')('a campaign with broken records', 
   }
 
   const SEEDS = ['--faults', 'kill', '--seeds', '3', '-x', '1']
+  // The stated bounds are tried after the first experiments.
+  const ENOUGH_SEEDS = ['--faults', 'kill', '--seeds', '30', '-x', '1']
   const ALONE = ['--faults', 'none', '--conditions', 'brokenRecords']
 
   it.each([
     ['a field', { ...simulated, brokenRecords: true }, PLUG, SEEDS],
     ['an error about a connector', { ...simulated, brokenRecords: true }, CONNECTOR, SEEDS],
-    ['a condition', { ...simulated, conditions }, PLUG, SEEDS],
+    ['a condition', { ...simulated, conditions }, PLUG, ENOUGH_SEEDS],
     ['a real process', { ...real, conditions, recoveryMs: 20_000 }, PLUG, ALONE],
   ])('names the poison record with %s', async (_, fields, MESSAGE, flags) => {
     const { code, failures } = await campaign(fields, { MESSAGE }, ...flags)
