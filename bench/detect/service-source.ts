@@ -17,7 +17,7 @@ export function linesOf(mistake: string, file: string, text: string): readonly [
 export const OTHER_WORDS = 'connector timeout'
 
 /**
- * Most messages are those of libraries, which the service logs or throws again, so they are reworded when it runs.
+ * Most messages come from libraries, which the service logs or throws again, so they are reworded when it runs.
  * A word with a digit may be an id, and stays. An error keeps its class, its fields and the frames of its stack.
  */
 const REWORD = `

@@ -26,7 +26,7 @@ export class PipelineHistory {
   /** By the place of an invocation: its input plus 1, and the place of its completion. Both are 0 if there is none. */
   private readonly inputAt: Int32Array
   private readonly endAt: Int32Array
-  /** By input. `commits`: acknowledged attempts. `lateCommits`: those of them that began after the final read. */
+  /** By input. `commits`: acknowledged attempts. `lateCommits`: such attempts after the final read. */
   private readonly flags: Uint8Array
   private readonly outputs: Int32Array
   private readonly commits: Int32Array

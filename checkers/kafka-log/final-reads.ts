@@ -66,7 +66,7 @@ export class FinalReads {
   }
 
   /**
-   * The flags of a send which show that a poll, and that the drain, found its record. Polls under read_uncommitted count
+   * These flags of a send show that a poll, and the drain, found its record. Polls under read_uncommitted count
    * only if the history ends with such polls alone; otherwise a record that only they get is lost to other consumers.
    */
   get proofs(): { readonly read: number; readonly drained: number } {
@@ -154,7 +154,7 @@ export class FinalReads {
 
   /**
    * True if the marked polls need not return a record that was read before: only subscribers drain its partition, and
-   * they go on where their group had stopped. `flags`: those of its send.
+   * they go on where their group had stopped. `flags`: the flags of the record's send.
    */
   isBehindGroup(name: number, flags: number): boolean {
     if (this.drainedByGroup.size === 0 || this.drainedAnew.has(name)) return false

@@ -41,7 +41,7 @@ class KnownEnd {
   }
 }
 
-/** Call last: a log that lost or reordered records contradicts real time too, and other findings explain that better. */
+/** Call last: lost or reordered records contradict real time too, and other findings explain that better. */
 export function findRealtimeOrder(scan: Scan, story: Story, context: CheckContext, found: FindingCollector): void {
   const { owed } = context.guarantees
   if (found.anyBad || !owed.has('read-stays') || context.hasLateInvocations === true) return

@@ -56,7 +56,7 @@ export class GroupPreconditions {
     'coordinator-loaded': (event, node) => {
       this.loadedOffsets.set(`${node} ${keyOf(event)}`, event.lastOffset)
       if (event.topic !== GROUP_TOPIC) return
-      // States of this epoch are those of the loaded groups.
+      // States of this epoch belong to the loaded groups.
       for (const group of this.groups.get(node)?.values() ?? []) {
         const { partition, coordinatorEpoch } = group.state ?? {}
         if (partition === event.partition && coordinatorEpoch !== event.coordinatorEpoch) delete group.state

@@ -55,7 +55,8 @@ export class MinIsrChanges {
 
   private isChange({ topic, configs, batch }: ObservationOf<'configs-changed'>): boolean {
     if (batch?.names.includes(MIN_ISR) === false) return false
-    // Kafka writes the settings of brokers even if they are unchanged (KAFKA-14136). Those of a new topic are no change.
+    // Kafka writes the settings of brokers even if they are unchanged (KAFKA-14136).
+    // The first settings of a new topic are no change.
     if (topic === null) return batch !== undefined || MIN_ISR in configs
     if (this.registrations.keysOfTopic(topic).length === 0) return false
     return !this.values.has(topic) || this.values.get(topic) !== configs[MIN_ISR]

@@ -110,7 +110,7 @@ export class ProducerPreconditions {
 
   /**
    * expired-producer-repeats: the producer's last batch or marker is older than producer.id.expiration.ms. A reload
-   * checks the entry of a snapshot, which may be that of any earlier batch. If so, notes that the replica has forgotten
+   * checks the entry of a snapshot, which may describe any earlier batch. If so, notes that the replica has forgotten
    * the producer.
    */
   expire(event: ObservationOf<'producer-expired'>, node: string): boolean {

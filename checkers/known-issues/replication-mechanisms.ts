@@ -1,5 +1,5 @@
 /**
- * Detects known issues of Kafka's partition leaders, in the ISR and in the high watermark. `issue`: the switch (`--fix`)
+ * Detects known issues of partition leaders, in the ISR and in the high watermark. `issue`: the switch (`--fix`)
  * that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
  */
 import type { ObservationOf } from '../../src/sim-api/observation.ts'

@@ -27,7 +27,7 @@ export class JudgedAnswers {
   /** Idle checkers that know one of the operations that have completed with ok. */
   private readonly knowing = new Set<JudgingCheck>()
 
-  /** @param model that of the checker `linearizable` */
+  /** @param model the model of the checker `linearizable` */
   constructor(checks: readonly JudgingCheck[], model: string | undefined) {
     this.idle = new Set(checks)
     const rolesOf = new Map(

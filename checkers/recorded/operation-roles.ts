@@ -1,6 +1,6 @@
 /** Says which operations of each checker and model are reads and which are writes, for `ReadsAndWrites`. */
 
-/** The names are those of functions, or with `hasParts` also those of micro-operations. */
+/** Each name is a function, or with `hasParts` a function or a micro-operation. */
 export interface OperationRoles {
   readonly reads: readonly string[]
   /** Each list holds the names of one kind of write. A pipeline has two kinds: its inputs and its outputs. */

@@ -24,7 +24,7 @@ class Presence {
 
 export class ReadsAndWrites {
   private readonly roles: OperationRoles
-  /** Sets of the kinds in `roles.writes`, one bit for each. `open`: by process, those of its current operation. */
+  /** Sets of the kinds in `roles.writes`, one bit for each. `open`: the kinds in each process's open operation. */
   private readonly open = new Map<Process, number>()
   private invoked = 0
   private unfailed = 0

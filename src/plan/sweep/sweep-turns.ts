@@ -1,4 +1,4 @@
-/** Which trials of a user's workload or service are experiments of its sweep, and which are random combinations of faults. */
+/** Which trials of a user's workload or service are experiments of its sweep, and which are random. */
 import type { GenerateOptions } from '../generate-options.ts'
 import { allowsTypical } from '../service/typical-cluster.ts'
 import { EXPERIMENT_FAULTS, type ExperimentFault, simulatedFamilyOf, WORKLOAD_FAULTS } from './fault-catalogue.ts'
