@@ -90,9 +90,9 @@ export const RUN_FORMS: readonly Form[] = [
   {
     command: 'run',
     of: 'a simulated workload',
-    acts: [...simulated('own', '--fail-on-cluster-bug'), oneTrial('own', { ...PLAN_EFFECTS, ...OUT_ACTS })],
+    acts: [...simulated('own', `--fail-on-cluster-bug ${SCENARIO}`), oneTrial('own', { ...PLAN_EFFECTS, ...OUT_ACTS })],
     warns: `${ISOLATION} --exotic ${CONDITIONS} ${VARIANT}`,
-    refuses: `${NOT_FOR_SIMULATIONS} ${SCENARIO}`,
+    refuses: NOT_FOR_SIMULATIONS,
     nightly: [watched('own --seeds 0')],
   },
   {
