@@ -4,13 +4,17 @@ import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { factsOf } from '../story/user-facts.ts'
 import type { Scene } from './scene.ts'
 
-/** The frameworks that catch the error of a handler and skip its record, each with its client. */
+/**
+ * The frameworks that catch the error of a handler and skip its record, each with its client and its own log line.
+ * That line only fills the released field `evidence.framework`, and changes neither the cause nor the fix.
+ */
 const FRAMEWORKS = [
-  { name: 'Spring for Apache Kafka', client: "Kafka's Java client" },
-  { name: 'FastStream', client: 'aiokafka' },
+  { name: 'Spring for Apache Kafka', client: "Kafka's Java client", logs: /Backoff .* exhausted for / },
+  { name: 'FastStream', client: 'aiokafka', logs: /File ".*[/\\]faststream[/\\]/ },
 ] as const
 
-export function withClientAdvice(cause: Cause, scene: Scene): Cause {
+export function withClientAdvice(found: Cause, scene: Scene): Cause {
+  const cause = withFramework(found, scene)
   const possible = GOALS_OF_CAUSES[cause.code]
   if (possible === undefined) return cause
   const client = clientOf(scene)
@@ -28,6 +32,14 @@ export function withClientAdvice(cause: Cause, scene: Scene): Cause {
     fix: [cause.fix, ...adviceFor(advised, goals), ...ofFramework].join(' '),
     evidence: { ...cause.evidence, ...(client !== undefined && { client }) },
   }
+}
+
+function withFramework(cause: Cause, { timeline, trace, told, isReal }: Scene): Cause {
+  if (cause.code !== 'swallowed-error' || isReal !== true) return cause
+  const since = told?.reads[0]?.index ?? 0
+  const lines = factsOf('service-wrote', 'note', timeline, trace).filter(({ index }) => index > since)
+  const framework = FRAMEWORKS.find(({ logs }) => lines.some(({ data }) => logs.test(data.line)))?.name
+  return framework === undefined ? cause : { ...cause, evidence: { ...cause.evidence, framework } }
 }
 
 /** kafkajs does not name itself to brokers, unlike the other client that runs in the simulation. */
