@@ -114,7 +114,7 @@ async function main(flags: Flags): Promise<void> {
 const flags = new Command('detect:services')
   .description('the trial and the processor time at which each faulty service is found')
   .addOption(new Option('--only <NAME...>', 'only these services').choices(FAULTY_SERVICES.map(({ name }) => name)))
-  .addOption(new Option('--causes', 'replay the stored plans, and judge their causes').conflicts(['seed', 'trials']))
+  .addOption(new Option('--causes', 'replay the stored plans, and check their causes').conflicts(['seed', 'trials']))
   .option('--seed <SEED>', 'base seed', 'services')
   .option('--trials <N>', 'trials at most for each service', '25')
   .option('--build <DIR>', 'the built checkout or package to measure', PACKAGE)

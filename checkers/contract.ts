@@ -357,9 +357,9 @@ export interface Checker {
    * Returns whether a successful completion (`ok`) contains anything that the checker checks. Absent: every completion
    * does.
    */
-  judges?(completion: Operation): boolean
+  canCheck?(completion: Operation): boolean
   /** When every value of a recorded history is a `[key, value]` tuple, the checker runs once for each key. */
-  readonly judgesEachKey?: boolean
+  readonly checksEachKey?: boolean
   /** Only of `linearizabilityChecker` with one of `MODELS`, whose reads and writes are known. */
   readonly builtInModel?: { readonly name: string; readonly isIndependent: boolean }
   check(history: History, context: CheckContext): CheckResult

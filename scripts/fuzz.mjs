@@ -200,7 +200,7 @@ function timeOf(read, input) {
 }
 
 /** Describes what is wrong with the decoder's result; undefined when it is correct. */
-function judge({ label, read }, input) {
+function checkInput({ label, read }, input) {
   const begin = performance.now()
   let outcome = 'refused'
   let problem
@@ -240,7 +240,7 @@ function fuzz({ count, seed, seconds, current }) {
     current[0] = n + 1
     if (n === SHOWN) console.log(`${sample.label}: ${Buffer.from(input).toString('hex')}`)
     const begin = performance.now()
-    const { outcome, problem } = judge(sample, input)
+    const { outcome, problem } = checkInput(sample, input)
     totals.slowestMs = Math.max(totals.slowestMs, performance.now() - begin)
     totals.inputs++
     totals[outcome]++

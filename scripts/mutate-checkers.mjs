@@ -72,7 +72,7 @@ const run = (tree, tests) =>
   })
 
 let failures = 0
-const judge = async (tree, { file, find, replace, tests, what, equivalent = false }) => {
+const tryMutation = async (tree, { file, find, replace, tests, what, equivalent = false }) => {
   const path = join(tree, file)
   const text = readFileSync(path, 'utf8')
   if (text.split(find).length !== 2) {
@@ -97,7 +97,7 @@ await Promise.all(
   Array.from({ length: Number(flags.jobs) }, async () => {
     const tree = copy()
     try {
-      for (let one = todo.shift(); one !== undefined; one = todo.shift()) await judge(tree, one)
+      for (let one = todo.shift(); one !== undefined; one = todo.shift()) await tryMutation(tree, one)
     } finally {
       rmSync(tree, { recursive: true })
     }

@@ -37,8 +37,8 @@ async function search(index) {
     defects: isWitness ? [] : [DEFECTS[(index * 7) % DEFECTS.length].id],
   }
   for (let seed = 0; seed < SEEDS; seed++) {
-    const judge = { shrinkBudget: found.length % 2 === 0 ? 40 : 0, select: isWitness ? allowed : firstBad }
-    const { failure } = await judgeSeed(`${index.toString(36)}z${seed.toString(36)}`, options, workload, judge)
+    const settings = { shrinkBudget: found.length % 2 === 0 ? 40 : 0, select: isWitness ? allowed : firstBad }
+    const { failure } = await judgeSeed(`${index.toString(36)}z${seed.toString(36)}`, options, workload, settings)
     if (failure?.token === undefined) continue
     const { anomaly, status } = failure.finding
     return { token: failure.token, anomaly, status, isShrunk: failure.after.operations < failure.before.operations }

@@ -128,14 +128,14 @@ interface Flags {
 }
 
 const command = new Command('bench:checkers')
-  .description('what it costs to judge a history')
+  .description('what it costs to check a history')
   .argument('[file]')
   .option('--only <TEXT>', 'cases whose names have this')
   .option('--repeats <N>', 'processes a case', '3')
   .option('--list', 'names of the cases')
   .option('--porcupine', 'cold and warm times beside Porcupine')
   .option('--write <CASE>', 'write its history to the file')
-  .option('--measure <CASE>', 'judge the file as this case')
+  .option('--measure <CASE>', 'check the file as this case')
   .option('--checks <N>', 'with --measure: checks in this process, each with a line of output', Number, 1)
   .option('--limit <SECONDS>', 'with --measure or --porcupine: processor time for a check of linearizability', Number)
   .parse()

@@ -1,4 +1,4 @@
-/** Replays the stored plan of a faulty service, as written and with other error messages, and judges its report. */
+/** Replays the stored plan of a faulty service, as written and with other error messages, and checks its report. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'

@@ -85,7 +85,7 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
     checker: CHECKER,
     definition:
       'A consumer read a record, but a final read of the whole partition does not contain it. Each final reader that ' +
-      'began at the earliest offset is judged alone, and subscribers together.',
+      'began at the earliest offset is checked alone, and subscribers together.',
     forbiddenBy: ['read-stays'],
     example: [
       'client 2: poll orders-0                  ok, [4: 17]',

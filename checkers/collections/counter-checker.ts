@@ -24,7 +24,7 @@ export const counterChecker: Checker = {
   name: 'counter',
   describes:
     'every read of a counter lies between the sum of acknowledged additions and the sum of all possible additions',
-  judgesEachKey: true,
+  checksEachKey: true,
   ...oneByOne(context => new CounterCheck(context)),
 }
 

@@ -28,7 +28,7 @@ export function queueChecker({ duplicates = 'forbidden' }: QueueOptions = {}): C
   return {
     name: 'total-queue',
     describes: 'every enqueued message is dequeued exactly once',
-    judges: ({ f, value }) => f === 'enqueue' || value !== null,
+    canCheck: ({ f, value }) => f === 'enqueue' || value !== null,
     ...oneByOne((context): HistoryCheck => {
       const queue = new QueueHistory()
       return { add: operation => queue.add(operation), finish: () => checkMessages(queue, context, duplicates) }

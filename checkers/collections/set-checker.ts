@@ -16,7 +16,7 @@ import { NEVER, SetHistory } from './set-history.ts'
 export const setChecker: Checker = {
   name: 'set',
   describes: 'the last read of a set contains all added elements, and no others',
-  judgesEachKey: true,
+  checksEachKey: true,
   ...oneByOne((context): HistoryCheck => {
     const set = new SetHistory('set', 'last')
     return { add: operation => set.add(operation), finish: () => checkLastRead(set, context) }

@@ -46,7 +46,7 @@ export const transactionalIdsChecker: Checker = {
       operation.value !== null &&
       'transactionalId' in operation.value) ||
     (operation.f === TRANSACTION && 'producer' in operation),
-  judges: ({ f }) => f === INIT || f === FENCED,
+  canCheck: ({ f }) => f === INIT || f === FENCED,
   check(history: History, context: CheckContext): CheckResult {
     const found = new FindingCollector('transactional-ids', context.guarantees)
     const wishes = new Map<string, Wish[]>()

@@ -16,7 +16,7 @@ import { unknownFunction } from './recorded-values.ts'
 export const uniqueIdsChecker: Checker = {
   name: 'unique-ids',
   describes: 'each id is generated only once',
-  judgesEachKey: true,
+  checksEachKey: true,
   ...oneByOne(context => new UniqueIdsCheck(context)),
 }
 

@@ -53,7 +53,7 @@ interface Report {
 export const compactedTableChecker: Checker = {
   name: 'compacted-table',
   describes: 'readers of a compacted topic get the last record of each key, and tombstones for delete.retention.ms',
-  judges: operation => 'recordKey' in operation || 'recordKeys' in operation,
+  canCheck: operation => 'recordKey' in operation || 'recordKeys' in operation,
   check(history: History, context: CheckContext): CheckResult {
     const found = new FindingCollector('compacted-table', context.guarantees)
     const scan = Scan.of(history)
@@ -81,7 +81,7 @@ export const compactedTableChecker: Checker = {
     const held = new Map<Reading, Map<string, Row>>()
     for (const passage of passages) {
       const rows = tables.get(passage.key)
-      if (rows === undefined || !scan.isJudged(passage.key)) continue
+      if (rows === undefined || !scan.isChecked(passage.key)) continue
       const start = logStartOf(context, passage.key)
       const values = valuesOf(passage, held)
       for (

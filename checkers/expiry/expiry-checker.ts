@@ -11,7 +11,7 @@ export const expiryChecker: Checker = {
   name: 'expiry',
   describes: 'producer ids and committed offsets do not expire early, or while they are in use',
   concerns: operation => operation.f === DESCRIBE_PRODUCERS || isAboutGroup(operation),
-  judges: ({ f }) => f === DESCRIBE_PRODUCERS || f === LIST_GROUP_OFFSETS,
+  canCheck: ({ f }) => f === DESCRIBE_PRODUCERS || f === LIST_GROUP_OFFSETS,
   check(history, context) {
     const found = new FindingCollector('expiry', context.guarantees)
     findForgottenProducers(history, context, found)

@@ -86,7 +86,7 @@ export const listAppendChecker: Checker = {
   name: LIST_APPEND,
   describes:
     'transactions that append to lists and read them: dependency cycles, dirty and lost updates, contradictory reads',
-  judges: isTransaction,
+  canCheck: isTransaction,
   check: checkListAppend,
   begin: context => new ListAppendCheck(context),
 }

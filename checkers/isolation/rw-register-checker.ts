@@ -75,7 +75,7 @@ export const rwRegisterChecker: Checker = {
   name: RW_REGISTER,
   describes:
     'transactions that read and write registers: dependency cycles, aborted and intermediate reads, lost updates',
-  judges: isTransaction,
+  canCheck: isTransaction,
   check: checkRwRegister,
   begin: context => new RwRegisterCheck(context),
 }

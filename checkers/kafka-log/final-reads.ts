@@ -137,7 +137,7 @@ export class FinalReads {
     reader.last = { operation, invoked, at, isEmpty: count === 0 }
     const mayHaveMoved = operation.type === 'info' || (operation.type === 'ok' && lacksResult(operation))
     const isSubscriber = reader.subscription !== undefined
-    // A subscriber is never judged alone, because another one may take over its partitions at any time.
+    // A subscriber is never checked alone, because another one may take over its partitions at any time.
     if (mayHaveMoved || isSubscriber || rebalancedKeys(operation) !== undefined) reader.readings.clear()
     if (isSubscriber && mayHaveMoved && lacksResult(operation)) this.isGroupMovedEverywhere = true
     for (let i = 0; i < count; i++) {

@@ -1,6 +1,6 @@
 /**
  * Finds records that one reader got and a final reader did not (vanished-read), as after a split brain. `find-loss.ts`
- * judges the final polls together; here each reader that began at the earliest offset is judged alone, and subscribers
+ * checks the final polls together; here each reader that began at the earliest offset is checked alone, and subscribers
  * as one group. Gaps between the records of one reader are found as poll-skip.
  */
 import type { CheckContext } from '../contract.ts'
@@ -11,7 +11,7 @@ import { logStartOf } from './find-loss.ts'
 import type { Scan } from './scan.ts'
 import { ACKNOWLEDGED, READ, READ_AT_ALL, READ_BY_GROUP, type SendRecord } from './send-table.ts'
 import type { Story } from './story.ts'
-import { drainOf, partitionsOf } from './unjudged-loss.ts'
+import { drainOf, partitionsOf } from './unchecked-loss.ts'
 
 export function findFinalReads(scan: Scan, story: Story, context: CheckContext, found: FindingCollector): void {
   const drain = drainOf(scan, context)
@@ -33,7 +33,7 @@ export function findFinalReads(scan: Scan, story: Story, context: CheckContext, 
       sends.elsewhere.has(send) ||
       (isAcknowledged && (flags & read) === 0) ||
       (drain === 'marked' && (flags & (READ | drained)) === READ)
-    if (isReported || !scan.judges(name) || offset < logStartOf(context, scan.names.text(name))) continue
+    if (isReported || !scan.isCheckedName(name) || offset < logStartOf(context, scan.names.text(name))) continue
     const record = sends.record(send)
     const isCommitted = isAcknowledged || (flags & READ) !== 0
     const final = reads

@@ -8,13 +8,13 @@
  *   vanished-read      returned by an earlier poll, but not by the drain
  *
  * The drain is the last phase of a trial, in which a fresh reader reads every partition to its end. After a drain every
- * partition is judged to its end. Without a drain only an offset that a reader passed over is judged. No other record
+ * partition is checked to its end. Without a drain only an offset that a reader passed over is checked. No other record
  * counts as missing below the log start or in a compacted topic.
  */
 import type { CheckContext, ExplanationStep } from '../contract.ts'
 import type { FindingCollector } from '../finding-collector.ts'
 import { show } from '../show.ts'
-import { drainOf, isAcknowledgedAtAll, lateSendsOf, UnjudgedLoss } from './unjudged-loss.ts'
+import { drainOf, isAcknowledgedAtAll, lateSendsOf, UncheckedLoss } from './unchecked-loss.ts'
 import type { PartitionReads } from './partition-reads.ts'
 import { PassedOffsets } from './passed-offsets.ts'
 import type { Scan } from './scan.ts'
@@ -22,7 +22,7 @@ import { READ, type SendRecord, UNCONFIRMED } from './send-table.ts'
 import type { Story } from './story.ts'
 import { topicOf } from './values.ts'
 
-/** Returns why loss was not judged for some records, if this leaves the verdict open. */
+/** Returns why loss was not checked for some records, if this leaves the verdict open. */
 export function findLoss(scan: Scan, story: Story, context: CheckContext, found: FindingCollector): string | undefined {
   if (context.guarantees.config.cleanup === 'compact') return undefined
   return new LossFinder(scan, story, context, found).find()
@@ -53,15 +53,15 @@ class LossFinder {
     const isRead = drainOf(scan, context) !== 'none'
     // Only marked polls of a drain can be told from the earlier polls, with which they are compared.
     if (drainOf(scan, context) === 'marked') this.findVanished()
-    const unjudged = new UnjudgedLoss(scan, context)
-    this.findUnread(isRead, unjudged)
-    if (isRead) this.findWithoutOffset(unjudged)
-    else unjudged.addWithoutOffset()
-    return unjudged.reason
+    const unchecked = new UncheckedLoss(scan, context)
+    this.findUnread(isRead, unchecked)
+    if (isRead) this.findWithoutOffset(unchecked)
+    else unchecked.addWithoutOffset()
+    return unchecked.reason
   }
 
-  /** Judges sends that were acknowledged at an offset. `isRead`: every partition was read to its end. */
-  private findUnread(isRead: boolean, unjudged: UnjudgedLoss): void {
+  /** Checks sends that were acknowledged at an offset. `isRead`: every partition was read to its end. */
+  private findUnread(isRead: boolean, unchecked: UncheckedLoss): void {
     const { scan, context } = this
     const { sends } = scan
     const read = isRead ? scan.finals.proofs.read : READ
@@ -70,7 +70,7 @@ class LossFinder {
     // record count as passed, too.
     const passed = () => (gaps ??= new PassedOffsets(scan.polls, context.isRecorded === true))
     for (const partition of scan.partitions.values()) {
-      if (!scan.isJudged(partition.key)) continue
+      if (!scan.isChecked(partition.key)) continue
       const start = logStartOf(context, partition.key)
       const earlyFrom = context.expiredByClocks?.[partition.key] ?? Infinity
       const { acknowledged } = partition
@@ -92,30 +92,30 @@ class LossFinder {
         if (isDue && offset > partition.highest) this.addUnseen(partition, sends.record(send))
         else if (at !== undefined) this.addLost(partition, sends.record(send), at)
         // If a reader found another record at the offset, find-values.ts reports it as `inconsistent-offsets`.
-        else if (partition.find(offset) === -1) unjudged.add(send)
+        else if (partition.find(offset) === -1) unchecked.add(send)
       }
     }
   }
 
-  /** Judges sends that completed without an offset. */
-  private findWithoutOffset(unjudged: UnjudgedLoss): void {
+  /** Checks sends that completed without an offset. */
+  private findWithoutOffset(unchecked: UncheckedLoss): void {
     const { sends } = this.scan
     const moved = topicsWithMovedStart(this.context)
     const { read } = this.scan.finals.proofs
     for (let send = 0; send < sends.count; send++) {
       if (sends.outcomes[send] === UNCONFIRMED && (sends.flags[send]! & read) === 0)
-        this.judgeWithoutOffset(sends.record(send), moved, unjudged)
+        this.checkWithoutOffset(sends.record(send), moved, unchecked)
     }
   }
 
   /** `moved`: partitions and topics from which records may have been removed. */
-  private judgeWithoutOffset(send: SendRecord, moved: ReadonlySet<string>, unjudged: UnjudgedLoss): void {
+  private checkWithoutOffset(send: SendRecord, moved: ReadonlySet<string>, unchecked: UncheckedLoss): void {
     const { scan, story, context } = this
     const key = send.key ?? send.target
     if (scan.mayHaveBeenDeleted(key) || moved.has(key) || moved.has(topicOf(key))) return
     if (!isAcknowledgedAtAll(scan, context, send.number))
       this.found.add('unconfirmed-loss', () => unconfirmed(story, scan, send))
-    else if (this.isLate(send)) unjudged.add(send.number)
+    else if (this.isLate(send)) unchecked.add(send.number)
     else this.addUnseen(scan.partitions.get(key), send)
   }
 
@@ -123,14 +123,14 @@ class LossFinder {
     const { sends } = this.scan
     const { drained } = this.scan.finals.proofs
     for (let send = 0; send < sends.count; send++) {
-      if ((sends.flags[send]! & (READ | drained)) === READ) this.judgeVanished(sends.record(send))
+      if ((sends.flags[send]! & (READ | drained)) === READ) this.checkVanished(sends.record(send))
     }
   }
 
-  private judgeVanished(send: SendRecord): void {
+  private checkVanished(send: SendRecord): void {
     const { scan, story, context } = this
     const key = send.key!
-    if (!scan.isJudged(key) || send.seenOffset < logStartOf(context, key) || this.isLate(send)) return
+    if (!scan.isChecked(key) || send.seenOffset < logStartOf(context, key) || this.isLate(send)) return
     if (scan.finals.isBehindGroup(scan.sends.keys[send.number]!, scan.sends.flags[send.number]!)) return
     // `undefined`: the guarantees of the catalogue. The 1 makes the report prefer acknowledged records as examples.
     this.found.add('vanished-read', () => vanished(story, scan, send), undefined, send.outcome === 'ok' ? 1 : 0)

@@ -10,7 +10,7 @@
  *
  * A client or broker that gets no response sends a change again, and the first request may arrive late, after other
  * changes were acknowledged. So a configuration may end at any requested value that did not fail, and a topic that may
- * have been deleted at any time is not judged. But once a change is acknowledged, the value from before all changes
+ * have been deleted at any time is not checked. But once a change is acknowledged, the value from before all changes
  * must not come back.
  */
 import type { EvidenceByAnomaly } from '../evidence/evidence.ts'

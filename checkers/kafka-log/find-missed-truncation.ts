@@ -27,7 +27,7 @@ export function findMissedTruncation(scan: Scan, story: Story, context: CheckCon
     const { f, type, value } = operation
     if (f !== 'leader-epochs' || type !== 'ok' || typeof value !== 'object' || value === null) continue
     for (const [key, changes] of Object.entries(value as { readonly [key: string]: Json })) {
-      if (!Array.isArray(changes) || !scan.isJudged(key)) continue
+      if (!Array.isArray(changes) || !scan.isChecked(key)) continue
       for (const change of changes as readonly Change[]) {
         if (operation['drain'] !== true) readers.push({ at, key, change })
         else if (operation['replica'] === undefined) drained.set(key, [...(drained.get(key) ?? []), change])

@@ -8,14 +8,14 @@ import type { Move } from './poll-order.ts'
 import type { Scan } from './scan.ts'
 import { ACKNOWLEDGED, type SendRecord, type SendTable } from './send-table.ts'
 import type { Story } from './story.ts'
-import { drainOf } from './unjudged-loss.ts'
+import { drainOf } from './unchecked-loss.ts'
 
-/** Judges moves of readers between two offsets. `to <= from`: the reader went back. Otherwise it skipped offsets. */
+/** Checks moves of readers between two offsets. `to <= from`: the reader went back. Otherwise it skipped offsets. */
 export function findPollOrder(scan: Scan, story: Story, context: CheckContext, found: FindingCollector): void {
   const { polls } = scan
   if (polls.mayReturn) {
     polls.forEach((key, from, to, passage, isFirst) => {
-      if (to <= from && scan.judges(key) && !polls.mayBeRebalance(passage, isFirst))
+      if (to <= from && scan.isCheckedName(key) && !polls.mayBeRebalance(passage, isFirst))
         addReturn(polls.moveOf(from, to, passage, isFirst), story, found)
     })
   }
@@ -28,7 +28,7 @@ export function findPollOrder(scan: Scan, story: Story, context: CheckContext, f
     ? ['monotonic-poll', 'read-stays']
     : undefined
   polls.forEach((key, from, to, passage, isFirst) => {
-    const partition = to <= from || !scan.judges(key) ? undefined : scan.partitionOf(key)
+    const partition = to <= from || !scan.isCheckedName(key) ? undefined : scan.partitionOf(key)
     if (partition === undefined || polls.mayBeRebalance(passage, isFirst)) return
     let skipped = partition.firstReadBetween(from, to)
     while (skipped !== undefined && context.isHidden?.(partition.key, skipped) === true)
@@ -128,7 +128,7 @@ export function findSendOrder(scan: Scan, story: Story, context: CheckContext, f
   const placed = (send: number, offset: number): PlacedSend => ({ send: sends.record(send), offset })
   for (let send = 0; send < sends.count; send++) {
     const key = sends.keys[send]!
-    if (key === -1 || !scan.judges(key)) continue
+    if (key === -1 || !scan.isCheckedName(key)) continue
     const lane = lanes.of(key, transactions.producer(sends.transactions[send]!))
     const isAcknowledged = sends.outcomes[send] === ACKNOWLEDGED
     if (isAcknowledged) {
@@ -283,7 +283,7 @@ function findForeign(scan: Scan, story: Story, found: FindingCollector): void {
   const last = new Int32Array(scan.names.count).fill(-1)
   for (let send = 0; send < sends.count; send++) {
     const key = sends.keys[send]!
-    if (sends.outcomes[send] !== ACKNOWLEDGED || key === -1 || !scan.judges(key)) continue
+    if (sends.outcomes[send] !== ACKNOWLEDGED || key === -1 || !scan.isCheckedName(key)) continue
     const before = last[key]!
     last[key] = send
     if (before === -1 || sends.transactions[before] !== sends.transactions[send]) continue

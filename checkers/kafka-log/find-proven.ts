@@ -13,7 +13,7 @@ import { READ, type SendRecord } from './send-table.ts'
 import type { Story } from './story.ts'
 
 export function findProven(scan: Scan, story: Story, found: FindingCollector): void {
-  const proven = scan.placed.filter(({ send, key }) => scan.judges(key) && proofOf(scan, send) !== undefined)
+  const proven = scan.placed.filter(({ send, key }) => scan.isCheckedName(key) && proofOf(scan, send) !== undefined)
   if (proven.length === 0) return
   const owners = acknowledgedAt(scan, proven)
   for (const placed of proven) {

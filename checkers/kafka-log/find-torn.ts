@@ -9,7 +9,7 @@ import { logStartOf } from './find-loss.ts'
 import type { Scan } from './scan.ts'
 import { ACKNOWLEDGED, FAILED, OPEN, READ_COMMITTED, type SendRecord } from './send-table.ts'
 import type { Story } from './story.ts'
-import { drainOf, lateSendsOf } from './unjudged-loss.ts'
+import { drainOf, lateSendsOf } from './unchecked-loss.ts'
 
 export function findTorn(scan: Scan, story: Story, context: CheckContext, found: FindingCollector): void {
   findPrecommitted(scan, story, context, found)
@@ -36,7 +36,7 @@ export function findTorn(scan: Scan, story: Story, context: CheckContext, found:
       continue
     let there = 0
     for (let send = first; send < end; send++) if (isThere(send)) there++
-    if (there > 0 && there < end - first) judgePart(scan, story, { first, end, isThere, isOverdue }, context, found)
+    if (there > 0 && there < end - first) checkPart(scan, story, { first, end, isThere, isOverdue }, context, found)
   }
 }
 
@@ -64,17 +64,17 @@ interface Part {
   readonly isOverdue: (send: SendRecord) => boolean
 }
 
-function judgePart(
+function checkPart(
   scan: Scan,
   story: Story,
   { first, end, isThere, isOverdue }: Part,
   context: CheckContext,
   found: FindingCollector,
 ): void {
-  const judged: SendRecord[] = []
-  for (let send = first; send < end; send++) if (mustBeThere(scan, context, send)) judged.push(scan.sends.record(send))
-  const there = judged.filter(({ number }) => isThere(number))
-  const missing = judged.filter(isOverdue)
+  const checked: SendRecord[] = []
+  for (let send = first; send < end; send++) if (mustBeThere(scan, context, send)) checked.push(scan.sends.record(send))
+  const there = checked.filter(({ number }) => isThere(number))
+  const missing = checked.filter(isOverdue)
   if (there.length === 0 || missing.length === 0) return
   // A violation also requires `no-loss`: with acks=0 or acks=1, a part of a transaction may be lost like any other
   // record.
@@ -91,7 +91,7 @@ function judgePart(
 function mustBeThere(scan: Scan, context: CheckContext, send: number): boolean {
   const { sends, names } = scan
   const key = sends.keys[send] === -1 ? sends.targets[send]! : sends.keys[send]!
-  if (!scan.judges(key)) return false
+  if (!scan.isCheckedName(key)) return false
   const offset = sends.outcomes[send] === ACKNOWLEDGED ? sends.offsets.at(send) : sends.seenOffsets.at(send)
   const start = logStartOf(context, names.text(key))
   return offset === -1 ? start === 0 : offset >= start

@@ -27,14 +27,14 @@ import type { Story } from './story.ts'
 
 export function findValues(scan: Scan, story: Story, context: CheckContext, found: FindingCollector): void {
   for (const partition of scan.partitions.values()) {
-    if (!scan.isJudged(partition.key)) continue
+    if (!scan.isChecked(partition.key)) continue
     findTwoValues(partition, scan, story, found)
     findTwoAcknowledged(partition, scan, story, found)
   }
   findProven(scan, story, found)
   const { sends } = scan
   for (let number = 0; number < sends.count; number++) {
-    if (sends.seenAt[number] === -1 || !scan.judges(sends.keys[number]!)) continue
+    if (sends.seenAt[number] === -1 || !scan.isCheckedName(sends.keys[number]!)) continue
     const isElsewhere =
       sends.outcomes[number] === ACKNOWLEDGED && sends.offsets.at(number) !== sends.seenOffsets.at(number)
     if (isElsewhere || sends.elsewhere.has(number)) findDuplicate(sends.record(number), story, found)

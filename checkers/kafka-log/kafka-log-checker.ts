@@ -1,5 +1,5 @@
 /**
- * The Kafka log checker: judges the acknowledgements of producers and the reads of consumers, partition by partition.
+ * The Kafka log checker: checks the acknowledgements of producers and the reads of consumers, partition by partition.
  * Offsets give the version order, so the checker need not search for one: one pass collects the data (`scan.ts`), and a
  * few linear passes find anomalies. Only cycles between transactions need a search (`find-cycles.ts`).
  *
@@ -25,7 +25,7 @@ import { OWED, OwedByTopic } from './owed-by-topic.ts'
 import { Scan } from './scan.ts'
 import { Story } from './story.ts'
 
-/** Judges topics by their own guarantees if the history names them, and otherwise all by those of the context. */
+/** Checks topics by their own guarantees if the history names them, and otherwise all by those of the context. */
 class KafkaHistoryCheck implements HistoryCheck {
   private readonly context: CheckContext
   private check: HistoryCheck
@@ -73,7 +73,7 @@ export class KafkaLogCheck implements HistoryCheck {
     const story = new Story(scan)
     const unread = findLoss(scan, story, context, found)
     // Polls without a result may have read these records, and `--drained` would not help.
-    const unjudged = scan.missingResults.reason ?? unread
+    const unchecked = scan.missingResults.reason ?? unread
     findFinalReads(scan, story, context, found)
     findValues(scan, story, context, found)
     findSendOrder(scan, story, context, found)
@@ -85,7 +85,7 @@ export class KafkaLogCheck implements HistoryCheck {
     const unfinished = findTransactionCycles(scan, context, found)
     findRealtimeOrder(scan, story, context, found)
     const reasons = [
-      ...(unjudged === undefined ? [] : [unjudged]),
+      ...(unchecked === undefined ? [] : [unchecked]),
       ...(isOneSided(scan, context)
         ? [
             'The history contains no sends, so the checker cannot tell whether the records that were read had been ' +
@@ -98,7 +98,7 @@ export class KafkaLogCheck implements HistoryCheck {
   }
 }
 
-/** Operations about topics that are judged, besides sends and polls. */
+/** Operations about topics that are checked, besides sends and polls. */
 const ABOUT_TOPICS: ReadonlySet<string> = new Set([
   'list-offsets',
   'describe-topics',
@@ -136,7 +136,7 @@ export const kafkaLogChecker: Checker = {
   describes:
     'acknowledgements and reads agree with each partition: lost, duplicate, reordered or corrupt records, torn ' +
     'transactions, lost metadata',
-  judges: saysSomething,
+  canCheck: saysSomething,
   check(history: History, context: CheckContext): CheckResult {
     const check = beginCheck(context)
     for (const operation of history) check.add(operation)

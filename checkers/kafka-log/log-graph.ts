@@ -280,7 +280,7 @@ function logsOf(scan: Scan): (Log | undefined)[] {
   const most = new Int32Array(names.count)
   for (let send = 0; send < sends.count; send++) if (sends.keys[send] !== -1) most[sends.keys[send]!]!++
   const logs = Array.from(most, (count, name) =>
-    count === 0 || !scan.judges(name) || scan.partitionOf(name) === undefined
+    count === 0 || !scan.isCheckedName(name) || scan.partitionOf(name) === undefined
       ? undefined
       : { sends: new Int32Array(count), offsets: new Float64Array(count) },
   )

@@ -3,7 +3,7 @@
  *
  *   guarantees   by the nemesis: [{topics: [name, ...], config: GuaranteeConfig, logStart: {partition: offset}}, ...]
  *
- * `drained: false`: not every partition was read to its end after the faults. Topics with equal guarantees are judged
+ * `drained: false`: not every partition was read to its end after the faults. Topics with equal guarantees are checked
  * together, and topics that are not named (those that were deleted) not at all.
  */
 import type { Operation } from '../../src/history/operation.ts'

@@ -1,4 +1,4 @@
-/** Cuts operations down to some topics, for checks that judge only these. */
+/** Cuts operations down to some topics, for checks that check only these. */
 import type { Json, Operation } from '../../src/history/operation.ts'
 import { topicOf } from './values.ts'
 

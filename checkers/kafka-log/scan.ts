@@ -13,9 +13,9 @@
  * The polls of the drain, which reads every partition to its end, have the field `drain`.
  *
  * A topic that was deleted and created again is another log. If clients recorded topic ids, the incarnation that the
- * drain found is judged as if it had always existed; reads and acknowledgements of other incarnations do not count. The
- * final ids are known only at the end of the history. So from the first partition name that contains a topic id on, all
- * operations are kept until the end.
+ * drain found is checked as if it had always existed; reads and acknowledgements of other incarnations do not count.
+ * The final ids are known only at the end of the history. So from the first partition name that contains a topic id on,
+ * all operations are kept until the end.
  */
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { History, Json, Operation } from '../../src/history/operation.ts'
@@ -81,8 +81,8 @@ export class Scan {
   /** Operations from the first partition name with a topic id on: `finish` processes them with the final ids. */
   private readonly waiting: PlacedOperation[] = []
   private isWaiting = false
-  /** By partition name: the result of `isJudged`, once it was needed. */
-  private readonly judged: (boolean | undefined)[] = []
+  /** By partition name: the result of `isChecked`, once it was needed. */
+  private readonly checked: (boolean | undefined)[] = []
   /** What the current operation polled. */
   private readonly polled = new ReadBuffer()
   /** The sends of the records processed last; -1: no send explains the record. */
@@ -135,13 +135,13 @@ export class Scan {
    * False for a topic that may have been deleted, and perhaps created again: its offsets have no single meaning, unless
    * topic ids distinguish the incarnations.
    */
-  isJudged(key: string): boolean {
+  isChecked(key: string): boolean {
     return !this.mayHaveBeenDeleted(key) || this.topicIds.has(topicOf(key)) || this.topicIds.has(key)
   }
 
-  /** `isJudged` for the number of a name. Call only after the pass, because the first result is kept. */
-  judges(name: number): boolean {
-    return (this.judged[name] ??= this.isJudged(this.names.text(name)))
+  /** `isChecked` for the number of a name. Call only after the pass, because the first result is kept. */
+  isCheckedName(name: number): boolean {
+    return (this.checked[name] ??= this.isChecked(this.names.text(name)))
   }
 
   mayHaveBeenDeleted(key: string): boolean {
@@ -285,7 +285,7 @@ export class Scan {
       if (acknowledged) {
         sends.outcomes[send] = ACKNOWLEDGED
         sends.offsets.set(send, offset)
-        // The acknowledgement decides in which partition the send is judged, not an earlier read.
+        // The acknowledgement decides in which partition the send is checked, not an earlier read.
         this.partition(key).acknowledged.push(send)
       } else {
         sends.outcomes[send] = UNCONFIRMED

@@ -71,7 +71,7 @@ export class SendTable {
   flags = new Uint8Array(FIRST_CAPACITY)
   /** By send: reads at other offsets than in `seenOffsets`. They show copies of the record. */
   readonly elsewhere = new Map<number, SeenAt[]>()
-  /** A value that was sent twice to one partition: the history cannot be judged. */
+  /** A value that was sent twice to one partition: the history cannot be checked. */
   repeated: Json | undefined = undefined
   readonly names: NameTable
   readonly log: TransactionLog

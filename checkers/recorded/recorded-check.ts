@@ -10,7 +10,7 @@ import type { CheckContext, CheckResult, Verdict } from '../contract.ts'
 import { guaranteesFor } from '../guarantees.ts'
 import { IndependenceTest } from '../independent.ts'
 import type { CheckSettings } from './check-settings.ts'
-import { JudgedAnswers } from './judged-answers.ts'
+import { CheckedOperations } from './checked-operations.ts'
 import { beginCheck, type RunningCheck } from './running-check.ts'
 import { selectCheckers } from './select-checkers.ts'
 import { checkAsTrial, isTrialHeader } from './trial-header.ts'
@@ -21,7 +21,7 @@ export interface CheckedHistory {
   readonly operations: number
   /** What is unusual about the history, in sentences. */
   readonly notes?: readonly string[]
-  /** The values were `[key, value]` tuples, and each key was judged separately. */
+  /** The values were `[key, value]` tuples, and each key was checked separately. */
   readonly independent: boolean
   readonly results: readonly CheckResult[]
   /** Why the check ended early, and its progress by then. */
@@ -47,10 +47,10 @@ export class RecordedCheck {
   private readonly checks: readonly RunningCheck[]
   private readonly usesKeys: boolean
   private readonly keys = new IndependenceTest()
-  /** Makes the verdict `unknown` if a checker found nothing in the history that it can judge. */
-  private readonly judged: JudgedAnswers
+  /** Makes the verdict `unknown` if a checker found nothing in the history that it can check. */
+  private readonly checked: CheckedOperations
   private hasClients = false
-  /** The history says itself how it is judged, and the user has chosen no other checker. */
+  /** The history says itself how it is checked, and the user has chosen no other checker. */
   private isOfTrial = false
   /** `isWhole`: false if the check had to stop before the end of the history. */
   private seen = { operations: 0, notes: [] as readonly string[], isWhole: false }
@@ -64,7 +64,7 @@ export class RecordedCheck {
     this.report = report
     this.checks = selected.map(one => beginCheck(one, context, settings.independent))
     this.usesKeys = selected.some(({ keys }) => keys !== 'none')
-    this.judged = new JudgedAnswers(this.checks, settings.model)
+    this.checked = new CheckedOperations(this.checks, settings.model)
   }
 
   get needsHistory(): boolean {
@@ -73,14 +73,14 @@ export class RecordedCheck {
 
   /** @throws TrialError('input') */
   read(reader: HistoryReader, keepsHistory = this.needsHistory): void {
-    const { checks, keys, judged, history } = this
+    const { checks, keys, checked, history } = this
     let operation = reader.next()
     this.isOfTrial = operation !== undefined && isTrialHeader(operation) && this.settings.hasDefaultChecker === true
     for (; operation !== undefined; operation = reader.next()) {
       if (operation.process !== 'nemesis') this.hasClients = true
       const keyed = keys.add(operation)
       for (let i = 0; i < checks.length; i++) checks[i]!.add(operation, keyed)
-      judged.add(operation)
+      checked.add(operation)
       if (keepsHistory || this.isOfTrial) history.push(operation)
       if (reader.count % EVENTS_BETWEEN_REPORTS !== 0) continue
       this.report({ operations: reader.operations, doing: 'reading the history', results: [] })
@@ -92,7 +92,7 @@ export class RecordedCheck {
   /** @throws TrialError('input') */
   finish(): CheckedHistory {
     const { operations, isWhole } = this.seen
-    const notes = [...this.seen.notes, ...(this.isOfTrial ? [] : this.judged.notes)]
+    const notes = [...this.seen.notes, ...(this.isOfTrial ? [] : this.checked.notes)]
     const independent = isWhole && this.usesKeys && (this.settings.independent ?? this.keys.holds)
     const results: CheckResult[] = []
     const withVerdict = (...more: Verdict[]): CheckedHistory => {
@@ -108,8 +108,8 @@ export class RecordedCheck {
       if (this.expired()) return cutShort(doing)
       results.push(
         this.hasClients
-          ? this.judged.resultOf(check, check.finish(independent, this.history), independent)
-          : nothingToJudge(check.name),
+          ? this.checked.resultOf(check, check.finish(independent, this.history), independent)
+          : nothingToCheck(check.name),
       )
     }
     return withVerdict()
@@ -136,7 +136,7 @@ export function contextOf(settings: CheckSettings, expired: () => boolean): Chec
 }
 
 /** An empty file, or a recorder that recorded nothing, proves nothing: the verdict is `unknown`. */
-function nothingToJudge(checker: string): CheckResult {
+function nothingToCheck(checker: string): CheckResult {
   return {
     checker,
     verdict: 'unknown',

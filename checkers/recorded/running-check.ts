@@ -1,7 +1,7 @@
 /**
  * Runs one checker while the history is being read. Some checkers take operations one by one; for the others the caller
  * must keep the whole history. Only at the end is it known whether all values are `[key, value]` tuples, so that each
- * key is judged separately. A checker for which this matters runs in both ways, until an operation shows that the
+ * key is checked separately. A checker for which this matters runs in both ways, until an operation shows that the
  * values are no such tuples.
  */
 import { TrialError } from '../../src/base/trial-error.ts'
@@ -19,16 +19,16 @@ export interface RunningCheck {
   /** `keyed`: every value so far may be a `[key, value]` tuple. */
   add(operation: Operation, keyed: boolean): void
   finish(independent: boolean, history: History): CheckResult
-  /** True when this completion holds something that the checker judges. */
-  judges(completion: Operation): boolean
+  /** True when this completion holds something that the checker checks. */
+  canCheck(completion: Operation): boolean
   /** False when the checker says that the operation is none of its own. */
   concerns(operation: Operation): boolean
 }
 
 /** The part of a check that tells whether it had anything to check. */
-export type JudgingCheck = Pick<RunningCheck, 'name' | 'judges' | 'concerns'>
+export type CheckScope = Pick<RunningCheck, 'name' | 'canCheck' | 'concerns'>
 
-/** `independent`: whether each key is judged separately; undefined: detected from the values. */
+/** `independent`: whether each key is checked separately; undefined: detected from the values. */
 export function beginCheck(
   { keys, make }: SelectedChecker,
   context: CheckContext,
@@ -36,12 +36,12 @@ export function beginCheck(
 ): RunningCheck {
   const checker = make(independent === true)
   const { name, begin } = checker
-  const judges = (completion: Operation): boolean => checker.judges?.(completion) ?? true
-  const concerns = (operation: Operation): boolean => checker.concerns?.(operation) ?? judges(operation)
+  const canCheck = (completion: Operation): boolean => checker.canCheck?.(completion) ?? true
+  const concerns = (operation: Operation): boolean => checker.concerns?.(operation) ?? canCheck(operation)
   if (begin === undefined)
     return {
       name,
-      judges,
+      canCheck,
       concerns,
       needsHistory: true,
       add: () => undefined,
@@ -55,7 +55,7 @@ export function beginCheck(
     const check = new Attempt(begin(context))
     return {
       name,
-      judges,
+      canCheck,
       concerns,
       needsHistory: false,
       add: operation => check.add(operation),
@@ -68,7 +68,7 @@ export function beginCheck(
   const byKey = new Attempt(make(true).begin!(context))
   return {
     name,
-    judges,
+    canCheck,
     concerns,
     needsHistory: false,
     add(operation, keyed) {
@@ -101,12 +101,12 @@ class KeyedCheck implements RunningCheck {
     this.isCertain = isCertain
   }
 
-  judges(completion: Operation): boolean {
-    return this.checker.judges?.(completion) ?? true
+  canCheck(completion: Operation): boolean {
+    return this.checker.canCheck?.(completion) ?? true
   }
 
   concerns(operation: Operation): boolean {
-    return this.checker.concerns?.(operation) ?? this.judges(operation)
+    return this.checker.concerns?.(operation) ?? this.canCheck(operation)
   }
 
   add(operation: Operation, keyed: boolean): void {

@@ -53,7 +53,7 @@ export function selectCheckers(settings: CheckSettings, expired: () => boolean =
       case 'total-queue':
         return { keys: 'apart', make: () => queueChecker({ duplicates: settings.duplicates }) }
       default:
-        return { keys: findChecker(name).judgesEachKey === true ? 'apart' : 'none', make: () => findChecker(name) }
+        return { keys: findChecker(name).checksEachKey === true ? 'apart' : 'none', make: () => findChecker(name) }
     }
   })
 }

@@ -1,6 +1,6 @@
 /**
  * The history of a trial on a running cluster begins with an operation `trial` of the nemesis, which says how it is
- * judged. The trial and `trial check` both get their verdict from `checkAsTrial`, so they cannot differ.
+ * checked. The trial and `trial check` both get their verdict from `checkAsTrial`, so they cannot differ.
  */
 import { TrialError } from '../../src/base/trial-error.ts'
 import {
@@ -73,12 +73,12 @@ export function checkAsTrial(history: History): CheckResult[] {
     (!isWhole && `the file has ${history.length} of the ${header.events} events of its trial`) ||
     (!isInvalid && ifClean && `it shows ${ifClean}, which unclean.leader.election.enable=true may explain`) ||
     header.unknown
-  const undecided: CheckResult[] = reason
+  const unknown: CheckResult[] = reason
     ? [{ checker: TRIAL, verdict: 'unknown', findings: [], counts: {}, reason }]
     : []
   // Nothing but records is checked, and a stall is never a violation.
   const owed = [...guaranteesFor(config).owed].filter(id => id !== 'metadata-durable' && id !== 'liveness')
-  return [...undecided, ...(isInvalid && excuse ? [] : results)].map(result => ({ ...result, owed }))
+  return [...unknown, ...(isInvalid && excuse ? [] : results)].map(result => ({ ...result, owed }))
 }
 
 const firstAnomaly = (results: readonly CheckResult[]): string | undefined =>

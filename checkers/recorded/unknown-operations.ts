@@ -6,7 +6,7 @@ import { shortened } from '../../src/base/shortened.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import { OPERATION_ROLES, type OperationRoles } from './operation-roles.ts'
 import { partsOf } from './reads-and-writes.ts'
-import type { JudgingCheck } from './running-check.ts'
+import type { CheckScope } from './running-check.ts'
 
 const MAX_NAMED = 12
 const LONGEST_NAME = 40
@@ -23,11 +23,11 @@ interface Known {
 }
 
 export class UnknownOperations {
-  private readonly known = new Map<JudgingCheck, Known>()
-  private readonly missed = new Map<JudgingCheck, string>()
+  private readonly known = new Map<CheckScope, Known>()
+  private readonly missed = new Map<CheckScope, string>()
   private readonly names = new Set<string>()
 
-  constructor(checks: ReadonlyMap<JudgingCheck, OperationRoles | undefined>) {
+  constructor(checks: ReadonlyMap<CheckScope, OperationRoles | undefined>) {
     for (const [check, roles] of checks) {
       const names = roles === undefined ? [] : namesOf(roles)
       const hasParts = roles?.hasParts === true
@@ -45,7 +45,7 @@ export class UnknownOperations {
     return [`No selected checker knows these operations, so they were ignored: ${names.join(', ')}.`]
   }
 
-  knows(check: JudgingCheck, operation: Operation): boolean {
+  knows(check: CheckScope, operation: Operation): boolean {
     const { functions, isComplete } = this.known.get(check)!
     return functions.has(operation.f) || (!isComplete && check.concerns(operation))
   }
@@ -70,7 +70,7 @@ export class UnknownOperations {
   }
 
   /** Why the checker may have missed a read or a write. */
-  whyMissed(check: JudgingCheck): string | undefined {
+  whyMissed(check: CheckScope): string | undefined {
     return this.missed.get(check)
   }
 

@@ -10,7 +10,7 @@ export interface HistoryReport {
   readonly file: string
   readonly verdict: Verdict
   /** "model register", "checker bank" */
-  readonly judged: string
+  readonly checkedWith: string
   /** Number of operations of clients. */
   readonly operations: number
   /** What `operations` counts in a check of dumps. */
@@ -31,7 +31,7 @@ interface AnomalyCount {
   readonly isBad: boolean
 }
 
-type Known = Pick<HistoryReport, 'file' | 'verdict' | 'judged' | 'operations' | 'unit' | 'notes'>
+type Known = Pick<HistoryReport, 'file' | 'verdict' | 'checkedWith' | 'operations' | 'unit' | 'notes'>
 
 export function historyReport(known: Known, results: readonly CheckResult[]): HistoryReport {
   const findings = results.flatMap(result => result.findings)

@@ -92,11 +92,11 @@ function dataOf(title: string, first: Finding | undefined, operations: readonly 
   return { title, focus: null, timeline: null, omittedMessages: 0, story, operations, whatIf: null }
 }
 
-function headerHtml({ verdict, file, judged, operations, unit }: HistoryReport): string {
+function headerHtml({ verdict, file, checkedWith, operations, unit }: HistoryReport): string {
   return `<header class="top">
 <strong class="badge ${verdict === 'valid' ? 'good' : 'bad'}">${verdict}</strong>
 <code>${escapeHtml(file)}</code>
-<span class="dim wide">${escapeHtml(judged)}, ${count(operations, unit ?? 'operation')}</span>
+<span class="dim wide">${escapeHtml(checkedWith)}, ${count(operations, unit ?? 'operation')}</span>
 <nav aria-label="Sections"><a href="#operations" class="js">Operations</a><a href="#counts">All findings</a></nav>
 <button type="button" id="theme" class="js" title="Light or dark" aria-label="Light or dark">◐</button>
 </header>`

@@ -46,7 +46,7 @@ export function checkRequest(request: CampaignRequest, output: CampaignOutput): 
       output.warn(`warning: ${workload.name}: ${sentence}`)
   for (const { name } of HISTORY_CHECKERS)
     if (request.checkers?.includes(name) === true && !workloads.some(({ checkers }) => checkers.includes(name)))
-      output.warn(`warning: the checker ${name} judges none of these workloads, so it does not run`)
+      output.warn(`warning: the checker ${name} applies to none of these workloads, so it does not run`)
   if (saveCorpus !== undefined) checkWritable(saveCorpus)
 }
 

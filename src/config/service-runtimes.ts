@@ -27,7 +27,7 @@ interface RuntimeCapability {
   readonly ownSettings?: readonly string[]
 }
 
-const VIRTUAL_TIME = 'a simulated service is judged in virtual time; leave it out'
+const VIRTUAL_TIME = 'a simulated service is checked in virtual time; leave it out'
 
 export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
   {

@@ -317,16 +317,16 @@ class ShrinkAttempt {
   private async outcomeOf(candidate: Plan): Promise<SettingsOutcome> {
     const { finding } = this.failed
     const result = await this.run(candidate, this.runCandidate)
-    if (result === undefined) return 'undecided'
+    if (result === undefined) return 'unknown'
     if (await this.showsFailure(candidate, result, true)) return 'same'
     // One loss may be seen as `unseen` or as `lost-write`.
     const alike = result.findings.filter(
       ({ anomaly, guarantee }) =>
         anomaly === finding.anomaly || (guarantee !== null && guarantee === finding.guarantee),
     )
-    if (alike.length > 0) return alike.some(({ status }) => status === 'allowed') ? 'allowed' : 'undecided'
+    if (alike.length > 0) return alike.some(({ status }) => status === 'allowed') ? 'allowed' : 'unknown'
     // Another failure, such as a stall, may have ended the run before the anomaly could occur.
-    if (!result.drained || result.verdict === 'unknown') return 'undecided'
+    if (!result.drained || result.verdict === 'unknown') return 'unknown'
     // A default may move a leader away from a fault. Only for other plans are further draws tried that undo this.
     return this.sameFailure !== undefined && this.isSpared(candidate, result) ? 'spared' : 'gone'
   }

@@ -77,7 +77,7 @@ describe('a collector', () => {
     expect(found.anyBad).toBe(true)
   })
 
-  it('judges by what the configuration owes, or by what the instance requires', () => {
+  it('checks by what the configuration owes, or by what the instance requires', () => {
     const found = collector({ acks: 1 })
     found.add('lost-write', () => body('as in the catalogue'))
     found.add('inconsistent-offsets', () => body('read'))

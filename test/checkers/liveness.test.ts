@@ -110,7 +110,7 @@ describe('no-progress', () => {
     expect(result.reason).toBe('orders-0 has no leader. Only 1.5 s of 30 s have passed since the faults ended.')
   })
 
-  it('is judged by the bound, not by the end', () => {
+  it('is checked by the bound, not by the end', () => {
     expect(check({ ...partition({ leader: null }), boundUs: 30_000_001 }).verdict).toBe('unknown')
     expect(check({ ...partition({ leader: null }), boundUs: 30_000_000 }).verdict).toBe('invalid')
   })

@@ -68,7 +68,7 @@ const HISTORIES: { readonly [name: string]: (f: string, asked: Json) => readonly
 
 let folder = ''
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'judged-'))
+  folder = mkdtempSync(join(tmpdir(), 'checked-'))
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 

@@ -112,7 +112,7 @@ describe('trial check', () => {
     .map(([process, type, f, value], index) => `${JSON.stringify({ index, time: index, process, type, f, value })}\n`)
     .join('')
 
-  it('judges a history by the configuration given', LONG, async () => {
+  it('checks a history by the configuration given', LONG, async () => {
     writeFileSync(join(cwd, 'lost.jsonl'), lost)
     writeFileSync(join(cwd, 'fine.jsonl'), lost.replace('[[0,1],[2,3]]', '[[0,1],[1,2],[2,3]]'))
     const [bad, fine, allowed, json] = await all(

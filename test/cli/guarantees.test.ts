@@ -46,7 +46,7 @@ describe('a row that holds', () => {
     expect(issuesNote([met])).toMatch(/\b1 trial\b/)
   })
 
-  it('is judged by its own claim', () => {
+  it('is checked by its own claim', () => {
     const durable = holding({ 'KAFKA-5494-snapshot': 'duplicate' }, rowOf('acks-all-min-2'))
     expect(durable.met).toMatchObject([{ breaksClaim: false }])
     expect(ids(holding({}))).toContain('KAFKA-5494-snapshot')

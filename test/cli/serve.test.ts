@@ -80,7 +80,7 @@ it('ends with one sentence when something is wrong', LONG, async () => {
   expect(runsIn(folder).length).toBe(2)
 })
 
-it('runs until Ctrl-C, and a second one leaves a session that can be judged later', LONG, async () => {
+it('runs until Ctrl-C, and a second one leaves a session that can be checked later', LONG, async () => {
   const folder = emptyFolder()
   const first = `const write = process.stdout.write.bind(process.stdout)
     process.stdout.write = (text, ...rest) => {

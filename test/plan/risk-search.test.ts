@@ -17,8 +17,8 @@ async function searched(conditions: Conditions, fails: Rule, stated?: ConditionO
     return outcome === 'unknown' ? { anomalies: [], reason: 'a limit' } : { anomalies: outcome ? ['lost'] : [] }
   })
   await search.probe({ conditions, variant, experiments: [[], KILL] })
-  const { failure, undecided, risks } = search
-  return { executions, failure, undecided: Object.keys(undecided), risks: risks.map(({ choice }) => choice) }
+  const { failure, unknownReasons, risks } = search
+  return { executions, failure, unknownReasons: Object.keys(unknownReasons), risks: risks.map(({ choice }) => choice) }
 }
 
 describe('a probe', () => {
@@ -72,12 +72,12 @@ describe('a probe', () => {
 
   it('blames no clock for the deploys that come with a skew', async () => {
     const found = await searched({ clockSkew: 60_000 }, one => one.clockSkew)
-    expect(found).toMatchObject({ risks: [], undecided: ['clockSkew'] })
+    expect(found).toMatchObject({ risks: [], unknownReasons: ['clockSkew'] })
   })
 
   it('names only the condition that leaves a run without a verdict', async () => {
     expect(await searched({ backlog: 600, rewind: 1 }, one => (one.backlog ? 'unknown' : one.rewind))).toMatchObject({
-      undecided: ['backlog'],
+      unknownReasons: ['backlog'],
       risks: [{ conditions: { rewind: 1 } }],
       failure: undefined,
     })
@@ -102,6 +102,6 @@ it.each([
     confirm: async () => confirmed.map(conditions => ({ conditions }))[runs - 1],
   })
   await search.probe({ conditions: { backlog: 200, latency: 50 }, experiments: [[]] })
-  const unknown = Object.keys(search.undecided).join() || undefined
+  const unknown = Object.keys(search.unknownReasons).join() || undefined
   expect({ runs, risks: search.risks.length, failure: search.failure?.choice.conditions, unknown }).toEqual(expected)
 })

@@ -91,7 +91,7 @@ describe('shrinking', () => {
   })
 
   it('does not claim that the defaults suffice if the run with them decides nothing', async () => {
-    expect(kindOfNeeds(needsOf(await shrunk(SMALL, one => has(one, 'acks') || 'undecided'), 'unseen')!)).toBe('open')
+    expect(kindOfNeeds(needsOf(await shrunk(SMALL, one => has(one, 'acks') || 'unknown'), 'unseen')!)).toBe('open')
   })
 
   it('claims nothing when its budget ends', async () => {

@@ -92,7 +92,7 @@ function listed(results: readonly CheckResult[], history: readonly Operation[], 
 
 function page(findings: readonly Finding[], history: readonly Operation[] = HISTORY): string {
   const results = [resultOf(findings)]
-  const known = { file: `h${EVIL}.edn`, verdict: 'invalid', judged: 'model register', notes: [EVIL] } as const
+  const known = { file: `h${EVIL}.edn`, verdict: 'invalid', checkedWith: 'model register', notes: [EVIL] } as const
   return renderHistory({
     report: historyReport({ ...known, operations: history.length / 2 }, results),
     operations: listed(results, history),
@@ -155,7 +155,7 @@ describe('the page of a history', () => {
     expect(operations.length).toBeGreaterThan(5_000)
     expect(operations.length).toBeLessThanOrEqual(8_001)
     expect(operations.find(({ part }) => part === 'evidence')).toMatchObject({ from: named - 1, to: named })
-    const known = { file: 'f', verdict: 'invalid', judged: '', notes: [], operations: count } as const
+    const known = { file: 'f', verdict: 'invalid', checkedWith: '', notes: [], operations: count } as const
     const html = renderHistory({ report: historyReport(known, results), operations, script: '', style: '' })
     expect(html).toContain(`These ${operations.length} are near the findings; ${count - operations.length} others`)
     expect(html.length).toBeLessThan(500_000)

@@ -63,7 +63,7 @@ it("pairs our faults and Jepsen's, and escapes their texts", () => {
 })
 
 it('is on the page of a history only if that has times', () => {
-  const report = historyReport({ file: '', verdict: 'valid', judged: '', operations: 1, notes: [] }, [])
+  const report = historyReport({ file: '', verdict: 'valid', checkedWith: '', operations: 1, notes: [] }, [])
   const page = (history: Operation[]): string =>
     renderHistory({ report, operations: [], latencies: collected(history), script: '', style: '' })
   expect(page(call(0, 5))).toContain('id="latency"')

@@ -162,7 +162,7 @@ describe('JUnit XML', () => {
     expect(xml).toContain('&lt;script&gt;&quot;&apos;&amp;]]&gt;\\u0000\\u001b[31m\\u000b?&lt;/failure&gt;')
   })
 
-  it('has errors for what could not be judged, keeps line ends, and gives no command to a CI service', () => {
+  it('has errors for what could not be checked, keeps line ends, and gives no command to a CI service', () => {
     const xml = junitXml('s', [
       { name: 'campaign', error: 'interrupted: 5 of 200 trials ran' },
       { name: 'x', failure: { message: 'a\nb', text: 'gone\n  ::error title=x::boo ##[error]\ud800' } },

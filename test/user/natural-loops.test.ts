@@ -315,7 +315,7 @@ describe('a trial proves nothing, and says why, when', () => {
     },
   )
 
-  it('but not when the check judges the log alone', LONG, async () => {
+  it('but not when the check reads the log alone', LONG, async () => {
     expect(
       await trialOf(
         { idle: async () => {} },

@@ -34,7 +34,7 @@ async function finished(
 }
 
 describe("records of a user's own producer", () => {
-  it('are no inventions beside those of the reference producers, which are still judged', async () => {
+  it('are no inventions beside those of the reference producers, which are still checked', async () => {
     const { log, history } = await finished(
       async context => {
         await context.producer().send({ topic: 'events', value: 'order 1' })

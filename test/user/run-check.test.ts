@@ -33,7 +33,7 @@ it.each<[string, () => unknown, string[]]>([
     },
     ['lost'],
   ],
-])('judges a check that gives %s', async (_, check, anomalies) => {
+])('reports the outcome of a check that gives %s', async (_, check, anomalies) => {
   expect((await run(check)).map(({ anomaly }) => anomaly)).toEqual(anomalies)
 })
 

@@ -31,7 +31,7 @@ export function pageOf(
         ...results.flatMap(({ reason }) => reason ?? []),
         ...(cut === undefined ? [] : [`The check ended early; ${cut.doing}.`]),
       ],
-      judged: request.model === undefined ? `checker ${request.checkers.join(', ')}` : `model ${request.model}`,
+      checkedWith: request.model === undefined ? `checker ${request.checkers.join(', ')}` : `model ${request.model}`,
     },
     results,
   )

@@ -38,7 +38,7 @@ export interface ConditionResults {
   readonly risks: readonly Risk[]
   /** Why the runtime or the service cannot meet a condition. */
   readonly notTried?: { readonly [Name in ConditionName]?: string }
-  /** Why a run beyond the bounds has neither passed nor shown a risk. */
+  /** Why a run beyond the bounds has neither passed nor shown a risk. The name is a released JSON key. */
   readonly undecided?: { readonly [Name in ConditionName]?: string }
   /** By the name of each variant that the service rejects without faults: the reason. */
   readonly droppedVariants?: { readonly [name: string]: string }

@@ -54,7 +54,7 @@ const withoutParts = (parts: Parts, others: ConditionsAndVariant) =>
 export class RiskSearch {
   readonly runs: ConditionRun[] = []
   readonly risks: (ProbeRun & { readonly anomaly: string })[] = []
-  readonly undecided: { [Name in ConditionName]?: string } = {}
+  readonly unknownReasons: { [Name in ConditionName]?: string } = {}
   /** The first run that has failed within the bounds. */
   failure: ProbeRun | undefined = undefined
   private readonly required: ResolvedConditions
@@ -144,7 +144,7 @@ export class RiskSearch {
     const { conditions = {} } = needed
     // This condition hands partitions over by deploys, which may do the harm by themselves.
     if ('clockSkew' in conditions && (await fails({ ...needed, conditions: { ...conditions, clockSkew: 1 } }))) {
-      this.undecided.clockSkew = `its deploys lead to ${anomaly} even if the clocks differ by only 1 ms`
+      this.unknownReasons.clockSkew = `its deploys lead to ${anomaly} even if the clocks differ by only 1 ms`
       return needed
     }
     this.addRisk(this.choiceOf(await smallestValues(needed, fails, name => this.required.bounds[name] ?? 0)), anomaly)
@@ -157,7 +157,7 @@ export class RiskSearch {
   }
 
   private leaveOpen({ conditions }: ConditionsAndVariant, reason: string): void {
-    for (const [name] of conditionEntries(conditions)) this.undecided[name] = reason
+    for (const [name] of conditionEntries(conditions)) this.unknownReasons[name] = reason
   }
 
   private async run(input: ConditionsAndVariant, draw = 0, scenario = this.scenario): Promise<ProbeVerdict> {

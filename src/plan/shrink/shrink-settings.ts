@@ -14,7 +14,7 @@ import { evenlySlower, redrawn, slowerPlans } from './slower-plans.ts'
  * `allowed`: the run shows the anomaly too, but its settings allow it. `spared`: the anomaly is gone, but so is a fault
  * that it needs, which says nothing about the setting.
  */
-export type SettingsOutcome = 'same' | 'allowed' | 'gone' | 'spared' | 'undecided'
+export type SettingsOutcome = 'same' | 'allowed' | 'gone' | 'spared' | 'unknown'
 
 export interface SettingsOptions {
   /** @returns undefined when no further run may be made */
@@ -105,11 +105,11 @@ export class ShrinkingSettings {
     for (const name of new Set(left.map(one => one.name))) {
       const outcome = await this.outcomeOf(withDefaults(this.plan, [name]))
       if (outcome === 'same') settings.push(...(await this.neededBehind(name, left)))
-      if (outcome !== 'gone' && outcome !== 'undecided') continue
+      if (outcome !== 'gone' && outcome !== 'unknown') continue
       settings.push(name)
       // The other timings of a user's code were not tried.
       const isDoubtful = this.options.hasOwnTimers && !left.some(one => one.name === name && one.isGiven)
-      this.isFragile ||= isDoubtful || outcome === 'undecided'
+      this.isFragile ||= isDoubtful || outcome === 'unknown'
     }
     if (this.isCutShort) return undefined
     const isFragile = this.isFragile && settings.length > 0

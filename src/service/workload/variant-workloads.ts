@@ -143,7 +143,7 @@ function unlessRejected(
     check(history, context, outside) {
       const why = REJECTION.in(outside)
       if (why === undefined) return workload.check!(history, context, outside)
-      const reason = `the input variant cannot be judged: ${why}`
+      const reason = `the input variant cannot be checked: ${why}`
       return { checker: workload.name, verdict: 'unknown', findings: [], counts: { [REJECTED_VARIANT]: 1 }, reason }
     },
   }

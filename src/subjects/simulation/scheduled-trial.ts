@@ -85,7 +85,7 @@ async function probe(
   let current: ProbeRun | undefined
   const results = (why?: string): ConditionResults => {
     const stopped = why === undefined ? [] : conditionEntries(current?.choice.conditions).map(([name]) => [name, why])
-    return { runs: search.runs, risks, undecided: masked({ ...search.undecided, ...Object.fromEntries(stopped) }) }
+    return { runs: search.runs, risks, undecided: masked({ ...search.unknownReasons, ...Object.fromEntries(stopped) }) }
   }
   const search: RiskSearch = new RiskSearch(required, run => {
     current = run

@@ -23,7 +23,7 @@ function check(operations: readonly Operation[], consistencyModel: string): Chec
 }
 
 describe.each(LEVELS)('a %s database', level => {
-  itScaled('is judged as the definitions judge it', EACH, count => {
+  itScaled('gets the verdict of the definitions', EACH, count => {
     const seen = { serializable: 0, strict: 0, not: 0 }
     for (let seed = 1; seed <= count; seed++) {
       const random = new KeyedRandom(seed)

@@ -14,7 +14,7 @@ const LEVELS: readonly Level[] = ['strict', 'serializable', 'snapshot', 'read-co
 const EACH = Number(process.env['ISOLATION_HISTORIES'] ?? 5_000) / LEVELS.length
 
 describe.each(LEVELS)('registers of a %s database', level => {
-  itScaled('are judged as the definitions judge them', EACH, count => {
+  itScaled('get the verdicts of the definitions', EACH, count => {
     let impossible = 0
     for (let seed = 1; seed <= count; seed++) {
       const random = new KeyedRandom(seed + 1_000_000)

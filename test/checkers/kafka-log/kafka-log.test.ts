@@ -79,7 +79,7 @@ describe.each(OURS.map(({ id }) => id))('%s', anomaly => {
   })
 })
 
-describe('a history that cannot be judged', () => {
+describe('a history that cannot be checked', () => {
   const checked = (build: (h: HistoryBuilder) => HistoryBuilder): CheckResult =>
     checkLog(build(new HistoryBuilder()).operations)
 
@@ -115,7 +115,7 @@ describe('the cases', () => {
     expect(Object.keys(CASES).sort()).toEqual(OURS.map(({ id }) => id).sort())
   })
 
-  it('judge each anomaly as the catalogue says: forbidden where its guarantees are owed', () => {
+  it('check each anomaly as the catalogue says: forbidden where its guarantees are owed', () => {
     for (const { id, forbiddenBy } of OURS) {
       const { bad } = summary(run(CASES[id]!.shows[0]!).result)
       expect(Object.hasOwn(bad, id), id).toBe(forbiddenBy !== 'never')

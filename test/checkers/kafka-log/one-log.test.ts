@@ -18,7 +18,7 @@ const FILES = {
   'subscriber-goes-back.jsonl': {},
 }
 
-it('trial check judges split brains, offsets against real time, and a subscriber that goes back', LONG, async () => {
+it('trial check reports split brains, offsets against real time, and a subscriber that goes back', LONG, async () => {
   const cwd = fileURLToPath(new URL('histories', import.meta.url))
   const outcomes = await trials(
     Object.keys(FILES).map(file => ({ cwd, args: ['check', ...file.split(' '), '--json'] })),
@@ -49,7 +49,7 @@ describe('a final reader', () => {
     expect(badOf(h => late(h).change(3, 'delete-topic', { topic: 'orders' }))).toEqual({})
   })
 
-  it('is not judged if it read a follower', () => {
+  it('is not checked if it read a follower', () => {
     const extra = { drain: true, replica: 2 }
     expect(badOf(h => assign(whole(h), 9).poll(9, '0:a', extra))).toEqual({})
     expect(badOf(h => assign(whole(h), 9).drain('0:a', 9))).toEqual(vanished)

@@ -64,7 +64,7 @@ describe('planted', () => {
     expectFound(withoutOffset(offset), { 'lost-write': 1 }, offset)
   })
 
-  it('loss, judged without a drain', () => {
+  it('loss, checked without a drain', () => {
     const offset = offsetWhere(middle, acknowledged)
     const history = withoutOffset(offset).filter(operation => operation['drain'] !== true)
     expect(summary(checkLog(history)).counts).toEqual({ 'lost-write': 1 })

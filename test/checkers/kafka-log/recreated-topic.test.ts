@@ -74,7 +74,7 @@ describe('of a topic created anew', () => {
     ).toEqual({ duplicate: 1 })
   })
 
-  it('nothing is judged when nobody knows which one is there', () => {
+  it('nothing is checked when nobody knows which one is there', () => {
     expect(count(drained(recreated().begin(1, 'c').answer(1, 5, NEW), [[0, 'c']], {}))).toEqual({})
   })
 

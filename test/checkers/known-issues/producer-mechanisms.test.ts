@@ -147,7 +147,7 @@ describe('a batch that a broker refused although it held it', () => {
     expect(refuse(held()).renumbered().issues()).toEqual([])
   })
 
-  it('is judged by the log of the broker that refused', () => {
+  it('is checked by the log of the broker that refused', () => {
     const recorded = new Recorded().wrote(4, {}, true, 'broker-2').wrote(5, {}, true, 'broker-2').refused(4)
     expect(recorded.renumbered().issues()).toEqual(['KAFKA-14034'])
   })

@@ -41,7 +41,7 @@ function interleaved(histories: readonly (readonly Operation[])[]): Operation[] 
   return merged
 }
 
-describe('keys are judged apart', () => {
+describe('keys are checked apart', () => {
   it('after a wrong one as well', () => {
     const wrong = (key: number): readonly Step[] => [...alone(0, 'write', [key, 1]), ...alone(0, 'read', [key, null])]
     const steps = [1, 2, 3].flatMap(() => alone(0, 'read', [0, null])).concat(wrong(0), wrong(1))

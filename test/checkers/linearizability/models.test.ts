@@ -330,7 +330,7 @@ describe('the models', () => {
   }
 
   for (const engine of ['auto', 'search'] as const) {
-    it(`judge every key by itself, however many there are: ${engine}`, () => {
+    it(`check every key by itself, however many there are: ${engine}`, () => {
       for (const [name, examples] of Object.entries(EXAMPLES)) {
         // Three copies of each example, each for its own key; their steps are taken in turn.
         const keys = [...examples, ...examples, ...examples]

@@ -73,7 +73,7 @@ function isIndependent(history: readonly Operation[]): boolean {
 }
 
 describe('a register whose values may be tuples', () => {
-  it('is judged key by key where all of them are', () => {
+  it('is checked key by key where all of them are', () => {
     expect(isIndependent(KEYED)).toBe(true)
     expect(streamed(REGISTER, KEYED).result).toEqual(
       linearizabilityChecker(MODELS['register']!, { independent: true }).check(KEYED, CONTEXT),
@@ -100,7 +100,7 @@ describe('a register whose values may be tuples', () => {
     expect(streamed(REGISTER, wrong).result.verdict).toBe('invalid')
   })
 
-  it('refuses only what it cannot understand the way in which it is judged', () => {
+  it('refuses only what it cannot understand the way in which it is checked', () => {
     expect(() => streamed(REGISTER, operations(['cas', ['x', 1], ['x', 1]]), true)).toThrow(/no operation 'cas'/)
     expect(() => streamed(REGISTER, operations(['write', 1, 1]), true)).toThrow(/no \[key value\] tuple/)
     expect(streamed(REGISTER, operations(['write', 1, 1])).result.verdict).toBe('valid')
@@ -125,7 +125,7 @@ describe('a set whose values may be tuples', () => {
     ['read', ['y', null], ['y', []]],
   )
 
-  it('is judged key by key where all of them are', () => {
+  it('is checked key by key where all of them are', () => {
     expect(streamed(SET, keyed).result).toMatchObject({ verdict: 'invalid', counts: { 'lost-element': 1 } })
     expect(streamed(SET, keyed).result.findings[0]!.title).toBe('Key y: Element 2 was lost.')
     expect(streamed(SET, keyed, true).result).toEqual(streamed(SET, keyed).result)

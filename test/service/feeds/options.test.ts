@@ -91,7 +91,7 @@ describe('lateTopics', LONG, () => {
     ['', ['invalid', 'no-progress']],
     ['watches latest', ['invalid', 'skipped-by-new-group']],
     ['watches', ['valid']],
-  ])("judges a service with the moods '%s'", async (moods, expected) => {
+  ])("checks a service with the moods '%s'", async (moods, expected) => {
     expect(found(await run(moods, given))).toEqual(expected)
   })
 })

@@ -44,7 +44,7 @@ it.each<[string, Model, readonly Delivery[], readonly string[] | 'rejected']>([
     [[0, 'dead'], ...TEN.slice(1), [7, 'stale']],
     ['wrong-state'],
   ],
-])('judges %s', async (_, model, deliveries, expected) => {
+])('checks %s', async (_, model, deliveries, expected) => {
   const { compared, findings } = await verdictOf({ strict: true, ...model }, deliveries)
   expect(findings).not.toEqual([])
   const unnamed = new Map(TEN.filter(isStep).map(n => [idOf(n), entityOf(n)]))

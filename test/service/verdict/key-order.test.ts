@@ -87,7 +87,7 @@ it.each<[string, number[], number[], number, number]>([
   ['an earlier request without a 2xx', [1, 2, -2], [2, 1], 0, 0],
   ['a late copy', [1, -1, 2, -2], [1, 2, 1], 0, 1],
   ['another entity', [1, -1, 4, -4], [4, 1], 0, 0],
-])('judges the order of requests: %s', (_, events, written, risks, pairs) => {
+])('checks the order of requests: %s', (_, events, written, risks, pairs) => {
   expect(orderOfRequests(events, written)).toEqual({ failures: 0, risks, pairs })
 })
 

@@ -41,7 +41,7 @@ it.each([
   ['another partition refuses without faults', 'a5 b+ a5', 'a+ b5 a+', false, 'no-progress'],
   ['new records have no side effect', 'a? b+ a?', 'a+ b+ a+', false, 'unknown'],
   ['no step came at the end of the time', 'a5 b+', 'a+ b+', true, 'unknown'],
-])('judges the recovery if %s', (_, trial, reference, isRequest, expected) => {
+])('checks the recovery if %s', (_, trial, reference, isRequest, expected) => {
   const { findings, unknown } = recoveryVerdict({
     refusals: attempts('a5'),
     attempts: attempts(trial, isRequest),

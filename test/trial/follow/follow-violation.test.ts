@@ -36,7 +36,7 @@ describe('a trial that fails only by a monitor', () => {
 
   it.each([
     ['it repeats an earlier failure', { mayShrink: async () => false }],
-    ['only monitors judge', { checkers: ['invariants'] }],
+    ['only monitors check', { checkers: ['invariants'] }],
     ['the campaign is interrupted', { isInterrupted: () => true }],
   ])('is not followed if %s', async (_, options) => {
     const { failure, followUps } = await checkPlan(UNHARMED, produceConsume, { ...FOLLOW, ...options })
@@ -53,7 +53,7 @@ describe('a trial that fails only by a monitor', () => {
 describe('monitors as guides', () => {
   const guided = { ...FOLLOW, checkers: ['black-box'] }
 
-  it('lead to a failure for clients without judging the trial', async () => {
+  it('lead to a failure for clients without checking the trial', async () => {
     const checked = await checkPlan(UNHARMED, produceConsume, { ...guided, pace: {} })
     expect([checked.result.verdict, checked.failure?.finding.checker]).toEqual(['valid', 'kafka-log'])
   })

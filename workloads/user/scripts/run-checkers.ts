@@ -13,7 +13,7 @@ import { concernOf } from '../../../checkers/compose.ts'
 import { LINEARIZABLE } from '../../../checkers/linearizability/linearizability-checker.ts'
 import { checkHistory } from '../../../checkers/recorded/check-history.ts'
 import { settingsOf } from '../../../checkers/recorded/check-settings.ts'
-import { JudgedAnswers } from '../../../checkers/recorded/judged-answers.ts'
+import { CheckedOperations } from '../../../checkers/recorded/checked-operations.ts'
 import { contextOf } from '../../../checkers/recorded/recorded-check.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
@@ -114,8 +114,8 @@ function whyUnknown(
   if (!hasCheck(checker)) return undefined
   const { builtInModel } = checker as Partial<Checker>
   // The name of a user's checker says nothing about its reads and writes.
-  const check = { name: builtInModel === undefined ? '' : LINEARIZABLE, judges: () => true, concerns: () => true }
-  const answers = new JudgedAnswers([check], builtInModel?.name)
+  const check = { name: builtInModel === undefined ? '' : LINEARIZABLE, canCheck: () => true, concerns: () => true }
+  const answers = new CheckedOperations([check], builtInModel?.name)
   for (const operation of operations) answers.add(operation)
   return answers.whyUnchecked(check, builtInModel?.isIndependent === true)
 }

@@ -5,7 +5,7 @@ import { count, listed } from '../../../base/words.ts'
 import type { CheckOutcome, CheckRequest, DumpFile, DumpFiles } from '../check-request.ts'
 import { pageOf } from '../page-of.ts'
 import { type ComparedDumps, dumpFindings, placeOf } from './dump-findings.ts'
-import { judgePairs } from './judge-pairs.ts'
+import { checkPairs } from './check-pairs.ts'
 import { Pairing } from './pair-records.ts'
 import { type Dump, IdTable, readDump } from './read-dump.ts'
 
@@ -29,7 +29,7 @@ export function checkDumps(request: CheckRequest, files: DumpFiles, report: (pro
   // An empty input is more likely a dump that has failed than a pipeline that has invented every output.
   const pairs = input.records === 0 ? [] : pairing.pairs(request.drained === true, semantics)
   const context = { guarantees: guaranteesFor(request.guarantees), drained: true, logStart: {} }
-  const { counts, bad, found, reason: ofChecker } = judgePairs(pairs, semantics, context)
+  const { counts, bad, found, reason: ofChecker } = checkPairs(pairs, semantics, context)
   const isInvalid = Object.values(bad).some(instances => instances > 0)
   const reason = ofChecker ?? whyUnknown(dumps, isInvalid)
   const verdict = isInvalid ? 'invalid' : reason === undefined ? 'valid' : 'unknown'

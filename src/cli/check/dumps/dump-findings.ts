@@ -2,7 +2,7 @@
 import type { Finding } from '../../../../checkers/contract.ts'
 import { shortened } from '../../../base/shortened.ts'
 import { count } from '../../../base/words.ts'
-import type { JudgedPairs } from './judge-pairs.ts'
+import type { CheckedPairs } from './check-pairs.ts'
 import type { Pairing } from './pair-records.ts'
 import type { Dump, KeptRecord } from './read-dump.ts'
 
@@ -22,7 +22,7 @@ export function placeOf({ of: { topic, partition }, offset, line }: KeptRecord, 
   return `offset ${offset} of ${topic === undefined ? `partition ${partition}` : `${topic}-${partition}`}`
 }
 
-export function dumpFindings(found: JudgedPairs['found'], dumps: ComparedDumps): Finding[] {
+export function dumpFindings(found: CheckedPairs['found'], dumps: ComparedDumps): Finding[] {
   const { input, output, ids, pairing } = dumps
   const wanted = found.map(({ pair }) => pair.record.id)
   const [inputsById, outputsById] = [recordsWith(wanted, input), recordsWith(wanted, output)]

@@ -1,7 +1,7 @@
 /**
  * Reads a group's committed offsets for its consumer (ConsumerCoordinator#initWithCommittedOffsetsIfNeeded,
  * #fetchCommittedOffsets): the first positions of new partitions, and the results of `committed`. As in the Java
- * client, requests set requireStable: while a transaction with offsets is undecided, the coordinator returns a
+ * client, requests set requireStable: while a transaction with offsets is open, the coordinator returns a
  * retriable error (KIP-447).
  *
  * While the coordinator does not know a topic, the KIP-848 consumer retries. At its deadline it takes the offsets that

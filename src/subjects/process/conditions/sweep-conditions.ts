@@ -67,7 +67,7 @@ export class SweepConditions {
   private readonly host: ConditionHost
   private readonly passedElsewhere: Conditions[] = []
   private readonly reasons = new Map<ConditionName, string>()
-  private readonly undecided: { [Name in ConditionName]?: string } = {}
+  private readonly unknownReasons: { [Name in ConditionName]?: string } = {}
   private withinBoundsMs: Millis | undefined = undefined
 
   constructor(service: SweptService, options: SweepOptions, host: ConditionHost) {
@@ -180,7 +180,7 @@ export class SweepConditions {
         this.plan.notTried[name] ?? this.reasons.get(name) ?? (this.options.conditions?.[name] ? undefined : unnamed)
       return why === undefined || runs.some(({ conditions }) => name in conditions) ? [] : [[name, why] as const]
     })
-    return { ...(stated && { stated }), runs, notTried: Object.fromEntries(notTried), undecided: this.undecided }
+    return { ...(stated && { stated }), runs, notTried: Object.fromEntries(notTried), undecided: this.unknownReasons }
   }
 
   private ownOf(cases: readonly ConditionCase[]): readonly PlannedRun[] {
@@ -230,7 +230,7 @@ export class SweepConditions {
     // A single run holds all experiments. An interrupt must not lose the risks that are already confirmed.
     await search.probe({ ...one, experiments: [[]] }).finally(() => {
       this.risks.push(...search.risks.map(({ choice }) => confirmed.get(choice)!))
-      Object.assign(this.undecided, search.undecided)
+      Object.assign(this.unknownReasons, search.unknownReasons)
     })
     if (search.failure) await this.host.confirm(confirmed.get(search.failure.choice)!)
   }

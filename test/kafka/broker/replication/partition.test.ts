@@ -83,7 +83,7 @@ describe('joining the ISR', () => {
 
   test.each([
     {
-      name: 'KAFKA-15221: position and liveness of a follower are judged on one look at it',
+      name: 'KAFKA-15221: position and liveness of a follower are checked on one look at it',
       defects: [],
       proposed: undefined,
     },

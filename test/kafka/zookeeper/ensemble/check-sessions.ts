@@ -9,7 +9,7 @@ import type { Json, Operation } from '../../../../src/history/operation.ts'
 import type { Check, Request, Response, Write } from '../../../../src/kafka/zookeeper/ensemble/session.ts'
 import { type Call, DIRECTORIES, isLost, type SessionRecord } from './random-sessions.ts'
 
-export type Anomaly = 'not-linearizable' | 'undecided' | 'session-order' | 'lost-watch' | 'ephemeral-left'
+export type Anomaly = 'not-linearizable' | 'unknown' | 'session-order' | 'lost-watch' | 'ephemeral-left'
 
 type Znode = { readonly version: number; readonly data: string | null; readonly owner: number }
 /** One directory; its znodes by path. */
@@ -171,6 +171,6 @@ export function checkSessions(records: readonly SessionRecord[], owners: readonl
   for (const record of records) checkOrder(record, changes, found)
   if (records.some(record => hasEnded(record) && owners.includes(record.session.id))) found.add('ephemeral-left')
   const { verdict } = checkLinearizability(historyOf(records), { model: MODEL, budget: 300_000 })
-  if (verdict !== 'valid') found.add(verdict === 'invalid' ? 'not-linearizable' : 'undecided')
+  if (verdict !== 'valid') found.add(verdict === 'invalid' ? 'not-linearizable' : 'unknown')
   return [...found]
 }

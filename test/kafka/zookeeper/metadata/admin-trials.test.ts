@@ -30,7 +30,7 @@ describe('a trial in ZooKeeper mode', LONG, () => {
     expect(verdict).toBe('valid')
   })
 
-  it('judges the acknowledgements of the last incarnation of a topic', async () => {
+  it('checks the acknowledgements of the last incarnation of a topic', async () => {
     const admin = planOf(topic => [{ at: 500_000, client: ADMINS[0]!, f: 'recreate-topic', topic }])
     const topic = admin.topics[0]!.name
     const sends = [0, 2_000_000, 3_000_000].map((at, index): PlanOperation => {

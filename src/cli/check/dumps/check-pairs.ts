@@ -5,22 +5,22 @@ import { KEPT_INSTANCES } from '../../../../checkers/finding-collector.ts'
 import type { History, Json, Operation, OperationType } from '../../../history/operation.ts'
 import type { PairedRecord } from './pair-records.ts'
 
-export interface JudgedPairs extends Pick<CheckResult, 'counts' | 'reason'> {
+export interface CheckedPairs extends Pick<CheckResult, 'counts' | 'reason'> {
   readonly bad: Readonly<Record<string, number>>
   readonly found: readonly { readonly finding: Finding; readonly pair: PairedRecord }[]
 }
 
-/** The checker judges each input by itself, so short histories give the same result as one long one in less memory. */
+/** The checker checks each input by itself, so short histories give the same result as one long one in less memory. */
 const PAIRS_OF_HISTORY = 512
 
-export function judgePairs(
+export function checkPairs(
   pairs: Iterable<PairedRecord>,
   semantics: DeliverySemantics,
   context: CheckContext,
-): JudgedPairs {
+): CheckedPairs {
   const checker = exactlyOnceChecker(semantics)
   const [counts, bad]: [Record<string, number>, Record<string, number>] = [{}, {}]
-  const found: JudgedPairs['found'][number][] = []
+  const found: CheckedPairs['found'][number][] = []
   let reason: string | undefined
   for (const batch of batchesOf(pairs)) {
     const result = checker.check(historyOf(batch), context)

@@ -1,5 +1,5 @@
 /**
- * Detects histories that hold nothing for a checker to judge: no operation completed with ok, or the checker does not
+ * Detects histories that hold nothing for a checker to check: no operation completed with ok, or the checker does not
  * know those that did, or no read could have contradicted a write. Such a history contradicts nothing, but the verdict
  * must be `unknown`, not `valid`.
  */
@@ -8,27 +8,27 @@ import type { Operation } from '../../src/history/operation.ts'
 import { LINEARIZABLE } from '../linearizability/linearizability-checker.ts'
 import { OPERATION_ROLES } from './operation-roles.ts'
 import { ReadsAndWrites } from './reads-and-writes.ts'
-import type { JudgingCheck } from './running-check.ts'
+import type { CheckScope } from './running-check.ts'
 import { UnknownOperations } from './unknown-operations.ts'
 
 /** Limit of operation names in the message. */
 const MAX_NAMED = 6
 
-export class JudgedAnswers {
+export class CheckedOperations {
   private answered = false
   /**
-   * Checkers that have found nothing to judge so far. `functions`: names of the operations that have completed with ok,
+   * Checkers that have found nothing to check so far. `functions`: names of the operations that have completed with ok,
    * at most `MAX_NAMED`.
    */
-  private readonly idle: Set<JudgingCheck>
+  private readonly idle: Set<CheckScope>
   private readonly functions = new Set<string>()
-  private readonly accesses = new Map<JudgingCheck, ReadsAndWrites>()
+  private readonly accesses = new Map<CheckScope, ReadsAndWrites>()
   private readonly unknown: UnknownOperations
   /** Idle checkers that know one of the operations that have completed with ok. */
-  private readonly knowing = new Set<JudgingCheck>()
+  private readonly knowing = new Set<CheckScope>()
 
   /** @param model the model of the checker `linearizable` */
-  constructor(checks: readonly JudgingCheck[], model: string | undefined) {
+  constructor(checks: readonly CheckScope[], model: string | undefined) {
     this.idle = new Set(checks)
     const rolesOf = new Map(
       checks.map(check => [check, OPERATION_ROLES[check.name === LINEARIZABLE ? model! : check.name] ?? undefined]),
@@ -48,25 +48,25 @@ export class JudgedAnswers {
     this.answered = true
     if (this.functions.size < MAX_NAMED) this.functions.add(operation.f)
     for (const check of this.idle) {
-      if (check.judges(operation)) this.idle.delete(check)
+      if (check.canCheck(operation)) this.idle.delete(check)
       else if (this.unknown.knows(check, operation)) this.knowing.add(check)
     }
   }
 
-  /** Returns the result of a checker, but `unknown` instead of `valid` when the checker had nothing to judge. */
-  resultOf(check: JudgingCheck, result: CheckResult, independent: boolean): CheckResult {
+  /** Returns the result of a checker, but `unknown` instead of `valid` when the checker had nothing to check. */
+  resultOf(check: CheckScope, result: CheckResult, independent: boolean): CheckResult {
     if (result.verdict !== 'valid') return result
     const reason = this.whyUnchecked(check, independent)
     return reason === undefined ? result : { ...result, verdict: 'unknown', reason }
   }
 
   /** Undefined if the checker could have failed. */
-  whyUnchecked(check: JudgingCheck, independent: boolean): string | undefined {
+  whyUnchecked(check: CheckScope, independent: boolean): string | undefined {
     const untested = this.accesses.get(check)?.whyUntested(independent)
     return this.unknown.whyMissed(check) ?? (this.idle.has(check) ? this.whyIdle(check, untested) : untested)
   }
 
-  private whyIdle(check: JudgingCheck, untested: string | undefined): string {
+  private whyIdle(check: CheckScope, untested: string | undefined): string {
     if (this.knowing.has(check))
       return (
         untested ??

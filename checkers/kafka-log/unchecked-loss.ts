@@ -1,7 +1,7 @@
 /**
  * Collects records that must be in the log although no poll returned them. If the history does not show that a reader
- * reached the end of their partition, their loss cannot be judged. A trial always ends with reads to the end, and marks
- * their polls with the field `drain`. For a recorded history without such polls the verdict is unknown.
+ * reached the end of their partition, their loss cannot be checked. A trial always ends with reads to the end, and
+ * marks their polls with the field `drain`. For a recorded history without such polls the verdict is unknown.
  */
 import type { CheckContext } from '../contract.ts'
 import { OK } from '../isolation/transaction-table.ts'
@@ -55,10 +55,10 @@ export function isAcknowledgedAtAll(
   )
 }
 
-export class UnjudgedLoss {
+export class UncheckedLoss {
   private readonly scan: Scan
   private readonly context: CheckContext
-  /** True if a loss would be a violation. False for trials, because they always read to the end and so can judge it. */
+  /** True if a loss would be a violation. False for trials, because they always read to the end and so can check it. */
   private readonly matters: boolean
   private count = 0
   private first = -1
@@ -122,7 +122,7 @@ export class UnjudgedLoss {
   private isKept(send: number): boolean {
     const { names, sends } = this.scan
     const key = sends.keys[send] === -1 ? sends.targets[send]! : sends.keys[send]!
-    return this.scan.judges(key) && (this.context.logStart[names.text(key)] ?? 0) === 0
+    return this.scan.isCheckedName(key) && (this.context.logStart[names.text(key)] ?? 0) === 0
   }
 
   private isRead(first: number, end: number): boolean {
