@@ -1,14 +1,17 @@
 /** Explains a failure by what the service did otherwise than in the reference run. It needs no known mistake. */
 import { type Cause, causeOf, losesWork } from '../../checkers/catalogue/mistakes.ts'
-import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { evidenceFor, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { resultOf } from '../story/compare-runs.ts'
 import { differenceSteps, removalSteps } from '../story/difference-steps.ts'
 import { isOfMissingResult } from '../story/finding-fields.ts'
 import { type FirstDifference, idsInQuestion, isEqualRepeat, removalOf } from '../story/first-difference.ts'
 import { setsActualValue, touchesSink } from '../story/row-match.ts'
 import { accessStep } from '../story/state-steps.ts'
+import { isSameProcess } from '../story/user-facts.ts'
 import { mayHaveChanged, workLog, writerOf } from '../story/work-log.ts'
 import { differenceText, nameOfWrite, quoted, shownResult, vainWrite, writesLike } from './difference-text.ts'
+import { claim } from './proofs.ts'
+import { idsFound } from './relays.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 
 /** A delivery has repeated a write that an earlier one had made, and the state differs by it. */
@@ -53,8 +56,8 @@ export const overtakenWrite: Detector = scene => {
 
 export const firstDifferenceCause: Detector = scene => {
   const { difference } = scene
-  const removed = removedRecord(scene)
-  if (removed !== undefined) return [removed]
+  const found = removedRecord(scene) ?? overtakenRetry(scene)
+  if (found !== undefined) return [found]
   if (difference === undefined) return []
   const { kind, write, reason } = difference
   const [made, usual] = [workLog(scene), difference.comparison.reference].map(
@@ -115,4 +118,37 @@ function removedRecord(scene: Scene): FoundCause | undefined {
     (vain === undefined ? '' : ` For this record, ${nameOfWrite(vain)} had no effect.`)
   const evidence = { id: Number(id), difference: 'removed', place: removal.place }
   return { cause: causeOf('first-difference', text, evidence, removal.event.source), steps: removalSteps(found, scene) }
+}
+
+/** A write failed, and a later one came before its retry. Counting writes would take that retry for a duplicate. */
+function overtakenRetry(scene: Scene): FoundCause | undefined {
+  const order = evidenceFor('out-of-order', scene.finding)
+  if (order === undefined) return undefined
+  const { id, later, place } = order
+  const { works } = workLog(scene)
+  const [own = [], others = []] = [id, later.id].map(it =>
+    works.filter(one => one.isWrite && one.ids.includes(String(it)) && touchesSink(one, place)),
+  )
+  const [retry, overtaking] = [own, others].map(writes => writes.find(({ effect }) => effect === 'done'))
+  if (retry === undefined || overtaking === undefined || retry.index <= overtaking.index) return undefined
+  const failed = own.findLast(one => one.error !== undefined && one.settled < overtaking.index)
+  if (failed === undefined) return undefined
+  // A relay chooses its next row with a statement that names no record.
+  const choice = works
+    .filter(one => one.index > failed.settled && one.index < overtaking.index && isSameProcess(one, overtaking))
+    .findLast(one => one.ids.length === 0 && idsFound(one).includes(String(later.id)))
+  const noun = 'request' in order ? 'request' : 'record'
+  const text =
+    `For ${noun} ${id}, ${nameOfWrite(failed)} got ${failed.error}. Before a retry succeeded, the service went on ` +
+    `with the later ${noun} ${later.id}${choice ? `, which ${quoted(choice.contents[0]!)} had returned` : ''}.`
+  const decisive = choice ?? overtaking
+  const evidence = {
+    id,
+    ...failed.during.find(({ writer }) => writer.id === String(id))?.record,
+    laterId: later.id,
+    difference: 'late',
+    place,
+  }
+  const cause = causeOf('first-difference', text, evidence, decisive.event.source)
+  return claim(cause, accessStep(decisive, scene), ...[failed, overtaking, retry].map(one => accessStep(one, scene)))
 }

@@ -34,9 +34,15 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
   const last = own.filter(one => one.index > read.index && isSameProcess(one, read))
   const succeeded = [...(scene.difference?.comparison.workFor(told.id, true) ?? []), ...own].filter(hasSucceeded)
   const byStep = groupBy(succeeded, ({ step }) => step)
-  const guard = last.findLast(one => one.index < commit.index && differs(one, byStep.get(one.step) ?? [], scene))
+  // A statement without an id that also runs while no record is in work only seems to belong to this one.
+  const all = [...works, ...(scene.difference?.comparison.reference.works ?? [])]
+  const idle = new Set(all.filter(({ during, ids }) => during.length === 0 && ids.length === 0).map(({ step }) => step))
+  const isOfTimer = ({ ids, step }: Work): boolean => ids.length === 0 && idle.has(step)
+  const guard = last.findLast(
+    one => !isOfTimer(one) && one.index < commit.index && differs(one, byStep.get(one.step) ?? [], scene),
+  )
   if (guard === undefined || isRelayed(told.id, scene)) return []
-  const earlier = own.filter(({ index }) => index < guard.index)
+  const earlier = own.filter(one => one.index < guard.index && !isOfTimer(one))
   const mark = earlier.findLast(
     one => mayHaveChanged(one) && !isLacking(one) && placesWritten(one).some(place => touchesSink(guard, place)),
   )

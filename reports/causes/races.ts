@@ -95,8 +95,10 @@ export function staleCache({ evidence, accesses }: RowCase, scene: Scene): Found
   if (read === undefined || other === undefined || other.index < read.settled) return undefined
   const write = changes.find(({ index }) => index > other.index)!
   // A late or repeated write for an old record needs no memory to bring an old value back.
+  const isNewValue = !changes.some(one => one.index < write.index && setsActualValue(one, evidence))
   const isForNewRecords =
-    write.during.length > 0 && write.during.every(({ start, previous }) => !previous && start.index > other.settled)
+    write.during.some(({ previous }) => !previous) &&
+    write.during.every(({ start, previous }) => (!previous || isNewValue) && start.index > other.settled)
   // If the process has read the row for this write too, it is no value that it had kept.
   const kept = own.findLast(one => changes.includes(one) && one.index > read.index && one.index < other.index)
   if (!isForNewRecords || kept?.work !== write.work || write.work !== last.work) return undefined

@@ -1,15 +1,16 @@
 /** Finds the relay that takes the rows of an outbox, and the read with which its cursor has passed a row. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { groupBy } from '../../src/base/group-by.ts'
 import { isOfMissingResult, reportedIds } from '../story/finding-fields.ts'
 import { placesWritten, touchesSink } from '../story/row-match.ts'
 import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
-import { idsIn } from '../story/user-facts.ts'
+import { idsIn, isSameProcess } from '../story/user-facts.ts'
 import { type Work, workLog } from '../story/work-log.ts'
 import { quoted } from './difference-text.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
 
-const idsFound = ({ result = '' }: Work): readonly string[] => idsIn(result)
+export const idsFound = ({ result = '' }: Work): readonly string[] => idsIn(result)
 
 /** A relay reads the table of a write, and gets records for which it has not asked. */
 const isRelayOf = (write: Work, read: Work): boolean =>
@@ -23,6 +24,22 @@ export function isRelayed(id: string, scene: Scene): boolean {
   const reads = [...works, ...(scene.difference?.comparison.reference.works ?? [])]
   const rows = works.filter(one => one.isWrite && one.effect === 'done' && one.ids.includes(id))
   return rows.some(row => reads.some(read => isRelayOf(row, read)))
+}
+
+/** A result shows only its first rows. The others show in what the relay passes on with them before its next read. */
+function idsTaken(read: Work, works: readonly Work[]): readonly string[] {
+  const shown = idsFound(read)
+  const after = works.filter(one => one.index > read.settled && isSameProcess(one, read))
+  const until = after.find(({ step }) => step === read.step)?.index ?? Infinity
+  const passed = after.filter(one => one.index < until && one.isWrite && one.query === undefined)
+  const places = new Set(passed.filter(({ ids }) => ids.some(id => shown.includes(id))).map(({ place }) => place))
+  return [...shown, ...passed.filter(({ place }) => places.has(place)).flatMap(({ ids }) => ids)]
+}
+
+/** A statement that has waited for a connection of a pool has the line that released it, so the majority decides. */
+function usualSource({ step }: Work, works: readonly Work[]): string | null {
+  const same = works.filter(one => one.step === step)
+  return [...groupBy(same, ({ event }) => event.source)].sort(([, a], [, b]) => b.length - a.length)[0]![0]
 }
 
 /** The relay got a later row while this one was not committed yet, and from then on it asked for other rows. */
@@ -41,8 +58,13 @@ export const passedByCursor: Detector = scene => {
   if (own.some(one => one.query === undefined)) return []
   for (const row of rows.filter(one => own.includes(one) && one.effect === 'done'))
     for (const read of works.filter(one => one.index > row.index && one.index < row.settled && isRelayOf(row, one))) {
+      const taken = idsTaken(read, works)
       const later = rows.find(
-        one => one.step === row.step && one.index > row.index && one.ids.some(it => idsFound(read).includes(it)),
+        one =>
+          one.step === row.step &&
+          one.index > row.index &&
+          one.index < read.settled &&
+          one.ids.some(it => taken.includes(it)),
       )
       const next = works.filter(one => one.step === read.step && one.index > row.settled && one.result !== undefined)
       if (later === undefined || next.length === 0 || next.some(one => one.contents[0] === read.contents[0])) continue
@@ -50,9 +72,17 @@ export const passedByCursor: Detector = scene => {
         `The row for ${row.during[0]?.writer.name ?? id} in ${row.place} was not committed yet when ` +
         `${quoted(read.contents[0]!)} returned a row that was inserted after it. After the commit, the relay asked ` +
         `${quoted(next[0]!.contents[0]!)}, and never got the row.`
-      const cause = causeOf('cursor-skips-row', text, { id: Number(id), place: row.place }, read.event.source)
+      const source = usualSource(read, works)
+      const cause = causeOf('cursor-skips-row', text, { id: Number(id), place: row.place }, source)
       const others = [row, later, next[0]!].map(one => accessStep(one, scene))
-      return [claim(cause, accessStep(read, scene), ...others, ...transactionEndSteps(row, scene))]
+      return [
+        claim(
+          cause,
+          { ...accessStep(read, scene), ...(source !== null && { source }) },
+          ...others,
+          ...transactionEndSteps(row, scene),
+        ),
+      ]
     }
   return []
 }

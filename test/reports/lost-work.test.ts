@@ -53,7 +53,7 @@ function explain(given: Pick<Finding, 'anomaly' | 'evidence'>, steps: readonly S
     cause,
     ofCauses: found.flatMap(one => one.steps),
   })
-  return { cause, decisive: steps[story.find(({ isDecisive }) => isDecisive)!.time! / 10_000 - 1] }
+  return { cause, decisive: steps[(story.find(({ isDecisive }) => isDecisive)?.time ?? 0) / 10_000 - 1] }
 }
 
 const missing = (place: string) => ({ anomaly: 'never-handled', evidence: { id: ID, missed: [place] } })
@@ -84,6 +84,15 @@ describe.each([true, false])('a mark, with a reference run: %s', hasReference =>
     ]
     const { cause } = explain(missing('table bills'), steps, reference(insert('customers', 1), insert('bills', 1)))
     expect(cause?.code).toBe('swallowed-error')
+  })
+
+  it('is not met by the poll of a timer that happens to run during a delivery', () => {
+    const poll = (count: number) => sql('SELECT count(*) FROM seen', `SELECT 1 {"count":${count}}`)
+    const [begun, guard] = [[poll(0), read, poll(0), insert('seen', 1), kill, read], insert('seen', 0)]
+    const serial = reference(insert('seen', 1), insert('bills', 1))
+    const after = (...steps: Step[]) => explain(missing('table bills'), [...begun, ...steps, commit], serial)
+    expect(after(guard, poll(1)).decisive).toBe(guard)
+    expect(after(poll(1)).cause?.code).not.toBe('marked-done-before-work')
   })
 
   it('is met by a retry within one delivery', () => {
@@ -129,6 +138,18 @@ describe('a request whose row is never sent', () => {
     expect(decisive).toBe(passing)
   })
 
+  it('is blamed on that read if its result is cut off, and the relay sends the later row before it reads again', () => {
+    const cut = sql('SELECT * FROM events WHERE id > 0', `SELECT 9 {"order":${OTHER + 1}}`, RELAY)
+    const send =
+      (id: number, host = RELAY): Step =>
+      (trace, time) =>
+        trace.bill(time, host, id - OTHER, `{"order":${id}}`)
+    const begun = [...late.map(step => (step === passing ? cut : step)), send(OTHER + 1)]
+    expect(causeOf(...begun, send(OTHER), poll(10))).toBe('cursor-skips-row')
+    expect(causeOf(...begun, poll(10), send(OTHER))).toBeUndefined()
+    expect(causeOf(...begun, send(OTHER, B), poll(10))).toBeUndefined()
+  })
+
   it('has no cause if the relay gets the row later, or has no cursor', () => {
     expect([causeOf(...late, poll(1, ID)), causeOf(...late, poll(0))]).toEqual([undefined, undefined])
   })
@@ -138,6 +159,19 @@ describe('a request whose row is never sent', () => {
     const codes = [causeOf(...stored, kill), causeOf(...stored), causeOf(poll(0, OTHER), ...stored, kill)]
     expect(codes).toEqual(['dual-write', undefined, undefined])
   })
+})
+
+it('explains a wrong order by the read that took a later row before a failed write was retried', () => {
+  const take = (id: number) => sql('SELECT * FROM outbox WHERE due LIMIT 1', `SELECT 1 {"order":${id}}`)
+  const write = (id: number, result: string | null = 'INSERT 0 1') => sql(`INSERT INTO bills VALUES (${id})`, result)
+  const evidence = { id: ID, key: 'a', request: 'POST /', later: { id: OTHER }, place: 'table bills' }
+  const [begun, passing] = [[request(ID, B), request(OTHER, B), take(ID)], take(OTHER)]
+  const after = (...tries: Step[]) =>
+    explain({ anomaly: 'out-of-order', evidence }, [...begun, ...tries, passing, write(OTHER), take(ID), write(ID)])
+  const { cause, decisive } = after(write(ID, null), fails)
+  expect(cause).toMatchObject({ code: 'first-difference', evidence: { id: ID, laterId: OTHER, difference: 'late' } })
+  expect(decisive).toBe(passing)
+  expect(after(write(ID, null), fails, write(ID)).cause).toBeUndefined()
 })
 
 const FRAMEWORK = `

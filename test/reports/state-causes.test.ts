@@ -146,6 +146,13 @@ describe('a value from the memory of a process', () => {
     expect(story.filter(({ code }) => code === 'written').map(({ time }) => time)).toEqual([30_000, 70_000, 100_000])
   })
 
+  it('is named if the process has also fetched an old record, unless an old value has come back', () => {
+    const steps = [...first, ...other, read(A, 1), read(A, 2)]
+    expect(explain(finding, [...steps, set(A, 120)]).codes).toEqual(['stale-cache'])
+    const old = balance(110, { writers: finding.writers })
+    expect(explain(old, [...steps, set(A, 110)]).codes).not.toContain('stale-cache')
+  })
+
   it.each([
     ['the process reads the row again', [...first, ...other, read(A, 2), get(A, 125), set(A, 120)]],
     ['the write is only late', [...first, read(A, 2), ...other, set(A, 120)]],
