@@ -42,11 +42,17 @@ export async function shrink(
   }
 }
 
+const shown = (value: unknown): string => String(JSON.stringify(value)).slice(0, LONGEST_TEXT)
+
+export function summarize(difference: Difference): string {
+  const { at, kafka, simulated } = difference
+  return `request ${at + 1}, ${kindOf(difference)} (Kafka ${shown(kafka)}, simulated ${shown(simulated)})`
+}
+
 /** Shows the first of these findings, which have one kind, and names the others. */
 export function describe(same: readonly Finding[]): string {
   const { conversation, kafka, difference } = same[0]!
   const seeds = same.slice(0, MAX_SEEDS).map(one => one.conversation.seed)
-  const shown = (value: unknown): string => String(JSON.stringify(value)).slice(0, LONGEST_TEXT)
   const exchanges = kafka
     .slice(0, difference.at + 1)
     .flatMap(({ api, version, client, broker, request, answer }, at) => [

@@ -9,7 +9,7 @@ import { compare, kindOf } from './compare.ts'
 import type { Conversation } from './conversation.ts'
 import { Coverage } from './coverage.ts'
 import type { Transcript } from './dialogue.ts'
-import { CALM, describe, type Finding, shrink } from './findings.ts'
+import { CALM, describe, type Finding, shrink, summarize } from './findings.ts'
 import { KafkaSide } from './kafka-side.ts'
 import { MODES } from './modes.ts'
 import { readRecording, type Recording, writeRecording } from './recording.ts'
@@ -79,6 +79,10 @@ async function converse(kafka: KafkaSide, conversations: readonly Conversation[]
       at => compare(answers[at]!, simulated[at]!, conversations[at]!.metadata).difference !== undefined,
     )
   const atFirst = differing().length
+  for (const [at, { seed, metadata }] of conversations.entries()) {
+    const { difference } = compare(answers[at]!, simulated[at]!, metadata)
+    if (difference !== undefined) console.log(`${seed} differs at the first try: ${summarize(difference)}`)
+  }
   for (const pace of options.shrink ? CONFIRMATIONS : []) {
     const indices = differing()
     const again = await kafka.hold(
