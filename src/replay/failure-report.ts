@@ -2,6 +2,7 @@
  * Makes the report of a trial: runs its plan, which may be shrunk, once more with the trace on. If digests of an
  * earlier run are given, the new digests must be equal.
  */
+import { channel } from 'node:diagnostics_channel'
 import { join, relative } from 'node:path'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
@@ -13,7 +14,7 @@ import type { ReportModel } from '../../reports/report-model.ts'
 import { isOwnAnomaly } from '../../reports/story/finding-fields.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
 import type { StoryStep } from '../../reports/story/story.ts'
-import { buildStory } from '../../reports/story/build-story.ts'
+import { buildStory, type StoryInput } from '../../reports/story/build-story.ts'
 import type { UserCode, Workload } from '../../workloads/contract.ts'
 import { inVariant } from '../../workloads/in-variant.ts'
 import { isShipped } from '../../workloads/index.ts'
@@ -113,6 +114,14 @@ export interface TracedRun extends PassedOn {
 }
 
 export const PLAN_FILE = 'repro.trial.json'
+/** The tests of the compiled program check each story that is published here. */
+const STORIES = channel('kafka-trial:story')
+
+function publishedStory(input: StoryInput): StoryStep[] {
+  const story = buildStory(input)
+  STORIES.publish({ story, input })
+  return story
+}
 
 /** @throws TrialError('determinism') when the digests are not as expected */
 export async function traceRun(
@@ -164,7 +173,7 @@ export function describeRun(
   const inputs = sentInputs(applied, varied, result.history)
   const seen = { plan: applied, timeline, trace, inputs, references: request.references }
   const { program, told, sideBySide, causes = [] } = subject === undefined ? {} : explain(subject, seen, varied)
-  const story = buildStory({
+  const story = publishedStory({
     ...seen,
     cause: causes[0]?.cause,
     ofCauses: causes.flatMap(({ steps }) => steps),

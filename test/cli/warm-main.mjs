@@ -3,6 +3,7 @@
  * message, by importing MAIN with a new query string. It is JavaScript because a loader for TypeScript would also load
  * the users' files, which the product has to do itself.
  */
+import { channel } from 'node:diagnostics_channel'
 import { createRequire } from 'node:module'
 import { sep } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
@@ -27,6 +28,17 @@ const state = () => ({
 })
 
 let initialState
+
+// The parent asserts the rules of stories. It gets only what they need, because a timeline is large.
+const stories = []
+channel('kafka-trial:story').subscribe(({ story, input: { finding, timeline, inputs, ofCauses, isMinimal } }) => {
+  if (finding === undefined) return
+  const isNeeded = ([at, { kind }]) => kind === 'fault' || story.some(({ event }) => event === at)
+  const events = Object.fromEntries([...timeline.events.entries()].filter(isNeeded))
+  // The evidence of a user's check may contain itself.
+  const evidence = finding.isBuiltIn ? finding.evidence : null
+  stories.push({ story, events, input: { finding: { ...finding, evidence }, inputs, ofCauses, isMinimal } })
+})
 
 process.on('disconnect', () => process.exit())
 process.on('message', async message => {
@@ -53,5 +65,6 @@ process.on('message', async message => {
   await setImmediate()
   const isReusable = isDeepStrictEqual(state(), initialState)
   process.channel.ref()
+  await new Promise(resolve => process.send(stories.splice(0), resolve))
   await writeToAll(`${endMarker}${JSON.stringify({ code: process.exitCode, isReusable })}${endMarker}`)
 })

@@ -8,6 +8,9 @@ import { randomUUID } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
+import type { StoryStep } from '../../reports/story/story.ts'
+import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import type { RuleInput } from '../reports/story/checked-story.ts'
 import { COMPILER_FLAGS } from '../setup/v8-flags.ts'
 
 export const MAIN = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url))
@@ -25,12 +28,21 @@ export interface CommandLine {
   readonly args: readonly string[]
 }
 
+interface SentStory {
+  readonly story: readonly StoryStep[]
+  /** The faults and the events of the story, by their index in the timeline. */
+  readonly events: Readonly<Record<number, TimelineEvent>>
+  readonly input: Omit<RuleInput, 'timeline'>
+}
+
 class WarmProcess {
   readonly env: NodeJS.ProcessEnv
   isReusable = true
   hasEnded = false
   private readonly child: ChildProcess
   private readonly output = { stdout: '', stderr: '' }
+  /** The process sends one list for each command. */
+  private readonly stories: SentStory[][] = []
   private onChange = (): void => {}
 
   constructor(env: NodeJS.ProcessEnv) {
@@ -45,6 +57,10 @@ class WarmProcess {
         this.onChange()
       })
     }
+    this.child.on('message', stories => {
+      this.stories.push(stories as SentStory[])
+      this.onChange()
+    })
     this.child.on('close', () => {
       this.hasEnded = true
       this.onChange()
@@ -65,6 +81,11 @@ class WarmProcess {
     if (result === undefined) return { code: this.child.exitCode, stdout, stderr }
     const { code, isReusable } = JSON.parse(result) as { code: number; isReusable: boolean }
     this.isReusable &&= isReusable
+    await this.until(() => this.stories.length > 0)
+    for (const { story, events, input } of this.stories.shift() ?? []) {
+      const { assertRules } = await import('../reports/story/checked-story.ts')
+      assertRules(story, { ...input, timeline: { events: Object.assign([], events) } })
+    }
     return { code, stdout, stderr }
   }
 

@@ -4,18 +4,26 @@ import { buildStory as build, type StoryInput } from '../../../reports/story/bui
 import { reportedIds } from '../../../reports/story/finding-fields.ts'
 import type { StoryStep } from '../../../reports/story/story.ts'
 import { hasName } from '../../../src/trace/timeline/causes.ts'
-import type { TimelineEvent } from '../../../src/trace/timeline/timeline.ts'
+import type { Timeline, TimelineEvent } from '../../../src/trace/timeline/timeline.ts'
 
 export * from '../../../reports/story/build-story.ts'
 
+export interface RuleInput extends Pick<StoryInput, 'finding' | 'inputs' | 'ofCauses' | 'isMinimal'> {
+  readonly timeline: Pick<Timeline, 'events'>
+}
+
 export function buildStory(input: StoryInput): StoryStep[] {
   const story = build(input)
-  const breaches = breachesOf(story, input)
-  assert.deepEqual(breaches, [], [...breaches, input.finding?.title, ...story.map(({ text }) => text)].join('\n'))
+  assertRules(story, input)
   return story
 }
 
-export function breachesOf(story: readonly StoryStep[], input: StoryInput): string[] {
+export function assertRules(story: readonly StoryStep[], input: RuleInput): void {
+  const breaches = breachesOf(story, input)
+  assert.deepEqual(breaches, [], [...breaches, input.finding?.title, ...story.map(({ text }) => text)].join('\n'))
+}
+
+export function breachesOf(story: readonly StoryStep[], input: RuleInput): string[] {
   const { finding, timeline, inputs = [], ofCauses = [], isMinimal = false } = input
   if (finding === undefined) return []
   const { events } = timeline
