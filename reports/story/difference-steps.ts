@@ -2,6 +2,7 @@
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { attemptText } from './attempts.ts'
 import type { FirstDifference, DeletedRecord } from './first-difference.ts'
+import { injectedErrorSteps } from './service-failures.ts'
 import { isControl } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
 import { accessStep, deliverySteps, transactionEndSteps } from './state-steps.ts'
@@ -49,6 +50,7 @@ export function differenceSteps(difference: FirstDifference, decisive: Work | un
     ...[delivery, repeated?.previous, repeated]
       .flatMap(one => (one ? deliverySteps(one, run) : []))
       .filter(({ code }) => code !== 'committed' || kind === 'missing'),
+    ...(kind === 'missing' && delivery && !decisive ? injectedErrorSteps(delivery, run) : []),
     ...stepsFor(own.filter(one => mayHaveChanged(one) && one.index <= difference.index).slice(-3), run),
     ...stepsFor([reason?.work ?? own.findLast(one => isRead(one) && one.index <= difference.index)], run),
   ]

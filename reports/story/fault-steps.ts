@@ -2,9 +2,11 @@
 import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { HELD_WRITE } from '../../src/sim-api/observations/service.ts'
+import { beginningOf, lastWhere } from '../../src/trace/timeline/causes.ts'
 import { chainTo } from '../../src/trace/timeline/chain.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { isNews, stepAt, type StoryStep } from './story.ts'
+import { factsOf } from './user-facts.ts'
 import { type BrokenRun, whatBroke } from './what-broke.ts'
 
 /** A plan with so few faults may be a shrunk one that is replayed. */
@@ -27,7 +29,10 @@ export function faultSteps(finding: Finding, run: FaultyRun): StoryStep[] {
   return [...faults, ...choices]
 }
 
-/** Of many faults: the last ones that led to what broke, or else those that hit a client of the story meanwhile. */
+/**
+ * Of many faults, those come first that made the work in the story fail. The rest are the last ones that led to what
+ * broke, or else those that hit a client of the story meanwhile.
+ */
 function neededFaults(finding: Finding, run: FaultyRun): number[] {
   const { timeline, story } = run
   const { events, faults } = timeline
@@ -44,7 +49,28 @@ function neededFaults(finding: Finding, run: FaultyRun): number[] {
       return isHit && time >= fault.time - SOON_US && time <= end + SOON_US
     })
   }
-  return (causing.length > 0 ? causing : all.filter(isNear)).slice(-FEW_FAULTS)
+  const failing = faultsBehindErrors(run).filter(index => all.includes(index))
+  const others = (causing.length > 0 ? causing : all.filter(isNear)).filter(index => !failing.includes(index))
+  return [...others, ...failing].slice(-FEW_FAULTS)
+}
+
+/**
+ * The faults that lasted where a client got an injected error at a step of the story. A fault of a database names
+ * no client, and no message of Kafka leads back to it.
+ */
+function faultsBehindErrors({ timeline, trace, story }: FaultyRun): number[] {
+  const { events, faults } = timeline
+  const told = story.flatMap(({ event }) => (event === null || events[event]!.kind === 'fault' ? [] : event))
+  const hits = factsOf('dependency-failed', 'failed', timeline, trace).filter(({ index, data }) => {
+    // A step stands at the start of its operation, so the error follows it before the client does anything else.
+    const last = lastWhere(events, index, ({ host, kind }) => host === data.client && kind !== 'fault')
+    return told.includes(index) || told.includes(last)
+  })
+  return faults
+    .filter(({ hosts, from, to }) =>
+      hits.some(({ event: { host, time } }) => hosts.includes(host) && from <= time && time <= (to ?? from)),
+    )
+    .map(fault => beginningOf(events, fault))
 }
 
 /** A step may also tell how the fault stopped the process of a client, or sent it SIGTERM. */

@@ -1,4 +1,5 @@
 /** Begins the story of a user's code with its input: the records that the failure is about, with their values. */
+import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
@@ -35,19 +36,33 @@ export function sentStep({ id, text, host, time, operation }: SentInput, name = 
   return { code: 'sent', text: sentence, host, time, event: null, operation, source: null, isAdded: true }
 }
 
+/**
+ * The records or requests that a story follows. A title about a row names none of its writers, and the checker's first
+ * one is only a suspect, so the story follows the writers that the cause names.
+ */
+export function followedIds(finding: Finding, cause: Cause | undefined): readonly string[] {
+  const named = [cause?.evidence['id'], cause?.evidence['laterId'], cause?.evidence['ids']].flat()
+  const writers = stateEvidenceOf(finding)?.writers.filter(({ id }) => named.includes(id)) ?? []
+  return writers.length === 0 ? reportedIds(finding) : writers.slice(0, MAX_INPUTS).map(({ id }) => String(id))
+}
+
 /** The steps with which the records or requests that the finding names enter the run. */
-export function namedInputSteps(run: UserRun): StoryStep[] {
+export function namedInputSteps(run: UserRun, cause: Cause | undefined): StoryStep[] {
   const { finding, timeline, trace, nameOf } = run
-  const requests = reportedIds(finding).flatMap(id => {
+  const followed = followedIds(finding, cause)
+  const requests = followed.flatMap(id => {
     const got = factsOf('service-requested', 'call', timeline, trace).find(({ data }) => String(data.id) === id)
     return got
       ? [stepAt({ code: 'request' }, `${nameOf(got.event.host)} ${got.event.text}.`, got.index, got.event)]
       : []
   })
-  return [...requests, ...namedRecordSteps(run)]
+  return [...requests, ...namedRecordSteps(run, followed)]
 }
 
-function namedRecordSteps({ finding, timeline, trace, inputs = [] }: UserRun): StoryStep[] {
+function namedRecordSteps(
+  { finding, timeline, trace, inputs = [] }: UserRun,
+  followed: readonly string[],
+): StoryStep[] {
   if (inputs.length === 0) return []
   const ids = idsIn(finding)
   const subject = ids.length > 0 ? undefined : findSubject(finding, userFacts(timeline, trace).writes, timeline)
@@ -60,8 +75,8 @@ function namedRecordSteps({ finding, timeline, trace, inputs = [] }: UserRun): S
     place == null ? undefined : timeline.partitions[place.partition]?.records[place.offset]
   const alike = records.filter(({ place }) => textAt(place) !== undefined && textAt(place) === textAt(record))
   const named = records.some(isNamed) || alike.length > 1 ? records.filter(isNamed) : alike
-  // A row may have many writers besides the record of the title.
-  const told = named.length > MAX_INPUTS ? named.filter(({ id }) => reportedIds(finding).includes(String(id))) : named
+  // A row may have many writers besides those that the story follows.
+  const told = named.length > MAX_INPUTS ? named.filter(({ id }) => followed.includes(String(id))) : named
   return told.map(input => sentStep(input, subject?.isNamedByOffset ? undefined : subject?.name))
 }
 

@@ -1,6 +1,6 @@
-/** For a missing result whose row was stored: the reads with which a relay or a timer has found or passed that row. */
+/** For a missing or overtaken result: the reads with which a relay or a timer has found or passed its stored row. */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
-import { isOfMissingResult, reportedIds } from './finding-fields.ts'
+import { isOfMissingResult, isOfReordering, reportedIds } from './finding-fields.ts'
 import { placesWritten, touchesSink } from './row-match.ts'
 import { readsFrom } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
@@ -12,16 +12,22 @@ import { type Work, workLog } from './work-log.ts'
 const idsFound = ({ result = '' }: Work): readonly string[] => idsIn(result)
 
 export function relaySteps(run: ServiceRun): StoryStep[] {
-  const [id] = reportedIds(run.finding)
-  if (id === undefined || !isOfMissingResult(run.finding)) return []
-  const { missed = [] } = serviceEvidence(run.finding)
+  const { finding } = run
+  if (!isOfMissingResult(finding) && !isOfReordering(finding)) return []
+  return reportedIds(finding).flatMap(id => stepsOfRow(id, run))
+}
+
+function stepsOfRow(id: string, run: ServiceRun): StoryStep[] {
+  const isMissing = isOfMissingResult(run.finding)
+  const { missed = [], place: reached } = serviceEvidence(run.finding)
+  const sinks = isMissing || reached === undefined ? missed : [reached]
   const { works } = workLog(run)
   // A relay or a timer also runs while no record is in work, and names none in its statement.
   const ofTimers = new Set(works.filter(({ during }) => during.length === 0).map(({ step }) => step))
   const polls = works.filter(one => one.ids.length === 0 && one.result !== undefined && ofTimers.has(one.step))
   for (const stored of works) {
     if (!stored.isWrite || stored.effect !== 'done' || !stored.ids.includes(id)) continue
-    if (missed.some(sink => touchesSink(stored, sink))) continue
+    if (sinks.some(sink => touchesSink(stored, sink))) continue
     const isOfRow = (one: Work): boolean =>
       placesWritten(stored).some(place =>
         // A relay may claim its rows with UPDATE ... RETURNING.
@@ -33,6 +39,7 @@ export function relaySteps(run: ServiceRun): StoryStep[] {
     if (reads.length === 0) continue
     const found = reads.find(one => idsFound(one).includes(id))
     if (found !== undefined) return [stored, found].map(one => accessStep(one, run))
+    if (!isMissing) continue
     // The first read that returned other rows, and the first that could have seen this one.
     const passing = reads.find(one => idsFound(one).length > 0)
     const next = reads.find(one => one.index > stored.settled && one.step === (passing ?? one).step)

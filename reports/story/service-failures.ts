@@ -4,10 +4,12 @@ import { isLoggedError } from '../../src/base/log-message.ts'
 import { loggedMessage } from '../../src/trace/words/services.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { WriterDelivery } from './deliveries.ts'
 import { isBaselineError } from './finding-fields.ts'
 import { placeOf, type Query } from './service-queries.ts'
+import type { ServiceRun } from './service-steps.ts'
 import { stepAt, type StoryStep } from './story.ts'
-import { type Fact, factsOf, processOf } from './user-facts.ts'
+import { type Fact, factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
 
 export interface Handling {
   readonly id: string
@@ -65,4 +67,28 @@ export function failureStep(
   return (
     logged && stepAt({ code: 'logged' }, `${name} ${logged.event.text.replace(/\.$/, '')}.`, logged.index, logged.event)
   )
+}
+
+/**
+ * The last injected error that a process got during a delivery, and the next line that it logged, whatever its words.
+ * If a connection is refused, there is no statement, and that line is all that leads to the code that got the error.
+ */
+export function injectedErrorSteps({ writer, start, until }: WriterDelivery, run: ServiceRun): StoryStep[] {
+  const { timeline, trace, nameOf } = run
+  const { host } = start.event
+  const stop = factsOf('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, start))
+  const end = Math.min(until, stop?.index ?? Infinity)
+  const isDuring = (index: number, ids: readonly string[]): boolean =>
+    index > start.index && index < end && (ids.length === 0 || ids.includes(writer.id))
+  const hit = factsOf('dependency-failed', 'failed', timeline, trace).findLast(
+    ({ index, data }) => data.client === host && isDuring(index, data.ids.map(String)),
+  )
+  if (hit === undefined) return []
+  const logged = factsOf('service-wrote', 'note', timeline, trace).find(
+    ({ index, event, data: { line } }) =>
+      index > hit.index && event.host === host && isDuring(index, idsIn(line)) && !OF_KAFKA_CLIENT.test(line),
+  )
+  const step = (code: 'event' | 'logged', { index, event }: Pick<Query, 'index' | 'event'>): StoryStep =>
+    stepAt({ code }, `${nameOf(host)} ${event.text.replace(/\.$/, '')}.`, index, event)
+  return [step('event', hit), ...(logged ? [step('logged', logged)] : [])]
 }

@@ -41,6 +41,16 @@ export function stateStory(run: ServiceRun): UserStory | undefined {
   }
 }
 
+/** What the last writer of a row had last read of it. That may have been long before, and for another record. */
+export function lastReadSteps(run: ServiceRun): StoryStep[] {
+  const evidence = stateEvidenceOf(run.finding)
+  if (evidence?.difference !== 'changed') return []
+  const { accesses } = rowCase(evidence, workLog(run))
+  const write = accesses.findLast(mayHaveChanged)
+  const read = write && accesses.findLast(one => !one.isWrite && one.index < write.index && isSameProcess(one, write))
+  return read ? [accessStep(read, run)] : []
+}
+
 /** The first and the last delivery of a writer, with what they did to the row. */
 export function writerSteps(writer: WritingStep, row: RowCase, run: ServiceRun): StoryStep[] {
   const all = row.deliveries.filter(one => one.writer === writer)

@@ -9,6 +9,7 @@ import { faultSteps } from './fault-steps.ts'
 import { namedInputSteps } from './input-steps.ts'
 import { relaySteps } from './relay-steps.ts'
 import type { ServiceRun } from './service-steps.ts'
+import { lastReadSteps } from './state-steps.ts'
 import { inOrder, isNews, positionsIn, type StoryStep, withoutRepeats } from './story.ts'
 
 export type StoryRun = StoryInput & ServiceRun & { readonly finding: Finding; readonly isOfUser: boolean }
@@ -23,7 +24,9 @@ export function completed(draft: readonly StoryStep[], run: StoryRun): StoryStep
   const own = draft.filter(step => !step.isAdded || isNews(ofCauses)(step))
   const told = decided(inOrder(withoutRepeats([...own, ...ofCauses])), run)
   const faults = faultSteps(finding, { ...run, story: told })
-  const ofSubject = isOfUser ? [...namedInputSteps(run), ...relaySteps(run)] : []
+  const ofSubject = isOfUser
+    ? [...namedInputSteps(run, run.cause), ...relaySteps(run), ...(ofCauses.length === 0 ? lastReadSteps(run) : [])]
+    : []
   // The story of a repeated record tells each send by its event.
   const isTold = ({ code, operation }: StoryStep): boolean =>
     code === 'sent' && told.some(step => step.code === code && (step.event !== null || step.operation === operation))

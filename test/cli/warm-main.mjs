@@ -31,14 +31,16 @@ let initialState
 
 // The parent asserts the rules of stories. It gets only what they need, because a timeline is large.
 const stories = []
-channel('kafka-trial:story').subscribe(({ story, input: { finding, timeline, inputs, ofCauses, isMinimal } }) => {
-  if (finding === undefined) return
-  const isNeeded = ([at, { kind }]) => kind === 'fault' || story.some(({ event }) => event === at)
-  const events = Object.fromEntries([...timeline.events.entries()].filter(isNeeded))
-  // The evidence of a user's check may contain itself.
-  const evidence = finding.isBuiltIn ? finding.evidence : null
-  stories.push({ story, events, input: { finding: { ...finding, evidence }, inputs, ofCauses, isMinimal } })
-})
+channel('kafka-trial:story').subscribe(
+  ({ story, input: { finding, timeline, inputs, cause, ofCauses, isMinimal } }) => {
+    if (finding === undefined) return
+    const isNeeded = ([at, { kind }]) => kind === 'fault' || story.some(({ event }) => event === at)
+    const events = Object.fromEntries([...timeline.events.entries()].filter(isNeeded))
+    // The evidence of a user's check may contain itself.
+    const evidence = finding.isBuiltIn ? finding.evidence : null
+    stories.push({ story, events, input: { finding: { ...finding, evidence }, inputs, cause, ofCauses, isMinimal } })
+  },
+)
 
 process.on('disconnect', () => process.exit())
 process.on('message', async message => {

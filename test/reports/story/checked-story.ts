@@ -1,14 +1,14 @@
 /** Asserts the four rules of stories. The module hooks put this `buildStory` in the place of the product's. */
 import assert from 'node:assert/strict'
 import { buildStory as build, type StoryInput } from '../../../reports/story/build-story.ts'
-import { reportedIds } from '../../../reports/story/finding-fields.ts'
+import { followedIds } from '../../../reports/story/input-steps.ts'
 import type { StoryStep } from '../../../reports/story/story.ts'
 import { hasName } from '../../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../../src/trace/timeline/timeline.ts'
 
 export * from '../../../reports/story/build-story.ts'
 
-export interface RuleInput extends Pick<StoryInput, 'finding' | 'inputs' | 'ofCauses' | 'isMinimal'> {
+export interface RuleInput extends Pick<StoryInput, 'finding' | 'cause' | 'inputs' | 'ofCauses' | 'isMinimal'> {
   readonly timeline: Pick<Timeline, 'events'>
 }
 
@@ -27,7 +27,7 @@ export function breachesOf(story: readonly StoryStep[], input: RuleInput): strin
   const { finding, timeline, inputs = [], ofCauses = [], isMinimal = false } = input
   if (finding === undefined) return []
   const { events } = timeline
-  const ids = reportedIds(finding).filter(id => inputs.some(sent => String(sent.id) === id))
+  const ids = followedIds(finding, input.cause).filter(id => inputs.some(sent => String(sent.id) === id))
   const unnamed = ids.filter(id => !story.some(({ text }) => hasName(text, id)))
 
   const faults = events.filter(({ code, kind }) => code === 'fault' && kind === 'fault')

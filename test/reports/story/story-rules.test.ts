@@ -1,6 +1,11 @@
 /** Tests the last stage of stories with runs whose draft lacks a fault, a cause's steps or the reads of a relay. */
 import { expect, it } from 'vitest'
+import { causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../../checkers/contract.ts'
+import { deliveriesIn } from '../../../reports/story/deliveries.ts'
+import { faultSteps } from '../../../reports/story/fault-steps.ts'
+import { injectedErrorSteps } from '../../../reports/story/service-failures.ts'
+import { deliverySteps } from '../../../reports/story/state-steps.ts'
 import { MAX_STORY } from '../../../reports/story/story-rules.ts'
 import { stepAt, type StoryStep } from '../../../reports/story/story.ts'
 import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
@@ -19,8 +24,8 @@ const MISSING: Finding = {
   evidence: { id: ID, missed: ['topic bills'] },
 }
 
-function inputOf({ trace }: ServiceTrace, faults = 0) {
-  const fired = Array.from({ length: faults }, (_, id) => ({ id, hosts: [SERVICE] }))
+function inputOf({ trace }: ServiceTrace, faults = 0, host = SERVICE) {
+  const fired = Array.from({ length: faults }, (_, id) => ({ id, hosts: [host] }))
   const timeline = buildTimeline(trace, { servers: [], faults: fired })
   return { plan: SMALL, finding: MISSING, timeline, trace, history: [] }
 }
@@ -79,4 +84,72 @@ it('shows the reads with which a relay has passed an uncommitted row', () => {
     ['transaction-ended', 61_000],
     ['row-read', 70_000],
   ])
+})
+
+it('shows the reads with which a relay has taken two rows in the wrong order', () => {
+  const run = new ServiceTrace()
+    .query(10_000, SERVICE, `INSERT INTO events (order_id) VALUES (${ID})`, 'INSERT 0 1')
+    .query(20_000, SERVICE, `INSERT INTO events (order_id) VALUES (${OTHER})`, 'INSERT 0 1')
+    .query(30_000, RELAY, 'SELECT * FROM events', `SELECT 1 {"order_id":${OTHER}}`)
+    .query(40_000, RELAY, 'SELECT * FROM events', `SELECT 1 {"order_id":${ID}}`)
+  const evidence = { id: ID, later: { id: OTHER }, request: 'POST /', place: 'topic bills' }
+  const story = buildStory({ ...inputOf(run), finding: { ...MISSING, anomaly: 'out-of-order', evidence } })
+  expect(story.filter(({ code }) => code === 'row-read').map(({ time }) => time)).toEqual([30_000, 40_000])
+})
+
+/** A database has four faults, one after another. The second refuses a connection while the service has the record. */
+function withRefusalOf(client: string) {
+  const run = new ServiceTrace().write(0, 'client-1', 'orders', 0, `{"id":${ID}}`)
+  const refusal = {
+    client,
+    operation: 'connect',
+    error: 'too-many-connections',
+    subject: 'a new session',
+    ids: [],
+  } as const
+  for (let id = 0; id < 4; id++) {
+    const fault = { kind: 'fault', id, fault: 'sql-error', text: `error ${id}` } as const
+    run.observe((id + 1) * 1e6, 'postgres', { ...fault, phase: 'start' })
+    if (id === 1)
+      run
+        .read(2.1e6, SERVICE, 0)
+        .observe(2.2e6, 'postgres', { kind: 'dependency-failed', ...refusal })
+        .observe(2.3e6, SERVICE, { kind: 'service-wrote', line: 'never mind', source: 'billing.js:20' })
+        .commit(2.4e6, SERVICE, 1, null)
+    run.observe((id + 1.5) * 1e6, 'postgres', { ...fault, phase: 'stop' })
+  }
+  return { ...inputOf(run, 4, 'postgres'), nameOf: String }
+}
+
+it.each([
+  [SERVICE, [2e6], [null, 'billing.js:20']],
+  [RELAY, [], []],
+])('tells a refused connection of %s and its fault only if that process has the record', (client, times, sources) => {
+  const input = withRefusalOf(client)
+  const delivery = deliveriesIn(input)[0]!
+  const faults = faultSteps(MISSING, { ...input, story: deliverySteps(delivery, input) })
+  expect(faults.map(({ time }) => time)).toEqual(times)
+  expect(injectedErrorSteps(delivery, input).map(({ source }) => source)).toEqual(sources)
+})
+
+it('follows the writers of a row that the cause names, and otherwise the first', () => {
+  const sent = { isRequest: false, text: 'orders', host: 'client-1', place: null }
+  const inputs = [0, 1, 2, 3].map(nth => ({ ...sent, id: ID + nth, time: nth, operation: nth }))
+  const writers = inputs.map(({ id }) => ({ id, deliveries: 1 }))
+  const evidence = { id: ID, place: 'table totals', difference: 'changed', row: {}, values: [], diff: [], writers }
+  const input = { ...inputOf(new ServiceTrace()), inputs, finding: { ...MISSING, anomaly: 'wrong-state', evidence } }
+  const cause = causeOf('lost-update', '', { place: evidence.place, ids: [ID + 1, ID + 3] })
+  expect(buildStory({ ...input, cause }).map(({ operation }) => operation)).toEqual([1, 3])
+  expect(buildStory(input).map(({ operation }) => operation)).toEqual([0])
+})
+
+it('shows what the last writer of a row had read of it', () => {
+  const run = new ServiceTrace()
+    .query(10_000, SERVICE, "SELECT sum FROM totals WHERE name = 'ab'", 'SELECT 1 {"sum":1}')
+    .query(20_000, RELAY, "SELECT sum FROM totals WHERE name = 'ab'", 'SELECT 1 {"sum":1}')
+    .query(9e6, SERVICE, "UPDATE totals SET sum = 2 WHERE name = 'ab'", 'UPDATE 1')
+  const row = { place: 'table totals', row: { name: 'ab' } }
+  const evidence = { ...row, difference: 'changed', values: [], diff: [], writers: [] }
+  const story = buildStory({ ...inputOf(run), finding: { ...MISSING, anomaly: 'wrong-state', evidence } })
+  expect(story.filter(({ code }) => code === 'row-read').map(({ time }) => time)).toEqual([10_000])
 })
