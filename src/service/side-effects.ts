@@ -8,6 +8,7 @@ import { partitionName } from '../base/partition-name.ts'
 import type { ConsumerRecord } from '../kafka/client/completed-fetch.ts'
 import { OutsideKey } from '../../workloads/outside.ts'
 import { encodedIds, isText, mayHideIds, possibleIds, textOfBytes } from './feeds/encoded-ids.ts'
+import { serializedNumber } from './feeds/serialized-numbers.ts'
 import type { HttpRequest } from './runtime/runtime.ts'
 import type { Micros } from '../base/time.ts'
 import { IDEMPOTENCY_HEADER } from '../base/idempotency-header.ts'
@@ -82,7 +83,7 @@ export const possibleIdsOf = (record: RecordParts): ReadonlySet<number> =>
 const hexOf = (bytes: Uint8Array): string => `\\x${Buffer.from(bytes).toString('hex')}`
 
 const contentOf = (bytes: Uint8Array | null): string | null =>
-  bytes === null ? null : isText(bytes) ? textOfBytes(bytes) : hexOf(bytes)
+  bytes === null ? null : isText(bytes) ? textOfBytes(bytes) : (serializedNumber(bytes) ?? hexOf(bytes))
 
 function binary(parts: readonly Uint8Array[]): Pick<SideEffect, 'bytes'> {
   const bytes = parts.filter(mayHideIds)

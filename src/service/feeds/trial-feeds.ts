@@ -18,7 +18,8 @@ import { withGeneratedIds } from '../requests/generated-ids.ts'
 import { SENT_REQUESTS } from '../requests/sent-requests.ts'
 import type { OutsideAnswer, OutsideCall } from '../runtime/runtime.ts'
 import { FIRST_ID, idsIn, type SideEffect, SIDE_EFFECTS, withEncodedIds } from '../side-effects.ts'
-import { isText, shownBytes, textOfBytes } from './encoded-ids.ts'
+import { isText, possibleIds, shownBytes, textOfBytes } from './encoded-ids.ts'
+import { serializedNumber } from './serialized-numbers.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { Responses } from './responses.ts'
 import { withoutDecoyPlaces } from './seeded-rows.ts'
@@ -145,7 +146,10 @@ export class TrialFeeds {
    */
   decoderOf(env: Env, topic: string): Decoded {
     return (bytes, part) => {
-      const text = this.decode(topic, part, bytes) ?? this.shownBytes(bytes)
+      const number = serializedNumber(bytes)
+      const hidesId =
+        number !== undefined && possibleIds(bytes, id => this.ids.has(id) && String(id) !== number).length > 0
+      const text = this.decode(topic, part, bytes) ?? (hidesId ? undefined : number) ?? this.shownBytes(bytes)
       if (isText(bytes) && text === decodeUtf8(bytes)) return undefined
       env.observe({ kind: 'record-decoded', fingerprint: fingerprintOf(bytes), text })
       return text
