@@ -33,6 +33,10 @@ export interface ReferenceRuns {
   repeatedBaseline(): Promise<RunObservation>
   /** Sends these steps of the trial without faults. Without any steps, the run shows the idle service. */
   serial(steps: readonly ReferenceStep[], pace: ReferencePace, move?: InputMove): Promise<RunObservation>
+  /** The idle service, for at least this time. Absent if a run as long as the trial costs no more. */
+  idle?(durationUs: Micros): Promise<RunObservation>
+  /** Returns an order of these steps for which an `as-trial` run exists already. */
+  timedOrder?(steps: readonly ReferenceStep[]): readonly ReferenceStep[] | undefined
   /** The trial again, with a long wait for late work. Absent if the runtime cannot repeat a run exactly. */
   longer?(): Promise<RunObservation>
   /** The trial with all its instances and without its faults. Absent if the runtime cannot repeat a run exactly. */

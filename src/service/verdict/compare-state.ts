@@ -161,10 +161,13 @@ class StateComparison {
    */
   private async keepTimes(): Promise<void> {
     const quick = this.expected
-    this.expected = this.checked(await this.references.asTrial())
+    // Such a run takes as long as the trial, so an earlier one is reused if its order leads to the same state.
+    const known = this.references.runs.timedOrder?.(this.references.order)
+    const order = known && !this.differ(quick, await this.references.quick(known)) ? known : undefined
+    this.expected = this.checked(await this.references.serial('as-trial', order))
     this.inOtherOrders.add(quick)
     if (!this.differ(quick, this.expected) || this.suspects().size === 0) return
-    this.learn(await this.references.serial('patient'), this.expected)
+    this.learn(await this.references.serial('patient', order), this.expected)
   }
 
   /** A date from the clock is the same in all runs until a day ends in one of them. */
@@ -178,14 +181,27 @@ class StateComparison {
    */
   private async watchIdle(suspects: Suspects): Promise<void> {
     const { comparer, expected, baseline } = this
+    const hasNoWriter = (one: RowDifference): boolean => hasNoId(one) && writersOf(one, expected).length === 0
     for (const [sink, differences] of suspects) {
-      if (!differences.some(one => hasNoId(one) && writersOf(one, expected).length === 0)) continue
-      const idle = (this.idle ??= await this.references.idle())
-      const isSame = [baseline, expected].every(run => comparer.differences(sink, run, idle).length === 0)
-      // A cleanup at the start that finds no row says nothing about the rows that a trial leaves.
-      const changes = { ...idle, writes: idle.writes.filter(({ hasChanged }) => hasChanged) }
-      if (isSame && this.isWritten(sink, isStored(sink) ? changes : idle)) comparer.exclude(sink, 'idle')
+      if (!differences.some(hasNoWriter)) continue
+      const mayBeRepeated = (): boolean =>
+        this.unexplained(sink).some(one => one.kind === 'repeated' && hasNoWriter(one))
+      if (!mayBeRepeated() && comparer.differences(sink, baseline, expected).length > 0) continue
+      const isSame = this.excludeIfIdle(sink, (this.idle ??= await this.references.idle(baseline)))
+      // A timer that has not fired yet can only explain a repeated row, or a sink that the input does not change.
+      if (mayBeRepeated() || (isSame && this.unexplained(sink).length > 0))
+        this.excludeIfIdle(sink, (this.idle = await this.references.idle(this.actual)))
     }
+  }
+
+  /** @returns whether the sink ends the same with and without input */
+  private excludeIfIdle(sink: string, idle: RunObservation): boolean {
+    const { comparer, expected, baseline } = this
+    const isSame = [baseline, expected].every(run => comparer.differences(sink, run, idle).length === 0)
+    // A cleanup at the start that finds no row says nothing about the rows that a trial leaves.
+    const changes = { ...idle, writes: idle.writes.filter(({ hasChanged }) => hasChanged) }
+    if (isSame && this.isWritten(sink, isStored(sink) ? changes : idle)) comparer.exclude(sink, 'idle')
+    return isSame
   }
 
   private async tryOppositeOrders(): Promise<void> {

@@ -56,7 +56,7 @@ async function withoutIdleWork(
   references: TrialReferences,
   sinks: Sinks,
 ): Promise<SinkWrite[]> {
-  const idle = await references.idle()
+  const idle = await references.idle(run)
   const written = [...new Set(idle.writes.map(({ sink }) => sinks.endpointOf(sink)))]
   const suspects = writes.filter(({ sink }) => written.some(one => isSameSink(one, sinks.endpointOf(sink))))
   const baseline = await references.runs.baseline()

@@ -109,8 +109,9 @@ export class TrialReferences {
     return this.shared ?? this.quick()
   }
 
-  idle(): Promise<RunObservation> {
-    return this.serial('patient', [])
+  /** Shows the service without input, for at least as long as the given run has lasted. */
+  idle({ endedAt }: RunObservation): Promise<RunObservation> {
+    return this.runs.idle?.(endedAt) ?? this.serial('patient', [])
   }
 
   asTrial(): Promise<RunObservation> {

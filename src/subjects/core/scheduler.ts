@@ -213,7 +213,8 @@ export class Scheduler<Case> {
   }
 
   get isTimeUp(): boolean {
-    return this.now() >= this.deadline && this.subject.needsMoreTime?.() !== true
+    const reservedMs = this.deadline === Infinity ? 0 : (this.subject.reservedMs?.() ?? 0)
+    return this.now() + reservedMs >= this.deadline && this.subject.needsMoreTime?.() !== true
   }
 
   /** True if the results so far end the subject. The time does not count: a case that began in time is kept. */

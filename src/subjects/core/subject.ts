@@ -18,6 +18,8 @@ export interface Subject<Case = unknown> {
   run(scheduler: Scheduler<Case>): Promise<void>
   /** While this returns true, cases also begin after the time limit. */
   needsMoreTime?(): boolean
+  /** Returns the time that one more case and its check would take. No case begins if less is left. */
+  reservedMs?(): number
   /** Called after the last run, also after an interrupt. It may still report results. */
   finish?(scheduler: Scheduler<Case>, ended: SubjectEnding): void | Promise<void>
   /** Gets the verdict before the next subject begins. */

@@ -8,6 +8,7 @@ import type { MetadataMode } from '../../config/cluster.ts'
 import { BASELINE_BATCHES, type Batch } from './batches.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { experimentOf, isSharedRow, writersOf } from './run-findings.ts'
+import { commitsRarely } from './record-waits.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { Conditions } from '../../config/conditions.ts'
 
@@ -99,7 +100,11 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
   const { experiment } = finished[first[0]!]!
   // A single instance starts sooner and waits for no rebalance, but a pause needs a second instance to take over.
   const isSimple = instances > 1 && experiment.length === 1 && experiment[0]!.fault !== 'pause'
+  const alone = isSimple ? [{ ...candidate(first), instances: 1 }] : []
+  // A failure of a single instance rules out a race between instances, which saves a slow service minutes.
+  const isAloneFirst = commitsRarely(found.baseline) && (input ?? conditions) === undefined && at !== -1
   const smaller = [
+    ...(isAloneFirst ? alone : []),
     ...(at === -1 || (input && !isLocated) ? [candidate([])] : []),
     // The cause may need no fault: the input values, the conditions, or a race between the instances.
     ...(input || conditions || (isShared && instances > 1)
@@ -110,7 +115,7 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
           ),
         ]
       : []),
-    ...(isSimple ? [{ ...candidate(first), instances: 1 }] : []),
+    ...(isAloneFirst ? [] : alone),
     ...(experiment.length > 1 ? experiment.map(fault => candidate(first, [[fault]])) : []),
     ...suspects.map(index => candidate([index])),
   ]

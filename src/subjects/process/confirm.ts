@@ -14,6 +14,7 @@ import { type Candidate, candidatesOf, halvesOf } from './candidates.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { INTERRUPTED } from '../core/subject.ts'
 import { experimentWith, isSharedRow, kindOf, listsAll } from './run-findings.ts'
+import { commitsRarely } from './record-waits.ts'
 import type { ProcessRun } from './run-processes.ts'
 import { shrinkBatches } from './shrink-batches.ts'
 import { hasStalled } from './stalled-run.ts'
@@ -178,7 +179,8 @@ class Confirmation {
   }
 
   private get isEnough(): boolean {
-    return this.smallest.failed > 0 && (this.isStall || Date.now() >= (this.how.deadline ?? Infinity))
+    const isSlow = this.isStall || commitsRarely(this.found.baseline)
+    return this.smallest.failed > 0 && (isSlow || Date.now() >= (this.how.deadline ?? Infinity))
   }
 
   private count(failed: number, runs: number): void {

@@ -2,6 +2,7 @@
  * Predicts which writes a real process should make for a record, from the messages seen in the baseline. The prediction
  * only decides how long the run waits. The verdict comes from the check at the end of the run.
  */
+import { sinkName } from '../../base/sink-name.ts'
 import { type Millis, US_PER_MS } from '../../base/time.ts'
 import type { Passed, RecordTracker } from './record-tracker.ts'
 
@@ -83,6 +84,19 @@ export class Expectations {
     return this.tracker
       .passed(id)
       .some(({ kind, isByTime, time }) => isByTime && kind === 'write' && time > acknowledgedAt)
+  }
+
+  /**
+   * Whether a commit has followed the record's last write, and the service has nothing left to read for it. A record
+   * without an id in a topic that the service reads cannot be followed, so it may still be waiting there.
+   */
+  isFlushed(id: number): boolean {
+    const { tracker } = this
+    const passed = tracker.passed(id)
+    const isForwarded = ({ sink, isByTime }: Passed): boolean =>
+      isByTime === true && [...tracker.readers.keys()].some(topic => sink === sinkName('topic', topic))
+    const last = passed.findLast(({ kind }) => kind === 'write' || kind === 'commit')
+    return tracker.isCommitted(id) && last?.kind === 'commit' && !passed.some(isForwarded)
   }
 
   get usualWrites(): UsualWrites {

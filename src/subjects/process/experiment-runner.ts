@@ -52,6 +52,7 @@ export class ExperimentRunner {
   private readonly waits: RecordWaits
   private stall: Stall | undefined = undefined
   private isReference = false
+  private stopsEarly = false
   private backlogIds: readonly number[] = []
 
   constructor(cluster: LiveCluster, definition: ResolvedService, note?: (sentence: string) => void) {
@@ -224,25 +225,50 @@ export class ExperimentRunner {
     await cluster.until(() => isIdle(cluster.trial), scaledTimeout(FIRST_WRITE_MS))
   }
 
-  /** Feeds the records of a reference run, and waits until they are sent and the service has finished its work. */
+  /**
+   * Feeds the records of a reference run, and waits until they are sent and the service has finished its work.
+   * @param stopsEarly whether to leave the last flush and commit to SIGTERM. `hasFlushed` tells if that has worked.
+   */
   async runSerial(
     records: Batch['records'],
     isSent: () => boolean,
     baseline: ProcessBaseline | undefined,
+    stopsEarly: boolean,
   ): Promise<void> {
     const { cluster, expected } = this
     const { lateMs = 0, commitMs = 0, usualWrites = new Map() } = baseline ?? {}
     this.waits.knownLateMs = lateMs
     this.isReference = true
+    this.stopsEarly = stopsEarly
     if (cluster.tracker.readers.size === 0) await cluster.sleep(scaledTimeout(LATE_MS))
     const ids = this.feed(records, true)
     this.baselineIds.push(...ids)
     // This wait needs no limit, because each wait of the sender has a limit.
     await cluster.until(() => isSent() || !this.canGoOn)
     const isDone = (id: number): boolean => cluster.tracker.isCommitted(id) && expected.hasAll(id, usualWrites)
-    const isOver = (): boolean => !this.canGoOn || cluster.isQuietFor(commitMs + this.waits.lateMs)
+    const isOver = (): boolean =>
+      !this.canGoOn || cluster.isQuietFor(stopsEarly ? LATE_MS : commitMs + this.waits.lateMs)
     await this.waits.until('the records of a reference run', () => ids.every(isDone) || isOver())
     await this.waits.forQuiet(SETTLE_MS)
+  }
+
+  /** Whether each record has all of its usual writes, and a commit after them. */
+  hasFlushed({ usualWrites }: ProcessBaseline): boolean {
+    return this.checkedIds.every(id => this.expected.isFlushed(id) && this.expected.hasAll(id, usualWrites))
+  }
+
+  private async awaitLateWrites(ids: readonly number[]): Promise<void> {
+    const { expected, waits } = this
+    if (this.canGoOn && (this.hasWrites || this.baselineIds.length === 0)) await waits.forWrites(ids)
+    // The traffic shows neither what a user's check looks at, nor how many writes without an id are still to come.
+    const hasCheck = this.definition.check !== undefined
+    const open = ids.filter(id => expected.mayWriteWithoutId(id))
+    // A cache that is flushed at each commit makes writes seem very late, but none of them follows that commit.
+    const isFlushed = (): boolean =>
+      !hasCheck &&
+      this.cluster.isQuietFor(LATE_MS) &&
+      [...this.baselineIds, ...open].every(id => expected.isFlushed(id))
+    if (this.canGoOn && (hasCheck || open.length > 0)) await waits.forQuiet(waits.lateMs, isFlushed)
   }
 
   /** Waits for late writes and stops the processes with SIGTERM. Only a write that is still missing then is lost. */
@@ -250,10 +276,7 @@ export class ExperimentRunner {
     const { cluster } = this
     const { tracker, instances, trial } = cluster
     const ids = this.checkedIds
-    if (this.canGoOn && (this.hasWrites || this.baselineIds.length === 0)) await this.waits.forWrites(ids)
-    // The traffic shows neither what a user's check looks at, nor how many writes without an id are still to come.
-    const mayGoOn = this.definition.check !== undefined || ids.some(id => this.expected.mayWriteWithoutId(id))
-    if (this.canGoOn && mayGoOn) await this.waits.forQuiet(this.waits.lateMs)
+    if (!this.stopsEarly) await this.awaitLateWrites(ids)
     cluster.enter(['heal'])
     if (EXPERIMENT_STATE.in(trial.outside).finalReads.length === 0 && !this.isReference) await finalReads(this.waits)
     // The drain reads all topics, also if the run has ended before it needed the late ones.

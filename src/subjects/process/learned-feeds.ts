@@ -27,3 +27,7 @@ export const learnedFeeds = (
   { sinks, roles }: Pick<ResolvedService, 'sinks' | 'roles'>,
 ): readonly string[] =>
   roles === 'guessed' ? guessedFeeds(topics) : inputTopics(topics).filter(name => !(`topic ${name}` in sinks))
+
+/** Restores feeds from their names, since their functions cannot be sent to a thread. */
+export const feedsNamed = (names: readonly string[], { feeds }: ResolvedService): ResolvedService['feeds'] =>
+  names.map(name => feeds.find(feed => feed.name === name) ?? { name })

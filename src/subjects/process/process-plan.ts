@@ -28,6 +28,8 @@ export interface RunShape {
   readonly experiments: number
   readonly metadata?: MetadataMode | undefined
   readonly inputSeed?: number
+  /** The time of the migrations in the thread that has asked for this run. */
+  readonly migratedAtMs?: number | undefined
   readonly conditions?: Conditions | undefined
   /** Stored input, which replaces newly generated batches. */
   readonly input?: readonly Batch[] | undefined
@@ -79,7 +81,7 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
   const late = batches.some(({ arrival }) => arrival === 'late-topics') ? lateTopicsOf(definition) : []
   const plan: Plan = {
     ...base,
-    served: { ...base.served!, migratedAtMs: migrationTimes.get(service)! },
+    served: { ...base.served!, migratedAtMs: wanted.migratedAtMs ?? migrationTimes.get(service)! },
     workload: definition.name,
     ...(Object.keys(conditions).length > 0 && { conditions }),
     topics: topics.map(topic => ({ ...userTopicSpec(shape, topic), ...(late.includes(topic.name) && asLate) })),

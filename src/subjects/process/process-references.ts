@@ -19,14 +19,18 @@ import {
   type ReferenceSource,
   runReference,
 } from './run-reference.ts'
+import { commitsRarely } from './record-waits.ts'
+import { ReferenceCache } from './reference-cache.ts'
+import { seedsOf } from '../../service/feeds/seeds.ts'
+import { FIRST_ID } from '../../service/side-effects.ts'
+import { hasFailed } from '../../service/verdict/trial-references.ts'
+import { commandOf } from '../../service/workload/command-workload.ts'
 import { scaledTimeout } from './wait-limits.ts'
 import type { TracedReference } from '../../trial/running-trial.ts'
 import { attemptsIn } from '../../service/verdict/recovery.ts'
 
 /** When the baseline is repeated across the end of a minute, it gets this much time on each side of that instant. */
 const AROUND_MINUTE_MS = 4_000
-/** The cache is limited, because shrinking tries many inputs, and each run keeps all its rows. */
-const MAX_KEPT_RUNS = 20
 
 const serialInput = (steps: readonly ReferenceStep[], changes: Partial<ReferenceInput> = {}): ReferenceInput => ({
   steps,
@@ -49,22 +53,78 @@ const sentOrder = ({ steps, writes }: RunObservation): readonly ReferenceStep[] 
     writes,
   )
 
+/** Makes a reference run in another thread. `run` gives undefined if that has failed. */
+export interface ParallelRunner {
+  run(source: ReferenceSource, input: ReferenceInput): Promise<ReferenceRun | undefined>
+  stop(): Promise<void>
+}
+
+type BaselineRun = ReferenceRun & { readonly source: ReferenceSource }
+
+/**
+ * Returns the input that repeats the baseline across one more end of a minute than the baseline had. That reveals sinks
+ * with a row for each wall-clock window.
+ */
+function acrossMinute({ observation, endedMinutes, source }: BaselineRun): ReferenceInput {
+  // A whole minute also holds a rare commit, which shows that a cache sends only the latest value of each key.
+  const isWhole = commitsRarely(source.baseline)
+  const lastsUs = msToUs(endedMinutes * MINUTE_MS + AROUND_MINUTE_MS + (isWhole ? MINUTE_MS : AROUND_MINUTE_MS))
+  const steps = repeatedOrder(observation, 0, Math.ceil(lastsUs / Math.max(1, observation.intervals.length - 1)))
+  return serialInput(steps, { skipsGeneratedKeys: true, ...(!isWhole && { beforeMinuteMs: AROUND_MINUTE_MS }) })
+}
+
+const repetitionOf = (baseline: BaselineRun): ReferenceInput =>
+  commitsRarely(baseline.source.baseline)
+    ? acrossMinute(baseline)
+    : serialInput(repeatedOrder(baseline.observation, 0, 0), { skipsGeneratedKeys: true })
+
+const withoutPauses = (order: readonly ReferenceStep[], changes?: Partial<ReferenceInput>): ReferenceInput =>
+  serialInput(
+    order.map(step => ({ ...step, at: 0 })),
+    changes,
+  )
+
+/** This input has the pauses and the duration of the trial, so that the same periodic jobs run. */
+function asTrial(order: readonly ReferenceStep[], trial: RunObservation): ReferenceInput {
+  const from = order[0]?.at ?? 0
+  const steps = order.map(step => ({ ...step, at: step.at - from }))
+  return serialInput(steps, { skipsGeneratedKeys: order.length > 0, endsAt: trial.endedAt - from })
+}
+
 export class ProcessReferences {
   private readonly workload: Workload
   /** The reference run that got the records of the first trial one at a time. */
-  private baseline: (ReferenceRun & { readonly source: ReferenceSource }) | undefined = undefined
+  private baseline: BaselineRun | undefined = undefined
   /** A comparison that holds only what the baseline has shown, without the exceptions of any trial. */
   plain: ServiceComparison | undefined = undefined
   /** The serial runs of the latest trial, keyed by their input order. The two of a pair generate different values. */
-  private readonly pairs = new Map<string, [TracedReference?, TracedReference?]>()
-  private repeated: ReferenceRun | undefined = undefined
+  private readonly pairs = new Map<string, (TracedReference | undefined)[]>()
+  private repeated: ReferenceRun | Promise<ReferenceRun | undefined> | undefined = undefined
+  private parallel: ParallelRunner | undefined = undefined
   private hasCrossedMinute = false
   private hasWarned = false
-  /** Caches reference runs, because a confirmation often has the same records and order as the run before it. */
-  private readonly kept = new Map<string, ReferenceRun>()
+  private readonly cache: ReferenceCache
 
   constructor(workload: Workload) {
     this.workload = workload
+    this.cache = new ReferenceCache(seedsOf(commandOf(workload)!.definition, []) !== undefined)
+  }
+
+  /**
+   * Begins the baseline and its repetition beside the first trial. They get all records that the trial has planned, so
+   * they do not depend on its outcome.
+   */
+  begin(source: ReferenceSource, parallel: ParallelRunner): void {
+    if ((this.baseline ?? this.parallel) !== undefined) return
+    this.parallel = parallel
+    const steps = source.batches
+      .flatMap(({ records, trailers }) => [...records, ...trailers])
+      .map(({ id }) => ({ id: FIRST_ID + id, partition: undefined, at: 0 }))
+    void parallel.run(source, serialInput(steps)).then(run => {
+      if (run === undefined || hasFailed(run.observation) || this.parallel === undefined) return
+      this.baseline = { ...run, source }
+      this.repeated = parallel.run(source, repetitionOf(this.baseline))
+    })
   }
 
   /** Two reference runs with the same input, or none, for the report of the latest trial. */
@@ -78,7 +138,7 @@ export class ProcessReferences {
     if (this.hasWarned) return undefined
     const runs = this.runsFor(trial, source)
     let comparison = await compareRun(definition, trial, runs)
-    if (isSuspect(comparison) && !this.hasCrossedMinute) {
+    if (isSuspect(comparison) && !this.hasCrossedMinute && !commitsRarely(this.baseline!.source.baseline)) {
       await this.crossMinute()
       comparison = await compareRun(definition, trial, runs)
     }
@@ -96,62 +156,57 @@ export class ProcessReferences {
   }
 
   private runsFor(trial: RunObservation, source: ReferenceSource): ReferenceRuns {
-    const baseline = async () => (this.baseline ??= { ...(await this.withoutPauses(source, sentOrder(trial))), source })
+    const baseline = async () => (this.baseline ??= await this.baselineOf(trial, source))
+    const observe = async (input: ReferenceInput) => (await this.once(source, input)).observation
     return {
       baseline: async () => (await baseline()).observation,
       repeatedBaseline: async () => {
         const first = await baseline()
-        const input = serialInput(repeatedOrder(first.observation, 0, 0), { skipsGeneratedKeys: true })
-        return (this.repeated ??= await runReference(this.workload, first.source, input)).observation
+        this.repeated = (await this.repeated) ?? (await this.run(first.source, repetitionOf(first)))
+        return this.repeated.observation
       },
-      serial: async (order, pace, move) => {
+      serial: (order, pace, move) => {
         const how = pace === 'at-once' ? { stepUs: undefined, followsRows: false } : { move }
-        if (order.length > 0 && pace !== 'as-trial') return (await this.withoutPauses(source, order, how)).observation
-        // The reference run lasts as long as the trial, even without input, so that the same periodic jobs run.
-        const from = order[0]?.at ?? 0
-        const steps = order.map(step => ({ ...step, at: step.at - from }))
-        const changes = { skipsGeneratedKeys: order.length > 0, endsAt: trial.endedAt - from }
-        return (await this.once(source, steps, changes)).observation
+        return observe(order.length > 0 && pace !== 'as-trial' ? withoutPauses(order, how) : asTrial(order, trial))
       },
+      idle: endsAt => observe(serialInput([], { endsAt })),
+      timedOrder: order =>
+        this.cache
+          .knownOrder(source.batches, asTrial(order, trial))
+          ?.map(step => ({ ...step, at: step.at + order[0]!.at })),
     }
   }
 
-  private withoutPauses(
-    source: ReferenceSource,
-    order: readonly ReferenceStep[],
-    changes: Partial<ReferenceInput> = {},
-  ) {
-    const steps = order.map(step => ({ ...step, at: 0 }))
-    return this.once(source, steps, changes)
+  /** A trial that ends before the other thread has a baseline does not wait, because its own records are fewer. */
+  private async baselineOf(trial: RunObservation, source: ReferenceSource): Promise<BaselineRun> {
+    void this.parallel?.stop()
+    this.parallel = undefined
+    return { ...(await this.once(source, withoutPauses(sentOrder(trial)))), source }
   }
 
-  private async once(source: ReferenceSource, steps: readonly ReferenceStep[], changes: Partial<ReferenceInput>) {
-    const { kept } = this
-    // The key ignores times: runs with the same batches repeat an experiment, so their times are close enough.
-    const order = steps.map(({ id, partition }) => [id, partition])
-    const key = JSON.stringify([source.batches, order, { ...changes, endsAt: 0 }])
-    if (!kept.has(key)) source.note?.(`reference run with ${count(steps.length, 'record')}, without faults`)
-    const run = kept.get(key) ?? (await runReference(this.workload, source, serialInput(steps, changes)))
-    if (!run.observation.isStuck) kept.set(key, run)
-    const isSerial = steps.length > 0 && !('stepUs' in changes) && changes.move === undefined
-    const pair = this.pairs.get(String(order)) ?? []
-    if (isSerial && !run.observation.isStuck) pair[Number(changes.skipsGeneratedKeys === true)] = run.traced
-    this.pairs.set(String(order), pair)
-    if (kept.size > MAX_KEPT_RUNS) kept.delete(kept.keys().next().value!)
+  private async once(source: ReferenceSource, input: ReferenceInput): Promise<ReferenceRun> {
+    const known = this.cache.get(source.batches, input)
+    const run = known ?? (await this.run(source, input))
+    if (run.observation.isStuck) return run
+    if (known === undefined) this.cache.add(source.batches, input, run)
+    const { steps, stepUs, move, skipsGeneratedKeys } = input
+    const order = String(steps.map(({ id, partition }) => [id, partition]))
+    const pair = this.pairs.get(order) ?? []
+    if (steps.length > 0 && stepUs !== undefined && move === undefined) pair[Number(skipsGeneratedKeys)] = run.traced
+    this.pairs.set(order, pair)
     return run
   }
 
-  /**
-   * Repeats the baseline across one more end of a minute, to reveal sinks that have a row for each wall-clock window. A
-   * real clock cannot be set, so this wait is only spent when the comparison has found something suspicious.
-   */
+  private run(source: ReferenceSource, input: ReferenceInput): Promise<ReferenceRun> {
+    source.note?.(`reference run with ${count(input.steps.length, 'record')}, without faults`)
+    return runReference(this.workload, source, input)
+  }
+
+  /** A real clock cannot be set, so this wait is only spent when the comparison has found something suspicious. */
   private async crossMinute(): Promise<void> {
-    const { observation, source, endedMinutes } = this.baseline!
+    const [{ source }, input] = [this.baseline!, acrossMinute(this.baseline!)]
     source.note?.('the state differs; a run across the end of a minute shows whether it depends on the clock')
-    const lastsUs = msToUs(endedMinutes * MINUTE_MS + 2 * AROUND_MINUTE_MS)
-    const steps = repeatedOrder(observation, 0, Math.ceil(lastsUs / Math.max(1, observation.intervals.length - 1)))
-    const input = serialInput(steps, { skipsGeneratedKeys: true, beforeMinuteMs: AROUND_MINUTE_MS })
-    this.repeated = await runReference(this.workload, source, input)
+    this.repeated = (await this.parallel?.run(source, input)) ?? (await runReference(this.workload, source, input))
     this.hasCrossedMinute = true
   }
 }

@@ -37,6 +37,7 @@ import { inBaseline } from './stored-names.ts'
 import { type RunRequest, type Suspect, SweepFailures } from './sweep-failures.ts'
 import { canRunTwice, SweepHelpers } from './sweep-helpers.ts'
 import type { SweepOptions } from './sweep-options.ts'
+import { TimeReserve } from './time-reserve.ts'
 import { cutShortBy, verdictOf, whyTooShort } from './sweep-results.ts'
 
 /** The first runs are short, since most failures show early. */
@@ -73,6 +74,7 @@ export class ProcessSubject implements Subject<Experiment> {
   private scheduler!: Scheduler<Experiment>
   private network!: NetworkChoice
   private readonly connections: Connections[] = []
+  private readonly reserve = new TimeReserve()
   private readonly vain = { lacking: 0, repeated: 0 }
   /** Duplicates are shrunk and repeated last, so that they cannot keep the sweep from finding a loss. */
   private readonly duplicates: Suspect[] = []
@@ -100,7 +102,7 @@ export class ProcessSubject implements Subject<Experiment> {
     this.scheduler = scheduler
     const canGoOn = await (this.runs.length === 0 ? this.begin() : this.search())
     // Conditions wait until each basic fault was tried: most mistakes need none, and a verdict needs those faults.
-    const areBoundsDue = scheduler.isTimeUp || whyTooShort(this.planned?.allTried ?? [], scheduler.waiting).length === 0
+    const areBoundsDue = scheduler.isTimeUp || this.hasBasicFaults
     if (areBoundsDue && scheduler.limit !== 'unknown') await this.conditions?.tryBounds()
     // Without a baseline there are no experiments, and `whyIncomplete` decides whether any were needed.
     if (this.planned === undefined) scheduler.plan([])
@@ -139,6 +141,17 @@ export class ProcessSubject implements Subject<Experiment> {
       ...networkWarnings(network, service.definition),
       ...singleInstanceWarnings(this.whyAlone),
       ...systemWarnings(service.programs, baseline),
+    )
+  }
+
+  /** No time is reserved while a verdict still needs a basic fault. */
+  reservedMs(): number {
+    return this.hasBasicFaults ? this.reserve.ms : 0
+  }
+
+  private get hasBasicFaults(): boolean {
+    return (
+      whyTooShort([...(this.planned?.allTried ?? []), ...this.reserve.unchecked], this.scheduler.waiting).length === 0
     )
   }
 
@@ -204,7 +217,15 @@ export class ProcessSubject implements Subject<Experiment> {
     // After a failure or an unknown verdict, other threads would fail too, and their experiments would run again here.
     if (failures > 0 || unknownReason !== undefined) return undefined
     const feeds = this.feeds.map(({ name }) => name)
-    return { seed, conditions, metadata, switches, deadline, feeds, baseline: this.baseline! }
+    return {
+      seed,
+      conditions,
+      metadata,
+      switches,
+      deadline: deadline - this.reservedMs(),
+      feeds,
+      baseline: this.baseline!,
+    }
   }
 
   private lendExperiments(leastMs = 0): void {
@@ -225,11 +246,13 @@ export class ProcessSubject implements Subject<Experiment> {
     return {
       onFinished: finished => {
         this.planned?.addDuration(finished)
+        this.reserve.addExperiment(finished)
         seemsFine = finished.suspicion === undefined && finished.stall === undefined
         if (seemsFine && !isFirst) this.lendExperiments(MIN_LATER_SHARE_MS)
       },
       onPhase: phase => {
         this.options.note?.(phase)
+        this.reserve.enter(phase)
         if (phase === 'checking' && seemsFine && isFirst && hasOwnFeeds) this.lendExperiments()
       },
     }
@@ -270,9 +293,12 @@ export class ProcessSubject implements Subject<Experiment> {
       input: only?.input,
       inputSeed: runs.length,
       next: (baseline, finished) => this.next(baseline, finished, instances),
+      parallel: () =>
+        runs.length === 0 && instances > 1 ? this.helpers.forReferences(this.service, this.network) : undefined,
       ...this.lendingWithinRun(),
       ...(onlyLearns && { maxExperiments: 0, conditions: undefined, input: undefined }),
     })
+    this.reserve.endRun()
     if (run.whyAlone !== undefined && this.instances > 1) {
       note?.(`${run.whyAlone}, so only one runs`)
       this.instances = 1
@@ -369,7 +395,9 @@ export class ProcessSubject implements Subject<Experiment> {
     const planned = this.plan(baseline)
     const mayEndEarly = this.pinned?.isMoved !== false && this.options.only?.input === undefined
     const suspicion = mayEndEarly ? finished.at(-1)?.suspicion : undefined
-    const isSuspect = suspicion !== undefined && this.vain[suspicion] < MAX_FALSE_ALARMS[suspicion]
+    // The check of a mere repeat could use up the time that the basic faults need.
+    const canWait = suspicion === 'repeated' && this.scheduler.deadline < Infinity && !this.hasBasicFaults
+    const isSuspect = suspicion !== undefined && !canWait && this.vain[suspicion] < MAX_FALSE_ALARMS[suspicion]
     const needsOtherRun = finished.length > 0 && this.nextInstances !== instances
     if (isSuspect || needsOtherRun) return undefined
     // While this run was starting, another thread may have returned experiments that need another number of instances.

@@ -25,6 +25,10 @@ import {
   SUBSCRIBE_MS,
 } from './wait-limits.ts'
 
+/** Whether the service commits at long intervals, as Kafka Streams does by default. Each of its runs takes minutes. */
+export const commitsRarely = (baseline: ProcessBaseline | undefined): boolean =>
+  (baseline?.commitMs ?? 0) > RARE_COMMITS_MS
+
 /** Returns how long to wait for a commit, or 0 if the service commits too rarely or never. */
 export const commitWaitMs = ({ commitMs }: ProcessBaseline): Millis =>
   commitMs === undefined || commitMs > RARE_COMMITS_MS ? 0 : commitMs + LATE_MS
@@ -138,8 +142,8 @@ export class RecordWaits {
     return this.until('all instances to read', isOver, scaledTimeout(STALL_MS))
   }
 
-  forQuiet(ms: Millis): Promise<void> {
-    const isQuiet = (): boolean => this.unknownReason !== undefined || this.cluster.isQuietFor(ms)
+  forQuiet(ms: Millis, isNeedless = (): boolean => false): Promise<void> {
+    const isQuiet = (): boolean => this.unknownReason !== undefined || this.cluster.isQuietFor(ms) || isNeedless()
     return this.until('the service to come to rest', isQuiet)
   }
 

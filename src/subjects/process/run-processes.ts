@@ -19,10 +19,11 @@ import type { ProcessBaseline } from './process-baseline.ts'
 import type { RunningTrial, TracedReference } from '../../trial/running-trial.ts'
 import { observeRun } from '../../service/observation/observe-run.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
-import type { ProcessReferences } from './process-references.ts'
+import type { RunPhase } from './time-reserve.ts'
+import type { ParallelRunner, ProcessReferences } from './process-references.ts'
 import { limitsMet } from './recording-warnings.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
-import { processPlan } from './process-plan.ts'
+import { type ProcessPlan, processPlan } from './process-plan.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 import { BASELINE_BATCHES, type Batch } from './batches.ts'
 import { hasStoredInput } from '../../config/input.ts'
@@ -33,6 +34,8 @@ export interface ProcessRunOptions extends LiveOptions {
   readonly seed: string
   readonly instances: number
   readonly references: ProcessReferences
+  /** Returns a thread for reference runs beside this run, if the machine has room for one. */
+  readonly parallel?: () => ParallelRunner | undefined
   readonly maxExperiments: number
   /** Conditions hold for the whole run, so `baseline` must come from an earlier run without them. */
   readonly conditions?: Conditions | undefined
@@ -48,7 +51,7 @@ export interface ProcessRunOptions extends LiveOptions {
   readonly isBlind?: boolean
   /** The comparison of an earlier run, which takes the place of reference runs. */
   readonly comparison?: ServiceComparison | undefined
-  readonly onPhase?: ((phase: 'starting' | 'baseline' | 'checking') => void) | undefined
+  readonly onPhase?: ((phase: RunPhase) => void) | undefined
   readonly onFinished?: (experiment: FinishedExperiment) => void
 }
 
@@ -93,7 +96,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     if (options.baseline === undefined) SERVICE_WATCH.set(trial.outside, newWatch())
     return live.serve(trial, async () => {
       options.onPhase?.('baseline')
-      await runAll(runner, batches, options, state)
+      await runAll(runner, planned, options, state)
       options.onPhase?.('checking')
     })
   }
@@ -164,13 +167,16 @@ interface Progress {
 
 async function runAll(
   runner: ExperimentRunner,
-  batches: readonly Batch[],
+  { plan, batches }: ProcessPlan,
   options: ProcessRunOptions,
   state: Progress,
 ) {
   const baseline = await runner.runBaseline(batches, options.baseline)
   if (baseline === undefined) return
   state.baseline = baseline
+  const parallel = plan.conditions === undefined && options.maxExperiments > 0 ? options.parallel?.() : undefined
+  if (parallel !== undefined)
+    options.references.begin({ ...options, baseline, batches, migratedAtMs: plan.served!.migratedAtMs }, parallel)
   for (const batch of batches.slice(BASELINE_BATCHES)) {
     const experiment = runner.canGoOn ? options.next(baseline, state.finished) : undefined
     if (experiment === undefined) return

@@ -15,6 +15,7 @@ import { commandOf, LEARNED } from '../../service/workload/command-workload.ts'
 import { type Batch, sendsOf } from './batches.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
 import { processPlan } from './process-plan.ts'
+import { commitsRarely } from './record-waits.ts'
 import { withMovedInput } from '../../plan/service/moved-input.ts'
 import { ColumnarTrace } from '../../trace/columnar-trace.ts'
 import type { TracedReference } from '../../trial/running-trial.ts'
@@ -26,6 +27,7 @@ export interface ReferenceSource extends LiveOptions {
   readonly seed: string
   /** All batches of the trial, including those that were not fed, because the database has their seeded rows. */
   readonly batches: readonly Batch[]
+  readonly migratedAtMs?: number | undefined
 }
 
 export interface ReferenceInput extends SerialInput {
@@ -36,11 +38,16 @@ export interface ReferenceInput extends SerialInput {
 
 export interface ReferenceRun {
   readonly observation: RunObservation
-  readonly traced: TracedReference
+  /** A run in another thread has no trace. */
+  readonly traced?: TracedReference
   /** How many minutes of the wall clock ended while the service had records. */
   readonly endedMinutes: number
 }
 
+/** The services that have left work undone when a reference run stopped them before their next commit. */
+const needsCommitInterval = new WeakSet<Workload>()
+
+/** A service that commits rarely is not waited for, as long as it flushes and commits everything at SIGTERM. */
 export async function runReference(
   workload: Workload,
   source: ReferenceSource,
@@ -53,11 +60,13 @@ export async function runReference(
     seed: `${source.seed}/reference/${input.skipsGeneratedKeys}`,
     feeds: source.feeds,
     metadata: source.metadata,
+    migratedAtMs: source.migratedAtMs,
     instances: 1,
     experiments: 1,
     input: [{ records, targets: [], trailers: [] }],
   })
   const planned = { ...plain, plan: withMovedInput(plain.plan, input.move) }
+  const stopsEarly = commitsRarely(source.baseline) && !needsCommitInterval.has(workload)
   const live = new LiveRun(service, planned, source)
   const { cluster, runner } = live
   const sent = new Set(input.steps.map(({ id }) => id))
@@ -72,6 +81,7 @@ export async function runReference(
       records.filter(({ id }) => sent.has(FIRST_ID + id)),
       isSent,
       source.baseline,
+      stopsEarly,
     )
   }
   let finished!: FinishedRun
@@ -94,6 +104,10 @@ export async function runReference(
       beforeVerdict: async run => void (finished = run),
     },
   ).finally(() => workload.ended?.())
+  if (stopsEarly && !runner.hasFlushed(source.baseline!)) {
+    needsCommitInterval.add(workload)
+    return runReference(workload, source, input)
+  }
   const observation = observeRun(LEARNED.in(finished.outside)!, finished)
   const failure = runner.unknownReason ?? EXCEEDED_LIMIT.in(finished.outside)
   return {

@@ -9,6 +9,7 @@ import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import type { Connections } from '../../service/runtime/process/contract.ts'
 import { chooseNetwork } from '../../service/runtime/process/network/choose-network.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
+import { feedsNamed } from './learned-feeds.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { ProcessReferences } from './process-references.ts'
 import { experimentOf, triedIn } from './run-findings.ts'
@@ -60,7 +61,7 @@ export function shareRunner(workload: Workload): ShareRunner {
       // The first run of a thread supplies the baseline for its state comparisons, which must have no broken records.
       references: share.conditions?.brokenRecords === undefined ? references : new ProcessReferences(workload),
       network: await chooseNetwork(service, share.switches, () => {}),
-      feeds: share.feeds.map(name => service.definition.feeds.find(feed => feed.name === name) ?? { name }),
+      feeds: feedsNamed(share.feeds, service.definition),
       maxExperiments: experiments.length,
       next: (_, finished) =>
         Date.now() >= deadline || finished.at(-1)?.suspicion === 'lacking' ? undefined : experiments[finished.length],

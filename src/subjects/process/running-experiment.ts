@@ -12,13 +12,12 @@ import { Injection } from './inject.ts'
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { LiveCluster } from './live-cluster.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
-import { commitWaitMs, type RecordWaits } from './record-waits.ts'
+import { commitsRarely, commitWaitMs, type RecordWaits } from './record-waits.ts'
 import {
   CRASH_LOOP,
   FIRST_COMMIT_MS,
   HEARTBEAT_MS,
   OUTAGE_MS,
-  RARE_COMMITS_MS,
   scaledTimeout,
   SETTLE_MS,
   STALL_MS,
@@ -174,7 +173,7 @@ export class RunningExperiment {
     const hasCome = (): boolean => injection.isBusy || injection.count > 0
     if (kind === 'start') await cluster.until(hasCome, scaledTimeout(HEARTBEAT_MS))
     if (kind === 'write' || kind === 'read') await waits.forWrites(ids, hasCome)
-    if (kind !== 'commit' || (this.input.baseline.commitMs ?? 0) <= RARE_COMMITS_MS) return
+    if (kind !== 'commit' || !commitsRarely(this.input.baseline)) return
     const isOver = (): boolean =>
       ids.every(id => cluster.tracker.isCommitted(id)) || cluster.isQuietFor(FIRST_COMMIT_MS)
     await waits.until('a commit of offsets', () => hasCome() || waits.isInLoop || isOver())

@@ -9,6 +9,8 @@ import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { NetworkChoice } from '../../service/runtime/process/network/choose-network.ts'
 import { MachineUse, type MeasuredUse, runsThatFit } from './machine-use.ts'
 import type { Share, ShareResult, ShareRunner } from './run-share.ts'
+import { requestReference, startsAlikeInThreads } from './parallel-reference.ts'
+import type { ParallelRunner } from './process-references.ts'
 import type { PlannedSweep } from './planned-sweep.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { passThroughOf } from '../../service/definition/isolation.ts'
@@ -49,13 +51,14 @@ export class SweepHelpers {
   private finishedMs: Millis = 0
   private readonly stopped = new AbortController()
   private readonly signal: AbortSignal
-  private readonly jobs: number | undefined
+  private readonly options: SweepOptions
   private use: MachineUse | undefined = undefined
 
-  constructor({ helpers = [], signal, jobs }: Pick<SweepOptions, 'helpers' | 'signal' | 'jobs'>) {
+  constructor(options: SweepOptions) {
+    const { helpers = [], signal } = options
     this.signal = AbortSignal.any([this.stopped.signal, signal ?? []].flat())
     this.idle = [...helpers]
-    this.jobs = jobs
+    this.options = options
   }
 
   get isBusy(): boolean {
@@ -63,7 +66,7 @@ export class SweepHelpers {
   }
 
   beginMeasuring(): void {
-    if (this.jobs === undefined && this.idle.length > 0) this.use = new MachineUse()
+    if (this.options.jobs === undefined && this.idle.length > 0) this.use = new MachineUse()
   }
 
   /** @param leastMs the shortest expected duration of a share (the experiments of one thread) */
@@ -97,11 +100,21 @@ export class SweepHelpers {
     })
   }
 
+  /** Returns the thread for reference runs, if the service needs them and a further run fits on the machine. */
+  forReferences(service: CommandService, network: NetworkChoice): ParallelRunner | undefined {
+    const { referenceThread: thread, switches, isSurvey, signal } = this.options
+    const { defaultCheck, api } = service.definition
+    const isUseful = defaultCheck && api === undefined && isSurvey !== true && startsAlikeInThreads(service)
+    if (thread === undefined || !isUseful || !canRunTwice(service, network) || this.room(network) <= 0) return undefined
+    signal?.addEventListener('abort', () => void thread.stop())
+    return { run: (source, input) => requestReference(thread, switches, source, input), stop: thread.stop }
+  }
+
   private room(network: NetworkChoice): number {
     // If one thread has passed no experiment, further threads would only add load or fail in the same way.
     if (this.signal.aborted || this.results.some(({ tried }) => tried.length === 0)) return 0
     const furtherMs = [...this.running.values()].reduce((sum, at) => sum + performance.now() - at, this.finishedMs)
-    const fitting = concurrentRuns(this.jobs, network, this.use?.measure(furtherMs))
+    const fitting = concurrentRuns(this.options.jobs, network, this.use?.measure(furtherMs))
     return Math.min(fitting - 1 - this.running.size, this.idle.length)
   }
 

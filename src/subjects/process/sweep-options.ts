@@ -5,6 +5,7 @@ import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../plan/sweep/fault-catalogue.ts'
 import type { Candidate } from './candidates.ts'
 import type { Confirmed } from './confirm.ts'
+import type { ReferenceThread } from './parallel-reference.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { ShareRunner } from './run-share.ts'
 import type { Conditions } from '../../config/conditions.ts'
@@ -25,6 +26,7 @@ export interface SweepOptions {
   readonly metadata?: MetadataMode | undefined
   /** Other threads that can run experiments. */
   readonly helpers?: readonly ShareRunner[]
+  readonly referenceThread?: ReferenceThread | undefined
   /** The most runs at a time. The default is as many as fit on the machine. */
   readonly jobs?: number | undefined
   /** Returns the code of a finding's cause. Without this function, failures differ only by their anomaly. */

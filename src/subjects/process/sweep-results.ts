@@ -44,7 +44,10 @@ export function cutShortBy(ended: SubjectEnding, scheduler: Scheduler<unknown>):
 }
 
 /** Gives the reason for an unknown verdict if the time limit has ended the sweep before each basic fault was tried. */
-export function whyTooShort(tried: readonly ExperimentResult[], waiting: readonly Experiment[]): readonly string[] {
+export function whyTooShort(
+  tried: readonly Pick<ExperimentResult, 'experiment' | 'isInjected'>[],
+  waiting: readonly Experiment[],
+): readonly string[] {
   const missing = BASIC_FAULTS.filter(fault => {
     const isAlone = (one: Experiment): boolean => one.length === 1 && one[0]!.fault === fault
     return waiting.some(isAlone) && !tried.some(({ experiment, isInjected }) => isInjected && isAlone(experiment))

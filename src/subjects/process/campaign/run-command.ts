@@ -61,6 +61,7 @@ export function processSubject(
   const subject = new ProcessSubject(workload, {
     ...run,
     helpers: threads.runners,
+    referenceThread: threads.references,
     causeOf: ({ plan, result }, finding) => causeCodeOf(unshrunk({ plan, result, finding, workload }), workload, {}),
     onRecurred: run.onFailure && (failure => output.warn(earlyLinesOf(failure, workload, run))),
     onConfirmed: async failure => {

@@ -1,9 +1,10 @@
 /**
  * This is the entry point of a worker thread that helps with the sweep of a service with a `command`. It receives
- * shares (subsets of the experiments) from the main thread, runs them, and posts their results back.
+ * shares (subsets of the experiments) or reference runs from the main thread, and posts their results back.
  */
 import { parentPort, workerData } from 'node:worker_threads'
-import { type Share, type ShareResult, shareRunner } from '../run-share.ts'
+import { type ReferenceRequest, runRequested } from '../parallel-reference.ts'
+import { type Share, type ShareRunner, shareRunner } from '../run-share.ts'
 import { loadConfiguredWorkloads } from '../../../trial/input/load-config.ts'
 
 export interface SweepWorkerData {
@@ -12,12 +13,19 @@ export interface SweepWorkerData {
 }
 
 const { configFile, workload } = workerData as SweepWorkerData
-const runner = loadConfiguredWorkloads(configFile).then(all => shareRunner(all.find(({ name }) => name === workload)!))
+const loaded = loadConfiguredWorkloads(configFile).then(all => all.find(({ name }) => name === workload)!)
 const stopped = new AbortController()
+let runShare: ShareRunner | undefined
 
-async function run(share: Share): Promise<void> {
-  const failed: ShareResult = { tried: [] }
-  parentPort!.postMessage(await runner.then(runShare => runShare(share, stopped.signal)).catch(() => failed))
+async function run(request: Share | ReferenceRequest): Promise<void> {
+  const result =
+    'experiments' in request
+      ? (runShare ??= shareRunner(await loaded))(request, stopped.signal)
+      : runRequested(await loaded, request, stopped.signal)
+  parentPort!.postMessage(await result)
 }
 
-parentPort!.on('message', (message: Share | 'stop') => (message === 'stop' ? stopped.abort() : void run(message)))
+parentPort!.on('message', (message: Share | ReferenceRequest | 'stop') => {
+  if (message === 'stop') stopped.abort()
+  else run(message).catch(() => parentPort!.postMessage(undefined))
+})

@@ -1,0 +1,54 @@
+/**
+ * Estimates how long a sweep of real processes needs for one more experiment and the check of its run, so that
+ * reference runs fit into `--time`.
+ */
+import type { Millis } from '../../base/time.ts'
+import type { FinishedExperiment } from './running-experiment.ts'
+
+export type RunPhase = 'starting' | 'baseline' | 'checking'
+
+/** Before any check was measured, a reference run is assumed to need this time for the records of an experiment. */
+const FIRST_CHECK_MS = 1_000
+
+export class TimeReserve {
+  private readonly now: () => Millis
+  private phaseBegan: Millis = 0
+  private startMs: Millis = 0
+  /** The first check also makes the reference runs that all later checks reuse, so the cheapest check counts. */
+  private checkMs: Millis | undefined = undefined
+  private readonly durations: Millis[] = []
+  private isRunning = false
+  /** The experiments of the current run. */
+  unchecked: FinishedExperiment[] = []
+
+  constructor(now: () => Millis = Date.now) {
+    this.now = now
+  }
+
+  enter(phase: RunPhase): void {
+    this.isRunning = true
+    if (phase === 'baseline') this.startMs = this.now() - this.phaseBegan
+    this.phaseBegan = this.now()
+  }
+
+  addExperiment(finished: FinishedExperiment): void {
+    this.durations.push(1_000 * finished.seconds)
+    this.unchecked.push(finished)
+  }
+
+  endRun(): void {
+    const ms = Math.max(0, this.now() - this.phaseBegan - this.startMs)
+    if (this.unchecked.length > 0) this.checkMs = Math.min(this.checkMs ?? Infinity, ms / this.unchecked.length)
+    this.unchecked = []
+    this.isRunning = false
+  }
+
+  get ms(): Millis {
+    const { startMs, durations, unchecked, isRunning, checkMs = FIRST_CHECK_MS } = this
+    // A run that has started gets at least one experiment, because it must be checked anyway.
+    if (durations.length === 0 || (isRunning && unchecked.length === 0)) return 0
+    const experimentMs = durations.reduce((sum, ms) => sum + ms, 0) / durations.length
+    const starts = isRunning ? 1 : 2
+    return starts * startMs + experimentMs + checkMs * (1 + unchecked.length)
+  }
+}
