@@ -23,7 +23,7 @@ import { type Files, surveyed } from './projects.ts'
 afterEach(forgetSecrets)
 afterAll(removeFolders)
 
-function foundIn(files: Files) {
+function foundIn(files: Readonly<Record<string, string | Buffer>>) {
   const root = emptyFolder()
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(dirname(join(root, file)), { recursive: true })
@@ -70,6 +70,30 @@ it.each<[string, Files, string]>([
   ],
 ])('starts %s', (_, files, command) => {
   expect(foundIn(files)).toMatchObject({ command: command.split(' '), isBuilt: true })
+})
+
+/** Its manifest has `Main-Class: Totals`, and `Class-Path: lib/kafka-streams.jar` on two lines. */
+const JAR = Buffer.from(
+  'UEsDBBQAAAAIAMSsIV4AAAAAAgAAAAAAAAAJAAAATUVUQS1JTkYvAwBQSwMEFAAAAAgAxKwhXtST7oQ6AAAAPAAAABQAAABNRVRBLUlORi9N' +
+    'QU5JRkVTVC5NRnPOSSwu1g1ILMmwUsjJTNLPTkzLTtQtLini5VJITcwt1stKBDJ9EzPzdJ1BSq0UQvJLEnOKebl4uQBQSwECFAMUAAAACADE' +
+    'rCFeAAAAAAIAAAAAAAAACQAAAAAAAAAAABAA/UEAAAAATUVUQS1JTkYvUEsBAhQDFAAAAAgAxKwhXtST7oQ6AAAAPAAAABQAAAAAAAAAAAAA' +
+    'AIABKQAAAE1FVEEtSU5GL01BTklGRVNULk1GUEsFBgAAAAACAAIAeQAAAJUAAAAAAA==',
+  'base64',
+)
+
+it.each([
+  ['is runnable', 'Totals', 'lib', JAR, '-jar target/totals.jar'],
+  ['starts another class', 'Other', 'lib', JAR, '-cp target/classes:target/lib/* Other'],
+  ['lacks its libraries', 'Totals', 'libs', JAR, '-cp target/classes:target/libs/* Totals'],
+  ['is damaged', 'Totals', 'lib', JAR.subarray(9), '-cp target/classes:target/lib/* Totals'],
+])('chooses the command beside a jar that %s', (_, main, libraries, jar, words) => {
+  const { command } = foundIn({
+    'pom.xml': '<project><dependency><artifactId>kafka-streams</artifactId></dependency></project>',
+    [`src/main/java/${main}.java`]: `class ${main} { public static void main(String[] args) {} }`,
+    [`target/${libraries}/kafka-streams.jar`]: '',
+    'target/totals.jar': jar,
+  })
+  expect(command).toEqual(['java', ...words.split(' ')])
 })
 
 it.each<[Files, string]>([

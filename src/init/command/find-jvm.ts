@@ -7,6 +7,7 @@ import { join, posix } from 'node:path'
 import { CONSUMER_APIS } from '../kafka-clients.ts'
 import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
 import { annotationOf } from '../parsers/code/syntax.ts'
+import { manifestOf } from '../parsers/jar-manifest.ts'
 import { JVM_BUILD_FILES, jvmBuildOf } from '../parsers/jvm-builds.ts'
 import type { Project } from '../project.ts'
 import { nameOf } from '../survey.ts'
@@ -123,7 +124,13 @@ function startOf(checkout: Checkout, folder: string, mainClass: string): readonl
     // A jar can be searched without unpacking it, because a zip file stores its entry names as plain text.
     const bytes = readFileSync(join(checkout.root, folder, jar))
     if (bytes.includes('BOOT-INF/')) return ['-jar', jar]
-    if (bytes.includes('org/apache/kafka/clients/')) return ['-cp', jar, mainClass]
+    const manifest = manifestOf(bytes)
+    const hasClient = bytes.includes('org/apache/kafka/clients/')
+    const classPath = manifest.get('class-path')?.split(/ +/) ?? []
+    const isThere = (path: string) => exists(checkout, folder, posix.join(posix.dirname(jar), path))
+    const hasLibraries = classPath.some(path => path.includes('kafka')) && classPath.every(isThere)
+    if (manifest.get('main-class') === mainClass && (hasClient || hasLibraries)) return ['-jar', jar]
+    if (hasClient) return ['-cp', jar, mainClass]
   }
   const installed = inside('build/install').map(one => `${one}/lib`)
   const libraries = ['target/dependency', 'target/lib', 'target/libs', ...installed].find(one =>

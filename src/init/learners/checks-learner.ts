@@ -2,6 +2,8 @@
  * Adapts the checks of a draft config to what the service does in a try (a short run without faults). `trial init`
  * stops checking topics without side effects, and notes repeated side effects, so that no trial blames faults for them.
  */
+import { timeSpan } from '../../base/words.ts'
+import type { CommandSurvey } from '../../subjects/process/command-survey.ts'
 import { quoted } from '../config-text.ts'
 import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
 import { isReading, named, workingTopics } from '../progress.ts'
@@ -155,7 +157,19 @@ export class ChecksLearner implements Learner {
               ([place, count]) => `expects   ${count} side effects in ${place} for each record of ${topic}`,
             ),
           ),
+        ...commitAdvice(observed.process?.rareCommits),
       ],
     }
   }
+}
+
+function commitAdvice(commits: CommandSurvey['rareCommits']): readonly string[] {
+  if (commits === undefined) return []
+  const setting = commits.hasStreams
+    ? '`commit.interval.ms` of Kafka Streams'
+    : "`auto.commit.interval.ms`, or the service's own commit interval,"
+  return [
+    `waited    ${timeSpan(commits.waitMs)} for a commit of offsets, as many experiments will. ` +
+      `For shorter trials, set ${setting} to 100 ms in them`,
+  ]
 }

@@ -29,13 +29,12 @@ export interface SweepPlan {
 export function planSweep(points: readonly InjectionPoint[], request: SweepRequest): SweepPlan {
   const { faults, seed, hasGeneratedInput = false } = request
   const chosen = EXPERIMENT_FAULTS.filter(fault => faults.includes(fault))
-  const isSystem = points.some(({ program }) => program !== undefined)
   const tier = (among: (fault: ExperimentFault) => readonly InjectionPoint[], more: readonly Experiment[] = []) =>
-    inTurn([...chosen.map(fault => among(fault).map(({ name }) => [{ fault, point: name }])), more], isSystem)
+    inTurn([...chosen.map(fault => among(fault).map(({ name }) => [{ fault, point: name }])), more], points)
   const ofTier = (wanted: RecordTier, more?: readonly Experiment[]): readonly Experiment[] =>
     tier(fault => recordPointsFor(fault, points).filter(point => tierOf(fault, point) === wanted), more)
   const firstTier = ofTier('writes', faults.includes('pause') ? pausesUntil(points) : [])
-  const ofRecords = [...firstTier, ...ofTier('reads'), ...ofTier('within-transactions')]
+  const ofRecords = [...firstTier, ...LATER_TIERS.flatMap(later => ofTier(later))]
   // These experiments kill the service first, which a user who leaves out that fault does not want.
   const startPoints = faults.includes('kill') ? points.filter(isOfStart) : []
   const ofStart = tier(fault => startPoints.filter(one => FAULT_CATALOGUE[fault].ofStart?.(one) === true))
@@ -57,10 +56,12 @@ const pausesUntil = (points: readonly InjectionPoint[]): readonly Experiment[] =
     points.map(({ name, untils = [] }) => untils.map((until): Experiment => [{ fault: 'pause', point: name, until }])),
   )
 
-type RecordTier = 'writes' | 'reads' | 'within-transactions'
+const LATER_TIERS = ['reads', 'within-transactions', 'internal-topics'] as const
+type RecordTier = 'writes' | (typeof LATER_TIERS)[number]
 
 /** A fault within a database transaction mostly rolls it back, as the same fault before its COMMIT does. */
-function tierOf(fault: ExperimentFault, { kind, buildsView, inTransaction }: InjectionPoint): RecordTier {
+function tierOf(fault: ExperimentFault, { kind, buildsView, inTransaction, rank }: InjectionPoint): RecordTier {
+  if (rank === 'late') return 'internal-topics'
   if (inTransaction === 'first-write' && FAULT_CATALOGUE[fault].isForFirstWrite) return 'writes'
   if (inTransaction !== undefined) return 'within-transactions'
   return kind === 'write' || kind === 'commit' || buildsView === true ? 'writes' : 'reads'
@@ -76,13 +77,37 @@ export const recordPointsFor = (fault: ExperimentFault, points: readonly Injecti
  * Several programs have so many points that the first program would wait long for its kills, which show a dual write.
  * So all their kills follow the first turn.
  */
-function inTurn(byFault: readonly (readonly Experiment[])[], isSystem: boolean): readonly Experiment[] {
-  const turnOf = ([aimed]: Experiment, at: number): number =>
-    aimed!.fault === 'move-leader' ? 1e6 + at : isSystem && aimed!.fault === 'kill' ? at / 1e6 : at
-  return byFault
-    .flatMap(experiments => experiments.map((experiment, at) => ({ experiment, turn: turnOf(experiment, at) })))
+function inTurn(byFault: readonly (readonly Experiment[])[], points: readonly InjectionPoint[]): readonly Experiment[] {
+  const isSystem = points.some(({ program }) => program !== undefined)
+  const byName = new Map(points.map(point => [point.name, point]))
+  const turnOf = ({ fault, point }: AimedFault, at: number): number => {
+    const { rank, kind } = byName.get(point)!
+    if (fault === 'move-leader') return 1e6 + at
+    if (fault !== 'kill') return at
+    if (rank === 'first') return kind === 'commit' ? -2 : -1
+    return isSystem ? at / 1e6 : at
+  }
+  const ordered = byFault
+    .map(own => own.toSorted(([a], [b]) => turnOf(a!, 0) - turnOf(b!, 0)))
+    .flatMap(experiments => experiments.map((experiment, at) => ({ experiment, turn: turnOf(experiment[0]!, at) })))
     .sort((a, b) => a.turn - b.turn)
     .map(({ experiment }) => experiment)
+  return isSystem ? overPrograms(ordered, ([aimed]) => byName.get(aimed!.point)!.program) : ordered
+}
+
+/** Keeps the order of the kinds of fault, and aims each fault at the program that has had the fewest so far. */
+function overPrograms(ordered: readonly Experiment[], programOf: (one: Experiment) => string | undefined) {
+  const waiting = new Set(ordered)
+  const counts = new Map<string | undefined, number>()
+  const countOf = (one: Experiment): number => counts.get(programOf(one)) ?? 0
+  return ordered.map(([aimed]) => {
+    const same = [...waiting].filter(([other]) => other!.fault === aimed!.fault)
+    // A broker's crash moves leaders, so crashes keep the order that the catalogue gives them.
+    const next = aimed!.fault === 'crash' ? same[0]! : same.reduce((a, b) => (countOf(b) < countOf(a) ? b : a))
+    waiting.delete(next)
+    counts.set(programOf(next), countOf(next) + 1)
+    return next
+  })
 }
 
 /** The first fault comes before the work on the record is done, so that the second finds it at work again. */

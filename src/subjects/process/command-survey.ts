@@ -3,6 +3,7 @@
  * survey, which is a run without faults.
  */
 import type { FinishedRun } from '../../../workloads/contract.ts'
+import type { Millis } from '../../base/time.ts'
 import type { RequestedTopics } from '../../service/traffic/requested-topics.ts'
 import type { RefusedConnection } from '../../plan/sweep/sweep.ts'
 
@@ -43,6 +44,8 @@ export interface CommandSurvey {
   readonly rejectedIds?: ReadonlySet<number>
   /** Whether the service has left records uncommitted, for example after a record that it retries or crashes on. */
   readonly isBlocked?: boolean
+  /** Only if the service commits so rarely that its trials are slow: the longest measured wait for a commit. */
+  readonly rareCommits?: { readonly waitMs: Millis; readonly hasStreams: boolean }
   /** The finished run, or undefined if no process was started. */
   readonly run?:
     | (Pick<FinishedRun, 'history' | 'outside' | 'isDrained'> & { readonly topics: RequestedTopics })

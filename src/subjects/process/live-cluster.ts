@@ -29,7 +29,7 @@ import { RecordTracker } from './record-tracker.ts'
 import { type FollowIds, mergeMessages, type ServiceMessage } from '../../service/injection/service-message.ts'
 import { KafkaFrames } from './kafka-frames.ts'
 import { LiveSimulation } from './live-simulation.ts'
-import { MAX_FAILED_STARTS, RESTART_MS, scaledTimeout } from './wait-limits.ts'
+import { MAX_FAILED_STARTS, RESTART_MS, scaledTimeout, SURVEY_CRASHES } from './wait-limits.ts'
 import type { RecordedEvent } from '../../service/runtime/process/events.ts'
 import { SERVICE_ACTIVITY } from '../../service/service-activity.ts'
 import { StartOrder } from './start-order.ts'
@@ -99,11 +99,13 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   queriedAt: Micros = -Infinity
   /** Whether a process has read its topics and then exited cleanly by itself, relying on being restarted. */
   endsWhenIdle = false
-  /** If true, a process that crashes at its start gets little time to recover, since the user awaits a diagnosis. */
-  endsAtFirstCrash = false
+  /** If true, a process that crashes gets little time to recover, since the user awaits a diagnosis. */
+  isSurvey = false
   onOutput: ((line: string) => void) | undefined = undefined
   /** When a process first ended with an error. */
   private crashedAt: Micros = Infinity
+  /** When processes that had fetched records ended with an error. */
+  private readonly crashesAtRecords: Micros[] = []
   /** Whether a process has begun to work on a record or a request. */
   private hasInput = false
   private readonly topicNames = new Map<string, string>()
@@ -134,7 +136,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
 
   observe(event: Observation, host: string): void {
     if (event.kind === 'became-leader') return void this.topicNames.set(event.topicId, event.topic)
-    const { ends, program, isReading = false } = this.instances.get(host) ?? {}
+    const { ends, program, hasRecords, isReading = false } = this.instances.get(host) ?? {}
     if (event.kind === 'service-requested' && this.tracker.has(event.id))
       this.attribution.pass('after', { ...REQUEST, program, ids: [event.id] }, host)
     if (event.kind === 'service-requested') return
@@ -144,6 +146,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     this.endsWhenIdle ||= wasIdle
     if (hasEnded && !wasIdle) this.activity.fails(event.reason, true)
     if (hasEnded && !wasIdle) this.crashedAt = Math.min(this.crashedAt, this.now)
+    if (hasEnded && !wasIdle && hasRecords === true) this.crashesAtRecords.push(this.now)
     this.newInstance(host, event.kind === 'process-started', hasEnded && !wasIdle ? ends + 1 : ends)
     // The group session of the dead process is expired at once, so that the run need not wait for its timeout.
     if (event.kind === 'process-stopped') setImmediate(() => this.enter(['expire', host]))
@@ -178,8 +181,13 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   /** Whether the instance on this machine seems to exit each time that it starts. */
   failsToStart(host: string): boolean {
     if (this.instances.get(host)!.ends >= MAX_FAILED_STARTS) return true
-    const isOver = this.endsAtFirstCrash && this.now - this.crashedAt >= msToUs(RESTART_MS)
+    const isOver = this.isSurvey && !this.isSystem && this.now - this.crashedAt >= msToUs(RESTART_MS)
     return isOver && [...this.instances].every(([own, one]) => !one.isReading && (one.ends > 0 || this.startsLate(own)))
+  }
+
+  /** Whether a survey has seen enough of processes that fetch records, crash, and get no further the next time. */
+  get keepsCrashing(): boolean {
+    return this.isSurvey && (this.crashesAtRecords.at(-SURVEY_CRASHES) ?? -Infinity) > this.tracker.progressAt
   }
 
   /** Whether this instance, in a service with several programs, counts as ready only once it reads a topic. */

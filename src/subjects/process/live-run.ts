@@ -68,7 +68,7 @@ export class LiveRun {
       baseline?.rules,
       service.definition.api !== undefined,
     )
-    this.cluster.endsAtFirstCrash = options.isSurvey === true && !this.cluster.isSystem
+    this.cluster.isSurvey = options.isSurvey === true
     this.cluster.onOutput = options.onOutput
     const late = plan.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : name))
     const patience = late.length > 0 && { recoveryMs: service.definition.recoveryMs ?? DISCOVERY_MS }

@@ -8,6 +8,7 @@ import type { AttributionRules } from './attribution.ts'
 import { Expectations, type UsualWrites } from './expectations.ts'
 import { type InjectionPoint, MAX_OCCURRENCES, PERIODIC_MS, pointName } from '../../config/injection-point.ts'
 import type { Passed, RecordTracker } from './record-tracker.ts'
+import { withStreamsRanks } from './streams-points.ts'
 
 export interface ProcessBaseline {
   readonly points: readonly InjectionPoint[]
@@ -15,6 +16,8 @@ export interface ProcessBaseline {
   readonly namesFeeds: boolean
   /** The longest time from a record's last write to its commit, or undefined if the service commits no offsets. */
   readonly commitMs: Millis | undefined
+  /** Whether a program uses Kafka Streams. `commitMs` then counts from the fetch of a record. */
+  readonly hasStreams?: true
   /** Whether a commit was sent while a write for its record had no response yet. */
   readonly commitsEarly: boolean
   /** Whether records were left without their writes and a commit, as by a service that waits for a full batch. */
@@ -101,6 +104,7 @@ export function processBaselineOf(
   const commitMs = tracker.hasCommits ? commitMsOf(tracker, targets) : undefined
   return {
     points,
+    ...(tracker.hasStreams && { points: withStreamsRanks(points), hasStreams: true }),
     namesFeeds,
     lateMs,
     rules,
@@ -139,9 +143,11 @@ function commitDelaysOfPrograms(tracker: RecordTracker): readonly Millis[] {
  */
 export function commitMsOf(tracker: RecordTracker, targets: readonly number[]): Millis {
   const times = tracker.ids.flatMap(id => tracker.committedAt(id) ?? [])
+  // The cache of Kafka Streams holds writes back until the commit, so they say nothing about its interval.
+  const isWork = ({ kind }: Passed): boolean => (tracker.hasStreams ? kind === 'fetch' : kind !== 'commit')
   const delays = tracker.ids.map(id => {
     const at = tracker.committedAt(id) ?? 0
-    const worked = tracker.passed(id).findLast(({ kind, time }) => kind !== 'commit' && time <= at)
+    const worked = tracker.passed(id).findLast(one => isWork(one) && one.time <= at)
     return (at - (worked?.time ?? at)) / US_PER_MS
   })
   const longest = Math.max(0, ...delays, ...commitDelaysOfPrograms(tracker))

@@ -50,6 +50,8 @@ const topicOf = (partition: string): string => partition.slice(0, partition.last
 export class RecordTracker implements Observer {
   /** When something last happened to a record for the first time. */
   progressAt: Micros = 0
+  /** Whether a program of the service uses Kafka Streams. */
+  hasStreams = false
   /** By topic, the groups that have subscribed to it or have committed offsets of it. */
   readonly readers = new Map<string, Set<string>>()
   private readonly records = new Map<number, TrackedRecord>()

@@ -59,7 +59,7 @@ export class RecordWaits {
   }
 
   get isInLoop(): boolean {
-    return TRAFFIC.in(this.cluster.trial.outside)?.livelock !== undefined
+    return TRAFFIC.in(this.cluster.trial.outside)?.livelock !== undefined || this.cluster.keepsCrashing
   }
 
   get lateMs(): Millis {
@@ -151,8 +151,12 @@ export class RecordWaits {
    * Waits until `isOver`, and tells the user `what` is awaited if that takes long.
    * @param limitMs if it is absent, a generous default applies, and exceeding that makes the verdict unknown
    */
-  readonly until = async (what: string, isOver: () => boolean, limitMs?: Millis): Promise<void> => {
+  readonly until = async (what: string, hasCome: () => boolean, limitMs?: Millis): Promise<void> => {
     const { cluster } = this
+    const isOver = (): boolean => {
+      if (cluster.keepsCrashing) this.giveUp('the service crashes each time that it has fetched its records')
+      return hasCome()
+    }
     // Both faults of a pair may last for `outageMs`.
     const allMs = limitMs ?? scaledTimeout(MAX_WAIT_MS) + 2 * (this.definition.outageMs ?? 0) + this.addedMs
     if (await cluster.until(isOver, Math.min(allMs, LONG_WAIT_MS))) return

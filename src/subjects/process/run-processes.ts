@@ -19,6 +19,7 @@ import type { ProcessBaseline } from './process-baseline.ts'
 import type { RunningTrial, TracedReference } from '../../trial/running-trial.ts'
 import { observeRun } from '../../service/observation/observe-run.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
+import { isAtInternalTopic } from './streams-points.ts'
 import type { RunPhase } from './time-reserve.ts'
 import type { ParallelRunner, ProcessReferences } from './process-references.ts'
 import { limitsMet } from './recording-warnings.ts'
@@ -155,7 +156,10 @@ function needsReferences(
   // The traffic has shown no write, but a database function may have written something.
   if (baseline === undefined) return checksState && isSurvey !== true && runner.unknownReason === undefined
   if (isSurvey !== true) return true
-  const writes = messages.map(passed => passed.filter(({ kind }) => kind === 'write'))
+  // An id in an internal topic is no result, so only the comparison can check an aggregate that is made from it.
+  const writes = messages.map(passed =>
+    passed.filter(({ kind, point }) => kind === 'write' && !isAtInternalTopic(point)),
+  )
   return checksState && writes.some(own => own.length > 0 && own.every(({ isByTime }) => isByTime))
 }
 

@@ -16,6 +16,7 @@ import { guessedFeeds } from './learned-feeds.ts'
 import { failuresOf } from './sweep-results.ts'
 import type { CommandSurvey, NetworkAbilities } from './command-survey.ts'
 import { ProcessSubject } from './process-subject.ts'
+import { commitsRarely } from './record-waits.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { rejectedFeeds, rejectedRecords } from './survey-rejections.ts'
 import { SIDE_EFFECTS } from '../../service/side-effects.ts'
@@ -40,6 +41,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
   const { sweep, runs, instances, warnings } = subject
   const feeds = subject.feeds.map(({ name }) => name)
   const run = runs.at(-1)
+  const baseline = run?.baseline
   const failure = run && failuresOf(run)[0]
   const { places = [], state = [] } = (run && placeCountsOf(run.result.results)) ?? {}
   const { reads = new Set<string>(), writes = [] } = run?.topics ?? {}
@@ -68,6 +70,9 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     warnings,
     rejectedIds: new Set(run && rejectedRecords(run.checkedRecords, SIDE_EFFECTS.in(run.outside))),
     isBlocked: verdict !== 'valid' && run !== undefined && EXPERIMENT_STATE.in(run.outside).uncommitted.size > 0,
+    ...(commitsRarely(baseline) && {
+      rareCommits: { waitMs: baseline!.commitMs!, hasStreams: baseline!.hasStreams === true },
+    }),
     run: run && { history: run.result.history, outside: run.outside, isDrained: true, topics: run.topics },
   }
 }

@@ -47,6 +47,8 @@ export const SETTLE_MS = 100
 export const MAX_FAILED_STARTS = 2
 /** How long `trial doctor` and `trial init` wait for a process to read after a crash at its start. */
 export const RESTART_MS = 3_000
+/** `trial doctor` and `trial init` end a run after this many crashes at records, with no progress between them. */
+export const SURVEY_CRASHES = 4
 /** The longest wait for the processes to exit after SIGTERM. */
 export const MAX_GRACE_MS = 130_000
 /** The upper limit of a wait. A service may never become quiet, for example if each retry of a call has a new path. */

@@ -42,6 +42,18 @@ describe('a sweep', () => {
     expect(faults.slice(0, 6)).toEqual(['kill', 'cut', 'kill', 'kill', 'kill', 'cut'])
   })
 
+  it('of several programs lets them take turns', () => {
+    const programs = ['api', 'mailer', 'worker']
+    const points = programs.flatMap(program =>
+      POINTS.map(one => ({ ...one, name: `${one.name} in ${program}`, program })),
+    )
+    const system = planSweep(points, { faults: EXPERIMENT_FAULTS, seed: 'a' })
+    const aimed = system.experiments.map(([first]) => first!.point.split(' ').at(-1)!)
+    expect(aimed.slice(0, 3).sort()).toEqual(programs)
+    expect(programs.map(name => aimed.slice(0, 9).filter(one => one === name).length)).toEqual([3, 3, 3])
+    expect(new Set(system.firstTier.map(experimentText)).size).toBe(3 * firstTier.length)
+  })
+
   it('gives each transaction its faults before it goes into one of them', () => {
     const write = { kind: 'write', protocol: 'postgres' } as const
     const transaction = (suffix: string): InjectionPoint[] => [

@@ -1,0 +1,50 @@
+/** Tests the baseline of a Kafka Streams application, and the order of its experiments. */
+import { expect, it } from 'vitest'
+import { experimentText } from '../../../src/plan/sweep/experiment.ts'
+import { EXPERIMENT_FAULTS } from '../../../src/plan/sweep/fault-catalogue.ts'
+import { planSweep } from '../../../src/plan/sweep/plan-sweep.ts'
+import { processBaselineOf } from '../../../src/subjects/process/process-baseline.ts'
+import { RecordTracker } from '../../../src/subjects/process/record-tracker.ts'
+
+const [WRITE, READ, OUTPUT] = ['Produce a-repartition', 'Fetch a-repartition', 'Produce totals (no id)']
+const TRANSACTION = ['TxnOffsetCommit', 'EndTxn']
+
+/** The record waits for 30 s in the cache before its output. */
+function baselineOf(requests: readonly string[], hasStreams = true) {
+  let now = 0
+  const tracker = Object.assign(new RecordTracker(() => now), { hasStreams })
+  tracker.add(1, 'payments')
+  tracker.liesAt(1, 'payments-0', 0)
+  for (const request of ['Fetch payments', ...requests]) {
+    const kind = request.startsWith('Fetch') ? 'fetch' : request.startsWith('Produce') ? 'write' : 'commit'
+    if (request === OUTPUT) now += 30e6
+    for (const phase of kind === 'fetch' ? ['after'] : ['before', 'after'])
+      tracker.pass(1, { point: `${phase} ${request}`, kind, protocol: 'kafka', acks: undefined, host: 'client-3' })
+  }
+  const offsets = [{ topic: 'payments', partition: 0, offset: 1 }]
+  tracker.observe({ kind: 'offset-committed', groupId: 'a', memberId: '', producerId: -1, offsets })
+  return processBaselineOf(tracker, [1], 0)
+}
+
+it.each([
+  ['OffsetCommit', [OUTPUT, 'OffsetCommit']],
+  ['OffsetCommit', [WRITE, READ, 'OffsetCommit', OUTPUT, 'OffsetCommit']],
+  ['EndTxn #2', [WRITE, ...TRANSACTION, READ, OUTPUT, ...TRANSACTION]],
+])('kills before %s, then at the output, and comes to internal topics last: %j', (commit, requests) => {
+  const sweep = (hasStreams: boolean) =>
+    planSweep(baselineOf(requests, hasStreams).points, { faults: EXPERIMENT_FAULTS, seed: 'a' }).singles.map(
+      experimentText,
+    )
+  const texts = sweep(true)
+  expect(texts.slice(0, 2)).toEqual([`kill before ${commit}`, `kill before ${OUTPUT}`])
+  expect(texts.slice(2, 6).map(text => text.split(' ')[0])).toEqual(['cut', 'pause', 'deploy', 'crash'])
+  const areInternal = texts.map(text => text.includes('repartition'))
+  expect(areInternal).toEqual(areInternal.toSorted((a, b) => Number(a) - Number(b)))
+  expect(texts.toSorted()).toEqual(sweep(false).toSorted())
+})
+
+it('tells the commit interval of Kafka Streams from the slow work of another service', () => {
+  expect([true, false].map(hasStreams => baselineOf([OUTPUT, 'OffsetCommit'], hasStreams).commitMs)).toEqual([
+    30_000, 0,
+  ])
+})
