@@ -36,8 +36,8 @@ export interface RecordOffsets {
   readonly has: (id: number) => boolean
   /** Returns the id of an input record whose data does not contain it. */
   hiddenIdsOf?(record: Pick<ReadRecord, 'headers'>): readonly number[]
-  /** It is set when a consumer joins its group with the assignor of Kafka Streams. */
-  hasStreams?: boolean
+  /** It is called when a consumer joins its group with the assignor of Kafka Streams. */
+  joinsAsStreams?(): void
   reads?(group: string, topic: string): void
   liesAt(id: number, partition: string, offset: number): void
   /** The records that a commit of this offset would pass for the first time. */
@@ -107,7 +107,7 @@ export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
   joinGroup({ request: { groupId, protocols } }: TappedExchange<'joinGroup'>): void {
     this.process.isJoining = true
     this.around.activity?.staysMember(groupId)
-    if (protocols.some(({ name }) => name === STREAMS_ASSIGNOR)) this.around.tracker.hasStreams = true
+    if (protocols.some(({ name }) => name === STREAMS_ASSIGNOR)) this.around.tracker.joinsAsStreams?.()
     for (const { metadata } of protocols)
       for (const topic of unlessMalformed(() => decodeSubscription(metadata))?.topics ?? [])
         this.around.tracker.reads?.(groupId, topic)

@@ -44,7 +44,7 @@ export interface CommandSurvey {
   readonly rejectedIds?: ReadonlySet<number>
   /** Whether the service has left records uncommitted, for example after a record that it retries or crashes on. */
   readonly isBlocked?: boolean
-  /** Only if the service commits so rarely that its trials are slow: the longest measured wait for a commit. */
+  /** Only if the service commits so rarely that its trials are slow: how long a record may wait for a commit. */
   readonly rareCommits?: { readonly waitMs: Millis; readonly hasStreams: boolean }
   /** The finished run, or undefined if no process was started. */
   readonly run?:

@@ -9,6 +9,7 @@ import { Expectations, type UsualWrites } from './expectations.ts'
 import { type InjectionPoint, MAX_OCCURRENCES, PERIODIC_MS, pointName } from '../../config/injection-point.ts'
 import type { Passed, RecordTracker } from './record-tracker.ts'
 import { withStreamsRanks } from './streams-points.ts'
+import { LATE_MS, RARE_COMMITS_MS } from './wait-limits.ts'
 
 export interface ProcessBaseline {
   readonly points: readonly InjectionPoint[]
@@ -16,7 +17,7 @@ export interface ProcessBaseline {
   readonly namesFeeds: boolean
   /** The longest time from a record's last write to its commit, or undefined if the service commits no offsets. */
   readonly commitMs: Millis | undefined
-  /** Whether a program uses Kafka Streams. `commitMs` then counts from the fetch of a record. */
+  /** Whether a program uses Kafka Streams. `commitMs` then estimates its commit interval. */
   readonly hasStreams?: true
   /** Whether a commit was sent while a write for its record had no response yet. */
   readonly commitsEarly: boolean
@@ -106,7 +107,8 @@ export function processBaselineOf(
     points,
     ...(tracker.hasStreams && { points: withStreamsRanks(points), hasStreams: true }),
     namesFeeds,
-    lateMs,
+    // A write that has waited in the cache of Kafka Streams may wait for a whole commit interval the next time.
+    lateMs: tracker.hasStreams && lateMs > LATE_MS ? Math.max(lateMs, commitMs ?? 0) : lateMs,
     rules,
     commitsEarly,
     commitMs,
@@ -157,5 +159,7 @@ export function commitMsOf(tracker: RecordTracker, targets: readonly number[]): 
     const earlier = times.filter(time => time < fetchedAt)
     return earlier.length === 0 ? 0 : (at - Math.max(...earlier)) / US_PER_MS
   })
-  return Math.max(longest, ...periods)
+  // No second batch measures a long interval. The timer of Kafka Streams starts after the join, which bounds it.
+  const since = longest >= RARE_COMMITS_MS && periods.every(ms => ms === 0) ? tracker.streamsJoinedAt : undefined
+  return Math.max(longest, ...periods, since === undefined ? 0 : (Math.min(...times) - since) / US_PER_MS)
 }

@@ -50,8 +50,8 @@ const topicOf = (partition: string): string => partition.slice(0, partition.last
 export class RecordTracker implements Observer {
   /** When something last happened to a record for the first time. */
   progressAt: Micros = 0
-  /** Whether a program of the service uses Kafka Streams. */
-  hasStreams = false
+  /** When a Kafka Streams application first joined its group. */
+  streamsJoinedAt: Micros | undefined = undefined
   /** By topic, the groups that have subscribed to it or have committed offsets of it. */
   readonly readers = new Map<string, Set<string>>()
   private readonly records = new Map<number, TrackedRecord>()
@@ -98,6 +98,14 @@ export class RecordTracker implements Observer {
 
   get isRebalancing(): boolean {
     return this.rebalancing.size > 0
+  }
+
+  get hasStreams(): boolean {
+    return this.streamsJoinedAt !== undefined
+  }
+
+  joinsAsStreams(): void {
+    this.streamsJoinedAt ??= this.now()
   }
 
   get hasCommits(): boolean {

@@ -9,21 +9,23 @@ import { RecordTracker } from '../../../src/subjects/process/record-tracker.ts'
 const [WRITE, READ, OUTPUT] = ['Produce a-repartition', 'Fetch a-repartition', 'Produce totals (no id)']
 const TRANSACTION = ['TxnOffsetCommit', 'EndTxn']
 
-/** The record waits for 30 s in the cache before its output. */
+/** The record comes 20 s after the join, and waits for 10 s in the cache before its output. */
 function baselineOf(requests: readonly string[], hasStreams = true) {
   let now = 0
-  const tracker = Object.assign(new RecordTracker(() => now), { hasStreams })
+  const tracker = new RecordTracker(() => now)
+  if (hasStreams) tracker.joinsAsStreams()
+  now = 20e6
   tracker.add(1, 'payments')
   tracker.liesAt(1, 'payments-0', 0)
   for (const request of ['Fetch payments', ...requests]) {
     const kind = request.startsWith('Fetch') ? 'fetch' : request.startsWith('Produce') ? 'write' : 'commit'
-    if (request === OUTPUT) now += 30e6
+    if (request === OUTPUT) now += 10e6
     for (const phase of kind === 'fetch' ? ['after'] : ['before', 'after'])
       tracker.pass(1, { point: `${phase} ${request}`, kind, protocol: 'kafka', acks: undefined, host: 'client-3' })
   }
   const offsets = [{ topic: 'payments', partition: 0, offset: 1 }]
   tracker.observe({ kind: 'offset-committed', groupId: 'a', memberId: '', producerId: -1, offsets })
-  return processBaselineOf(tracker, [1], 0)
+  return processBaselineOf(tracker, [1], 10_000)
 }
 
 it.each([
@@ -44,7 +46,6 @@ it.each([
 })
 
 it('tells the commit interval of Kafka Streams from the slow work of another service', () => {
-  expect([true, false].map(hasStreams => baselineOf([OUTPUT, 'OffsetCommit'], hasStreams).commitMs)).toEqual([
-    30_000, 0,
-  ])
+  expect(baselineOf([OUTPUT, 'OffsetCommit'])).toMatchObject({ commitMs: 30_000, lateMs: 30_000 })
+  expect(baselineOf([OUTPUT, 'OffsetCommit'], false)).toMatchObject({ commitMs: 0, lateMs: 10_000 })
 })
