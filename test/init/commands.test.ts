@@ -96,6 +96,16 @@ it.each([
   expect(command).toEqual(['java', ...words.split(' ')])
 })
 
+it('guesses no value for a variable that is read only if it is set', () => {
+  const { env } = draftOf({
+    'pom.xml': '<project><dependency><artifactId>kafka-streams</artifactId></dependency></project>',
+    'src/main/java/Totals.java': `class Totals { public static void main(String[] args) {
+      if (!env.getOrDefault("COMMIT_MS", "").isEmpty()) use(env.get("COMMIT_MS"));
+      use(env.get("WINDOW_MS")); } }`,
+  })
+  expect(Object.keys(env)).toEqual(['WINDOW_MS'])
+})
+
 it.each<[Files, string]>([
   [GO, 'go build -o bin/worker ./cmd/worker'],
   [{ ...SPRING, 'stock/target/stock-1.jar': 'a jar without its dependencies' }, 'mvn -DskipTests package'],

@@ -134,7 +134,12 @@ export function surroundingsOf(found: FoundCommand): Surroundings {
     // A config path from a compose file is only valid inside a container, so the project's file is used.
     const ownFile =
       CONFIG_FILE.test(name) && !fallback && properties[0] ? wayFrom(found.folder, properties[0].file) : undefined
-    const isNeeded = isRequired === true || (fallback === undefined && NAMES.test(name))
+    // A read with a default often guards one without, and a guess would change how the service behaves.
+    const isOptional = settings.some(
+      other => other.name === name && other.file === file && other.fallback !== undefined,
+    )
+    const isNeeded =
+      (isRequired === true && (fallback !== undefined || !isOptional)) || (fallback === undefined && NAMES.test(name))
     const ofFiles =
       fallback === undefined && (isRequired || !TLS.test(name)) ? fileValue(name, given.values(name)) : undefined
     const value =
