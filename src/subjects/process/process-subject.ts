@@ -7,16 +7,14 @@ import type { Workload } from '../../../workloads/contract.ts'
 import type { Sweep } from '../../plan/sweep/sweep.ts'
 import { count } from '../../base/words.ts'
 import type { Scheduler } from '../core/scheduler.ts'
-import { type CaseProgress, INTERRUPTED, type Subject, type SubjectEnding } from '../core/subject.ts'
+import type { CaseProgress, Subject, SubjectEnding } from '../core/subject.ts'
 import { hasStoredInput } from '../../config/input.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { planSweep } from '../../plan/sweep/plan-sweep.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
 import { whyUnknown } from '../../trial/trial-result.ts'
-import type { FedTopicDefinition } from '../../service/definition/definition.ts'
-import { type Conditions, hasConditions } from '../../config/conditions.ts'
-import type { Connections } from '../../service/runtime/process/contract.ts'
-import { chooseNetwork, type NetworkChoice } from '../../service/runtime/process/network/choose-network.ts'
+import { hasConditions } from '../../config/conditions.ts'
+import { chooseNetwork } from '../../service/runtime/process/network/choose-network.ts'
 import { singleInstanceWarnings } from './instances.ts'
 import { networkReport, networkWarnings } from '../../service/runtime/process/network/network-report.ts'
 import { projectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
@@ -24,19 +22,18 @@ import { type CommandService, commandOf } from '../../service/workload/command-w
 import { generateBatches, sendsOf } from './batches.ts'
 import { SweepConditions } from './conditions/sweep-conditions.ts'
 import { whyIncomplete } from './incomplete-sweep.ts'
-import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
 import { systemWarnings, whyProgramUnchecked } from './programs.ts'
 import { PinnedExperiments } from './pinned-experiments.ts'
 import { PlannedSweep } from './planned-sweep.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
-import { ProcessReferences } from './process-references.ts'
 import { kindOf, triedIn } from './run-findings.ts'
-import { type ProcessRun, runProcesses } from './run-processes.ts'
+import type { ProcessRun } from './run-processes.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
 import { inBaseline } from './stored-names.ts'
 import { type RunRequest, type Suspect, SweepFailures } from './sweep-failures.ts'
-import { canRunTwice, SweepHelpers } from './sweep-helpers.ts'
+import { SweepHelpers } from './sweep-helpers.ts'
 import type { SweepOptions } from './sweep-options.ts'
+import { SweepRuns } from './sweep-runs.ts'
 import { TimeReserve } from './time-reserve.ts'
 import { cutShortBy, verdictOf, whyTooShort } from './sweep-results.ts'
 
@@ -63,25 +60,18 @@ export class ProcessSubject implements Subject<Experiment> {
   sweep: Sweep = { moments: [], planned: 0, tried: [], isComplete: false, untried: [] }
   /** This is undefined when a token is replayed, and when there is no baseline. */
   conditions: SweepConditions | undefined = undefined
-  /** The conditions of each valid run, including the runs of a confirmation. */
-  readonly passed: Conditions[] = []
-  feeds: readonly FedTopicDefinition[]
-  instances: number
+  readonly runner: SweepRuns
   began = performance.now()
   readonly workload: Workload
   private readonly service: CommandService
   private readonly options: SweepOptions
   private scheduler!: Scheduler<Experiment>
-  private network!: NetworkChoice
-  private readonly connections: Connections[] = []
   private readonly reserve = new TimeReserve()
   private readonly vain = { lacking: 0, repeated: 0 }
   /** Duplicates are shrunk and repeated last, so that they cannot keep the sweep from finding a loss. */
   private readonly duplicates: Suspect[] = []
   private withdrawDuplicate: (() => void) | undefined = undefined
   private whyAlone: string | undefined = undefined
-  private references: ProcessReferences
-  private baseline: ProcessBaseline | undefined = undefined
   private planned: PlannedSweep | undefined = undefined
   private pinned: PinnedExperiments | undefined = undefined
 
@@ -90,11 +80,17 @@ export class ProcessSubject implements Subject<Experiment> {
     this.workload = workload
     this.service = commandOf(workload)!
     this.options = options
-    this.references = new ProcessReferences(workload)
+    this.runner = new SweepRuns(workload, options)
     this.failures = new SweepFailures(workload, options)
     this.helpers = new SweepHelpers(options)
-    this.feeds = this.service.definition.feeds
-    this.instances = options.only?.instances ?? Math.max(...this.service.programs.map(({ hosts }) => hosts.length))
+  }
+
+  get feeds() {
+    return this.runner.feeds
+  }
+
+  get instances(): number {
+    return this.runner.instances
   }
 
   /** @throws TrialError('config'), for example if the processes could reach real servers and are not allowed to */
@@ -115,7 +111,8 @@ export class ProcessSubject implements Subject<Experiment> {
   }
 
   async finish(scheduler: Scheduler<Experiment>, ended: SubjectEnding): Promise<void> {
-    const { service, helpers, options, planned, pinned, baseline } = this
+    const { service, helpers, options, planned, pinned } = this
+    const { baseline } = this.runner
     if (helpers.isBusy) await helpers.stop()
     const { isComplete, untried = [] } = planned?.coverage() ?? this.sweep
     const limitedBy = untried.length === 0 ? undefined : scheduler.shard.of > 1 ? 'shard' : 'rounds'
@@ -134,8 +131,8 @@ export class ProcessSubject implements Subject<Experiment> {
     if (reason !== undefined) scheduler.unknown(reason)
     const isWhole = isComplete && planned!.plan.singles.every(one => planned!.plan.experiments.includes(one))
     await this.conditions?.seekRisks(performance.now() - this.began, isWhole)
-    const connections = [...this.connections, ...helpers.results.flatMap(one => one.connections ?? [])]
-    const network = networkReport(this.network.kind, connections, service.definition)
+    const connections = [...this.runner.connections, ...helpers.results.flatMap(one => one.connections ?? [])]
+    const network = networkReport(this.runner.network.kind, connections, service.definition)
     this.sweep = { ...this.sweep, ...planned?.coverage(), ...(cutShort && { cutShort }), network }
     this.warnings.push(
       ...networkWarnings(network, service.definition),
@@ -164,75 +161,44 @@ export class ProcessSubject implements Subject<Experiment> {
     const { service, options } = this
     this.began = performance.now()
     this.helpers.beginMeasuring()
-    this.network = await chooseNetwork(service, options.switches, sentence => options.warn?.(sentence))
+    this.runner.network = await chooseNetwork(service, options.switches, sentence => options.warn?.(sentence))
     const { requests = [], entities = [], api } = service.definition
-    if (this.feeds.length + requests.length + entities.length === 0 && api === undefined) {
-      await this.learnFeeds()
-      if (this.feeds.length === 0) return false
+    if (this.runner.feeds.length + requests.length + entities.length === 0 && api === undefined) {
+      const run = await this.runner.learnFeeds()
+      if (this.runner.feeds.length === 0) {
+        this.runs.push(run)
+        const why = whyUnknown(run.result)
+        this.scheduler.unknown(`no topic was seen that the service reads; name it with --feed: ${why}`)
+        return false
+      }
     }
     const canGoOn = await this.search()
-    this.conditions = options.only === undefined ? this.baseline && this.conditionsFor(this.baseline) : undefined
+    this.conditions =
+      options.only === undefined ? this.runner.baseline && this.conditionsFor(this.runner.baseline) : undefined
     if (this.planned?.plan.experiments.length === 0) await this.conditions?.tryNamed()
     await this.conditions?.tryFields()
     return canGoOn
   }
 
-  private async start(own: RunRequest) {
-    const { seed, signal, note, onOutput, isSurvey, only, metadata = only?.metadata } = this.options
-    if (signal?.aborted === true) throw INTERRUPTED
-    const { feeds, instances, baseline, network, references } = this
-    const common = { seed, signal, note, isSurvey, metadata, feeds, instances, baseline, network, references }
-    const run = await runProcesses(this.workload, { ...common, onOutput, onPhase: note, ...own })
-    this.connections.push(run.connections)
-    if (own.conditions && run.finished.length > 0 && verdictOf(run).verdict === 'valid')
-      this.passed.push(own.conditions)
-    return run
-  }
-
-  private async learnFeeds(): Promise<void> {
-    const run = await this.start({ instances: 1, maxExperiments: 0, next: () => undefined })
-    const { topics } = run
-    const { isSurvey, note, warn } = this.options
-    const names = isSurvey === true ? guessedFeeds(topics) : learnedFeeds(topics, this.service.definition)
-    const unfed = inputTopics(topics).filter(name => !names.includes(name))
-    if (unfed.length > 0 && !isSurvey)
-      warn?.(`no records are fed to ${unfed.join(', ')}; \`feeds\` or --feed changes that`)
-    this.feeds = names.map(name => ({ name }))
-    if (names.length > 0) return note?.(`the service reads ${names.join(', ')}`)
-    this.runs.push(run)
-    this.scheduler.unknown(`no topic was seen that the service reads; name it with --feed: ${whyUnknown(run.result)}`)
-  }
-
   /** A fault at the start gets a single instance, since a second one would hide that the first does not recover. */
   private get nextInstances(): number {
-    return this.options.only === undefined && this.planned?.isAtStartPoint === true ? 1 : this.instances
+    return this.options.only === undefined && this.planned?.isAtStartPoint === true ? 1 : this.runner.instances
   }
 
   /** The settings that all runs in other threads share, or undefined if no such run may begin. */
   private get commonShare() {
-    const { seed, only, conditions, metadata, switches } = this.options
+    const { forThreads } = this.runner
     const { failures, unknownReason, deadline, limit } = this.scheduler
-    if ((only ?? limit) !== undefined || this.instances < 2 || !canRunTwice(this.service, this.network))
-      return undefined
     // After a failure or an unknown verdict, other threads would fail too, and their experiments would run again here.
-    if (failures > 0 || unknownReason !== undefined) return undefined
-    const feeds = this.feeds.map(({ name }) => name)
-    return {
-      seed,
-      conditions,
-      metadata,
-      switches,
-      deadline: deadline - this.reservedMs(),
-      feeds,
-      baseline: this.baseline!,
-    }
+    if (failures > 0 || (limit ?? unknownReason) !== undefined) return undefined
+    return forThreads && { ...forThreads, deadline: deadline - this.reservedMs() }
   }
 
   private lendExperiments(leastMs = 0): void {
     const { planned, commonShare: common } = this
     if (planned === undefined || common === undefined) return
-    this.helpers.lend(planned, this.network, leastMs, (experiments, number) => {
-      const instances = planned.aimsAtStart(experiments[0]!) ? 1 : this.instances
+    this.helpers.lend(planned, this.runner.network, leastMs, (experiments, number) => {
+      const instances = planned.aimsAtStart(experiments[0]!) ? 1 : this.runner.instances
       return { ...common, experiments, instances, inputSeed: -1 - number }
     })
   }
@@ -241,7 +207,7 @@ export class ProcessSubject implements Subject<Experiment> {
   private lendingWithinRun(): Pick<RunRequest, 'onPhase' | 'onFinished'> {
     const isFirst = this.runs.length === 0
     // After a first run with learned feeds, the sweep may start over.
-    const hasOwnFeeds = this.feeds === this.service.definition.feeds
+    const hasOwnFeeds = this.runner.feeds === this.service.definition.feeds
     let seemsFine = false
     return {
       onFinished: finished => {
@@ -259,13 +225,14 @@ export class ProcessSubject implements Subject<Experiment> {
   }
 
   private conditionsFor({ points }: ProcessBaseline): SweepConditions {
-    const { options, scheduler, feeds, instances } = this
+    const { options, scheduler } = this
+    const { feeds, instances } = this.runner
     const definition = { ...this.service.definition, feeds }
     const facts = this.service.factsOf(definition)
     const faults = options.rounds === 0 ? [] : options.faults
     return new SweepConditions({ definition, facts, points, faults, instances }, options, {
       scheduler,
-      start: own => this.start(own),
+      start: this.runner.start,
       check: async run => {
         await this.check(run, true)
         this.lendExperiments(MIN_LATER_SHARE_MS)
@@ -273,7 +240,11 @@ export class ProcessSubject implements Subject<Experiment> {
       confirm: ({ run, finding }) => this.confirm({ run, finding, firstTried: this.planned!.tried.length }),
       lend: (one, seeksRisks) =>
         this.commonShare &&
-        this.helpers.passes(this.planned!, { ...this.commonShare, ...one, inputSeed: 0, seeksRisks }, this.network),
+        this.helpers.passes(
+          this.planned!,
+          { ...this.commonShare, ...one, inputSeed: 0, seeksRisks },
+          this.runner.network,
+        ),
     })
   }
 
@@ -285,8 +256,8 @@ export class ProcessSubject implements Subject<Experiment> {
     const isFirstOfPin = only !== undefined && runs.length === 0
     // A separate run learns the baseline if this run has conditions, or its token has only records for late topics.
     const onlyLearns =
-      this.baseline === undefined && (hasConditions(conditions) || only?.input?.[0]?.records.length === 0)
-    const run = await this.start({
+      this.runner.baseline === undefined && (hasConditions(conditions) || only?.input?.[0]?.records.length === 0)
+    const run = await this.runner.start({
       instances,
       conditions,
       maxExperiments: isFirstOfPin ? only.experiments.length : EXPERIMENTS_PER_RUN.slice(0, runs.length + 1).at(-1)!,
@@ -294,18 +265,18 @@ export class ProcessSubject implements Subject<Experiment> {
       inputSeed: runs.length,
       next: (baseline, finished) => this.next(baseline, finished, instances),
       parallel: () =>
-        runs.length === 0 && instances > 1 ? this.helpers.forReferences(this.service, this.network) : undefined,
+        runs.length === 0 && instances > 1 ? this.helpers.forReferences(this.service, this.runner.network) : undefined,
       ...this.lendingWithinRun(),
       ...(onlyLearns && { maxExperiments: 0, conditions: undefined, input: undefined }),
     })
     this.reserve.endRun()
-    if (run.whyAlone !== undefined && this.instances > 1) {
+    if (run.whyAlone !== undefined && this.runner.instances > 1) {
       note?.(`${run.whyAlone}, so only one runs`)
-      this.instances = 1
+      this.runner.instances = 1
       this.whyAlone = run.whyAlone
       return runs.length > 0 || this.startOver()
     }
-    if (this.dropsFeeds(run)) return this.startOver()
+    if (runs.length === 0 && this.runner.dropsFeeds(run)) return this.startOver()
     if (run.baseline !== undefined) this.plan(run.baseline)
     if (onlyLearns && run.baseline !== undefined) return this.search()
     await this.check(run)
@@ -336,8 +307,7 @@ export class ProcessSubject implements Subject<Experiment> {
     if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
     if (isFirst && !scheduler.isStopped) {
       // Under a time limit, these runs could take the time in which the first tier would find a loss.
-      if (scheduler.deadline === Infinity)
-        await this.failures.begin(this.duplicates[0]!, own => this.start(own), scheduler)
+      if (scheduler.deadline === Infinity) await this.failures.begin(this.duplicates[0]!, this.runner.start, scheduler)
       this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
     }
     const names = Object.keys(run.plan.conditions ?? {}).join(', ')
@@ -350,18 +320,9 @@ export class ProcessSubject implements Subject<Experiment> {
     if (only === undefined && (rounds === undefined || scenario !== undefined)) this.planned?.retryMissed(finished)
   }
 
-  /** Drops learned feeds that the service turns out to write itself. @returns whether any feed was dropped */
-  private dropsFeeds({ topics }: ProcessRun): boolean {
-    const feeds = this.feeds.filter(({ name }) => !topics.writes.has(name))
-    const isLearned = this.service.definition.feeds.length === 0
-    if (!isLearned || this.runs.length > 0 || feeds.length === 0 || feeds.length === this.feeds.length) return false
-    this.feeds = feeds
-    return true
-  }
-
   private startOver(): Promise<boolean> {
-    this.baseline = this.planned = this.pinned = undefined
-    this.references = new ProcessReferences(this.workload)
+    this.planned = this.pinned = undefined
+    this.runner.forgetBaseline()
     return this.search()
   }
 
@@ -371,7 +332,7 @@ export class ProcessSubject implements Subject<Experiment> {
     const { scheduler } = this
     const { points } = baseline
     const { outageMs } = this.service.definition
-    this.baseline = baseline
+    this.runner.baseline = baseline
     this.pinned = only && new PinnedExperiments({ ...only, experiments: this.resolved(only.experiments) }, points, warn)
     const experiments = this.pinned?.first() ?? (scenario && [scenario])
     if (experiments !== undefined)
@@ -388,7 +349,7 @@ export class ProcessSubject implements Subject<Experiment> {
   private resolved(stored: readonly Experiment[]): readonly Experiment[] {
     const { definition, folder } = this.service
     const secrets = projectSecrets(definition, folder)
-    return inBaseline(stored, this.baseline?.points ?? [], secrets, this.baseline?.rules?.endpoints)
+    return inBaseline(stored, this.runner.baseline?.points ?? [], secrets, this.runner.baseline?.rules?.endpoints)
   }
 
   private next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[], instances: number) {
@@ -401,7 +362,7 @@ export class ProcessSubject implements Subject<Experiment> {
     const needsOtherRun = finished.length > 0 && this.nextInstances !== instances
     if (isSuspect || needsOtherRun) return undefined
     // While this run was starting, another thread may have returned experiments that need another number of instances.
-    return planned.take(this.options.only === undefined && this.instances > 1 ? instances === 1 : undefined)
+    return planned.take(this.options.only === undefined && this.runner.instances > 1 ? instances === 1 : undefined)
   }
 
   private async confirm(suspect: Suspect): Promise<void> {
@@ -411,6 +372,6 @@ export class ProcessSubject implements Subject<Experiment> {
       return this.failures.add({ ...pinned, ...suspect, failed: 1, runs: 1 }, this.scheduler)
     }
     await this.helpers.stop()
-    await this.failures.confirm(suspect, this.planned?.tried ?? [], own => this.start(own), this.scheduler)
+    await this.failures.confirm(suspect, this.planned?.tried ?? [], this.runner.start, this.scheduler)
   }
 }

@@ -121,7 +121,7 @@ async function summarise(
   const risky = swept.conditions?.risks ?? []
   const risks = []
   for (const risk of risky) risks.push(await reportRisk(risk, workload, run, output))
-  const tried = swept.conditions?.results(swept.passed, failures)
+  const tried = swept.conditions?.results(swept.runner.passed, failures)
   const stored = run.writesReports ? [...[...failures, ...risky].map(one => one.run), stalled, bug] : []
   new Set(runs.flatMap(({ plan }) => limitsMet(plan))).forEach(warn)
   new Set(stored.flatMap(one => (one ? secretsInData(one.plan, commandOf(workload)!) : []))).forEach(warn)

@@ -1,0 +1,89 @@
+/**
+ * Starts the runs of a sweep of real processes, and keeps what they have in common: the feeds, the number of instances,
+ * the network, the baseline and the reference runs.
+ */
+import type { Workload } from '../../../workloads/contract.ts'
+import type { Conditions } from '../../config/conditions.ts'
+import type { FedTopicDefinition } from '../../service/definition/definition.ts'
+import type { Connections } from '../../service/runtime/process/contract.ts'
+import type { NetworkChoice } from '../../service/runtime/process/network/choose-network.ts'
+import { type CommandService, commandOf } from '../../service/workload/command-workload.ts'
+import { INTERRUPTED } from '../core/subject.ts'
+import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
+import type { ProcessBaseline } from './process-baseline.ts'
+import { ProcessReferences } from './process-references.ts'
+import { type ProcessRun, runProcesses } from './run-processes.ts'
+import type { RunRequest } from './sweep-failures.ts'
+import { canRunTwice } from './sweep-helpers.ts'
+import type { SweepOptions } from './sweep-options.ts'
+import { verdictOf } from './sweep-results.ts'
+
+export class SweepRuns {
+  /** The conditions of each valid run, including the runs of a confirmation. */
+  readonly passed: Conditions[] = []
+  readonly connections: Connections[] = []
+  feeds: readonly FedTopicDefinition[]
+  instances: number
+  network!: NetworkChoice
+  baseline: ProcessBaseline | undefined = undefined
+  private references: ProcessReferences
+  private readonly workload: Workload
+  private readonly service: CommandService
+  private readonly options: SweepOptions
+
+  constructor(workload: Workload, options: SweepOptions) {
+    this.workload = workload
+    this.service = commandOf(workload)!
+    this.options = options
+    this.references = new ProcessReferences(workload)
+    this.feeds = this.service.definition.feeds
+    this.instances = options.only?.instances ?? Math.max(...this.service.programs.map(({ hosts }) => hosts.length))
+  }
+
+  readonly start = async (own: RunRequest): Promise<ProcessRun> => {
+    const { seed, signal, note, onOutput, isSurvey, only, metadata = only?.metadata } = this.options
+    if (signal?.aborted === true) throw INTERRUPTED
+    const { feeds, instances, baseline, network, references } = this
+    const common = { seed, signal, note, isSurvey, metadata, feeds, instances, baseline, network, references }
+    const run = await runProcesses(this.workload, { ...common, onOutput, onPhase: note, ...own })
+    this.connections.push(run.connections)
+    if (own.conditions && run.finished.length > 0 && verdictOf(run).verdict === 'valid')
+      this.passed.push(own.conditions)
+    return run
+  }
+
+  /** The settings for runs in other threads, or undefined if the service cannot run there. */
+  get forThreads() {
+    const { seed, only, conditions, metadata, switches } = this.options
+    if (only !== undefined || this.instances < 2 || !canRunTwice(this.service, this.network)) return undefined
+    return { seed, conditions, metadata, switches, feeds: this.feeds.map(({ name }) => name), baseline: this.baseline! }
+  }
+
+  /** Makes a run without input, and takes the topics that the service reads in it as the feeds. */
+  async learnFeeds(): Promise<ProcessRun> {
+    const run = await this.start({ instances: 1, maxExperiments: 0, next: () => undefined })
+    const { topics } = run
+    const { isSurvey, note, warn } = this.options
+    const names = isSurvey === true ? guessedFeeds(topics) : learnedFeeds(topics, this.service.definition)
+    const unfed = inputTopics(topics).filter(name => !names.includes(name))
+    if (unfed.length > 0 && !isSurvey)
+      warn?.(`no records are fed to ${unfed.join(', ')}; \`feeds\` or --feed changes that`)
+    this.feeds = names.map(name => ({ name }))
+    if (names.length > 0) note?.(`the service reads ${names.join(', ')}`)
+    return run
+  }
+
+  /** Drops learned feeds that the service turns out to write itself. @returns whether any feed was dropped */
+  dropsFeeds({ topics }: ProcessRun): boolean {
+    const feeds = this.feeds.filter(({ name }) => !topics.writes.has(name))
+    const isLearned = this.service.definition.feeds.length === 0
+    if (!isLearned || feeds.length === 0 || feeds.length === this.feeds.length) return false
+    this.feeds = feeds
+    return true
+  }
+
+  forgetBaseline(): void {
+    this.baseline = undefined
+    this.references = new ProcessReferences(this.workload)
+  }
+}
