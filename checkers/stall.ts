@@ -2,10 +2,10 @@
 import type { Millis } from '../src/base/time.ts'
 
 /**
- * Why the service is not merely backing off: it has stopped fetching, it repeats an error or ends again and again, or
- * the time that its definition allows is over.
+ * Why the service is not merely backing off: it has stopped fetching, it repeats an error or a batch, it ends again
+ * and again, or the time that its definition allows is over.
  */
-export type StallEvidence = 'stopped-fetching' | 'repeats-error' | 'exits' | 'recovery-time'
+export type StallEvidence = 'stopped-fetching' | 'repeats-error' | 'repeats-batch' | 'exits' | 'recovery-time'
 
 export interface Stall {
   readonly id: number

@@ -33,8 +33,9 @@ export type SessionInput =
  * From format 3, a session may have `migratedAtMs`, and may end with what its reference runs have shown.
  * From format 4, it may have the responses and rows of a real PostgreSQL.
  * From format 5, its plan may have `conditions`, which change the records and responses that the processes get.
+ * From format 6, an operator may add partitions or reset offsets beside the processes.
  */
-export const RECORDING_FORMAT = 5
+export const RECORDING_FORMAT = 6
 
 export interface ServedSession {
   /** The format of `inputs`, whether they are in the plan or in a file beside it. Absent: 1. */

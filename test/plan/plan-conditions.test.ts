@@ -28,14 +28,15 @@ function severityIn(plan: ConditionPlan, name: ConditionName): string {
   // Every simulated trial checks a required order.
   if (isIn([...plan.ofInput, ...plan.withinBounds]) || (name === 'ordered' && name in plan.required)) return 'failure'
   if (isIn([...plan.probes, plan.forOrder])) return 'risk'
-  return name in plan.notTried ? 'not tried' : 'off'
+  return name in { ...plan.notTried, ...plan.unprobed } ? 'not tried' : 'off'
 }
 
 describe.each(['entry', 'command'] as const)('a service with %s', runtime => {
   it.each(CATALOGUE)('gets $name as its definition says', ({ name, kind, runtimes }) => {
+    const unstated = runtime === 'command' && ['lateTopics', 'addedPartitions'].includes(name) ? 'not tried' : 'risk'
     const table = [
-      [undefined, 'risk'],
-      [{}, kind === 'always' ? 'failure' : 'risk'],
+      [undefined, unstated],
+      [{}, kind === 'always' ? 'failure' : unstated],
       [{ [name]: ALL_ON[name] }, 'failure'],
       [{ [name]: false }, 'off'],
     ] as const
@@ -87,6 +88,21 @@ it('separates a large backlog from slow calls in real time', () => {
   const plan = planOf('command', { conditions: { ...ALL_OFF, backlog: 2_000, latency: '500ms', kafkaOutage: '3m' } })
   expect(conditionsIn(plan.withinBounds)).toEqual([{ kafkaOutage: 180_000 }, { backlog: 2_000 }, { latency: 500 }])
   expect(plan.probes).toEqual([])
+})
+
+it.each([
+  [[10_000], 130, false],
+  [[10_000, 300_000], 130, true],
+  [[30_000, 60_000], 50, true],
+  [[45_000, 300_000], 50, true],
+])('follows the timeouts %j of a real client as far as a minute allows', (groupTimeoutsMs, latency, isListed) => {
+  const { probes, unprobed } = planConditions(
+    facts,
+    { ...BASELINE, groupTimeoutsMs },
+    { runtime: 'command', faults: [] },
+  )
+  expect(conditionsIn(probes).filter(one => one.backlog)).toEqual([{ backlog: 200, latency }])
+  expect('backlog' in unprobed!).toBe(isListed)
 })
 
 it('gives a client library each of its conditions alone', () => {

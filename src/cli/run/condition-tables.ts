@@ -40,10 +40,11 @@ function rowOf(condition: Condition, totals: ConditionTotals): readonly string[]
   const also = describeConditions(others)
   const hasBoth = failed !== undefined && failed <= (totals.largestPassed[name] ?? 0)
   const onlySometimes = hasBoth ? 'it fails only with some faults or inputs' : ''
+  const further = totals.notTriedFurther?.[name]
   const note = hasRun(condition, totals)
     ? also
       ? `it fails if, in addition, ${also}`
-      : onlySometimes
+      : onlySometimes || (further === undefined ? '' : `not tried further: ${further}`)
     : `not tried: ${whyLeftOut(condition, totals) ?? 'no trial with a verdict had it'}`
   const values = [totals.stated && boundsOf(totals.stated)[name], totals.largestPassed[name], failed]
   return [name, ...values.map(text), (also === '' && totals.undecided?.[name]) || note]

@@ -16,12 +16,20 @@ export const PROBED_ALONE: Names = ['backlog', 'brokenRecords']
 
 /** Each run of real processes starts them again, so these share runs. All other conditions follow in further runs. */
 export const SHARED_RUNS: readonly Names[] = [
-  CHEAP,
+  // An empty partition could leave an instance without records, and so prevent its races.
+  CHEAP.filter(name => name !== 'idlePartitions'),
   ['brokenRecords'],
-  OUTAGES,
+  [...OUTAGES, 'idlePartitions'],
   SLOW,
   ['ordered', 'repeatedEvents', 'abortedRecords'],
 ]
+/** These share runs too, but their probes only get the time that the others leave. */
+export const LATER_RUNS: readonly Names[] = [
+  ['repeatedRequests', 'rewind'],
+  ['startWithoutDatabase', 'recordSize', 'recordAge'],
+]
+/** A client notices these only when it refreshes its metadata, which takes too long for a probe in real time. */
+export const NEED_METADATA: Names = ['lateTopics', 'addedPartitions']
 /** In real time, records overtake each other only if they wait together, and their calls differ in length. */
 export const FOR_ORDER: Conditions = { keyBursts: 6, jitter: 20 }
 

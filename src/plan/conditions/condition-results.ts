@@ -38,6 +38,8 @@ export interface ConditionResults {
   readonly risks: readonly Risk[]
   /** Why the runtime or the service cannot meet a condition. */
   readonly notTried?: { readonly [Name in ConditionName]?: string }
+  /** Why a condition that has run was not tried with a value that exceeds a limit of the service. */
+  readonly notTriedFurther?: { readonly [Name in ConditionName]?: string }
   /** Why a run beyond the bounds has neither passed nor shown a risk. The name is a released JSON key. */
   readonly undecided?: { readonly [Name in ConditionName]?: string }
   /** By the name of each variant that the service rejects without faults: the reason. */

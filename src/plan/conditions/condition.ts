@@ -10,6 +10,8 @@ export type ConditionRuntime = 'entry' | 'command' | 'client'
 /** What a run without faults has shown. Only a simulated service has the counts and the load. */
 export interface ConditionBaseline extends Pick<SurveyedPoints, 'load'> {
   readonly points: readonly (InjectionPoint & { readonly count?: number })[]
+  /** The session timeouts and rebalance timeouts of real processes. */
+  readonly groupTimeoutsMs?: readonly number[]
 }
 
 export interface Condition {

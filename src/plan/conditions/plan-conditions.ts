@@ -6,9 +6,21 @@ import type { ExperimentFault } from '../sweep/fault-catalogue.ts'
 import { planSweep, recordPointsFor } from '../sweep/plan-sweep.ts'
 import { CATALOGUE, conditionNamed } from './catalogue.ts'
 import { BEYOND_BATCH_LIMITS } from './catalogue/backlog.ts'
-import { CHEAP, CROWDING, FOR_ORDER, isTooSlow, OUTAGES, PROBED_ALONE, SHARED_RUNS, SLOW } from './combinations.ts'
+import {
+  CHEAP,
+  CROWDING,
+  FOR_ORDER,
+  isTooSlow,
+  LATER_RUNS,
+  NEED_METADATA,
+  OUTAGES,
+  PROBED_ALONE,
+  SHARED_RUNS,
+  SLOW,
+} from './combinations.ts'
 import type { ConditionBaseline, ConditionRuntime } from './condition.ts'
 import { limitOf, whyNotTried } from './named-conditions.ts'
+import { slowBatchProbe } from './slow-batch-probe.ts'
 
 export interface Capabilities {
   /** The catalogue has the conditions and the values of each runtime. */
@@ -39,6 +51,8 @@ export interface ConditionPlan {
   readonly withinBounds: readonly ConditionCase[]
   /** These look for risks. */
   readonly probes: readonly ConditionCase[]
+  /** Why a probe is left out although the subject could meet its condition. */
+  readonly unprobed?: { readonly [Name in ConditionName]?: string }
   /** A probe that may need an input variant, since only records with the same key have an order to keep. */
   readonly forOrder?: ConditionCase
   /** With these conditions, an input variant shows its races and its redeliveries. */
@@ -60,6 +74,7 @@ interface Planning extends Capabilities, ConditionBaseline {
 const MAX_TOGETHER = 5
 /** After each of these faults, a service may lose or repeat the rest of its batch. */
 const IN_BATCH: readonly ExperimentFault[] = ['kill', 'deploy', 'cut', 'pause']
+const SLOW_TO_NOTICE = 'a client may need five minutes to notice it; set it to true in `conditions`'
 
 /** @param service undefined for a client library, which has no definition and must survive all its conditions */
 export function planConditions(
@@ -126,7 +141,8 @@ function inVirtualTime({ restarts }: ServiceFacts, { points, faults, possible, b
   }
 }
 
-function inRealTime(service: ServiceFacts, { points, faults, whyNot, possible, bound, most }: Planning): Cases {
+function inRealTime(service: ServiceFacts, planning: Planning): Cases {
+  const { points, faults, whyNot, possible, bound, most } = planning
   const atFirstWrite = (fault: ExperimentFault): readonly Experiment[] => {
     const writes = faults.includes(fault) ? recordPointsFor(fault, points).filter(({ kind }) => kind === 'write') : []
     const point = writes.find(({ isUncertain }) => isUncertain !== true) ?? writes[0]
@@ -134,26 +150,37 @@ function inRealTime(service: ServiceFacts, { points, faults, whyNot, possible, b
   }
   const caseOf = (own: Conditions, restart: readonly Experiment[]): ConditionCase => {
     const conditions = { ...own, ...onlyConditions(FOR_ORDER, name => 'ordered' in own && possible.includes(name)) }
-    const inBatch = CHEAP.some(name => name in own) ? IN_BATCH.flatMap(atFirstWrite) : []
+    const inBatch = SHARED_RUNS[0]!.some(name => name in own) ? IN_BATCH.flatMap(atFirstWrite) : []
     if (inBatch.length > 0) return { conditions, experiments: inBatch }
     // Each experiment would repeat the outage, and `startWithoutKafka` is its restart.
     return { conditions, experiments: [[], ...(OUTAGES.some(name => name in own) ? [] : restart)] }
   }
+  const sharedRuns = [...SHARED_RUNS, ...LATER_RUNS]
   const inRuns = (names: Names): readonly Names[] => [
-    ...SHARED_RUNS.flatMap(shared => inGroups(among(shared, names), Infinity)),
-    ...inGroups(except(names, SHARED_RUNS.flat())),
+    ...sharedRuns.flatMap(shared => inGroups(among(shared, names), Infinity)),
+    ...inGroups(except(names, sharedRuns.flat())),
   ]
   const ofInput = onlyConditions(service.conditions.ofInput, name => whyNot?.(name) === undefined)
   const met = (name: ConditionName): number => Math.max(bound(name), ofInput[name] ?? 0)
+  const open = possible.filter(name => most(name) > met(name))
+  const canBeSlow = SLOW.every(name => possible.includes(name))
+  const { latency = 0, leftOut } = canBeSlow ? slowBatchProbe(planning, most('backlog') / service.feeds.length) : {}
+  const slow = { backlog: most('backlog'), latency: Math.max(latency, most('latency')) }
+  const outlasts = latency > 0 && (slow.latency > bound('latency') || slow.backlog > bound('backlog'))
+  const probed = except(open, [...NEED_METADATA, ...(outlasts ? SLOW : [])])
+  // Conditions that the service has not met at all come first.
+  const rank = (names: Names): number => (LATER_RUNS.flat().includes(names[0]!) ? 2 : Number(names.every(met)))
+  const others = inRuns(probed).toSorted((a, b) => rank(a) - rank(b))
   return {
     ofInput: eachAlone(ofInput),
     withinBounds: inRuns(possible.filter(bound))
       .flatMap(names => (isTooSlow(withValues(names, bound)) ? inGroups(names, 1) : [names]))
       .map(names => caseOf(withValues(names, bound), atFirstWrite('deploy'))),
-    // Conditions that the service has not met at all come first.
-    probes: inRuns(possible.filter(name => most(name) > met(name)))
-      .toSorted((a, b) => Number(a.every(met)) - Number(b.every(met)))
-      .map(names => caseOf(withValues(names, most), [])),
+    probes: [...(outlasts ? [slow] : []), ...others.map(names => withValues(names, most))].map(own => caseOf(own, [])),
+    unprobed: {
+      ...Object.fromEntries(among(open, NEED_METADATA).map(name => [name, SLOW_TO_NOTICE])),
+      ...(leftOut !== undefined && { backlog: leftOut }),
+    },
   }
 }
 

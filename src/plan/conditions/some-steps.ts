@@ -20,12 +20,14 @@ export function someOf<T extends PlanOperation>(steps: readonly T[], { rootKey }
 }
 
 /** Half of the repeats follow at once, and the others later. */
+export const repeated = (step: InputOperation): InputOperation => ({
+  ...step,
+  repeatsAfterUs: (step.id % 2) * LATER_US,
+})
+
 export function withRepeats(plan: Plan, mayRepeat: (step: InputOperation) => boolean): Plan {
   const steps = someOf(plan.operations.filter(isInputOperation).filter(mayRepeat), plan, 'repeated')
-  return withChanged(
-    plan,
-    steps.map(step => ({ ...step, repeatsAfterUs: (step.id % 2) * LATER_US })),
-  )
+  return withChanged(plan, steps.map(repeated))
 }
 
 export const endOfInput = ({ operations }: Plan): Micros =>

@@ -12,11 +12,13 @@ const USUAL_MS = { session: 30_000, rebalance: 60_000, transaction: 60_000, requ
 export function noteSettings(settings: ClientSettings, process: Env): Subscriber {
   const joins = (group: string, instanceId: string | null, rebalanceTimeoutMs: number): void => {
     settings.setsTimeout('rebalance.timeout.ms', rebalanceTimeoutMs, USUAL_MS.rebalance)
+    if (rebalanceTimeoutMs > 0) settings.groupTimeoutsMs.add(rebalanceTimeoutMs)
     if (instanceId !== null) settings.joins(group, instanceId, { host: process.node, isOpen: () => process.isAlive })
   }
   return {
     joinGroup({ request: { groupId, groupInstanceId, sessionTimeoutMs, rebalanceTimeoutMs } }) {
       settings.setsTimeout('session.timeout.ms', sessionTimeoutMs, USUAL_MS.session)
+      settings.groupTimeoutsMs.add(sessionTimeoutMs)
       joins(groupId, groupInstanceId, rebalanceTimeoutMs)
     },
     consumerGroupHeartbeat({ request: { groupId, instanceId, rebalanceTimeoutMs, memberEpoch } }) {

@@ -11,5 +11,7 @@ export function neverStarted(run: RunObservation, baseline: ServiceBaseline, out
   const { startWithoutKafka, startWithoutDatabase, lateTopics } = CONDITIONS.in(outside)
   const wasHarder = (startWithoutKafka ?? startWithoutDatabase ?? lateTopics) !== undefined
   const isRefused = SERVICE_ACTIVITY.in(outside).refusal !== undefined
-  return wasHarder && !isRefused && baseline.gotInput && !run.gotInput && run.isStuck
+  // Real processes get conditions only after they have worked without them.
+  const isStuck = (baseline.gotInput && run.isStuck) || run.realTime?.stall?.evidence !== undefined
+  return wasHarder && !isRefused && !run.gotInput && isStuck
 }

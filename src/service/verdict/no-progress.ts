@@ -35,6 +35,7 @@ export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): 
 const BECAUSE: Readonly<Record<StallEvidence, string>> = {
   'stopped-fetching': 'the process runs, and its consumer sends no more requests',
   'repeats-error': 'the service keeps getting the same error',
+  'repeats-batch': 'its batch outlasts a timeout of the group, so the service repeats it and never commits it',
   exits: 'the process keeps ending with an error',
   'recovery-time': 'the service has not recovered within its `recoveryMs`',
 }

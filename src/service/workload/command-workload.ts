@@ -5,6 +5,7 @@
  */
 import type { ClientContext, Workload } from '../../../workloads/contract.ts'
 import {
+  CONDITIONS,
   LATE_TOPICS_DUE,
   optionalKey,
   type Outside,
@@ -22,6 +23,7 @@ import { watchMissingValues, withMissingValues } from '../runtime/process/secret
 import { POSTGRES_HOST, receiveFromPostgres } from '../databases/postgres-host.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { Program } from '../definition/programs.ts'
+import { lateTopicsOf } from '../feeds/options.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
@@ -32,6 +34,7 @@ import { isOwnTopic } from '../definition/sinks.ts'
 import { suggestsDeadLetters } from '../definition/released-roles.ts'
 import { REAL_TIME_END } from '../observation/observation.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
+import { REJECTS_LARGE } from '../verdict/large-records.ts'
 import { withAcknowledgements, withRequestOutcomes } from './acknowledgements.ts'
 import type { Setup } from './setup.ts'
 import { sinkName } from '../../base/sink-name.ts'
@@ -66,6 +69,9 @@ export function commandWorkload(
   const { definition } = service
   const { compare: _compare, injectionPoints: _injectionPoints, ...usual } = workloadOf(definition)
   const learned = (outside: ReadonlyOutside): ResolvedService => LEARNED.in(outside) ?? definition
+  // Under this condition a process may exit for as long as its topics are missing.
+  const hasLateFeeds = (outside: ReadonlyOutside): boolean =>
+    CONDITIONS.in(outside).lateTopics !== undefined && lateTopicsOf(definition).length === 0
   return {
     ...usual,
     command: { ...service, factsOf: withTopics => workloadOf(withTopics).facts! } satisfies CommandService,
@@ -91,7 +97,7 @@ export function commandWorkload(
     restartsAfter: end =>
       !EXPERIMENT_STATE.in(end.outside).stop.isSettled &&
       // A process that exits whenever it is idle has not failed to start, so it is restarted as during faults.
-      usual.restartsAfter!(end.reason === CLEAN_EXIT ? { ...end, faults: 'active' } : end),
+      usual.restartsAfter!(end.reason === CLEAN_EXIT || hasLateFeeds(end.outside) ? { ...end, faults: 'active' } : end),
     drain(context) {
       const { outside } = context
       const { faultFree, uncommitted, unknownReason, stall } = EXPERIMENT_STATE.in(outside)
@@ -123,6 +129,8 @@ function apply(event: ExperimentEvent, outside: Outside): void {
   const processes = PROCESSES.in(outside)
   if ('feed' in event) state.feed(event.feed, event.isCalm)
   else if ('createsLateTopics' in event) LATE_TOPICS_DUE.of(outside).complete()
+  else if ('operator' in event) state.askOperator(event.operator)
+  else if ('rejectsLarge' in event) REJECTS_LARGE.set(outside, true)
   else if ('finalReads' in event) state.askForFinalReads(event.readsItems === true)
   else if ('comparison' in event) COMPARISON.set(outside, event.comparison)
   else if ('cut' in event) {

@@ -12,6 +12,8 @@ import type { ServiceComparison } from '../verdict/comparison.ts'
 /** The host name under which the runner's events are recorded, apart from those of the processes. */
 export const RUNNER_HOST = 'rounds'
 
+export type OperatorTask = 'add-partitions' | 'rewind'
+
 /** An event from the runner. Its ids are those that the service sees. Recordings store these field names. */
 export type ExperimentEvent =
   /** Sends the records with these ids, and skips those with smaller ids. `isCalm` means that no fault has come yet. */
@@ -19,6 +21,9 @@ export type ExperimentEvent =
   /** The runner has reset a connection of the process on this host, or has injected another `fault` into one. */
   | { readonly cut: string; readonly text: string; readonly fault?: string }
   | { readonly createsLateTopics: true }
+  | { readonly operator: OperatorTask }
+  /** The service does not process a large record in a reference run either. */
+  | { readonly rejectsLarge: true }
   /** The callers of an API make their final reads. Older recordings lack `readsItems`, and have no such reads. */
   | { readonly finalReads: true; readonly readsItems?: true }
   /** All processes get SIGTERM, and none starts again. */
@@ -55,6 +60,8 @@ export class ExperimentState {
   /** For each time that final reads were asked for and have ended, whether they succeeded. */
   readonly finalReads: boolean[] = []
   readsItems = false
+  readonly finishedTasks = new Set<OperatorTask>()
+  private readonly askedTasks: OperatorTask[] = []
   private finalReadsAsked = 0
   private readonly asked = new Set<number>()
   private last = 0
@@ -80,6 +87,19 @@ export class ExperimentState {
     while (!this.stop.isSettled)
       if (this.finalReads.length < this.finalReadsAsked) this.finalReads.push(yield* read())
       else yield* this.changed.wait()
+  }
+
+  askOperator(task: OperatorTask): void {
+    this.askedTasks.push(task)
+    this.changed.notifyAll()
+  }
+
+  *serveOperator(run: (task: OperatorTask) => Task<void>): Task<void> {
+    while (!this.stop.isSettled) {
+      const task = this.askedTasks.shift()
+      yield* task === undefined ? this.changed.wait() : run(task)
+      if (task !== undefined) this.finishedTasks.add(task)
+    }
   }
 
   finish(): void {

@@ -14,6 +14,7 @@ import { Admin } from '../../kafka/client/admin.ts'
 import type { Env } from '../../sim-api/env.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
+import { EXPERIMENT_STATE } from './experiment-state.ts'
 
 const RETRY_US = msToUs(500)
 /** How long the operator waits or retries: longer than a grace period, a session timeout and a rebalance together. */
@@ -21,8 +22,21 @@ const PATIENCE_US = msToUs(150_000)
 
 export function* runOperator(context: ClientContext, definition: ResolvedService): Task<void> {
   const feeds = definition.feeds.map(({ name }) => name)
-  const { env, spec, operations, outside } = context
+  const { env, spec, outside, isAsked } = context
   const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, ...spec.config, clientId: 'operator' })
+  if (isAsked === undefined) {
+    yield* addPartitions(context, admin)
+    if (CONDITIONS.in(outside).rewind !== undefined) yield* rewind(context, admin, feeds)
+  } else {
+    // Beside real processes, the experiment runner says when each task is due.
+    yield* EXPERIMENT_STATE.of(outside).serveOperator(task =>
+      task === 'rewind' ? resetGroups(context, admin, feeds) : addPartitions(context, admin),
+    )
+  }
+  admin.close()
+}
+
+function* addPartitions({ env, operations }: ClientContext, admin: Admin): Task<void> {
   const begin = env.now()
   for (const operation of operations) {
     if (operation.f !== 'create-partitions') continue
@@ -33,8 +47,6 @@ export function* runOperator(context: ClientContext, definition: ResolvedService
       return results.every(result => result.ok || result.error === 'INVALID_PARTITIONS')
     })
   }
-  if (CONDITIONS.in(outside).rewind !== undefined) yield* rewind(context, admin, feeds)
-  admin.close()
 }
 
 function* rewind(context: ClientContext, admin: Admin, feeds: readonly string[]): Task<void> {
@@ -49,16 +61,20 @@ function* rewind(context: ClientContext, admin: Admin, feeds: readonly string[])
   const isStuck = (): boolean => env.now() >= Math.max(begin, traffic.lateWork?.progressAt ?? 0) + PATIENCE_US
   while (!hasCaughtUp() && !isStuck()) yield* env.sleep(RETRY_US).wait()
   // A restart would hide that a service is stuck.
-  if (hasCaughtUp() && traffic.groupIds.length > 0) {
-    const startAgain = orchestrator.stopPrograms(traffic.readers)
-    while (orchestrator.inDeploy.length > 0) yield* env.sleep(RETRY_US).wait()
-    // A coordinator refuses the offsets until the sessions of members that did not leave have expired.
-    for (const group of traffic.groupIds)
-      if (!(yield* retry(env, () => resetOffsets(admin, traffic, group, feeds), traffic.settings.waitedUs)))
-        EXCEEDED_LIMIT.set(outside, `the offsets of group ${group} could not be reset in time`)
-    startAgain()
-  } else REDUCED_CONDITIONS.of(outside).rewind = 0
+  if (hasCaughtUp() && traffic.groupIds.length > 0) yield* resetGroups(context, admin, feeds)
+  else REDUCED_CONDITIONS.of(outside).rewind = 0
   traffic.settings.waitsFor(env.now() - begin)
+}
+
+function* resetGroups({ env, outside, orchestrator }: ClientContext, admin: Admin, feeds: readonly string[]) {
+  const traffic = TRAFFIC.in(outside)!
+  const startAgain = orchestrator.stopPrograms(traffic.readers)
+  while (orchestrator.inDeploy.length > 0) yield* env.sleep(RETRY_US).wait()
+  // A coordinator refuses the offsets until the sessions of members that did not leave have expired.
+  for (const group of traffic.groupIds)
+    if (!(yield* retry(env, () => resetOffsets(admin, traffic, group, feeds), traffic.settings.waitedUs)))
+      EXCEEDED_LIMIT.set(outside, `the offsets of group ${group} could not be reset in time`)
+  startAgain()
 }
 
 function* resetOffsets(admin: Admin, traffic: ServiceTraffic, group: string, feeds: readonly string[]): Task<boolean> {

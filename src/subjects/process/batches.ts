@@ -82,7 +82,8 @@ export function generateBatches(
     ...generator.batch(index),
     ...(index === BASELINE_BATCHES && backlog.length > 0 && { backlog }),
   }))
-  return conditions.lateTopics === undefined ? batches : withLateTopics(batches, lateTopicsOf(service.definition))
+  const late = conditions.lateTopics === undefined ? [] : lateTopicsOf(service.definition)
+  return late.length === 0 ? batches : withLateTopics(batches, late)
 }
 
 function withLateTopics(batches: readonly Batch[], topics: readonly string[]): readonly Batch[] {

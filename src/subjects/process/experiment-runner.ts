@@ -10,7 +10,6 @@ import type { ResolvedService } from '../../service/definition/resolved-service.
 import { hasPglite } from '../../service/definition/own-databases.ts'
 import { resultTopicsOf, Sinks } from '../../service/definition/sinks.ts'
 import type { Stall } from '../../../checkers/stall.ts'
-import { isIdle } from '../../trial/cluster-health.ts'
 import { FIRST_ID } from '../../service/side-effects.ts'
 import { EXPERIMENT_STATE } from '../../service/workload/experiment-state.ts'
 import type { Batch } from './batches.ts'
@@ -22,7 +21,7 @@ import { commitMsOf, type ProcessBaseline, processBaselineOf } from './process-b
 import { awaitPrograms } from './programs.ts'
 import type { Passed } from './record-tracker.ts'
 import { commitWaitMs, RecordWaits } from './record-waits.ts'
-import { type ExperimentInput, type FinishedExperiment, RunningExperiment } from './running-experiment.ts'
+import { type ExperimentInput, type FinishedExperiment, RunningExperiment, stallText } from './running-experiment.ts'
 import {
   FIRST_COMMIT_MS,
   FIRST_WRITE_MS,
@@ -40,6 +39,9 @@ import { isCall } from '../../service/api/service-api.ts'
 import { API_ROUTE } from '../../service/requests/load-balancer.ts'
 import { finalReads } from './final-reads.ts'
 import { withViews } from '../../config/injection-point.ts'
+import { CLIENT_SETTINGS } from '../../../workloads/user/scripts/client-settings.ts'
+import { watchSlowBatch } from './conditions/slow-batch.ts'
+import { Surroundings } from './conditions/surroundings.ts'
 
 export class ExperimentRunner {
   /** Why the service must run as a single instance. */
@@ -50,16 +52,28 @@ export class ExperimentRunner {
   private readonly baselineIds: number[] = []
   private readonly expected: Expectations
   private readonly waits: RecordWaits
+  private readonly surroundings: Surroundings
+  private readonly seeksRisks: boolean
+  /** Whether a condition has changed the surroundings, so that the service may never get its next records. */
+  private watchesArrival = false
+  private hasRewound = false
   private stall: Stall | undefined = undefined
   private isReference = false
   private stopsEarly = false
   private backlogIds: readonly number[] = []
 
-  constructor(cluster: LiveCluster, definition: ResolvedService, note?: (sentence: string) => void) {
+  constructor(
+    cluster: LiveCluster,
+    definition: ResolvedService,
+    note?: (sentence: string) => void,
+    seeksRisks = false,
+  ) {
     this.cluster = cluster
     this.definition = definition
     this.expected = new Expectations(cluster.tracker, this.baselineIds)
     this.waits = new RecordWaits(cluster, definition, this.expected, note)
+    this.surroundings = new Surroundings(this.waits, seeksRisks)
+    this.seeksRisks = seeksRisks
   }
 
   get checkedIds(): readonly number[] {
@@ -109,6 +123,11 @@ export class ExperimentRunner {
     if (!this.hasConditions || this.cluster.topics.reads.size === 0) this.report(problem)
   }
 
+  startWithout(hasLateFeeds: boolean, known: ProcessBaseline): Promise<void> {
+    this.watchesArrival = true
+    return this.surroundings.startWithout(hasLateFeeds, known)
+  }
+
   async startPrograms(known: ProcessBaseline | undefined): Promise<void> {
     const problem = this.canGoOn ? await awaitPrograms(this.cluster, known?.readers) : undefined
     if (problem !== undefined) this.waits.giveUp(problem)
@@ -124,7 +143,7 @@ export class ExperimentRunner {
     known: ProcessBaseline | undefined,
   ): Promise<ProcessBaseline | undefined> {
     const { cluster, expected } = this
-    const { tracker, attribution } = cluster
+    const { tracker, attribution, elapsedMs: startMs } = cluster
     const observeIdle = (ms: Millis) => attribution.observeIdle(() => cluster.sleep(ms))
     let batch = batches[0]!
     this.waits.knownLateMs = known?.lateMs ?? 0
@@ -132,6 +151,11 @@ export class ExperimentRunner {
     // The batch is empty if all feeds of the service are late topics.
     if (batch.records.length === 0) return known
     await this.feedBaseline(batch, known)
+    if (cluster.conditions.addedPartitions && this.canGoOn && this.stall === undefined) {
+      this.watchesArrival = true
+      await this.surroundings.operate('add-partitions')
+      await this.feedBaseline(batches[1]!, known)
+    }
     const sharing = hasPglite(this.definition) ? cluster.databaseNames.problem : undefined
     if (sharing !== undefined && this.definition.severities.suspectBaseline === 'unknown') this.waits.giveUp(sharing)
     if (this.hasConditions) return known
@@ -160,7 +184,14 @@ export class ExperimentRunner {
       ...cluster.startPoints.values(),
     ]
     const { readers, workers } = cluster
-    return { ...baseline, points, ...(cluster.isSystem && { readers: [...readers], workers: [...workers], sharing }) }
+    const groupTimeoutsMs = [...CLIENT_SETTINGS.in(cluster.trial.outside).groupTimeoutsMs]
+    return {
+      ...baseline,
+      points,
+      startMs,
+      groupTimeoutsMs,
+      ...(cluster.isSystem && { readers: [...readers], workers: [...workers], sharing }),
+    }
   }
 
   private async feedBaseline(batch: Batch, known: ProcessBaseline | undefined): Promise<void> {
@@ -168,12 +199,18 @@ export class ExperimentRunner {
     const { tracker } = cluster
     const isFirst = this.baselineIds.length === 0
     // Without a group, a consumer that fetches one partition may still look for the end of the others.
-    if (isFirst && tracker.readers.size === 0) await cluster.sleep(scaledTimeout(LATE_MS))
+    // The records of a late topic come at once, since its producers do not wait for any consumer.
+    const isLate = this.watchesArrival && cluster.conditions.lateTopics !== undefined
+    if (isFirst && !isLate && tracker.readers.size === 0) await cluster.sleep(scaledTimeout(LATE_MS))
     const usual = known?.usualWrites ?? expected.usualWrites
     cluster.attribution.beginBatch()
     const ids = this.feed(batch.records, true)
     this.baselineIds.push(...ids)
-    const unread = await this.waits.forFetches(ids)
+    if (this.watchesArrival) this.stall = await this.surroundings.watchArrival(ids)
+    if (known !== undefined && this.backlogIds.length > 0)
+      this.stall ??= await watchSlowBatch(this.waits, this.backlogIds, known, this.seeksRisks)
+    if (this.stall !== undefined) return
+    const unread = this.watchesArrival ? undefined : await this.waits.forFetches(ids)
     if (unread !== undefined && !this.hasConditions) this.waits.giveUp(unread)
     const ends = (): number => Math.max(...[...cluster.instances.values()].map(one => one.ends))
     const endsBefore = ends()
@@ -202,27 +239,37 @@ export class ExperimentRunner {
   }
 
   async runExperiment(input: Omit<ExperimentInput, 'feed'>): Promise<FinishedExperiment> {
+    // A condition has stalled the service before the first experiment, which reports that in place of running.
+    if (this.stall !== undefined) {
+      const { stall, checkedIds: ids } = this
+      this.waits.giveUp(stallText(stall))
+      return { experiment: [], ids, uncommitted: [], isInjected: true, suspicion: 'lacking', stall, seconds: 0 }
+    }
     this.cluster.activity.beginExperiment()
     const { arrival, backlog, records: own } = input.batch
-    if (arrival === 'late-topics') await this.createLateTopics()
+    if (arrival === 'late-topics') await this.surroundings.createLateTopics()
     const feed = (records: Batch['records']): readonly number[] => [
       ...(backlog !== undefined && records === own ? this.backlogIds : []),
       ...this.feed(records, false),
     ]
     const finished = await new RunningExperiment(this.waits, { ...input, feed }).run()
-    this.stall = finished.stall
+    this.stall = finished.stall ?? (await this.rewind(input.baseline))
     const final = await finalReads(this.waits)
     return {
       ...finished,
+      stall: this.stall,
       ids: [...finished.ids, ...final.ids],
       suspicion: final.isSuspect ? 'lacking' : finished.suspicion,
     }
   }
 
-  private async createLateTopics(): Promise<void> {
-    const { cluster } = this
-    cluster.tell({ createsLateTopics: true })
-    await cluster.until(() => isIdle(cluster.trial), scaledTimeout(FIRST_WRITE_MS))
+  /** Only the first experiment ends with a rewind, because each further one would read all earlier records again. */
+  private async rewind(baseline: ProcessBaseline): Promise<Stall | undefined> {
+    if (this.cluster.conditions.rewind === undefined || this.hasRewound || !this.canGoOn) return undefined
+    this.hasRewound = true
+    const stall = await this.surroundings.rewind(this.checkedIds, baseline)
+    if (stall !== undefined) this.waits.giveUp(`after the rewind ${stallText(stall)}`)
+    return stall
   }
 
   /**
@@ -281,7 +328,7 @@ export class ExperimentRunner {
     if (EXPERIMENT_STATE.in(trial.outside).finalReads.length === 0 && !this.isReference) await finalReads(this.waits)
     // The drain reads all topics, also if the run has ended before it needed the late ones.
     if (trial.topics.some(({ createdAt }) => createdAt !== undefined) && !LATE_TOPICS_DUE.in(trial.outside).isSettled)
-      await this.createLateTopics()
+      await this.surroundings.createLateTopics()
     cluster.tell({ stop: true })
     const haveEnded = (): boolean => [...instances.values()].every(one => !one.isRunning)
     await this.waits.until('the processes to end after SIGTERM', haveEnded, MAX_GRACE_MS)

@@ -28,6 +28,18 @@ const PREFIX = 'r1-'
 const PREFIX_2 = 'r2-'
 /** Format 3 adds conditions. */
 const PREFIX_3 = 'r3-'
+/** Format 4 adds these conditions, which a reader of format 3 would accept and then leave out. */
+const PREFIX_4 = 'r4-'
+const CONDITIONS_4 = [
+  'idlePartitions',
+  'recordSize',
+  'recordAge',
+  'repeatedRequests',
+  'lateTopics',
+  'addedPartitions',
+  'rewind',
+  'startWithoutDatabase',
+]
 const MAX_BYTES = 20_000_000
 
 const isSends = isListOf(isOperation)
@@ -56,8 +68,9 @@ export function experimentToken(pinned: PinnedFailure): string {
     instances,
     experiments.map(experiment => experiment.map(({ fault, point }) => [fault, point])),
   ]
+  const isFormat4 = CONDITIONS_4.some(name => name in conditions)
   if (Object.keys(conditions).length > 0)
-    return PREFIX_3 + packed([...content, input ?? null, metadata ?? 'kraft', conditions])
+    return (isFormat4 ? PREFIX_4 : PREFIX_3) + packed([...content, input ?? null, metadata ?? 'kraft', conditions])
   const stored = input?.map(({ backlog, ...batch }): StoredBatch =>
     backlog === undefined ? batch : { ...batch, records: backlog, arrival: 'backlog' },
   )

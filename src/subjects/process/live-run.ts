@@ -15,6 +15,7 @@ import { realProcesses } from '../../service/runtime/process/real-processes.ts'
 import { projectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
 import type { CommandService } from '../../service/workload/command-workload.ts'
 import type { Batch } from './batches.ts'
+import { hasLateFeeds } from './conditions/applied-conditions.ts'
 import { DISCOVERY_MS } from './wait-limits.ts'
 import { ExperimentRunner } from './experiment-runner.ts'
 import { servedPorts } from './served-ports.ts'
@@ -32,6 +33,8 @@ export interface LiveOptions {
   readonly baseline: ProcessBaseline | undefined
   /** Whether the run only has to show that the service works, as for `trial init` and `trial doctor`. */
   readonly isSurvey?: boolean | undefined
+  /** Whether a violation in this run is only a risk, which does not change the verdict. */
+  readonly seeksRisks?: boolean | undefined
   /** Gets each line that a process writes. */
   readonly onOutput?: ((line: string) => void) | undefined
   readonly signal?: AbortSignal | undefined
@@ -49,6 +52,7 @@ export class LiveRun {
   private readonly options: LiveOptions
   /** The feeds whose topics exist when the service starts. */
   private readonly firstFeeds: readonly string[]
+  private readonly hasLateFeeds: boolean
   private readonly backlog: Batch['records']
 
   constructor(service: CommandService, { plan, hosts, batches }: ProcessPlan, options: LiveOptions) {
@@ -71,10 +75,19 @@ export class LiveRun {
     this.cluster.isSurvey = options.isSurvey === true
     this.cluster.onOutput = options.onOutput
     const late = plan.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : name))
-    const patience = late.length > 0 && { recoveryMs: service.definition.recoveryMs ?? DISCOVERY_MS }
+    this.hasLateFeeds = hasLateFeeds(plan.conditions, batches)
+    const { recoveryMs = DISCOVERY_MS } = service.definition
+    // Only for the field `lateTopics` does `recoveryMs` say how soon a client refreshes its metadata.
+    const leastMs = this.hasLateFeeds || plan.conditions?.addedPartitions ? DISCOVERY_MS : 0
+    const patience = (late.length > 0 || leastMs > 0) && { recoveryMs: Math.max(recoveryMs, leastMs) }
     this.firstFeeds = feeds.map(({ name }) => name).filter(name => !late.includes(name))
     this.backlog = batches.flatMap(({ backlog = [] }) => backlog)
-    this.runner = new ExperimentRunner(this.cluster, { ...service.definition, feeds, ...patience }, note)
+    this.runner = new ExperimentRunner(
+      this.cluster,
+      { ...service.definition, feeds, ...patience },
+      note,
+      options.seeksRisks,
+    )
     this.real = realProcesses(
       { ...service, programs, brokers: brokersOf(plan.cluster), network, servedPorts: served },
       this.cluster,
@@ -85,7 +98,7 @@ export class LiveRun {
   /** @param work is called when the processes read their feeds */
   async serve(trial: RunningTrial, work: () => Promise<void>): Promise<void> {
     const { cluster, runner, real } = this
-    const { feeds, signal, note } = this.options
+    const { feeds, signal } = this.options
     const interrupt = (): void => cluster.fail(INTERRUPTED)
     cluster.attach(trial)
     signal?.addEventListener('abort', interrupt)
@@ -94,10 +107,7 @@ export class LiveRun {
       cluster.begin(() => real.turned())
       if (signal?.aborted === true) interrupt()
       if (this.backlog.length > 0) runner.feedBacklog(this.backlog)
-      await runner.start(this.firstFeeds, () =>
-        note?.(['the command has not connected to Kafka yet', ...this.lastOutput().slice(-5)].join('\n  | ')),
-      )
-      if (cluster.isSystem) await runner.startPrograms(this.options.baseline)
+      await this.start()
       if ((feeds.length > 0 || cluster.takesRequests) && runner.canGoOn) await work()
       await runner.stop()
     } finally {
@@ -107,6 +117,17 @@ export class LiveRun {
       this.output = [...this.lastOutput(), ...masked([...cluster.failedStatements, ...refusals])]
       this.connections = await real.close()
     }
+  }
+
+  private async start(): Promise<void> {
+    const { cluster, runner } = this
+    const { baseline, note } = this.options
+    if (this.hasLateFeeds || cluster.conditions.startWithoutDatabase)
+      return runner.startWithout(this.hasLateFeeds, baseline!)
+    await runner.start(this.firstFeeds, () =>
+      note?.(['the command has not connected to Kafka yet', ...this.lastOutput().slice(-5)].join('\n  | ')),
+    )
+    if (cluster.isSystem) await runner.startPrograms(baseline)
   }
 
   private lastOutput(): readonly string[] {

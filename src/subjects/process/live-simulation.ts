@@ -56,6 +56,10 @@ export abstract class LiveSimulation {
     return this.trial?.world.now ?? 0
   }
 
+  get elapsedMs(): Millis {
+    return Math.round((this.now - this.start) / 1_000)
+  }
+
   hostsOf(program: string | undefined): readonly string[] {
     return [...this.instances].flatMap(([host, one]) => (one.program === program ? host : []))
   }

@@ -27,6 +27,10 @@ export interface ProcessBaseline {
   readonly lateMs: Millis
   readonly usualWrites: UsualWrites
   readonly rules: AttributionRules | undefined
+  /** The time from the start of the processes until they were ready. */
+  readonly startMs?: Millis
+  /** The session timeouts and rebalance timeouts of the consumers. */
+  readonly groupTimeoutsMs?: readonly Millis[]
   /** The programs that read topics. It is only set for a service with several programs. */
   readonly readers?: readonly string[]
   /** The programs that have written after fetching records. It is only set for a service with several programs. */

@@ -16,6 +16,7 @@ import type { FedTopicDefinition } from '../../service/definition/definition.ts'
 import type { CommandService } from '../../service/workload/command-workload.ts'
 import { BASELINE_BATCHES, type Batch, generateBatches, sendsOf } from './batches.ts'
 import type { Conditions } from '../../config/conditions.ts'
+import { appliedToBatches, appliedToPlan } from './conditions/applied-conditions.ts'
 
 const BROKERS = 3
 
@@ -38,6 +39,8 @@ export interface RunShape {
 export interface ProcessPlan {
   readonly plan: Plan
   readonly batches: readonly Batch[]
+  /** The batches before conditions have changed their records, as a token stores them. */
+  readonly input: readonly Batch[]
   /** The machines of the real processes. */
   readonly hosts: readonly string[]
 }
@@ -96,7 +99,17 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
     ],
     timing: { ...base.timing, warmsUp: true },
   }
-  return { plan, batches, hosts: starts.map(({ client }) => client) }
+  const learned = { ...definition, feeds }
+  const applied = plan.conditions
+    ? appliedToBatches(batches, { plan, definition: learned, facts: service.factsOf(learned) })
+    : batches
+  const names = feeds.map(({ name }) => name)
+  return {
+    plan: appliedToPlan(plan, applied, names),
+    batches: applied,
+    input: batches,
+    hosts: starts.map(({ client }) => client),
+  }
 }
 
 export function shapeOf({ cluster, conditions }: Plan): WorkloadShape {

@@ -27,6 +27,7 @@ import { hasFailed } from '../../service/verdict/trial-references.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
 import { scaledTimeout } from './wait-limits.ts'
 import type { TracedReference } from '../../trial/running-trial.ts'
+import { rejectsLarge } from '../../service/verdict/large-records.ts'
 import { attemptsIn } from '../../service/verdict/recovery.ts'
 
 /** When the baseline is repeated across the end of a minute, it gets this much time on each side of that instant. */
@@ -153,6 +154,10 @@ export class ProcessReferences {
     this.hasWarned = definition.severities.wrongState === 'warning' && (comparison?.state?.differences.length ?? 0) > 0
     this.plain ??= comparison && storable({ baseline: comparison.baseline, exceptions: {} })
     return comparison && storable(comparison)
+  }
+
+  rejectsLarge(trial: RunObservation, source: ReferenceSource): Promise<boolean> {
+    return rejectsLarge(trial, this.runsFor(trial, source))
   }
 
   private runsFor(trial: RunObservation, source: ReferenceSource): ReferenceRuns {

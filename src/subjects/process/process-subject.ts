@@ -224,13 +224,13 @@ export class ProcessSubject implements Subject<Experiment> {
     }
   }
 
-  private conditionsFor({ points }: ProcessBaseline): SweepConditions {
+  private conditionsFor(baseline: ProcessBaseline): SweepConditions {
     const { options, scheduler } = this
     const { feeds, instances } = this.runner
     const definition = { ...this.service.definition, feeds }
     const facts = this.service.factsOf(definition)
     const faults = options.rounds === 0 ? [] : options.faults
-    return new SweepConditions({ definition, facts, points, faults, instances }, options, {
+    return new SweepConditions({ definition, facts, baseline, faults, instances }, options, {
       scheduler,
       start: this.runner.start,
       check: async run => {

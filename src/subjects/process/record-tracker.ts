@@ -132,6 +132,13 @@ export class RecordTracker implements Observer {
     offsets?.set(partition, Math.max(offset, offsets.get(partition) ?? 0))
   }
 
+  /** The groups have begun to read after this record, which for all waits is the same as a commit. */
+  skips(id: number, partition: string, offset: number): void {
+    this.liesAt(id, partition, offset)
+    const keys = [...(this.readers.get(topicOf(partition)) ?? [])].map(group => `${group} ${partition}`)
+    this.commit(keys.map(key => [key, Math.max(offset + 1, this.committed.get(key) ?? 0)] as const))
+  }
+
   /** The first `topic-partition` in which the id was seen. */
   partitionOf(id: number): string | undefined {
     return this.records.get(id)?.offsets.keys().next().value

@@ -26,7 +26,7 @@ import { limitsMet } from './recording-warnings.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { type ProcessPlan, processPlan } from './process-plan.ts'
 import type { Outside } from '../../../workloads/outside.ts'
-import { BASELINE_BATCHES, type Batch } from './batches.ts'
+import { BASELINE_BATCHES, type Batch, sendsOf } from './batches.ts'
 import { hasStoredInput } from '../../config/input.ts'
 import type { Conditions } from '../../config/conditions.ts'
 import { newWatch, SERVICE_WATCH } from '../../service/watch.ts'
@@ -40,8 +40,6 @@ export interface ProcessRunOptions extends LiveOptions {
   readonly maxExperiments: number
   /** Conditions hold for the whole run, so `baseline` must come from an earlier run without them. */
   readonly conditions?: Conditions | undefined
-  /** Whether a violation in this run is only a risk, which does not change the verdict. */
-  readonly seeksRisks?: boolean | undefined
   /** Runs with different numbers generate different values. */
   readonly inputSeed?: number
   /** Stored input, which also limits the number of experiments. */
@@ -105,6 +103,8 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     if (!run.isDrained || !needsReferences(live, options, state)) return
     const definition = LEARNED.in(run.outside)!
     const source = { ...options, baseline: state.baseline, batches }
+    if (plan.conditions?.recordSize && (await options.references.rejectsLarge(observeRun(definition, run), source)))
+      cluster.append({ rejectsLarge: true })
     // The stall is the risk, and a reference run with the same records would only stall as well.
     const isDecided = options.seeksRisks === true && state.finished.at(-1)?.stall !== undefined
     const given = isDecided ? options.references.plain : options.comparison
@@ -132,7 +132,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     result,
     references,
     instances: options.instances,
-    input: options.input ?? (isChosen || hasStoredInput(plan.operations) ? batches : undefined),
+    input: options.input ?? (isChosen || hasStoredInput(sendsOf(planned.input)) ? planned.input : undefined),
     topics: cluster.topics,
     whyAlone: runner.whyAlone,
     output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],

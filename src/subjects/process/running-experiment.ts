@@ -13,16 +13,8 @@ import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { LiveCluster } from './live-cluster.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { commitsRarely, commitWaitMs, type RecordWaits } from './record-waits.ts'
-import {
-  CRASH_LOOP,
-  FIRST_COMMIT_MS,
-  HEARTBEAT_MS,
-  OUTAGE_MS,
-  scaledTimeout,
-  SETTLE_MS,
-  STALL_MS,
-} from './wait-limits.ts'
-import { watchStall } from './watch-stall.ts'
+import { FIRST_COMMIT_MS, HEARTBEAT_MS, OUTAGE_MS, scaledTimeout, SETTLE_MS, STALL_MS } from './wait-limits.ts'
+import { isInCrashLoop, watchStall } from './watch-stall.ts'
 import { KafkaOutage, stopBrokers } from './conditions/outage.ts'
 import { probeRecovery } from './probe-recovery.ts'
 
@@ -108,9 +100,7 @@ export class RunningExperiment {
   }
 
   private get isInCrashLoop(): boolean {
-    const { activity, tracker } = this.cluster
-    if (this.input.seeksRisks !== true || this.waits.definition.recoveryMs !== undefined) return false
-    return this.cluster.isQuietFor(CRASH_LOOP.ms) && activity.exitsSince(tracker.progressAt) >= CRASH_LOOP.exits
+    return this.input.seeksRisks === true && isInCrashLoop(this.waits)
   }
 
   /** A Kafka outage begins only after the faults, because the faults need running brokers. */
@@ -267,7 +257,7 @@ export class RunningExperiment {
   }
 }
 
-function stallText({ id, waitedMs, evidence, isRequest, refusal }: Stall): string {
+export function stallText({ id, waitedMs, evidence, isRequest, refusal }: Stall): string {
   const fate = refusal === undefined ? 'still waits' : `ended with ${refusal}`
   const what = isRequest === true ? `did not accept request ${id}` : `record ${id} ${fate}`
   const text = `the service made no progress for ${timeSpan(waitedMs)}, and ${what}`

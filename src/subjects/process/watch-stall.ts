@@ -9,7 +9,7 @@ import type { Stall } from '../../../checkers/stall.ts'
 import { EXPERIMENT_STATE } from '../../service/workload/experiment-state.ts'
 import type { LiveCluster } from './live-cluster.ts'
 import type { RecordWaits } from './record-waits.ts'
-import { CERTAIN_STALL_MS, MAX_WAIT_MS, scaledTimeout, STALL_MS } from './wait-limits.ts'
+import { CERTAIN_STALL_MS, CRASH_LOOP, MAX_WAIT_MS, scaledTimeout, STALL_MS } from './wait-limits.ts'
 
 const SETTLE_CLUSTER_MS = 5_000
 
@@ -21,6 +21,12 @@ export interface StallWatch {
   /** The time to recover that the definition allows, if it states any. */
   readonly recoveryMs: Millis | undefined
 }
+
+/** A search for risks takes this for a stall, unless the definition says how long a recovery may take. */
+export const isInCrashLoop = ({ cluster, definition }: RecordWaits): boolean =>
+  definition.recoveryMs === undefined &&
+  cluster.isQuietFor(CRASH_LOOP.ms) &&
+  cluster.activity.exitsSince(cluster.tracker.progressAt) >= CRASH_LOOP.exits
 
 /** @returns undefined if the service recovers */
 export async function watchStall({ cluster, until }: RecordWaits, watch: StallWatch): Promise<Stall | undefined> {

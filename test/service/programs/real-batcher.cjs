@@ -1,16 +1,28 @@
 // Posts each order of a batch to a mail host, as a real process. With FORWARDS it writes the order to a topic instead.
+// With TAKES_REQUESTS it also takes orders over HTTP, and with NEEDS_REDIS it starts only once it has reached Redis.
 // MISTAKE plants a mistake that shows only under one condition.
+const { randomUUID } = require('node:crypto')
+const { once } = require('node:events')
 const { existsSync, writeFileSync } = require('node:fs')
-const { request } = require('node:http')
+const { createServer, request } = require('node:http')
+const { connect } = require('node:net')
+const { text } = require('node:stream/consumers')
 const { setTimeout: sleep } = require('node:timers/promises')
 const { Kafka, logLevel } = require('kafkajs')
 
 const { MISTAKE, FORWARDS, MAIL_URL, SENT_DIR, KAFKA_BOOTSTRAP_SERVERS } = process.env
+const { TAKES_REQUESTS, PORT, NEEDS_REDIS, REDIS_URL, METADATA_MS } = process.env
 const retry = { initialRetryTime: 100, maxRetryTime: 200, retries: 2 }
 const kafka = new Kafka({ brokers: KAFKA_BOOTSTRAP_SERVERS.split(','), logLevel: logLevel.NOTHING, retry })
 const producer = kafka.producer()
 const readUncommitted = MISTAKE === 'reads-uncommitted'
-const consumer = kafka.consumer({ groupId: 'batcher', heartbeatInterval: 200, maxWaitTimeInMs: 100, readUncommitted })
+const consumer = kafka.consumer({
+  groupId: 'batcher',
+  heartbeatInterval: 200,
+  maxWaitTimeInMs: 100,
+  readUncommitted,
+  ...(METADATA_MS && { metadataMaxAge: Number(METADATA_MS), allowAutoTopicCreation: false }),
+})
 
 const post = (body, key) =>
   new Promise((resolve, reject) => {
@@ -38,7 +50,9 @@ async function deliver(message, partition) {
   }
   for (;;)
     try {
-      return await (FORWARDS ? producer.send({ topic: 'mails', messages: [{ value }] }) : post(value, key))
+      return await (FORWARDS
+        ? producer.send({ topic: 'mails', messages: [{ value }] })
+        : post(value, MISTAKE === 'random-key' ? randomUUID() : key))
     } catch {
       if (MISTAKE === 'gives-up') return
       await sleep(200)
@@ -49,11 +63,21 @@ function ordersOf({ messages }) {
   if (MISTAKE === 'drops-overflow') return messages.slice(0, 15)
   if (MISTAKE === 'counts-offsets') return messages.filter(one => one.offset - messages[0].offset < messages.length)
   if (MISTAKE === 'drops-batch' && !messages.every(idOf)) return []
+  if (MISTAKE === 'ignores-large') return messages.filter(({ value }) => value.length < 50_000)
+  if (MISTAKE === 'ignores-old') return messages.filter(({ timestamp }) => Date.now() - timestamp < 86_400_000)
   return messages.filter(idOf)
 }
 
+const seenPartitions = new Set()
+const buffered = []
+
 async function eachBatch({ batch, heartbeat }) {
   const { topic, partition } = batch
+  if (MISTAKE === 'waits-for-all-partitions') {
+    buffered.push(...batch.messages)
+    if (seenPartitions.add(partition).size === 3) for (const message of buffered.splice(0)) await deliver(message)
+    return
+  }
   const endsAt = MISTAKE === 'runs-out-of-time' ? Date.now() + 1_500 : Infinity
   if (MISTAKE === 'all-at-once') return void (await Promise.all(ordersOf(batch).map(one => deliver(one, partition))))
   for (const message of ordersOf(batch)) {
@@ -64,9 +88,25 @@ async function eachBatch({ batch, heartbeat }) {
   }
 }
 
+async function takeOrder(incoming, response) {
+  await deliver({ value: await text(incoming) })
+  response.end()
+}
+
+async function reachRedis() {
+  const { hostname, port } = new URL(REDIS_URL)
+  const socket = connect(Number(port), hostname).on('end', () => socket.destroy(new Error('closed')))
+  socket.write('*1\r\n$4\r\nPING\r\n')
+  await once(socket, 'data')
+  socket.destroy()
+}
+
 async function main() {
+  if (NEEDS_REDIS) await reachRedis()
+  if (TAKES_REQUESTS) createServer(takeOrder).listen(Number(PORT), '127.0.0.1')
   if (FORWARDS) await producer.connect()
-  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.subscribe({ topic: 'orders', fromBeginning: MISTAKE !== 'begins-at-end' })
+  if (METADATA_MS) await sleep(Number(METADATA_MS))
   await consumer.run({ eachBatch })
 }
 

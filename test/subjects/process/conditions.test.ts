@@ -7,6 +7,7 @@ import { runSubjects } from '../../../src/subjects/core/run-subjects.ts'
 import type { Conditions } from '../../../src/config/conditions.ts'
 import { defineService, type ServiceOptions } from '../../../src/index.ts'
 import { CATALOGUE } from '../../../src/plan/conditions/catalogue.ts'
+import { DAY } from '../../../src/plan/conditions/units.ts'
 import type { Experiment } from '../../../src/plan/sweep/experiment.ts'
 import { BASIC_FAULTS } from '../../../src/plan/sweep/fault-catalogue.ts'
 import { commandOf } from '../../../src/service/workload/command-workload.ts'
@@ -14,11 +15,17 @@ import { generateBatches, sendsOf } from '../../../src/subjects/process/batches.
 import { processSubject } from '../../../src/subjects/process/campaign/run-command.ts'
 import { experimentToken, readExperimentToken } from '../../../src/subjects/process/experiment-token.ts'
 import { chooseNetwork } from '../../../src/service/runtime/process/network/choose-network.ts'
+import { partitionForKey } from '../../../src/kafka/protocol/murmur2.ts'
+import { FIRST_ID } from '../../../src/service/side-effects.ts'
+import { slowRounds } from '../../../src/subjects/process/conditions/slow-batch.ts'
+import { processPlan } from '../../../src/subjects/process/process-plan.ts'
+import { RecordTracker } from '../../../src/subjects/process/record-tracker.ts'
 import { ProcessReferences } from '../../../src/subjects/process/process-references.ts'
 import { type ProcessRun, runProcesses } from '../../../src/subjects/process/run-processes.ts'
 import { failuresOf, verdictOf } from '../../../src/subjects/process/sweep-results.ts'
 import type { SweepOptions } from '../../../src/subjects/process/sweep-options.ts'
 import type { TrialSummary } from '../../../src/subjects/trial-summary.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
 import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
 import { NIGHTLY, variants } from '../../long.ts'
 
@@ -49,6 +56,9 @@ describe('the runs with conditions', () => {
     const pinned = { workload: 'batcher', anomaly: 'never-handled', instances: 1, experiments: [[]], input, conditions }
     expect(experimentToken(pinned)).toMatch(/^r3-/)
     expect(readExperimentToken(experimentToken(pinned))).toEqual(pinned)
+    const rewound = { ...pinned, conditions: { rewind: 1, recordSize: 2_000 } }
+    expect(experimentToken(rewound)).toMatch(/^r4-/)
+    expect(readExperimentToken(experimentToken(rewound))).toEqual(rewound)
     const wrong = experimentToken({ ...pinned, conditions: { backlog: -1 } })
     expect(() => readExperimentToken(wrong)).toThrow(expect.objectContaining({ code: 'token' }))
     const released = {
@@ -59,6 +69,42 @@ describe('the runs with conditions', () => {
     expect(experimentToken(released)).toMatch(/^r2-/)
     expect(readExperimentToken(experimentToken(released))).toEqual(released)
   })
+})
+
+describe('the input under conditions', () => {
+  function planOf(conditions: Conditions, fields: Fields = {}, seed = 'a') {
+    const service = commandOf(batcher('', fields))!
+    return processPlan(service, { seed, feeds: service.definition.feeds, instances: 1, experiments: 5, conditions })
+  }
+
+  it('is the same for every seed, so that a token needs only the conditions', () => {
+    const conditions = { idlePartitions: 1, recordSize: 2_000, recordAge: DAY, addedPartitions: 1, lateTopics: 1 }
+    const { batches, input } = planOf(conditions)
+    expect(batches).not.toEqual(input)
+    expect(batches).toEqual(planOf(conditions, {}, 'b').batches)
+    expect(input).toEqual(planOf({}).batches)
+  })
+
+  it('leaves a partition empty without moving the keys of a feed', () => {
+    const fields = { feeds: [{ name: 'orders', key: (id: number) => `order-${id}` }] }
+    const { batches } = planOf({ idlePartitions: 1 }, fields)
+    const sends = sendsOf(batches).filter(step => step.f === 'send')
+    expect(sends.filter(({ partition }) => partition !== null)).toEqual([])
+    expect(new Set(sends.map(({ id }) => partitionForKey(Buffer.from(`order-${FIRST_ID + id}`), 3))).size).toBe(2)
+    for (const { records, targets } of batches) expect(targets).toEqual([FIRST_ID + records[0]!.id])
+  })
+})
+
+it('counts only slow repetitions of a batch since the last commit', () => {
+  let now = 0
+  const tracker = new RecordTracker(() => now)
+  for (const id of [1, 2]) tracker.add(id, 'orders')
+  for (now of [1e6, 2e6, 3e6, 12e6, 23e6])
+    tracker.pass(2, { point: 'after Fetch orders', kind: 'fetch', protocol: 'kafka', acks: undefined, host: 'a' })
+  expect([10_000, 30_000].map(ms => slowRounds(tracker, 2, ms))).toEqual([3, 1])
+  tracker.reads('batcher', 'orders')
+  tracker.skips(1, 'orders-0', 0)
+  expect(slowRounds(tracker, 2, 10_000)).toBe(1)
 })
 
 interface Mistake {
@@ -93,6 +139,28 @@ const MISTAKES: readonly Mistake[] = [
     anomaly: 'no-progress',
     fields: { recoveryMs: 8_000 },
   },
+  { mistake: 'waits-for-all-partitions', conditions: { idlePartitions: 1 } },
+  { mistake: 'ignores-large', conditions: { recordSize: 100_000 }, fields: { conditions: { recordSize: 100_000 } } },
+  { mistake: 'ignores-old', conditions: { recordAge: 30 * DAY } },
+  {
+    mistake: 'random-key',
+    conditions: { repeatedRequests: 1 },
+    anomaly: 'handled-twice',
+    fields: { env: { TAKES_REQUESTS: '1' }, requests: [{ method: 'POST', path: '/orders', body: id => ({ id }) }] },
+  },
+  { mistake: 'random-key', conditions: { rewind: 1 }, anomaly: 'handled-twice' },
+  ...[{ lateTopics: 1 }, { addedPartitions: 1 }].map(conditions => ({
+    mistake: 'begins-at-end',
+    conditions,
+    anomaly: 'skipped-by-new-group',
+    fields: { env: { METADATA_MS: '5000' } },
+  })),
+  {
+    mistake: 'stays-up',
+    conditions: { startWithoutDatabase: 3_000 },
+    anomaly: 'no-progress',
+    fields: { env: { NEEDS_REDIS: '1' }, redis: true, recoveryMs: 8_000 },
+  },
 ]
 
 describe.skipIf(process.platform === 'win32')('a real process', () => {
@@ -113,12 +181,13 @@ describe.skipIf(process.platform === 'win32')('a real process', () => {
   }
   const outcomeOf = (run: ProcessRun) => failuresOf(run)[0]?.anomaly ?? (verdictOf(run).reason || run.result.verdict)
 
-  variants.each(MISTAKES)('that $mistake fails only under its conditions, and its twin passes', async one => {
+  variants.each(MISTAKES)('that $mistake fails only under $conditions, and its twin passes', async one => {
     const [wrong, twin] = [await runnerOf(one), await runnerOf({ ...one, mistake: '' })]
     const plain = await wrong({})
     const runs = [plain, await wrong(one.conditions, plain.baseline), await twin(one.conditions, plain.baseline)]
     expect(runs.map(outcomeOf)).toEqual(['valid', one.anomaly ?? 'never-handled', 'valid'])
     expect(runs.map(({ finished }) => finished[0]?.isInjected)).toEqual([true, true, true])
+    expect((await runTrial(runs[1]!.plan, batcher(one.mistake, one.fields))).digests).toEqual(runs[1]!.result.digests)
   })
 })
 

@@ -45,6 +45,8 @@ export class ClientSettings {
 
   private delayUs: Micros = 0
   private slowedUs: Micros = 0
+  /** The session timeouts and rebalance timeouts with which consumers have joined their groups. */
+  readonly groupTimeoutsMs = new Set<Millis>()
   /** The most bytes that a fetch has asked for from one partition. */
   fetchBytes: number | undefined = undefined
 

@@ -2,9 +2,10 @@
  * An operator adds a partition to each feed, so that feeds with equal numbers of partitions stay equal. The last
  * records arrive there after a pause, because no consumer could keep the order of a key that moves while it is in work.
  */
-import { msToUs } from '../../../base/time.ts'
+import { type Micros, msToUs } from '../../../base/time.ts'
 import { inputGroups } from '../../../config/input.ts'
 import { type PlanOperation, SERVICE_OPERATOR_HOST } from '../../../config/workload.ts'
+import type { Plan } from '../../plan.ts'
 import { DISCOVERY_US } from '../../service/feeding.ts'
 import { isEarly, withChanged } from '../added-records.ts'
 import type { Condition } from '../condition.ts'
@@ -19,7 +20,7 @@ const MOVED = 3
 export const addedPartitions: Condition = {
   name: 'addedPartitions',
   kind: 'policy',
-  runtimes: ['entry'],
+  runtimes: ['entry', 'command'],
   describe: () => 'partitions are added',
   whyNot: whyNoFeeds,
   apply(plan, _value, { feeds }) {
@@ -28,17 +29,7 @@ export const addedPartitions: Condition = {
     )
     if (groups.length === 0) return plan
     const at = endOfInput(plan) + PAUSE_US
-    const firstId = freshId(plan.operations)
-    const additions = plan.topics
-      .filter(({ name, createdAt }) => feeds.includes(name) && createdAt === undefined)
-      .map(({ name: topic, partitions }, index): PlanOperation => ({
-        id: firstId + index,
-        at,
-        client: SERVICE_OPERATOR_HOST,
-        f: 'create-partitions',
-        topic,
-        count: partitions + 1,
-      }))
+    const additions = partitionAdditions(plan, feeds, at)
     const last = groups.slice(-Math.min(MOVED, Math.ceil(groups.length / 2))).flat()
     const moved = together(last, at + CREATION_US).map((step): PlanOperation =>
       step.f === 'send' ? { ...step, partition: null, isInAddedPartition: true } : step,
@@ -46,4 +37,18 @@ export const addedPartitions: Condition = {
     const timing = { ...plan.timing, settleUs: plan.timing.settleUs + DISCOVERY_US }
     return withOperator(withChanged({ ...plan, timing }, [...additions, ...moved]))
   },
+}
+
+export function partitionAdditions(plan: Plan, feeds: readonly string[], at: Micros): readonly PlanOperation[] {
+  const firstId = freshId(plan.operations)
+  return plan.topics
+    .filter(({ name, createdAt }) => feeds.includes(name) && createdAt === undefined)
+    .map(({ name: topic, partitions }, index): PlanOperation => ({
+      id: firstId + index,
+      at,
+      client: SERVICE_OPERATOR_HOST,
+      f: 'create-partitions',
+      topic,
+      count: partitions + 1,
+    }))
 }

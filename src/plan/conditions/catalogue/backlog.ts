@@ -22,7 +22,7 @@ const MAX_MESSAGES = 1_000
 const OWN_MESSAGES = 2
 /** The first records of a backlog are the plan's own, which lie in all partitions. */
 const SPREAD_RECORDS = 40
-const BEYOND_LIMIT = 1.3
+export const BEYOND_LIMIT = 1.3
 /** More than 1,000 of these records lie in one partition. Many APIs limit a batch to 500 or 1,000 items. */
 export const BEYOND_BATCH_LIMITS = 1_200
 /** A client library needs several fetches and polls of each partition for its backlog. */

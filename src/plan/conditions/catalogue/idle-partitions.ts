@@ -12,7 +12,7 @@ const IDLE_US = msToUs(6_000)
 export const idlePartitions: Condition = {
   name: 'idlePartitions',
   kind: 'always',
-  runtimes: ['entry'],
+  runtimes: ['entry', 'command'],
   describe: () => 'a partition is idle',
   whyNot: whyNoFeeds,
   apply(plan, _value, service) {
@@ -42,7 +42,7 @@ export const idlePartitions: Condition = {
 }
 
 /** The later steps of an entity may rely on the earlier ones. */
-function fromFirst(steps: readonly InputOperation[], ids: ReadonlySet<number>): readonly InputOperation[] {
+export function fromFirst(steps: readonly InputOperation[], ids: ReadonlySet<number>): readonly InputOperation[] {
   const first = steps.findIndex(({ id }) => ids.has(id))
   return first < 0 ? [] : steps.slice(first)
 }

@@ -13,7 +13,7 @@ const CREATED_AT = msToUs(5_000)
 export const lateTopics: Condition = {
   name: 'lateTopics',
   kind: 'policy',
-  runtimes: ['entry'],
+  runtimes: ['entry', 'command'],
   hides: ['logStartOffset', 'backlog', 'addedPartitions'],
   describe: () => 'a topic is created after the start',
   whyNot: service => (service.feeding.lateTopics.length > 0 ? 'each trial has its `lateTopics`' : whyNoFeeds(service)),

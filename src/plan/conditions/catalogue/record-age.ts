@@ -3,8 +3,10 @@
  * events, as in a backfill. Later ones stand between new events.
  */
 import { below, draw32 } from '../../../base/random.ts'
+import type { Millis } from '../../../base/time.ts'
 import { inputGroups } from '../../../config/input.ts'
 import type { TopicSpec } from '../../../config/workload.ts'
+import type { Plan } from '../../plan.ts'
 import type { Condition } from '../condition.ts'
 import { keepingProducers, withServerSettings } from '../gaps.ts'
 import { whyNoFeeds } from '../some-steps.ts'
@@ -17,13 +19,12 @@ const LONGEST_TRIAL_MS = 2 * HOUR
 export const recordAge: Condition = {
   name: 'recordAge',
   kind: 'bounded',
-  runtimes: ['entry'],
+  runtimes: ['entry', 'command'],
   scale: { unit: 'ms', least: SECOND, most: 30 * DAY, limit: 3_650 * DAY },
   describe: amount => `an event is ${amount} old`,
   whyNot: whyNoFeeds,
   hides: ['idleTime'],
-  apply(given, ageMs, { feeds }) {
-    const plan = keepingProducers(given, ageMs)
+  apply(plan, ageMs, { feeds }) {
     // The steps of an entity have the same age, so that their times stay in order.
     const groups = inputGroups(plan.operations).filter(steps => steps.every(({ f }) => f === 'send'))
     const old = groups.filter(
@@ -32,14 +33,20 @@ export const recordAge: Condition = {
     )
     const ids = new Set(old.flat().map(({ id }) => id))
     const operations = plan.operations.map(one => (one.f === 'send' && ids.has(one.id) ? { ...one, ageMs } : one))
-    // After the jump of the clocks, retention would remove all records.
-    if (plan.conditions?.downtime !== undefined) return { ...plan, operations }
-    const isKept = ({ name, configs }: TopicSpec): boolean =>
-      feeds.includes(name) || Number(configs['retention.ms']) < LONGEST_TRIAL_MS
-    const topics = plan.topics.map(one =>
-      isKept(one) ? { ...one, configs: { ...one.configs, 'retention.ms': '-1' } } : one,
-    )
-    const settings = { logRetentionCheckIntervalMs: 5 * SECOND, pausedCleanup: ['compact'] } as const
-    return withServerSettings({ ...plan, operations, topics }, settings)
+    return keepingOldInput({ ...plan, operations }, ageMs, feeds)
   },
+}
+
+/** Lets retention remove old records soon, except from the feeds. */
+export function keepingOldInput(given: Plan, ageMs: Millis, feeds: readonly string[]): Plan {
+  const plan = keepingProducers(given, ageMs)
+  // After the jump of the clocks, retention would remove all records.
+  if (plan.conditions?.downtime !== undefined) return plan
+  const isKept = ({ name, configs }: TopicSpec): boolean =>
+    feeds.includes(name) || Number(configs['retention.ms']) < LONGEST_TRIAL_MS
+  const topics = plan.topics.map(one =>
+    isKept(one) ? { ...one, configs: { ...one.configs, 'retention.ms': '-1' } } : one,
+  )
+  const settings = { logRetentionCheckIntervalMs: 5 * SECOND, pausedCleanup: ['compact'] } as const
+  return withServerSettings({ ...plan, topics }, settings)
 }

@@ -15,7 +15,7 @@ const OVERHEAD_BYTES = 2_000
 export const recordSize: Condition = {
   name: 'recordSize',
   kind: 'bounded',
-  runtimes: ['entry'],
+  runtimes: ['entry', 'command'],
   scale: { unit: 'bytes', least: LEAST, most: 900_000, limit: 1_000_000 },
   // A fetch that is full of large records has few others.
   hides: ['backlog'],

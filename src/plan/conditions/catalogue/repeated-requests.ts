@@ -9,7 +9,7 @@ const getsRequests = ({ hasRequests, input }: ServiceFacts): boolean =>
 export const repeatedRequests: Condition = {
   name: 'repeatedRequests',
   kind: 'policy',
-  runtimes: ['entry'],
+  runtimes: ['entry', 'command'],
   describe: () => 'a caller repeats a request',
   whyNot: service => (getsRequests(service) ? whyRepeatsPass(service, 'repeatedRequests') : 'it gets no requests'),
   apply: plan => withRepeats(plan, ({ f }) => f === 'request'),

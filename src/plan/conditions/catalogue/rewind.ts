@@ -5,7 +5,7 @@ import { whyNoFeeds, whyRepeatsPass, withOperator } from '../some-steps.ts'
 export const rewind: Condition = {
   name: 'rewind',
   kind: 'policy',
-  runtimes: ['entry'],
+  runtimes: ['entry', 'command'],
   // The second reading makes up for records that the first one has lost.
   hides: [
     'addedPartitions',

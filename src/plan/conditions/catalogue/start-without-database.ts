@@ -9,8 +9,8 @@ import { SECOND } from '../units.ts'
 export const startWithoutDatabase: Condition = {
   name: 'startWithoutDatabase',
   kind: 'always',
-  runtimes: ['entry'],
-  scale: { unit: 'ms', least: SECOND, most: 15 * SECOND },
+  runtimes: ['entry', 'command'],
+  scale: { unit: 'ms', least: SECOND, most: 15 * SECOND, inRealTime: { command: 3 * SECOND } },
   describe: amount => `the database is down for ${amount} at the start`,
   whyNot: service => (service.databases.length === 0 ? 'it has no database server' : whyNotRestarted(service)),
   hides: ['startWithoutKafka'],

@@ -14,18 +14,19 @@ import {
   hasConditions,
   type ServiceFacts,
 } from '../../../config/conditions.ts'
-import type { InjectionPoint } from '../../../config/injection-point.ts'
 import { CATALOGUE } from '../../../plan/conditions/catalogue.ts'
 import { describeConditions } from '../../../plan/conditions/describe-conditions.ts'
 import { type ConditionCase, type ConditionPlan, planConditions } from '../../../plan/conditions/plan-conditions.ts'
 import { BASIC_FAULTS, type ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
 import type { ServiceDefinition } from '../../../service/definition/definition.ts'
 import { hasSingleRecords } from '../../../service/input/generate-entity.ts'
+import { REJECTED_LARGE } from '../../../service/verdict/large-records.ts'
 import type { ConditionResults, ConditionRun } from '../../../plan/conditions/condition-results.ts'
 import { type ProbeRun, type ProbeVerdict, RiskSearch } from '../../../plan/conditions/risk-search.ts'
 import { ADD_RECORDS } from '../batches.ts'
 import type { Candidate } from '../candidates.ts'
 import { confirm, type Confirmed } from '../confirm.ts'
+import type { ProcessBaseline } from '../process-baseline.ts'
 import type { ProcessRun } from '../run-processes.ts'
 import { hasStalled } from '../stalled-run.ts'
 import { requestFor, type RunRequest } from '../sweep-failures.ts'
@@ -43,7 +44,7 @@ interface SweptService {
   /** The definition, including the feeds that the sweep has learned. */
   readonly definition: ServiceDefinition
   readonly facts: ServiceFacts
-  readonly points: readonly InjectionPoint[]
+  readonly baseline: ProcessBaseline
   readonly faults: readonly ExperimentFault[]
   readonly instances: number
 }
@@ -59,6 +60,18 @@ export interface ConditionHost {
   lend(one: PlannedRun, seeksRisks: boolean): Promise<boolean> | undefined
 }
 
+function whyNot(name: ConditionName, { definition, baseline }: SweptService): string | undefined {
+  const { feeds } = definition
+  if (name === 'rewind' && baseline.commitMs === undefined) return 'it commits no offsets'
+  if (name === 'idlePartitions' && feeds.every(({ partitions }) => partitions === 1))
+    return 'each feed has a single partition'
+  const getsRecords = feeds.some(feed => hasSingleRecords(definition, feed))
+  return !getsRecords && ADD_RECORDS.some(one => one === name) ? 'it gets no single records' : undefined
+}
+
+/** Another thread learns its baseline from the records of this run, and would take their loss for a filter. */
+const mayBeLent = ({ conditions }: PlannedRun): boolean => (conditions.recordSize ?? conditions.recordAge) === undefined
+
 export class SweepConditions {
   readonly risks: Confirmed[] = []
   private readonly service: SweptService
@@ -71,11 +84,8 @@ export class SweepConditions {
   private withinBoundsMs: Millis | undefined = undefined
 
   constructor(service: SweptService, options: SweepOptions, host: ConditionHost) {
-    const { definition, facts, points, faults } = service
-    const getsRecords = definition.feeds.some(feed => hasSingleRecords(definition, feed))
-    const whyNot = (name: ConditionName) =>
-      !getsRecords && ADD_RECORDS.some(one => one === name) ? 'it gets no single records' : undefined
-    this.plan = planConditions(facts, { points }, { runtime: 'command', faults, whyNot })
+    const { facts, baseline, faults } = service
+    this.plan = planConditions(facts, baseline, { runtime: 'command', faults, whyNot: name => whyNot(name, service) })
     this.service = service
     this.options = options
     this.host = host
@@ -119,6 +129,13 @@ export class SweepConditions {
         continue
       }
       const run = await this.start(one, false)
+      if (options.conditions === undefined && verdictOf(run).reason.includes(REJECTED_LARGE)) {
+        // The service may be right to refuse the added text, so its bound is only reported as not reached.
+        const { recordSize: _, ...conditions } = one.conditions
+        this.unknownReasons.recordSize = REJECTED_LARGE
+        if (hasConditions(conditions)) await this.require([{ ...one, conditions }])
+        continue
+      }
       await host.check(run)
       if (run.finished.length === 0) scheduler.unknown(`\`${names}\` was not tried: the service did no work`)
     }
@@ -155,7 +172,7 @@ export class SweepConditions {
     const lent = new Map<PlannedRun, Promise<boolean>>()
     for (const one of cases) {
       if (lent.has(one)) continue
-      for (const later of cases.slice(cases.indexOf(one) + 1).filter(other => !lent.has(other))) {
+      for (const later of cases.slice(cases.indexOf(one) + 1).filter(other => !lent.has(other) && mayBeLent(other))) {
         // Runs for risks are lent only at the start, because their time may be over after the first run.
         const passes = seeksRisks && one !== cases[0] ? undefined : this.host.lend(later, seeksRisks)
         if (passes !== undefined) lent.set(later, passes)
@@ -175,12 +192,24 @@ export class SweepConditions {
       ...[...failures, ...this.risks].map(({ conditions = {} }) => ({ conditions, isValid: false })),
     ].filter(({ conditions }) => hasConditions(conditions))
     const unnamed = this.options.conditions && 'the options of the run leave it out'
+    const { unprobed = {} } = this.plan
+    const hasRun = (name: string): boolean => runs.some(({ conditions }) => name in conditions)
     const notTried = CATALOGUE.flatMap(({ name }) => {
       const why =
-        this.plan.notTried[name] ?? this.reasons.get(name) ?? (this.options.conditions?.[name] ? undefined : unnamed)
-      return why === undefined || runs.some(({ conditions }) => name in conditions) ? [] : [[name, why] as const]
+        this.plan.notTried[name] ??
+        this.reasons.get(name) ??
+        (this.options.conditions?.[name] ? undefined : unnamed) ??
+        unprobed[name]
+      return why === undefined || hasRun(name) ? [] : [[name, why] as const]
     })
-    return { ...(stated && { stated }), runs, notTried: Object.fromEntries(notTried), undecided: this.unknownReasons }
+    const further = unnamed ? [] : Object.entries(unprobed).filter(([name]) => hasRun(name))
+    return {
+      ...(stated && { stated }),
+      runs,
+      notTried: Object.fromEntries(notTried),
+      ...(further.length > 0 && { notTriedFurther: Object.fromEntries(further) }),
+      undecided: this.unknownReasons,
+    }
   }
 
   private ownOf(cases: readonly ConditionCase[]): readonly PlannedRun[] {
