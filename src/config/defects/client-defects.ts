@@ -18,7 +18,7 @@ export const CLIENT_DEFECTS = {
     area: 'transaction',
     depth: 4,
     oracle: 'S',
-    fixedIn: '2.6.0',
+    fixedIn: '2.5.0',
     mechanism:
       'The broker reads the high watermark twice: first to decide where the last stable offset is, then for its ' +
       'value. If it moves in between, consumers with read_committed get records of an open transaction.',
@@ -67,7 +67,7 @@ export const CLIENT_DEFECTS = {
     area: 'transaction',
     depth: 4,
     oracle: 'S',
-    fixedIn: '2.5.0',
+    fixedIn: '2.4.1',
     mechanism:
       'A marker does not count as activity of its producer. After a transaction has timed out, the state of its ' +
       'producer therefore expires too early, together with the coordinator epoch that fences delayed markers of ' +

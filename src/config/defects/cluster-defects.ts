@@ -101,7 +101,7 @@ export const CLUSTER_DEFECTS = {
     area: 'raft',
     depth: 3,
     oracle: 'W',
-    fixedIn: '3.6.0',
+    fixedIn: '3.5.2',
     mechanism:
       'A metadata snapshot gets its final name before its content is on disk. After a power failure, the snapshot ' +
       'is incomplete and the log that it replaces is already deleted.',
@@ -276,7 +276,7 @@ export const CLUSTER_DEFECTS = {
     area: 'log',
     depth: 3,
     oracle: 'S',
-    fixedIn: '3.1.1',
+    fixedIn: '2.8.2',
     mechanism:
       'The cleaner looks up aborted transactions only as far as its key map reaches. In the rest of the segment, it ' +
       'treats their markers as markers without records and removes them first, so aborted records become committed.',
@@ -294,7 +294,7 @@ export const CLUSTER_DEFECTS = {
     area: 'log',
     depth: 3,
     oracle: 'S',
-    fixedIn: '3.2.1',
+    fixedIn: '3.0.2',
     mechanism:
       'The cleaner treats the key of a transaction marker, four bytes, like the key of a record. A later record ' +
       'with the same key removes the marker. A broker that reads the log again then has a transaction that never ' +

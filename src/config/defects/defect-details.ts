@@ -92,7 +92,7 @@ export interface DefectDetails extends InModes {
   readonly depth: 1 | 2 | 3 | 4 | 5
   /** S: clients see a safety violation, L: clients see no progress, W: only white-box invariants detect it. */
   readonly oracle: 'S' | 'L' | 'W'
-  /** The release that fixed the defect; empty if none has, and for mutations (see `isMutation`). */
+  /** The lowest release with the fix. It is empty if no release has one, and for mutations (see `isMutation`). */
   readonly fixedIn: string
   readonly mechanism: string
   /** Not a historical defect: disables a mechanism of the simulated cluster, to show that a guarantee depends on it. */
