@@ -60,6 +60,8 @@ const elrCleared = defineScene({
   control: 'The setting is lowered after they have returned.',
   shape: PATIENT_LEADERS,
   seconds: 30,
+  // After the topic is deleted, the controller still lists its cleared ELR, and fails on an unclean registration.
+  spoils: 'scene',
   async play(stage, isControl) {
     const topic = await stage.topic({ 'min.insync.replicas': 2 }, [1, 2])
     const lower = () => topic.configure({ 'min.insync.replicas': 1 })
