@@ -2,7 +2,7 @@
 import { SCENES } from '../../test/real-kafka/index.ts'
 import { markdownTable } from '../../src/cli/table.ts'
 import { KNOWN_ISSUES, type KnownIssue } from '../../src/config/known-issues/known-issues.ts'
-import { describeEvidence } from '../../src/config/known-issues/evidence.ts'
+import { describeEvidence, resultOn, TRIED_RELEASES } from '../../src/config/known-issues/evidence.ts'
 import { byNeeds, kindOfIssue, needsOfIssue } from '../../src/config/known-issues/issue-needs.ts'
 import type { KindOfNeeds } from '../../src/config/needs.ts'
 import { describeUpstream, upstreamStatus } from '../../src/config/known-issues/upstream.ts'
@@ -36,10 +36,11 @@ export function knownIssuesReference(): string {
       cite(id, `#${anchorOf(id)}`),
       AREAS[area],
       symptom,
-      SCENES.some(scene => scene.id === id) ? 'seen' : 'only read',
+      ...TRIED_RELEASES.map(release => resultOn(release, id, SCENES)),
       upstreamStatus(upstream, cite),
     ])
-    const table = markdownTable(['issue', 'part', 'symptom', 'real Kafka', 'upstream'], index).join('\n')
+    const releases = TRIED_RELEASES.map(release => `Kafka ${release}`)
+    const table = markdownTable(['issue', 'part', 'symptom', ...releases, 'upstream'], index).join('\n')
     return issues.length === 0 ? [] : [`## ${heading}`, table, ...issues.map(knownIssue)]
   }).join('\n\n')
 }
@@ -59,7 +60,7 @@ function knownIssue(issue: KnownIssue): string {
     ...(notes === undefined ? [] : [`- **Notes:** ${notes}`]),
     ...(inZooKeeperMode === undefined ? [] : [`- **ZooKeeper mode:** ${inZooKeeperMode}`]),
     `- **Source:** ${[cite(name, link), ...methods.map(code)].join(', ')}`,
-    `- **Real Kafka:** ${describeEvidence(issue, SCENES)}`,
+    `- **Real Kafka:** ${describeEvidence(id, SCENES)}`,
     `- **Upstream:** ${describeUpstream(issue.upstream, cite)}`,
     `- **Reproduction:** ${plans === undefined ? byTest : code(`npx trial corpus run ${plans.join(' ')}`)}`,
   ].join('\n')

@@ -39,6 +39,16 @@ describe('the explanation of a known issue', () => {
       for (const text of [does, control]) expect(explainName(id).join()).toContain(text)
   })
 
+  it.each([
+    ['KAFKA-5494-snapshot', { '4.3.1': 'seen', '4.4.0': 'seen' }],
+    ['KAFKA-20742', { '4.3.1': 'seen', '4.4.0': 'not seen' }],
+    ['last-replica-standing', { any: 'not tried' }],
+  ])('gives the result of %s for each release', (id, expected) => {
+    const line = explainName(id).find(text => text.startsWith('Real Kafka:'))!
+    const results = [...line.matchAll(/(not seen|not tried|seen) on (any|[\d.]+\d)/g)]
+    expect(Object.fromEntries(results.map(([, result, release]) => [release, result]))).toEqual(expected)
+  })
+
   it('links to what upstream knows, or says what was searched', () => {
     for (const { id, upstream } of KNOWN_ISSUES) {
       const line = explainName(id).find(text => text.startsWith('Upstream:'))

@@ -1,7 +1,8 @@
 /** `npm run scenes`: shows known issues on real Kafka. Each scene must show its harm, and its control must not. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
+import { KAFKA_VERSION } from '../../src/backend/kafka/jvm/kafka-install.ts'
 import { openKafka } from '../../src/backend/kafka/jvm/open-kafka.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import { oneOf, wholeNumber } from '../../src/cli/suggest.ts'
@@ -14,12 +15,22 @@ const program = new Command('scenes')
   .description('shows known issues on real Kafka, each with a control')
   .argument('[ID...]', 'only these known issues')
   .option('--share <N>', 'only the N-th share of about two minutes, counted round and round')
-  .option('--kafka-home <DIR>', 'a distribution or a build of Kafka, in place of the jars of 4.3.1')
+  .addOption(
+    new Option('--release <VERSION>', 'the release that Maven fetches').default(KAFKA_VERSION).conflicts('kafkaHome'),
+  )
+  .option('--kafka-home <DIR>', 'a distribution or a build of Kafka, in place of the jars from Maven')
   .option('--tries <N>', 'how often a scene with an unknown result is played, each time on a new cluster', '3')
   .option('--logs <DIR>', "write the servers' logs here for each scene that is not seen")
   .option('--list', 'print the scenes, and play none')
   .parse()
-const options = program.opts<{ share?: string; kafkaHome?: string; tries: string; logs?: string; list?: true }>()
+const options = program.opts<{
+  share?: string
+  release: string
+  kafkaHome?: string
+  tries: string
+  logs?: string
+  list?: true
+}>()
 
 function chosenScenes(): readonly Scene[] {
   const known = SCENES.map(scene => scene.id)
@@ -41,7 +52,14 @@ function writeLogs(folder: string, scene: Scene, cluster: Cluster): void {
 }
 
 async function play(scenes: readonly Scene[], tries: number): Promise<boolean> {
-  const group = await openKafka({ home: options.kafkaHome, note: text => console.log(text) })
+  const { kafkaHome: home, release: version } = options
+  if (!/^\d+\.\d+\.\d+$/.test(version))
+    throw new TrialError(
+      'usage',
+      `'${version}' is not a release of Kafka`,
+      `--release takes a version such as ${KAFKA_VERSION}`,
+    )
+  const group = await openKafka({ home, version, note: text => console.log(text) })
   console.log(`Kafka ${group.kafka.version}, ${scenes.length} of ${SCENES.length} scenes`)
   let cluster: Cluster | undefined
   let start = performance.now()

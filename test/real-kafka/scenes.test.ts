@@ -5,6 +5,8 @@ import { runScenes, sharesOf } from './run-scenes.ts'
 import { checkScene, type Scene } from './scene.ts'
 import { ONE_BROKER, THREE_BROKERS } from './stage/shapes.ts'
 import { isKnownIssueId } from '../../src/config/known-issues/known-issues.ts'
+import { resultOn } from '../../src/config/known-issues/evidence.ts'
+import { RESULTS_BY_RELEASE } from '../../src/config/known-issues/results-by-release.ts'
 
 const OUTCOMES = { harm: { lost: 1 }, harmless: { lost: 0 } }
 const [HARM, HARMLESS, OTHER, FAILURE] = [{ lost: 1 }, { lost: 0 }, { lost: 2 }, new Error('no leader')]
@@ -106,6 +108,17 @@ describe('the list of scenes', () => {
   it('names known issues, each once', () => {
     expect(ids.filter(id => !isKnownIssueId(id))).toEqual([])
     expect(ids).toEqual([...new Set(ids)])
+  })
+
+  it('has a reproducer for each recorded result', () => {
+    for (const results of Object.values(RESULTS_BY_RELEASE))
+      expect(ids).toEqual(expect.arrayContaining(Object.keys(results)))
+  })
+
+  it('counts a new reproducer as seen only on the simulated release', () => {
+    const added = [{ id: 'new', does: '', control: '' }]
+    const results = ['3.9.1', '4.3.1', '4.4.0'].map(release => resultOn(release, 'new', added))
+    expect(results).toEqual(['not tried', 'seen', 'not tried'])
   })
 
   it('has no scene whose harm is harmless', () => {

@@ -145,7 +145,7 @@ function explainKnownIssue(name: string): string[] | undefined {
       ...(issue.inZooKeeperMode === undefined ? [] : [`In ZooKeeper mode: ${issue.inZooKeeperMode}`]),
       '',
       `Needs: it ${needsOfIssue(issue.id)}.`,
-      `Real Kafka: ${describeEvidence(issue, SCENE_TEXTS)}`,
+      `Real Kafka: ${describeEvidence(issue.id, SCENE_TEXTS)}`,
       `Upstream: ${describeUpstream(issue.upstream, (title, link) => `${title} (${link})`)}`,
       '',
       issue.link,

@@ -1,16 +1,31 @@
-/** Says whether a known issue was seen on real Kafka, or only read in its source. */
-import type { KnownIssue } from './known-issue.ts'
+/** Says on which releases of real Kafka a known issue was seen. The manual and `trial explain` both use this. */
+import { RESULTS_BY_RELEASE } from './results-by-release.ts'
 
-/** What a scene of test/real-kafka says of itself. */
+/** The description of a reproducer in test/real-kafka. */
 export interface SceneText {
   readonly id: string
   readonly does: string
   readonly control: string
 }
 
-export function describeEvidence({ id }: KnownIssue, scenes: readonly SceneText[]): string {
-  const own = scenes.filter(scene => scene.id === id)
-  if (own.length === 0) return 'only read in the source.'
-  const texts = own.map(({ does, control }) => `Reproducer: ${does} Control: ${control}`)
-  return `seen on 4.3.1, by \`npm run scenes -- ${id}\`. ${texts.join(' ')}`
+type ReleaseResult = 'seen' | 'not seen' | 'not tried'
+
+/** A reproducer is only added after it has shown its issue on this release. */
+const SIMULATED_RELEASE = '4.3.1'
+export const TRIED_RELEASES: readonly string[] = [SIMULATED_RELEASE, ...Object.keys(RESULTS_BY_RELEASE)]
+
+export function resultOn(release: string, id: string, scenes: readonly SceneText[]): ReleaseResult {
+  if (release === SIMULATED_RELEASE) return scenes.some(scene => scene.id === id) ? 'seen' : 'not tried'
+  return RESULTS_BY_RELEASE[release]?.[id] ?? 'not tried'
+}
+
+export function describeEvidence(id: string, scenes: readonly SceneText[]): string {
+  const scene = scenes.find(one => one.id === id)
+  if (scene === undefined) return 'not tried on any release. The issue was only read in the source.'
+  const results = TRIED_RELEASES.map(release => resultOn(release, id, scenes))
+  return [
+    `${results.map((result, at) => `${result} on ${TRIED_RELEASES[at]}`).join(', ')}.`,
+    ...(results.includes('not seen') ? ['A release can have the issue although the reproducer does not show it.'] : []),
+    `Reproducer (\`npm run scenes -- ${id}\`): ${scene.does} Control: ${scene.control}`,
+  ].join(' ')
 }
