@@ -7,6 +7,7 @@ import type { Draft, Learner, Observed, Proposal, Run } from './draft.ts'
 import type { GivenInput, GivenRecords } from './given/given-input.ts'
 import { CandidatesLearner, type RecordGuesses } from './learners/candidates-learner.ts'
 import { ChecksLearner } from './learners/checks-learner.ts'
+import { lastTopicsLearner } from './learners/last-topics-learner.ts'
 import { ownGuessesLearner } from './learners/own-guesses-learner.ts'
 import { RoutesLearner } from './learners/routes-learner.ts'
 import { SeedsLearner } from './learners/seeds-learner.ts'
@@ -103,7 +104,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   const candidates = new CandidatesLearner(given.records, own.guesses)
   const [givenLearner, routes] = [new GivenLearner(given), new RoutesLearner(given.routes)]
   const common = [routes, new SeedsLearner(own.hints ?? NO_HINTS), candidates]
-  const closing = [ownGuessesLearner(), checks, variety]
+  const closing = [ownGuessesLearner(), checks, lastTopicsLearner(), variety]
   const learners: readonly Learner[] = [...own.starting, ...common, ...(own.later ?? []), ...closing]
   let left = MAX_TRIES[first.command === undefined ? 'entry' : 'command']
   const run: Run = (draft, options) => {

@@ -74,6 +74,17 @@ it.each<[string, Partial<PlaceCounts>]>([
   expect(stdout).toMatch(new RegExp(`^PASS shop\n +checked .*table bills.*\n +not checked .*${what}`, 'm'))
 })
 
+it('a pass names the programs that no shard has hit', async () => {
+  const shards = [
+    ['api', 'mailer'],
+    ['mailer', 'worker'],
+  ].map(programsWithoutFaults => ({ pass: { ...SWEEP, requiredOfShards: [], programsWithoutFaults } }))
+  expect((await merged(shards)).stdout.match(/\b(?:api|mailer|worker)\b/g)).toEqual(['mailer'])
+  expect(JSON.parse((await merged(shards, '--reporter', 'json')).stdout).passes).toMatchObject([
+    { programsWithoutFaults: ['mailer'] },
+  ])
+})
+
 it('a pass with 30 sinks leaves two of its 12 lines for the header and the report', async () => {
   const places = Array.from({ length: 30 }, (_, at) => ({ ...BILLS, place: `table invoices_${at}` }))
   const state = places.map(({ place }) => ({ ...VARYING, sink: place }))

@@ -3,6 +3,7 @@ import { count } from '../../base/words.ts'
 import { allProblems, type CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { risksOf } from '../../campaign/campaign-risks.ts'
 import { notesIn, shownFaults } from '../../subjects/totals.ts'
+import { joinShards } from '../../plan/sweep/join-shards.ts'
 import type { SweepCell, SweepTable } from '../../plan/sweep/sweep-table.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
 import { noteTexts } from '../../trial/users/notes.ts'
@@ -52,9 +53,12 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     if (word === 'PASS' && sideEffects?.isStrict === false) printField('not strict', [NOT_STRICT], output)
     const neverRan = writesThatNeverRan(code).map(describeWrite)
     if (neverRan.length > 0) printField('never ran', [shortList(neverRan, MAX_WRITES)], output)
-    const isReal = processSweeps(outcome).some(({ workload }) => workload === name)
+    const sweeps = processSweeps(outcome).filter(({ workload }) => workload === name)
+    const isReal = sweeps.length > 0
     if (isReal || tables.has(name) || faultsAtWork !== undefined)
       printFaults(tables.get(name), isReal ? undefined : shownFaults(totals), output)
+    const spared = (isReal ? joinShards(sweeps).programsWithoutFaults : undefined) ?? []
+    if (spared.length > 0) printField('no fault in', [spared.join(', ')], output)
     if (conditions !== undefined) printField('conditions', conditionParts(conditions), output)
     if (!output.verbose) for (const text of noteTexts(others)) printField('note', [text], output)
     printRisks(name, outcome, output)

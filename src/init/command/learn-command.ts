@@ -80,10 +80,11 @@ function isOtherKind(shape: Shape, other: Shape): boolean {
 function completed({ found }: CommandStart, learned: Learned): Learned {
   const { process: survey, topics } = learned.observed ?? {}
   const { places = [], writes = [], instances } = survey ?? {}
-  // `places` also lists topics that the service reads back, which are not results.
+  // `places` also lists topics that the service reads back, which are results only if the draft says so.
   const results = [
     ...places.filter(place => parseSink(place).kind !== 'topic'),
     ...writes.map(topic => sinkName('topic', topic)),
+    ...Object.keys(learned.draft.sinks ?? {}),
   ]
   const { draft: tried } = learned
   const draft: Draft = {

@@ -11,6 +11,7 @@ export function joinShards(shards: readonly Sweep[]): Sweep {
   const limitedBy = untried.length === 0 ? undefined : isCovered ? 'rounds' : 'shard'
   const cutShort = shards.find(({ isComplete }) => !isComplete)?.cutShort ?? limitedBy
   const { cutShort: _, ...first } = shards.find(({ stall }) => stall !== undefined) ?? shards[0]!
+  const isSpared = (program: string): boolean => shards.every(one => one.programsWithoutFaults?.includes(program))
   return {
     ...first,
     moments: union(shard => shard.moments),
@@ -19,6 +20,7 @@ export function joinShards(shards: readonly Sweep[]): Sweep {
     isComplete: isCovered && shards.every(({ isComplete }) => isComplete),
     untried,
     requiredOfShards: union(shard => shard.requiredOfShards),
+    ...(first.programsWithoutFaults && { programsWithoutFaults: first.programsWithoutFaults.filter(isSpared) }),
     ...(cutShort && { cutShort }),
   }
 }

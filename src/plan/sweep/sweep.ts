@@ -29,6 +29,8 @@ export interface Sweep {
   readonly isComplete: boolean
   /** The single faults of the whole sweep that did not run, as in `TriedExperiment`. */
   readonly untried?: readonly string[]
+  /** Only of several real programs: those at whose injection points no fault was injected. */
+  readonly programsWithoutFaults?: readonly string[]
   /** Only in a shard of real processes: the single faults that all shards together must try, by its baseline. */
   readonly requiredOfShards?: readonly string[]
   /** What has ended the sweep early: a limit, its failures, an interrupt, or runs without a verdict. */

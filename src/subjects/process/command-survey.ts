@@ -29,6 +29,8 @@ export interface CommandSurvey {
   readonly reads: readonly string[]
   /** Topics that the service writes, except changelogs and those that it also reads. */
   readonly writes: readonly string[]
+  /** Topics that the service writes and reads, and whose readers write nothing. */
+  readonly lastTopics?: readonly string[]
   /** Where records have side effects: `topic shipments`, `table bills`, `POST http://example.com/mails`. */
   readonly places: readonly string[]
   /** How many instances run side by side: 1 if a second one cannot start, or gets the same records. */

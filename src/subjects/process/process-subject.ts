@@ -22,7 +22,7 @@ import { type CommandService, commandOf } from '../../service/workload/command-w
 import { generateBatches, sendsOf } from './batches.ts'
 import { SweepConditions } from './conditions/sweep-conditions.ts'
 import { whyIncomplete } from './incomplete-sweep.ts'
-import { systemWarnings, whyProgramUnchecked } from './programs.ts'
+import { programCoverage, systemWarnings, whyProgramUnchecked } from './programs.ts'
 import { PinnedExperiments } from './pinned-experiments.ts'
 import { PlannedSweep } from './planned-sweep.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
@@ -133,7 +133,8 @@ export class ProcessSubject implements Subject<Experiment> {
     await this.conditions?.seekRisks(performance.now() - this.began, isWhole)
     const connections = [...this.runner.connections, ...helpers.results.flatMap(one => one.connections ?? [])]
     const network = networkReport(this.runner.network.kind, connections, service.definition)
-    this.sweep = { ...this.sweep, ...planned?.coverage(), ...(cutShort && { cutShort }), network }
+    const programs = programCoverage(service.programs, points, planned?.allTried)
+    this.sweep = { ...this.sweep, ...planned?.coverage(), ...programs, ...(cutShort && { cutShort }), network }
     this.warnings.push(
       ...networkWarnings(network, service.definition),
       ...singleInstanceWarnings(this.whyAlone),

@@ -4,9 +4,12 @@
  */
 import { groupBy } from '../../base/group-by.ts'
 import { msToUs } from '../../base/time.ts'
+import type { InjectionPoint } from '../../config/injection-point.ts'
+import type { Sweep } from '../../plan/sweep/sweep.ts'
 import type { Program } from '../../service/definition/programs.ts'
 import type { Instance, LiveCluster } from './live-cluster.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
+import type { ExperimentResult } from './sweep-results.ts'
 import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTING_MS } from './wait-limits.ts'
 
 const instancesByProgram = (cluster: LiveCluster): ReadonlyMap<string | undefined, readonly Instance[]> =>
@@ -46,6 +49,20 @@ export function whyProgramUnchecked(baseline: ProcessBaseline | undefined): read
     `the program ${program} fetches records and writes, but none of its writes could be traced to a record of the ` +
       'input. Let the records between the programs contain the id, or test that program alone',
   ]
+}
+
+/** Names the programs that no fault has hit. A service with one program has no such list. */
+export function programCoverage(
+  programs: readonly Pick<Program, 'name'>[],
+  points: readonly InjectionPoint[],
+  tried: readonly Pick<ExperimentResult, 'experiment' | 'isInjected'>[] = [],
+): Pick<Sweep, 'programsWithoutFaults'> {
+  if (programs.length < 2) return {}
+  const hit = new Set(
+    tried.flatMap(({ experiment, isInjected }) => (isInjected ? experiment.map(({ point }) => point) : [])),
+  )
+  const isHit = (program: string): boolean => points.some(one => one.program === program && hit.has(one.name))
+  return { programsWithoutFaults: programs.map(({ name }) => name).filter(name => !isHit(name)) }
 }
 
 export function systemWarnings(programs: readonly Program[], baseline?: ProcessBaseline): readonly string[] {

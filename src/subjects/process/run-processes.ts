@@ -19,6 +19,7 @@ import type { ProcessBaseline } from './process-baseline.ts'
 import type { RunningTrial, TracedReference } from '../../trial/running-trial.ts'
 import { observeRun } from '../../service/observation/observe-run.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
+import { lastTopics } from './survey-last-topics.ts'
 import { isAtInternalTopic } from './streams-points.ts'
 import type { RunPhase } from './time-reserve.ts'
 import type { ParallelRunner, ProcessReferences } from './process-references.ts'
@@ -75,6 +76,8 @@ export interface ProcessRun {
   readonly connections: Connections
   /** The feeds of which a record has led to a write. */
   readonly busyFeeds: ReadonlySet<string>
+  /** Only of a survey: the topics whose readers have written nothing for their records. */
+  readonly lastTopics?: readonly string[]
   /** The records that were fed and must have side effects. */
   readonly checkedRecords: readonly { readonly id: number; readonly topic: string }[]
 }
@@ -141,6 +144,12 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     busyFeeds: new Set(
       tracker.ids.filter(id => tracker.passed(id).some(({ kind }) => kind === 'write')).map(id => tracker.feedOf(id)),
     ),
+    ...(options.isSurvey && {
+      lastTopics: lastTopics(
+        tracker.ids.map(id => tracker.passed(id)),
+        cluster.workers,
+      ),
+    }),
     checkedRecords: runner.checkedIds.map(id => ({ id, topic: tracker.feedOf(id) })),
   }
 }

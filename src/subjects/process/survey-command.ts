@@ -62,6 +62,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     idle,
     reads: run === undefined ? [] : guessedFeeds(run.topics),
     writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),
+    lastTopics: [...writes].filter(name => run?.lastTopics?.includes(name) && !feeds.includes(name)),
     places: isRejected ? [] : [...new Set([...withIds, ...compared])],
     instances,
     output: run?.output ?? [],
