@@ -169,7 +169,7 @@ function commitAdvice(commits: CommandSurvey['rareCommits']): readonly string[] 
     ? '`commit.interval.ms` of Kafka Streams'
     : "`auto.commit.interval.ms`, or the service's own commit interval,"
   return [
-    `waits     up to ${timeSpan(commits.waitMs)} for a commit of offsets in many experiments. ` +
+    `waits     about ${timeSpan(commits.waitMs)} for a commit of offsets in many experiments. ` +
       `To shorten the waits, set ${setting} to 100 ms for trials`,
   ]
 }

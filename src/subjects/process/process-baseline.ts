@@ -163,7 +163,7 @@ export function commitMsOf(tracker: RecordTracker, targets: readonly number[]): 
     const earlier = times.filter(time => time < fetchedAt)
     return earlier.length === 0 ? 0 : (at - Math.max(...earlier)) / US_PER_MS
   })
-  // No second batch measures a long interval. The timer of Kafka Streams starts after the join, which bounds it.
+  // No second batch measures a long interval. The timer of Kafka Streams starts at about the time of the join.
   const since = longest >= RARE_COMMITS_MS && periods.every(ms => ms === 0) ? tracker.streamsJoinedAt : undefined
   return Math.max(longest, ...periods, since === undefined ? 0 : (Math.min(...times) - since) / US_PER_MS)
 }
