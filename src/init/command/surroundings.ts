@@ -110,6 +110,13 @@ function databasesOf(
   return used.filter(database => database !== unused)
 }
 
+function needsValue({ name, file, fallback, isRequired = false }: Setting, settings: readonly Setting[]): boolean {
+  if (fallback !== undefined) return isRequired
+  // A read with a default often guards one without, and a guess would change how the service behaves.
+  const isOptional = settings.some(other => other.name === name && other.file === file && other.fallback !== undefined)
+  return (isRequired && !isOptional) || NAMES.test(name)
+}
+
 export function surroundingsOf(found: FoundCommand): Surroundings {
   const { project, files, language, manifest } = found
   const given = new Variables(project, found.folder)
@@ -134,19 +141,13 @@ export function surroundingsOf(found: FoundCommand): Surroundings {
     // A config path from a compose file is only valid inside a container, so the project's file is used.
     const ownFile =
       CONFIG_FILE.test(name) && !fallback && properties[0] ? wayFrom(found.folder, properties[0].file) : undefined
-    // A read with a default often guards one without, and a guess would change how the service behaves.
-    const isOptional = settings.some(
-      other => other.name === name && other.file === file && other.fallback !== undefined,
-    )
-    const isNeeded =
-      (isRequired === true && (fallback !== undefined || !isOptional)) || (fallback === undefined && NAMES.test(name))
     const ofFiles =
       fallback === undefined && (isRequired || !TLS.test(name)) ? fileValue(name, given.values(name)) : undefined
     const value =
       server ??
       ownFile ??
       ofFiles ??
-      (isNeeded ? guessedValue(name.replace(/^-+/, '').replaceAll('-', '_')) : undefined)
+      (needsValue(setting, settings) ? guessedValue(name.replace(/^-+/, '').replaceAll('-', '_')) : undefined)
     if (value !== undefined && !values.has(name)) values.set(name, value)
     if (value === undefined && fallback === undefined && !name.startsWith('-')) unset.add(name)
   }
