@@ -3,19 +3,28 @@
  * date. Compares the contents of files, so a `dist` that was edited, copied or partly deleted is never accepted. The
  * build does not check types, because `npm run typecheck` does.
  */
-import { execFileSync, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { cpSync, existsSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { refusesNode } from '../bin/node-version.js'
 
 const SOURCE_FOLDERS = ['src', 'checkers', 'workloads', 'reports', 'bench']
 const PROGRAM_BUNDLER = 'scripts/bundle-program.mjs'
+const PRUNER = 'scripts/prune-declarations.mjs'
 const ENTRIES = 'scripts/program-entries.json'
 const TOOLS = ['typescript', 'rolldown'].map(name => `node_modules/${name}/package.json`)
 /** Files other than the sources that affect the output. */
-const SETTINGS = ['tsconfig.json', 'tsconfig.build.json', 'scripts/build.mjs', PROGRAM_BUNDLER, ENTRIES, ...TOOLS]
+const SETTINGS = [
+  'tsconfig.json',
+  'tsconfig.build.json',
+  'scripts/build.mjs',
+  PROGRAM_BUNDLER,
+  PRUNER,
+  ENTRIES,
+  ...TOOLS,
+]
 /** The script of the report page runs in browsers and is bundled into one file. */
 const CLIENT = 'reports/page/client'
 const CLIENT_BUNDLER = 'scripts/bundle-client.mjs'
@@ -49,9 +58,10 @@ export function build(root) {
   rmSync(stamp, { force: true })
   if (!isWhole) rmSync(join(dist, NOTES), { recursive: true, force: true })
   const declared = run(join(root, COMPILER), '-p', join(root, 'tsconfig.build.json'))
-  const compiled = declared === 0 ? run(join(root, PROGRAM_BUNDLER)) : declared
+  const pruned = declared === 0 ? run(join(root, PRUNER)) : declared
+  const compiled = pruned === 0 ? run(join(root, PROGRAM_BUNDLER)) : pruned
   if (compiled !== 0) return compiled ?? 1
-  const declarations = publicDeclarations(root, sources)
+  const declarations = readJson(join(dist, NOTES, 'declarations.json')).files
   removeLeftovers(dist, declarations, modules)
   for (const path of modules) cpSync(join(root, path), join(dist, path))
   for (const path of declarations) fixDeclarations(join(dist, path))
@@ -107,24 +117,7 @@ function readJson(path) {
   }
 }
 
-/**
- * The declarations that a user's compiler reads, relative to `dist`. The compiler writes one for every module that the
- * public entries load, but most of those modules contribute nothing to a public type.
- */
-function publicDeclarations(root, sources) {
-  const dist = realpathSync(join(root, 'dist'))
-  const entries = readJson(join(root, 'tsconfig.build.json'))
-    .include.filter(path => sources.includes(path))
-    .map(path => join(dist, path.replace(/\.ts$/, '.d.ts')))
-  const flags = ['--listFilesOnly', '--ignoreConfig', '--noLib', '--module', 'nodenext']
-  return execFileSync(process.execPath, [join(root, COMPILER), ...flags, ...entries], { encoding: 'utf8' })
-    .trim()
-    .split(/\r?\n/)
-    .map(path => relative(dist, path).replaceAll('\\', '/'))
-    .filter(path => !path.startsWith('../'))
-}
-
-/** Deletes the other declarations, and the output of sources that no longer exist. */
+/** Deletes the declarations that no public type needs, and the output of sources that no longer exist. */
 function removeLeftovers(dist, declarations, modules) {
   const program = readJson(join(dist, NOTES, 'program.json')).files ?? []
   const expected = new Set([...declarations, ...program, ...modules, ...CLIENT_OUTPUT])

@@ -56,6 +56,8 @@ const program = await rolldown({
   // Packages are loaded from node_modules.
   external: /^[^./](?!:)/,
   transform: { target: 'es2022' },
+  // The source maps name each module's file, so the code needs no comment with that name.
+  experimental: { attachDebugInfo: 'none' },
   logLevel: 'warn',
 })
 const { output } = await program.write({

@@ -26,7 +26,9 @@ beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'kafka-trial-build-'))
   folders.push(root)
   symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'))
-  const scripts = ['build.mjs', 'bundle-program.mjs', 'program-entries.json'].map(name => `scripts/${name}`)
+  const scripts = ['build.mjs', 'bundle-program.mjs', 'prune-declarations.mjs', 'program-entries.json'].map(
+    name => `scripts/${name}`,
+  )
   for (const name of ['tsconfig.json', 'tsconfig.build.json', ...scripts]) {
     write(name, readFileSync(join(ROOT, name), 'utf8'))
   }
@@ -50,6 +52,17 @@ it('keeps only the declarations that public types refer to', LONG, () => {
   expect(build(root)).toBe(0)
   const kept = ['index', 'inner', 'shape', 'two'].filter(name => existsSync(join(root, `dist/src/${name}.d.ts`)))
   expect(kept).toEqual(['index', 'shape', 'two'])
+})
+
+it('drops the exports of a module that no public type refers to, with their imports', LONG, () => {
+  write('src/shape.ts', 'export type Hidden = 1\n/** In µm. */\nexport type Size = 2\n')
+  const exports = 'export const other: Hidden = 1\nexport const two: Width = 2\n'
+  write('src/two.ts', `import type { Hidden, Size as Width } from './shape.ts'\n${exports}`)
+  expect(build(root)).toBe(0)
+  expect(read('dist/src/shape.d.ts')).toBe('/** In µm. */\nexport type Size = 2;\n')
+  expect(read('dist/src/two.d.ts')).toBe(
+    `import type { Size as Width } from './shape.js';\nexport declare const two: Width;\n`,
+  )
 })
 
 it('declares NoInfer where a declaration uses it, once', LONG, () => {
