@@ -144,8 +144,9 @@ describe('following a page', () => {
     expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(120)
   })
 
-  it("saves and runs all of the README's code", () => {
-    const blocks = codeBlocks(readPage('README.md')).filter(({ language }) => language === 'ts')
+  it("finds the README's faulty lines in the example, and saves and runs its other code", () => {
+    const [faulty, ...blocks] = codeBlocks(readPage('README.md')).filter(({ language }) => language === 'ts')
+    expect(readPage('examples/billing/src/main.ts').replace(/^ +/gm, '')).toContain(faulty!.code)
     expect(blocks.map(({ attributes }) => attributes['file'])).toEqual(['trial.config.ts', 'billing.test.ts'])
   })
 })
