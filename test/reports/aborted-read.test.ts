@@ -15,5 +15,6 @@ it('names the isolation level of a consumer that asks for uncommitted records', 
   const plan = { ...baselinePlan(workload, 12), conditions: { abortedRecords: 1 } }
   const { anomaly, causes, result } = await reportOf(plan, workload)
   expect(anomaly).toBe('handled-uncommitted')
-  expect(causes).toMatchObject([{ code: 'read-uncommitted', evidence: { id: result.findings[0]!.evidence['id'] } }])
+  const { id } = result.findings[0]!.evidence as { id: number }
+  expect(causes).toMatchObject([{ code: 'read-uncommitted', evidence: { id } }])
 })
