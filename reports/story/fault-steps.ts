@@ -73,6 +73,12 @@ function faultsBehindErrors({ timeline, trace, story }: FaultyRun): number[] {
     .map(fault => beginningOf(events, fault))
 }
 
+/** Whether a step is about a fault that one of the other steps tells. */
+export function repeatsFault({ event }: StoryStep, others: readonly StoryStep[], timeline: Timeline): boolean {
+  const fault = timeline.events[event ?? -1]
+  return fault?.code === 'fault' && fault.kind === 'fault' && others.some(step => tellsFault(step, fault, timeline))
+}
+
 /** A step may also tell how the fault stopped the process of a client, or sent it SIGTERM. */
 function tellsFault(step: StoryStep, fault: TimelineEvent, { events }: Timeline): boolean {
   if (step.code === 'fault') return step.id === faultBegunIn(fault)

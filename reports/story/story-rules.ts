@@ -5,7 +5,7 @@
 import type { Finding } from '../../checkers/contract.ts'
 import type { StoryInput } from './build-story.ts'
 import { withDecisiveStep } from './decisive-step.ts'
-import { faultSteps } from './fault-steps.ts'
+import { faultSteps, repeatsFault } from './fault-steps.ts'
 import { namedInputSteps } from './input-steps.ts'
 import { relaySteps } from './relay-steps.ts'
 import type { ServiceRun } from './service-steps.ts'
@@ -19,9 +19,9 @@ export const MAX_STORY = 12
 export const OF_CONTEXT: ReadonlySet<StoryStep['code']> = new Set(['sent', 'appended', 'polled', 'request', 'written'])
 
 export function completed(draft: readonly StoryStep[], run: StoryRun): StoryStep[] {
-  const { finding, isOfUser, ofCauses = [] } = run
+  const { finding, timeline, isOfUser, ofCauses = [] } = run
   // A checker needs its own sentences for its argument. Other steps give way to those of the causes.
-  const own = draft.filter(step => !step.isAdded || isNews(ofCauses)(step))
+  const own = draft.filter(step => !step.isAdded || (isNews(ofCauses)(step) && !repeatsFault(step, ofCauses, timeline)))
   const told = decided(inOrder(withoutRepeats([...own, ...ofCauses])), run)
   const faults = faultSteps(finding, { ...run, story: told })
   const ofSubject = isOfUser

@@ -44,6 +44,13 @@ export function breachesOf(story: readonly StoryStep[], input: RuleInput): strin
     story.slice(0, at).some(({ time, text }) => time === step.time && text === step.text),
   )
 
+  const ends = ofCauses.flatMap(({ event }) => events[event ?? -1] ?? []).filter(({ kind }) => kind === 'stopped')
+  const retold = story.filter(step => {
+    const fault = faults.find(one => one === events[step.event ?? -1])
+    const isOfDraft = step.isAdded && !ofCauses.some(({ event }) => event === step.event)
+    return isOfDraft && ends.some(({ host, time }) => host === fault?.host && time === fault.time)
+  })
+
   const isSame = (told: StoryStep, step: StoryStep): boolean =>
     told.time === step.time &&
     (told.text === step.text ||
@@ -58,6 +65,7 @@ export function breachesOf(story: readonly StoryStep[], input: RuleInput): strin
     ...unnamed.map(id => `No step names ${id}.`),
     ...untold.map(({ text }) => `A fault is missing: ${text}`),
     ...repeated.map(({ text }) => `A step occurs twice: ${text}`),
+    ...retold.map(({ text }) => `The cause already tells this crash: ${text}`),
     ...cut.map(({ text }) => `A step of the cause is missing: ${text}`),
     ...(decisive.length === wanted ? [] : [`${decisive.length} steps are decisive.`]),
     ...(named && !decisive.some(one => isSame(one, named)) ? [`This step is not decisive: ${named.text}`] : []),

@@ -48,6 +48,21 @@ it.each([
   expect(breachesOf(others, input)).toHaveLength(count)
 })
 
+it.each([
+  [SERVICE, 20_000, ['stopped']],
+  [SERVICE, 30_000, ['stopped', 'fault']],
+  [RELAY, 20_000, ['stopped', 'fault']],
+])('tells a crash of %s at %i µs unless it is the end that the cause tells', (host, time, kinds) => {
+  const run = new ServiceTrace()
+    .observe(20_000, SERVICE, { kind: 'process-stopped', how: 'crash', reason: 'killed' })
+    .observe(time, host, { kind: 'fault', phase: 'start', id: 0, fault: 'crash', text: 'a crash' })
+  const input = inputOf(run, 1, host)
+  const { events } = input.timeline
+  const end = events.findIndex(({ kind }) => kind === 'stopped')
+  const story = buildStory({ ...input, ofCauses: [stepAt({ code: 'process-ended' }, 'It ends.', end, events[end]!)] })
+  expect(story.flatMap(({ event }) => events[event ?? -1]?.kind ?? [])).toEqual(kinds)
+})
+
 it('keeps all steps of a cause, and is decided by the first that is marked', () => {
   const run = new ServiceTrace().write(0, 'client-1', 'orders', 0, `{"id":${ID}}`).read(5_000, SERVICE, 0)
   for (let nth = 0; nth <= MAX_STORY; nth++) run.query(10_000 * (nth + 1), SERVICE, `SELECT ${nth}`, 'SELECT 1')
