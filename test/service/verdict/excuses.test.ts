@@ -38,6 +38,24 @@ describe('work that the idle service also does', () => {
     expect(await outcomeOf({ feeds, handle, start, end: heartbeat }, SIX)).toBe('valid')
   })
 
+  it.each([
+    ['at its start', 0, [false]],
+    ['after five seconds', 5e6, [false, true]],
+  ])('is awaited for as long as the trial only if needed, when it comes %s', async (_, dueUs, expected) => {
+    const areLong: boolean[] = []
+    const model: Model = {
+      start: world => world.memory.push(1),
+      handle: ({ id }, world) => world.claim('bills', id),
+      end(world) {
+        // Every run with records lasts long enough for the timer.
+        const isDue = world.now >= dueUs || world.rows.length > 0
+        if (isDue) world.memory.forEach(() => world.send('instances', 'up'))
+      },
+      onIdle: durationUs => areLong.push(durationUs > 6e6),
+    }
+    expect([await outcomeOf(model, withFault(2, 'restart')), areLong]).toEqual(['valid', expected])
+  })
+
   it('does not excuse a row that is left over, if it has changed nothing', async () => {
     const model: Model = {
       start: world => world.writes.push({ sink: 'table holds', ids: new Set(), hasChanged: false, time: 0 }),

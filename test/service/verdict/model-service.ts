@@ -158,6 +158,8 @@ export interface Model extends Partial<ServiceDefinition> {
   readonly step?: (n: number) => Partial<ObservedStep> | false
   /** Changes the observation of each reference run of the trial's input. */
   readonly reference?: Partial<RunObservation>
+  /** Gets the duration of each run without records. Only with this do such runs have a duration. */
+  readonly onIdle?: (durationUs: number) => void
 }
 
 interface Timed extends Delivered {
@@ -276,6 +278,13 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[], h
         ...model.reference,
       }
     },
+    ...(model.onIdle && {
+      async idle(durationUs: number) {
+        model.onIdle!(durationUs)
+        const end = (world: World) => model.end?.(Object.assign(world, { now: durationUs }), true)
+        return observe({ ...model, end }, [], 2)
+      },
+    }),
     ...(model.trial?.realTime === undefined && { longer: async () => trialOf(true) }),
   }
   const trial = trialOf(false)

@@ -67,6 +67,10 @@ describe('a campaign', () => {
     expect((await campaign(['FF', 'FF'], { maxFailures: 3 }, own)).ran).toEqual([[0, 1], [0]])
   })
 
+  it('ends early by the time that a subject reserves for its check', async () => {
+    expect((await campaign(['.....'], { timeMs: 4_000 }, { reservedMs: () => 2_000 })).ends).toEqual(['2 time valid'])
+  })
+
   it('continues after its time while a subject needs more', async () => {
     expect((await campaign(['...'], { timeMs: 1 }, { needsMoreTime: () => true })).ends).toEqual(['3 complete valid'])
   })
