@@ -2,15 +2,14 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { isOfMissingResult, reportedIds } from '../story/finding-fields.ts'
+import { idsFound } from '../story/relay-steps.ts'
 import { placesWritten, touchesSink } from '../story/row-match.ts'
 import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
-import { idsIn, isSameProcess } from '../story/user-facts.ts'
+import { isSameProcess } from '../story/user-facts.ts'
 import { type Work, workLog } from '../story/work-log.ts'
 import { quoted } from './difference-text.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
-
-export const idsFound = ({ result = '' }: Work): readonly string[] => idsIn(result)
 
 /** A relay reads the table of a write, and gets records for which it has not asked. */
 const isRelayOf = (write: Work, read: Work): boolean =>

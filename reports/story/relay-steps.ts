@@ -9,7 +9,7 @@ import type { StoryStep } from './story.ts'
 import { idsIn } from './user-facts.ts'
 import { type Work, workLog } from './work-log.ts'
 
-const idsFound = ({ result = '' }: Work): readonly string[] => idsIn(result)
+export const idsFound = ({ result = '' }: Work): readonly string[] => idsIn(result)
 
 export function relaySteps(run: ServiceRun): StoryStep[] {
   const { finding } = run
