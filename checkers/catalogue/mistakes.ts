@@ -128,6 +128,14 @@ export const MISTAKES = {
       "Store the record's id under a unique key in the same transaction, and change the value only if that insert " +
       'has added a row.',
   },
+  'store-updated-twice': {
+    evidence:
+      'An aggregate is wrong, a record of its key was processed twice outside a transaction, and a changelog topic ' +
+      'got an update afterwards.',
+    fix:
+      'Write the changelog, the results and the offsets in one transaction. In Kafka Streams, set ' +
+      '`processing.guarantee=exactly_once_v2`.',
+  },
   'lost-update': {
     harm: 'loss',
     evidence: 'Two handlers read the same value without a lock, and the write of one overwrote the write of the other.',

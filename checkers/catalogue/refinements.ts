@@ -36,6 +36,7 @@ const REFINES: Readonly<Partial<Record<CauseCode, readonly CauseCode[]>>> = {
   'retry-without-idempotence': ['retried-write'],
   'client-repeats-records': ['retry-without-idempotence'],
   'check-then-insert': ['never-commits', 'commit-off-by-one', 'repeated-input', 'applied-twice'],
+  'store-updated-twice': ['applied-twice'],
   'stale-cache': ['applied-twice'],
   'lost-update': ['key-in-parallel', 'applied-twice'],
   'handler-slower-than-session': ['check-then-insert', 'consumer-stopped'],

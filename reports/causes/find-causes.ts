@@ -27,6 +27,7 @@ import { repeatedWork } from './repeated-work.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 import { slowHandler } from './slow-handler.ts'
 import { staleView } from './stale-view.ts'
+import { storeUpdatedTwice } from './state-store.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
 import { beganAtEnd, callWithoutTimeout, endlessLoop, oldTimestamp, repeatedInput } from './told-by-finding.ts'
 import { unreadResult } from './unread-topics.ts'
@@ -85,7 +86,10 @@ export function findCauses(
   }
   const state = stateEvidenceOf(finding)
   // The other detectors follow an id, and would take a write without it for a missing write.
-  const named = state === undefined ? DETECTORS : [() => stateCauses(state, scene), repeatedWrite, overtakenWrite]
+  const named =
+    state === undefined
+      ? DETECTORS
+      : [() => stateCauses(state, scene), storeUpdatedTwice, repeatedWrite, overtakenWrite]
   const claims = arrange(named).flatMap(detect => detect(scene).filter(({ cause }) => !isContradicted(cause, scene)))
   const chosen = chooseClaims(claims, finding.anomaly === 'no-progress')
   // The wire has shown a wrong setting of a client, which leads to what the detectors find.

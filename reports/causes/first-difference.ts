@@ -9,7 +9,7 @@ import { idsFound } from '../story/relay-steps.ts'
 import { setsActualValue, touchesSink } from '../story/row-match.ts'
 import { accessStep } from '../story/state-steps.ts'
 import { isSameProcess } from '../story/user-facts.ts'
-import { mayHaveChanged, workLog, writerOf } from '../story/work-log.ts'
+import { mayBeOf, mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
 import { differenceText, nameOfWrite, quoted, shownResult, vainWrite, writesLike } from './difference-text.ts'
 import { claim } from './proofs.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
@@ -65,6 +65,15 @@ export const firstDifferenceCause: Detector = scene => {
   )
   // The comparison gives each write to the records that its process has read. It may carry the ids of others too.
   if (kind === 'missing' && made! >= usual!) return []
+  // A cache sends one record without an id for several inputs, so none of them has lost its send.
+  const isCombined = (one: Work): boolean =>
+    one.kind === 'send' &&
+    one.place === write.place &&
+    one.ids.length === 0 &&
+    one.effect === 'done' &&
+    one.during.length > 1 &&
+    mayBeOf(one, difference.writer)
+  if (kind === 'missing' && reason === undefined && workLog(scene).works.some(isCombined)) return []
   const vain = vainWrite(difference, workLog(scene))
   const decisive = reason?.work ?? (kind === 'missing' ? vain : write)
   const evidence = {

@@ -1,0 +1,88 @@
+/**
+ * Explains a wrong aggregate of Kafka Streams. Its state store is local, so the run shows an update only as a record in
+ * the store's changelog topic.
+ */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { parseSink } from '../../src/base/sink-name.ts'
+import type { WriterDelivery } from '../story/deliveries.ts'
+import { accessStep, deliverySteps } from '../story/state-steps.ts'
+import { factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type Work, type WorkLog, workLog } from '../story/work-log.ts'
+import { decisive, type Detector, type Scene } from './scene.ts'
+
+/** A record that has reached a store a second time. */
+interface Reprocessing {
+  /** The delivery that was not committed, and the one that repeated it. */
+  readonly deliveries: readonly [WriterDelivery, WriterDelivery]
+  /** What each of them sent to the repartition topic or to the changelog. */
+  readonly sends: readonly [Work, Work]
+  /** The record of the changelog that followed the second delivery. */
+  readonly update: Work
+}
+
+/** @param hasKey whether a record, given as text, has the key of the wrong result */
+export function findReprocessing(
+  { deliveries, works }: WorkLog,
+  textOf: (delivery: WriterDelivery) => string,
+  hasKey: (text: string) => boolean,
+): Reprocessing | undefined {
+  const stored = works.filter(({ kind, effect }) => kind === 'send' && effect === 'done')
+  const updates = stored.filter(({ place, contents }) => place.endsWith('-changelog') && contents.some(hasKey))
+  const updatesAfter = ({ start }: WriterDelivery) =>
+    updates.filter(one => one.index > start.index && isSameProcess(one, start))
+  for (const again of deliveries) {
+    const { previous: first, writer, record } = again
+    const [update] = updatesAfter(again)
+    if (first === undefined || update === undefined || !hasKey(textOf(again))) continue
+    if (first.record?.offset === record?.offset) {
+      const earlier = updatesAfter(first).findLast(({ index }) => index < again.start.index)
+      if (earlier !== undefined) return { deliveries: [first, again], sends: [earlier, update], update }
+      continue
+    }
+    // The topic holds the record twice. That is reprocessing only if two deliveries of the input have each sent it.
+    const topic = record!.partition.slice(0, record!.partition.lastIndexOf('-'))
+    const sends = stored.filter(({ place, ids }) => parseSink(place).name === topic && ids.includes(writer.id))
+    const inputOf = (send: Work) =>
+      deliveries.findLast(
+        ({ start, ...one }) =>
+          one.writer === writer && one.route !== again.route && start.index < send.index && isSameProcess(start, send),
+      )
+    const [one, other] = sends.map(inputOf)
+    if (one && other && one !== other && one.record?.offset === other.record?.offset)
+      return { deliveries: [one, other], sends: [sends[0]!, sends[1]!], update }
+  }
+  return undefined
+}
+
+const hasTransactions = ({ timeline, trace }: Scene): boolean =>
+  factsOf('client-transaction', 'transaction', timeline, trace).length > 0
+
+export const storeUpdatedTwice: Detector = scene => {
+  const { finding, timeline, nameOf, isReal } = scene
+  const { place, difference, row, values } = stateEvidenceOf(finding)!
+  const isTooSmall = values.some(({ expected, actual }) => Math.abs(Number(actual)) < Math.abs(Number(expected)))
+  if (isReal !== true || difference !== 'changed' || isTooSmall || hasTransactions(scene)) return []
+  if (parseSink(place).kind !== 'topic') return []
+  const textOf = ({ record }: WriterDelivery): string =>
+    (record && timeline.partitions[record.partition]?.records[record.offset]) ?? ''
+  const hasKey = (text: string): boolean => row['key'] === undefined || text.startsWith(`${row['key']}: `)
+  const found = findReprocessing(workLog(scene), textOf, hasKey)
+  if (found === undefined) return []
+  const { deliveries, sends, update } = found
+  const [{ writer, record }] = deliveries
+  const [first, second] = sends.map(({ event }) => nameOf(event.host))
+  const text =
+    sends[1] === update
+      ? `${first} read ${writer.name} and wrote its state to the changelog, outside a transaction. Kafka delivered ` +
+        `the record again, and ${second} updated that state a second time.`
+      : `Kafka delivered ${writer.name} twice, and each delivery sent it to ${sends[0].place}, outside a transaction. ` +
+        `${nameOf(update.event.host)} read the second copy too, and updated its state store.`
+  const steps = [
+    ...deliveries.flatMap(one => deliverySteps(one, scene)),
+    accessStep(sends[0], scene),
+    decisive(accessStep(sends[1], scene)),
+    ...(sends[1] === update ? [] : [accessStep(update, scene)]),
+  ]
+  return [{ cause: causeOf('store-updated-twice', text, { id: Number(writer.id), ...record, place }), steps }]
+}

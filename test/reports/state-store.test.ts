@@ -1,0 +1,39 @@
+/** Tests which deliveries and sends prove that a record has reached a state store twice. */
+import { expect, it } from 'vitest'
+import { findReprocessing } from '../../reports/causes/state-store.ts'
+import type { WriterDelivery } from '../../reports/story/deliveries.ts'
+import type { Work } from '../../reports/story/work-log.ts'
+
+const writer = { id: '1000001', name: 'record 1000001' }
+
+/** Each event is `HOST reads TOPIC OFFSET` or `HOST sends TOPIC KEY`. @returns the positions of the two sends */
+function sendsIn(events: string): readonly number[] | undefined {
+  const deliveries: WriterDelivery[] = []
+  const works: Work[] = []
+  for (const [index, line] of events.split(', ').entries()) {
+    const [host, verb, topic, detail] = line.split(' ')
+    const act = { index, event: { host }, incarnation: 0 }
+    const previous = deliveries.findLast(({ route }) => route === topic)
+    const record = { partition: `${topic}-0`, offset: Number(detail) }
+    const send = { kind: 'send', effect: 'done', place: `topic ${topic}`, contents: [detail], ids: [writer.id] }
+    if (verb === 'reads') deliveries.push({ writer, route: topic, record, start: act, previous } as WriterDelivery)
+    else works.push({ ...act, ...send } as unknown as Work)
+  }
+  return findReprocessing(
+    { deliveries, works },
+    () => 'k',
+    key => key === 'k',
+  )?.sends.map(({ index }) => index)
+}
+
+const BOTH_COPIES = 'c reads keyed 0, c reads keyed 1, c sends s-changelog k'
+
+it.each([
+  ['a restored state', 'a reads in 0, a sends s-changelog k, b reads in 0, b sends s-changelog k', [1, 3]],
+  ['a state that died with its process', 'a reads in 0, b reads in 0, b sends s-changelog k', undefined],
+  ['another key', 'a reads in 0, a sends s-changelog x, b reads in 0, b sends s-changelog k', undefined],
+  ['a repeated repartition', `a reads in 0, a sends keyed k, b reads in 0, b sends keyed k, ${BOTH_COPIES}`, [1, 3]],
+  ['two records for one input', `a reads in 0, a sends keyed k, a sends keyed k, ${BOTH_COPIES}`, undefined],
+])('looks for reprocessing with %s', (_, events, expected) => {
+  expect(sendsIn(events)).toEqual(expected)
+})
