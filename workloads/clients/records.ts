@@ -40,7 +40,7 @@ export const plainName: NameOf = record => valueOf(record, plainPayload)
 /** Stands in the header `id` of a tombstone instead of a size, because a tombstone has no value. */
 const NO_VALUE = '-'
 /** Stands for the header `id` in a record whose envelope has one of that name. */
-const OTHER_ID_HEADER = 'trial-id'
+export const OTHER_ID_HEADER = 'trial-id'
 
 export function encodeRecord(
   operation: Pick<SendOperation, 'id' | 'key' | 'size' | 'tombstone'>,

@@ -105,10 +105,13 @@ function usedSinks({ steps, effects, writes, intervals, rowHistory }: RunObserva
  * Warns if no two steps write the same row or key, so that the input cannot show a lost update. The keys of output
  * records only count for a service without a database, whose state they may be.
  */
-function raceNotes({ rowHistory, state }: RunObservation): readonly Note[] {
+function raceNotes({ rowHistory, state, steps }: RunObservation): readonly Note[] {
   if (rowHistory === undefined || rowHistory.hasSharedRows) return []
   const keys = state.flatMap(({ place, fields }) => (isTopic(place) && fields?.['key'] ? place + fields['key'] : []))
-  const cannotRace = rowHistory.changes.size > 0 || (keys.length > 0 && new Set(keys).size === keys.length)
+  // A cache sends one record for all the steps of a key.
+  const isCombined = keys.length < steps.length && state.every(({ text }) => idsIn(text).size === 0)
+  const cannotRace =
+    rowHistory.changes.size > 0 || (keys.length > 0 && !isCombined && new Set(keys).size === keys.length)
   return cannotRace ? [{ kind: 'race', amount: 0, text: NO_RACE, isOfBaseline: true }] : []
 }
 

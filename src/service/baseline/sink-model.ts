@@ -4,6 +4,7 @@
  * about faults.
  */
 import type { SinkCoverage, UncomparedReason } from '../../../checkers/sinks.ts'
+import { OTHER_ID_HEADER } from '../../../workloads/clients/records.ts'
 import { isWithin, type Sink } from '../definition/sinks.ts'
 import { ITEM_SEPARATOR, itemsOf, type StateRow } from '../observation/rows.ts'
 import { idsIn } from '../side-effects.ts'
@@ -72,12 +73,18 @@ export function learnModel(
   ]
   for (const method of methods) {
     if (method === false) continue
+    // Kafka Streams copies the headers of an input to its result, so the latest one names whichever input came last.
+    if (method === 'latest') skipped.set(idHeaderIn(seen), 'varies')
     const start: SinkModel = { method, ...(method !== 'rows' && { reason }), skipped, onlyNullness: new Set() }
     const model = method === 'sums' ? withSums(start, pairs) : pairs.reduce(learnFrom, start)
     if (model !== undefined && (method !== 'latest' || hasKeysAndValues(model, seen))) return model
   }
   return uncomparable(reason)
 }
+
+/** Returns the column of the header by which the trial marks its input records. */
+const idHeaderIn = (rows: Rows): string =>
+  columnsOf(rows).find(column => column === `headers.${OTHER_ID_HEADER}`) ?? 'headers.id'
 
 const hasKeysAndValues = (model: SinkModel, rows: Rows): boolean =>
   ['key', 'value'].every(part =>

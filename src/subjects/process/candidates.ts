@@ -29,10 +29,11 @@ export interface Candidate {
 
 /**
  * Orders the indices of experiments by suspicion: first those with a missing write, then those in which a record that
- * wrote the wrong row was delivered again.
+ * wrote the wrong row was delivered again. A fault that has missed its injection point comes last.
  */
 function byEvidence(finished: ProcessRun['finished'], writers: readonly RowWriter[]): readonly number[] {
-  const weights = finished.map(({ ids, suspicion }) => {
+  const weights = finished.map(({ ids, suspicion, experiment, isInjected }) => {
+    if (experiment.length === 1 && !isInjected) return -1
     const own = writers.filter(({ id }) => ids.includes(id))
     return 3 * Number(suspicion === 'lacking') + Number(own.length > 0) + Number(own.some(one => one.deliveries > 1))
   })
