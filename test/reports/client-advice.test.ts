@@ -1,21 +1,30 @@
-/** The log of a framework fills a released field of the evidence, and decides nothing else. */
-import { expect, it } from 'vitest'
-import { causeOf } from '../../checkers/catalogue/mistakes.ts'
-import { withClientAdvice } from '../../reports/causes/client-advice.ts'
-import type { Scene } from '../../reports/causes/scene.ts'
+/** Tests that no client's setting is recommended without a case in the check `advice`. */
+import { describe, expect, it } from 'vitest'
+import { adviceFor, CLIENT_NAMES, CLIENTS } from '../../checkers/catalogue/client-settings.ts'
+import { LIBRARIES } from '../e2e/advice/cases.ts'
+import { sourcesOf } from '../e2e/advice/sources.ts'
 
-function advisedAfter(line: string) {
-  const timeline = { events: [{ kind: 'fault' }, { kind: 'note' }] }
-  const trace = { at: () => ({ type: 'observation', event: { kind: 'service-wrote', line } }) }
-  const scene = { timeline, trace, attempts: [], isReal: true } as unknown as Scene
-  return withClientAdvice(causeOf('swallowed-error', 'An error was dropped.', {}), scene)
-}
+describe.each(CLIENT_NAMES)('the advice for %s', client => {
+  const { cases } = LIBRARIES[client]
 
-it('names a framework that has logged a skipped record only in the evidence', () => {
-  const plain = advisedAfter('giving up')
-  expect(plain.evidence).toEqual({})
-  expect(advisedAfter('Backoff FixedBackOff exhausted for orders-0@3')).toEqual({
-    ...plain,
-    evidence: { framework: 'Spring for Apache Kafka' },
+  it('has a case for each goal', () => {
+    const advised = Object.entries(CLIENTS[client].advice).flatMap(([goal, change]) => (change === null ? [] : goal))
+    expect(new Set(cases.map(({ goal }) => goal))).toEqual(new Set(advised))
   })
+
+  it('changes the program of each case, with all of its code', () => {
+    for (const { wrong, fixed } of cases.map(one => sourcesOf(client, one))) expect(fixed).not.toBe(wrong)
+  })
+})
+
+it('refuses a case that applies only a part of the advice', () => {
+  const whole = LIBRARIES.sarama.cases.find(({ goal }) => goal === 'idempotence')!
+  const edits = [['producer :=', '$&', 'config.$1; config.$3; $&']] as const
+  expect(() => sourcesOf('sarama', { ...whole, edits })).toThrow('WaitForAll')
+})
+
+it('names the version with tested advice, and links the documentation otherwise', () => {
+  const { since, docs } = CLIENTS['kafka-go']
+  expect(adviceFor('kafka-go', ['acks'])).toEqual([expect.stringContaining(since)])
+  expect(adviceFor('kafka-go', ['idempotence'])).toEqual([expect.stringContaining(docs)])
 })

@@ -1,0 +1,21 @@
+/** The log of a framework fills a released field of the evidence, and decides nothing else. */
+import { expect, it } from 'vitest'
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { withClientAdvice } from '../../reports/causes/client-advice.ts'
+import type { Scene } from '../../reports/causes/scene.ts'
+
+function advisedAfter(line: string) {
+  const timeline = { events: [{ kind: 'fault' }, { kind: 'note' }] }
+  const trace = { at: () => ({ type: 'observation', event: { kind: 'service-wrote', line } }) }
+  const scene = { timeline, trace, attempts: [], isReal: true } as unknown as Scene
+  return withClientAdvice(causeOf('swallowed-error', 'An error was dropped.', {}), scene)
+}
+
+it('names a framework that has logged a skipped record only in the evidence', () => {
+  const plain = advisedAfter('giving up')
+  expect(plain.evidence).toEqual({})
+  expect(advisedAfter('Backoff FixedBackOff exhausted for orders-0@3')).toEqual({
+    ...plain,
+    evidence: { framework: 'Spring for Apache Kafka' },
+  })
+})
