@@ -9,6 +9,7 @@ import { type Micros, type Millis, msToUs } from '../../base/time.ts'
 import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
 import type { Json } from '../../history/operation.ts'
 import type { SessionInput } from '../../plan/served-session.ts'
+import { killOf } from '../../plan/sweep/experiment-faults.ts'
 import type { RunningTrial } from '../../trial/running-trial.ts'
 import { POSTGRES_HOST } from '../../service/databases/postgres-host.ts'
 import { POSTGRES_RECORDER } from '../../service/databases/postgres/real/real-postgres.ts'
@@ -265,6 +266,11 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
       : [{ ...messageOfCall(call, this.tracker.has, this.follow), isInternal } as const]
     const place = { host, peer: callee, cut }
     return { request: () => this.pass('before', steps, place), response: () => this.pass('after', steps, place) }
+  }
+
+  restartInstances(hosts: Iterable<string> = this.instances.keys()): void {
+    for (const host of hosts) this.enter(['fault', killOf({ host })])
+    this.tracker.progressAt = this.now
   }
 
   /** Whether nothing new has happened to any record for this time, or for longer on a busy machine. */

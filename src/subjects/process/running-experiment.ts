@@ -7,7 +7,6 @@ import type { Stall } from '../../../checkers/stall.ts'
 import { RESPONSE_TIMEOUT_MS } from '../../service/requests/exchange.ts'
 import type { Batch } from './batches.ts'
 import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
-import { killOf } from '../../plan/sweep/experiment-faults.ts'
 import { Injection } from './inject.ts'
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import type { LiveCluster } from './live-cluster.ts'
@@ -69,7 +68,7 @@ export class RunningExperiment {
     await waits.forInstances()
     const { startWithoutKafka } = cluster.conditions
     if (startWithoutKafka !== undefined) {
-      await stopBrokers(cluster, startWithoutKafka, () => this.restartInstances())
+      await stopBrokers(cluster, startWithoutKafka, () => cluster.restartInstances())
       await waits.forInstances()
     }
     await this.injectFaults()
@@ -112,7 +111,7 @@ export class RunningExperiment {
   private async injectFaults(): Promise<void> {
     const { cluster, injection, outage, ids } = this
     const { batch, baseline, feed } = this.input
-    if (this.firstPoint?.kind === 'start') this.restartInstances(cluster.hostsOf(this.firstPoint.program))
+    if (this.firstPoint?.kind === 'start') cluster.restartInstances(cluster.hostsOf(this.firstPoint.program))
     cluster.aim = message => (outage && this.areFaultsOver ? outage.aim(message) : injection.aim(message))
     cluster.attribution.beginBatch()
     ids.push(...feed(batch.records))
@@ -146,12 +145,6 @@ export class RunningExperiment {
     this.faultsBeforeTrailers = this.injection.count
     this.ids.push(...this.trailers)
     return this.trailers
-  }
-
-  private restartInstances(hosts: Iterable<string> = this.cluster.instances.keys()): void {
-    const { cluster } = this
-    for (const host of hosts) cluster.enter(['fault', killOf({ host })])
-    cluster.tracker.progressAt = cluster.now
   }
 
   /**
@@ -191,11 +184,6 @@ export class RunningExperiment {
       recoveryMs: recoveryMs && Math.max(recoveryMs, commitMs),
     }
     let stall = await watchStall(waits, watch)
-    // A definition that allows stalls relies on a liveness probe, so the instances are restarted as that probe would.
-    if (stall !== undefined && waits.definition.allowed?.includes('no-progress') === true) {
-      this.restartInstances()
-      stall = await watchStall(waits, watch)
-    }
     const startMs = scaledTimeout(Math.max(STALL_MS, recoveryMs ?? 0))
     if (stall === undefined)
       await waits.until('all instances to read', () => waits.isReady || this.isDone || !waits.canGoOn, startMs)
@@ -228,7 +216,8 @@ export class RunningExperiment {
       await this.settle()
       return sent
     })
-    if (stall !== undefined && waits.definition.allowed.includes('no-progress')) return void this.restartInstances()
+    if (stall !== undefined && waits.definition.allowed.includes('no-progress'))
+      return void this.cluster.restartInstances()
     return stall
   }
 

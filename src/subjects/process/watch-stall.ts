@@ -29,7 +29,15 @@ export const isInCrashLoop = ({ cluster, definition }: RecordWaits): boolean =>
   cluster.activity.exitsSince(cluster.tracker.progressAt) >= CRASH_LOOP.exits
 
 /** @returns undefined if the service recovers */
-export async function watchStall({ cluster, until }: RecordWaits, watch: StallWatch): Promise<Stall | undefined> {
+export async function watchStall(waits: RecordWaits, watch: StallWatch): Promise<Stall | undefined> {
+  const stall = await watchOnce(waits, watch)
+  if (stall === undefined || waits.definition.allowed?.includes('no-progress') !== true) return stall
+  // A definition that allows stalls relies on a liveness probe, so the instances are restarted as that probe would.
+  waits.cluster.restartInstances()
+  return watchOnce(waits, watch)
+}
+
+async function watchOnce({ cluster, until }: RecordWaits, watch: StallWatch): Promise<Stall | undefined> {
   const { recoveryMs } = watch
   const after = async (ms: Millis): Promise<Stall | undefined> => {
     const isOver = (): boolean => watch.stuckRecord() === undefined || watch.isCertain() || cluster.isQuietFor(ms)

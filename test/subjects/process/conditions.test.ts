@@ -10,6 +10,7 @@ import { CATALOGUE } from '../../../src/plan/conditions/catalogue.ts'
 import { DAY } from '../../../src/plan/conditions/units.ts'
 import type { Experiment } from '../../../src/plan/sweep/experiment.ts'
 import { BASIC_FAULTS } from '../../../src/plan/sweep/fault-catalogue.ts'
+import { REJECTED_LARGE } from '../../../src/service/verdict/large-records.ts'
 import { commandOf } from '../../../src/service/workload/command-workload.ts'
 import { generateBatches, sendsOf } from '../../../src/subjects/process/batches.ts'
 import { processSubject } from '../../../src/subjects/process/campaign/run-command.ts'
@@ -141,6 +142,7 @@ const MISTAKES: readonly Mistake[] = [
   },
   { mistake: 'waits-for-all-partitions', conditions: { idlePartitions: 1 } },
   { mistake: 'ignores-large', conditions: { recordSize: 100_000 }, fields: { conditions: { recordSize: 100_000 } } },
+  { mistake: 'ignores-large', conditions: { recordSize: 900_000 }, anomaly: expect.stringContaining(REJECTED_LARGE) },
   { mistake: 'ignores-old', conditions: { recordAge: 30 * DAY } },
   {
     mistake: 'random-key',

@@ -31,7 +31,7 @@ export async function watchSlowBatch(
 ): Promise<Stall | undefined> {
   const { cluster, expected, definition } = waits
   const { tracker } = cluster
-  if (commitWaitMs(baseline) === 0) return undefined
+  if (commitWaitMs(baseline) === 0 || definition.allowed.includes('no-progress')) return undefined
   const timeoutMs = Math.min(...(baseline.groupTimeoutsMs ?? []))
   // A service may reduce its batches after some failures, so only a risk is reported at once.
   const patienceMs = definition.recoveryMs ?? (seeksRisks ? 0 : STALL_MS)
