@@ -64,10 +64,14 @@ function standing(stand: Stand, stall: Stall | undefined, scene: Scene): FoundCa
   const point =
     stall?.lastPoint === undefined ? '' : ` The last injection point of ${stall.id} was '${stall.lastPoint}'.`
   const error = stall?.error === undefined ? '' : ` The service has had this error ${stall.times} times: ${stall.error}`
+  const batch =
+    stall?.evidence === 'repeats-batch'
+      ? ' Its batch outlasts `max.poll.interval.ms` or the session each time. Take fewer records at once.'
+      : ''
   const [read] = stand.reads.slice(-1).flatMap(last => readStep(stand, last, scene))
   const step = read ?? untimed({ code: 'cause' }, `${standsText(stand)}, which no instance fetches.`)
   return {
-    cause: causeOf('stuck-partition', `${standsText(stand)}.${point}${error}`, fieldsOf(stand)),
+    cause: causeOf('stuck-partition', `${standsText(stand)}.${batch}${point}${error}`, fieldsOf(stand)),
     steps: [{ ...step, isDecisive: true }],
   }
 }

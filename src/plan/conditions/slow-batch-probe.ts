@@ -4,7 +4,7 @@ import { BEYOND_LIMIT } from './catalogue/backlog.ts'
 import type { ConditionBaseline } from './condition.ts'
 import { amountText, MINUTE } from './units.ts'
 
-export interface SlowBatchProbe {
+interface SlowBatchProbe {
   /** It is absent if no timeout is short enough. */
   readonly latency?: Millis
   /** Names the timeout that is too long. */

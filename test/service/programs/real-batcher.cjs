@@ -11,7 +11,7 @@ const { setTimeout: sleep } = require('node:timers/promises')
 const { Kafka, logLevel } = require('kafkajs')
 
 const { MISTAKE, FORWARDS, MAIL_URL, SENT_DIR, KAFKA_BOOTSTRAP_SERVERS } = process.env
-const { TAKES_REQUESTS, PORT, NEEDS_REDIS, REDIS_URL, METADATA_MS } = process.env
+const { TAKES_REQUESTS, PORT, NEEDS_REDIS, REDIS_URL, METADATA_MS, SESSION_MS } = process.env
 const retry = { initialRetryTime: 100, maxRetryTime: 200, retries: 2 }
 const kafka = new Kafka({ brokers: KAFKA_BOOTSTRAP_SERVERS.split(','), logLevel: logLevel.NOTHING, retry })
 const producer = kafka.producer()
@@ -21,6 +21,7 @@ const consumer = kafka.consumer({
   heartbeatInterval: 200,
   maxWaitTimeInMs: 100,
   readUncommitted,
+  ...(SESSION_MS && { sessionTimeout: Number(SESSION_MS) }),
   ...(METADATA_MS && { metadataMaxAge: Number(METADATA_MS), allowAutoTopicCreation: false }),
 })
 
@@ -84,7 +85,7 @@ async function eachBatch({ batch, heartbeat }) {
     if (Date.now() < endsAt) await deliver(message, partition)
     if (MISTAKE === 'commits-batch')
       await consumer.commitOffsets([{ topic, partition, offset: String(Number(batch.lastOffset()) + 1) }])
-    await heartbeat()
+    if (MISTAKE !== 'no-heartbeats') await heartbeat()
   }
 }
 

@@ -140,6 +140,12 @@ const MISTAKES: readonly Mistake[] = [
     anomaly: 'no-progress',
     fields: { recoveryMs: 8_000 },
   },
+  {
+    mistake: 'no-heartbeats',
+    conditions: { backlog: 40, latency: 400 },
+    anomaly: 'no-progress',
+    fields: { env: { SESSION_MS: '6000' }, recoveryMs: 15_000 },
+  },
   { mistake: 'waits-for-all-partitions', conditions: { idlePartitions: 1 } },
   { mistake: 'ignores-large', conditions: { recordSize: 100_000 }, fields: { conditions: { recordSize: 100_000 } } },
   { mistake: 'ignores-large', conditions: { recordSize: 900_000 }, anomaly: expect.stringContaining(REJECTED_LARGE) },

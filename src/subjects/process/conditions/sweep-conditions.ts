@@ -15,6 +15,7 @@ import {
   type ServiceFacts,
 } from '../../../config/conditions.ts'
 import { CATALOGUE } from '../../../plan/conditions/catalogue.ts'
+import { NEED_METADATA } from '../../../plan/conditions/combinations.ts'
 import { describeConditions } from '../../../plan/conditions/describe-conditions.ts'
 import { type ConditionCase, type ConditionPlan, planConditions } from '../../../plan/conditions/plan-conditions.ts'
 import { BASIC_FAULTS, type ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
@@ -199,7 +200,7 @@ export class SweepConditions {
         this.plan.notTried[name] ??
         this.reasons.get(name) ??
         (this.options.conditions?.[name] ? undefined : unnamed) ??
-        unprobed[name]
+        (NEED_METADATA.includes(name) ? unprobed[name] : undefined)
       return why === undefined || hasRun(name) ? [] : [[name, why] as const]
     })
     const further = unnamed ? [] : Object.entries(unprobed).filter(([name]) => hasRun(name))
