@@ -52,13 +52,15 @@ export async function rejectsLarge(trial: RunObservation, runs: ReferenceRuns): 
 }
 
 /** Whether a large record has missed a sink that all other records of its topic have reached. */
-function missesLarge({ steps, writes, isStuck }: RunObservation): boolean {
+function missesLarge({ steps, writes, isStuck, realTime }: RunObservation): boolean {
   const large = steps.filter(({ isLarge }) => isLarge)
   if (large.length === 0 || isStuck) return large.length > 0
   const written = writesById(writes)
   const sinksOf = (id: number): readonly string[] => (written.get(id) ?? []).map(({ sink }) => sink)
   return large.some(({ id, source, checks }) => {
     if (checks !== 'all') return false
+    // A real process that is stuck at this record misses the later ones too.
+    if (realTime?.uncommitted.has(id) === true && !written.has(id)) return true
     const others = steps.filter(one => one.source === source && !one.isLarge).map(one => sinksOf(one.id))
     const usual = others[0]?.filter(sink => others.every(own => own.includes(sink))) ?? []
     return (!written.has(id) && others.every(own => own.length > 0)) || usual.some(sink => !sinksOf(id).includes(sink))

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import type { CheckResult } from '../../../checkers/contract.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { resolveService } from '../../../src/service/definition/resolve-service.ts'
-import { hasNoVerdictOnLarge, REJECTS_LARGE } from '../../../src/service/verdict/large-records.ts'
+import { hasNoVerdictOnLarge, REJECTS_LARGE, rejectsLarge } from '../../../src/service/verdict/large-records.ts'
 import { CONDITIONS } from '../../../workloads/outside.ts'
 
 it.each<[Partial<ServiceOptions>, anomaly: string, isUnknown: boolean]>([
@@ -16,4 +16,14 @@ it.each<[Partial<ServiceOptions>, anomaly: string, isUnknown: boolean]>([
   const outside = new Map([...REJECTS_LARGE.given(true), ...CONDITIONS.given({ recordSize: 5_000 })])
   const result = { findings: [{ anomaly }] } as unknown as CheckResult
   expect(hasNoVerdictOnLarge(service, result, outside)).toBe(isUnknown)
+})
+
+it.each([
+  [[1, 2], true],
+  [[2], false],
+])('asks a reference run about a real process that is stuck (there at %j)', async (uncommitted, isRejected) => {
+  const steps = [1, 2].map(id => ({ id, source: 'orders', checks: 'all', isLarge: id === 1 }))
+  const stuckAt = (ids: number[]) => ({ steps, writes: [], errors: [], realTime: { uncommitted: new Set(ids) } })
+  const runs = { serial: async () => stuckAt(uncommitted) }
+  expect(await rejectsLarge(stuckAt([1, 2]) as never, runs as never)).toBe(isRejected)
 })

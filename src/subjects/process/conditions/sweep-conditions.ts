@@ -132,9 +132,7 @@ export class SweepConditions {
       const run = await this.start(one, false)
       if (options.conditions === undefined && verdictOf(run).reason.includes(REJECTED_LARGE)) {
         // The service may be right to refuse the added text, so its bound is only reported as not reached.
-        const { recordSize: _, ...conditions } = one.conditions
-        this.unknownReasons.recordSize = REJECTED_LARGE
-        if (hasConditions(conditions)) await this.require([{ ...one, conditions }])
+        await this.require(this.withoutLarge(one))
         continue
       }
       await host.check(run)
@@ -263,6 +261,8 @@ export class SweepConditions {
       Object.assign(this.unknownReasons, search.unknownReasons)
     })
     if (search.failure) await this.host.confirm(confirmed.get(search.failure.choice)!)
+    if (search.unknownReasons.recordSize?.includes(REJECTED_LARGE) === true)
+      for (const rest of this.withoutLarge(one)) await this.seekIn(rest, deadline, false)
   }
 
   /** Confirms and shrinks a violation. @returns undefined if the violation does not recur */
@@ -288,6 +288,14 @@ export class SweepConditions {
       : 'without conditions'
     this.options.onExperiment?.(`${seeksRisks ? 'looking for risks' : 'trying the service'} ${when}`)
     return this.host.start({ ...requestFor(candidate), seeksRisks })
+  }
+
+  /** The other conditions of a run still need a verdict if the service has rejected its large records. */
+  private withoutLarge(one: PlannedRun): readonly PlannedRun[] {
+    const { recordSize: _, ...conditions } = one.conditions
+    for (const [name] of conditionEntries(conditions)) delete this.unknownReasons[name]
+    this.unknownReasons.recordSize = REJECTED_LARGE
+    return hasConditions(conditions) ? [{ ...one, conditions }] : []
   }
 
   private leaveOut({ conditions }: Pick<Candidate, 'conditions'>, reason: string): void {
