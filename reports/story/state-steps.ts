@@ -64,7 +64,10 @@ export function writerSteps(writer: WritingStep, row: RowCase, run: ServiceRun):
 
 export function accessStep(access: Work, { nameOf }: ServiceRun): StoryStep {
   const { index, event, isWrite, kind, outcome, contents, transaction, during } = access
-  const names = during.map(({ writer, previous }) => `${writer.name}${previous ? ' (redelivered)' : ''}`)
+  // A process may have read one record from two topics, such as its input and a repartition topic.
+  const names = [...new Map(during.map(one => [one.writer, one])).values()].map(
+    ({ writer, previous }) => `${writer.name}${previous ? ' (redelivered)' : ''}`,
+  )
   const whose =
     names.length > 2 ? ` for one of ${names.length} records` : names.length > 0 ? ` for ${names.join(' or ')}` : ''
   const result = access.result === undefined || kind === 'send' ? '' : ` → ${shownWithin(access.result, LONGEST)}`
