@@ -3,28 +3,38 @@ import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { refines } from '../../checkers/catalogue/refinements.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { FoundCause } from './scene.ts'
+import { topicOf } from './unread-topics.ts'
 
-/**
- * The claims with the code that refines all others. If there is no such code, the run does not show which is right.
- * @param isStall each partition or topic has a claim of its own; any other finding has one, the earliest
- */
+/** @param isStall each partition or topic has a claim of its own; any other finding has one */
 export function chooseClaims(claims: readonly FoundCause[], isStall: boolean): readonly FoundCause[] {
   const proven = claims.filter(({ steps }) => steps.length > 0)
-  const codes = [...new Set(proven.map(({ cause }) => cause.code))]
-  const best = codes.find(code => codes.every(other => other === code || refines(code, other)))
-  const subjectOf = ({ cause: { evidence } }: FoundCause): string =>
-    isStall ? String(evidence['partition'] ?? evidence['topic'] ?? '') : ''
-  return proven
-    .filter(({ cause }) => cause.code === best)
+  if (!isStall) return bestOf(proven)
+  const narrowest = proven.filter(one => proven.every(other => !covers(one, other) || covers(other, one)))
+  const chosen = [...new Set(narrowest.flatMap(one => bestOf(proven.filter(other => covers(other, one)))))]
+  // A record that stops a consumer also explains why the other partitions of that consumer stand.
+  return chosen
+    .filter(one => !chosen.some(other => refines(other.cause.code, one.cause.code)))
+    .sort((a, b) => compare(subjectOf(a), subjectOf(b)))
+}
+
+const subjectOf = ({ cause: { evidence } }: FoundCause): string =>
+  String(evidence['partition'] ?? evidence['topic'] ?? '')
+
+/** A claim about a topic is also about its partitions, and one without a subject is about all of them. */
+const covers = (one: FoundCause, other: FoundCause): boolean =>
+  ['', subjectOf(other), topicOf(String(other.cause.evidence['partition'] ?? ''))].includes(subjectOf(one))
+
+/** The earliest claim whose code refines all others. If there is none, the run does not show which is right. */
+const bestOf = (rivals: readonly FoundCause[]): FoundCause[] =>
+  rivals
+    .filter(({ cause: { code } }) => rivals.every(({ cause }) => cause.code === code || refines(code, cause.code)))
     .sort(
       (a, b) =>
-        compare(subjectOf(a), subjectOf(b)) ||
         decisiveAt(a) - decisiveAt(b) ||
         compare(JSON.stringify(a.cause.evidence), JSON.stringify(b.cause.evidence)) ||
         compare(a.cause.text, b.cause.text),
     )
-    .filter((claim, at, sorted) => at === 0 || subjectOf(claim) !== subjectOf(sorted[at - 1]!))
-}
+    .slice(0, 1)
 
 const compare = (a: string, b: string): number => Number(a > b) - Number(a < b)
 

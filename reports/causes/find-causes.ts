@@ -3,7 +3,7 @@
  * catalogue of mistakes (checkers/catalogue/mistakes.ts). To name a further mistake, add its entry and its detector,
  * and say in `refinements.ts` which causes it explains.
  */
-import { callEvidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { callEvidenceOf, serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { isOfClientRule } from '../../checkers/clients/client-causes.ts'
 import { findSubject, holds } from '../story/find-subject.ts'
 import { recordCase, type ServiceRun } from '../story/service-steps.ts'
@@ -95,5 +95,10 @@ export function findCauses(
   // The wire has shown a wrong setting of a client, which leads to what the detectors find.
   if (given.length > 0) return [{ ...given[0]!, steps: chosen.flatMap(({ steps }) => steps) }]
   if (chosen.length === 0) return firstDifferenceCause(scene)
-  return chosen.map(one => ({ ...one, cause: withClientAdvice(one.cause, scene) }))
+  // A stall names a partition, which must not count as the subject of a claim while the claims compete.
+  const { stall } = serviceEvidence(finding)
+  return chosen.map(({ cause, steps }) => ({
+    cause: withClientAdvice({ ...cause, evidence: { ...stall, ...cause.evidence } }, scene),
+    steps,
+  }))
 }

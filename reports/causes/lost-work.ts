@@ -15,7 +15,7 @@ import { type Attempt, attemptText, withTransactionEnd } from '../story/attempts
 import { metMark } from './met-mark.ts'
 import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
-import { attemptStep, claim, commitStep, endStep, faultStep, isAutomatic } from './proofs.ts'
+import { attemptStep, claim, commitStep, endStep, faultStep, hasLines, isAutomatic } from './proofs.ts'
 import { isRelayed } from './relays.ts'
 import { type Detector, faultsDuring, type FoundCause, idAt, recordBefore, recordFields, type Scene } from './scene.ts'
 
@@ -207,6 +207,8 @@ function failureBefore(delivery: Delivery, samples: readonly Sample[], scene: Sc
   const handling = { id: told.id, read: since, until: commit.index, queries: told.queries }
   const step = failureStep(who, handling, scene)
   if (step !== undefined) return { text: `While it had ${told.name}, ${step.text}`, error: null, step }
+  // Where the run has the lines of the code, it also has each request.
+  if (hasLines(scene)) return undefined
   // The request that an experiment drops never enters the simulation, so only its fault shows it.
   const reset = faultsDuring(read.event.time, commit.event.time, scene.timeline).find(
     ({ kind, involved = [] }) => kind === 'break' && involved.includes(read.event.host),

@@ -3,6 +3,7 @@ import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
+import type { WriterDelivery } from '../story/deliveries.ts'
 import { isOfDuplicate } from '../story/finding-fields.ts'
 import { type RowCase, rowCase } from '../story/row-case.ts'
 import { mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
@@ -83,12 +84,17 @@ export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): Found
   return undefined
 }
 
+const inputOf = ({ record, start: { data } }: WriterDelivery, { timeline }: Scene): string =>
+  'body' in data ? `${data.path} ${data.body}` : (timeline.partitions[record!.partition]?.records[record!.offset] ?? '')
+
 /** A process that read a row once went on writing it from memory, although another process had changed it since. */
 export function staleCache({ evidence, accesses }: RowCase, scene: Scene): FoundCause | undefined {
   const { place, difference, drift } = evidence
   const changes = accesses.filter(({ isWrite, effect }) => isWrite && effect === 'done')
   const last = changes.at(-1)
   if (difference !== 'changed' || drift === 'surplus' || !last || !setsActualValue(last, evidence)) return undefined
+  // A value that came with the input needs no memory.
+  if (setsActualValue({ ...last, contents: last.during.map(one => inputOf(one, scene)) }, evidence)) return undefined
   const own = accesses.filter(one => isSameProcess(one, last))
   const read = own.findLast(({ isWrite, index }) => !isWrite && index < last.index)
   const other = changes.findLast(one => !isSameProcess(one, last))

@@ -2,6 +2,7 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { isOfMissingResult, reportedIds } from '../story/finding-fields.ts'
+import { removalOf } from '../story/first-difference.ts'
 import { idsFound } from '../story/relay-steps.ts'
 import { placesWritten, touchesSink } from '../story/row-match.ts'
 import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
@@ -11,9 +12,12 @@ import { quoted } from './difference-text.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
 
+/** A relay may claim its rows with UPDATE or DELETE ... RETURNING. Unlike a handler's write, that names no record. */
+const takesRows = ({ isWrite, query, ids }: Work): boolean => !isWrite || (query !== undefined && ids.length === 0)
+
 /** A relay reads the table of a write, and gets records for which it has not asked. */
 const isRelayOf = (write: Work, read: Work): boolean =>
-  !read.isWrite &&
+  takesRows(read) &&
   idsFound(read).some(id => !read.ids.includes(id)) &&
   placesWritten(write).some(place => touchesSink(read, place))
 
@@ -41,6 +45,10 @@ function usualSource({ step }: Work, works: readonly Work[]): string | null {
   return [...groupBy(same, ({ event }) => event.source)].sort(([, a], [, b]) => b.length - a.length)[0]![0]
 }
 
+/** No statement says which rows it has deleted or marked as sent. */
+const mayHide = (write: Work, row: Work): boolean =>
+  write.change !== row.change && write.settled > row.settled && touchesSink(write, row.place)
+
 /** The relay got a later row while this one was not committed yet, and from then on it asked for other rows. */
 export const passedByCursor: Detector = scene => {
   const [id] = reportedIds(scene.finding)
@@ -48,7 +56,8 @@ export const passedByCursor: Detector = scene => {
   if (
     id === undefined ||
     !isOfMissingResult(scene.finding) ||
-    works.some(one => !one.isWrite && idsFound(one).includes(id))
+    works.some(one => takesRows(one) && idsFound(one).includes(id)) ||
+    removalOf(id, scene, scene.difference?.comparison.reference) !== undefined
   )
     return []
   const rows = works.filter(one => one.query !== undefined && one.isWrite && one.effect !== 'none')
@@ -67,6 +76,8 @@ export const passedByCursor: Detector = scene => {
       )
       const next = works.filter(one => one.step === read.step && one.index > row.settled && one.result !== undefined)
       if (later === undefined || next.length === 0 || next.some(one => one.contents[0] === read.contents[0])) continue
+      // The parameter that changes may be a time. Only a row that is still as it was inserted proves a cursor.
+      if (read.isWrite || rows.some(one => mayHide(one, row) && one.index < next[0]!.settled)) continue
       const text =
         `The row for ${row.during[0]?.writer.name ?? id} in ${row.place} was not committed yet when ` +
         `${quoted(read.contents[0]!)} returned a row that was inserted after it. After the commit, the relay asked ` +

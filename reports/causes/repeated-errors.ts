@@ -21,8 +21,15 @@ type Setback = Pick<Act, 'index' | 'event'>
 const CLOSING: readonly InjectedErrorName[] = ['terminated', 'connection-lost', 'closed', 'response-lost']
 /** The codes with which a broker refuses the content of a record. */
 const OF_CONTENT = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP']
-/** The classes of SQLSTATE that tell of a connection, of its transaction or of the server. */
-const OF_SESSION = /^(?:08|25|53|57)[\dA-Z]{3}\b/
+/** The classes of SQLSTATE that tell of a connection, of its transaction, of a lock or of the server. */
+const OF_SESSION = /^(?:08|25|40|53|55|57)[\dA-Z]{3}\b/
+/** Invalid data and violated constraints: their codes in PostgreSQL, SQLite, MySQL and MongoDB. */
+const OF_DATA = [
+  /^2[23][\dA-Z]{3}\b/,
+  /^SQLITE_(?:CONSTRAINT|MISMATCH|TOOBIG)/,
+  /^(?:1048|1062|1264|1292|1366|1406|1451|1452)\b/,
+  /^(?:121|11000)\b/,
+]
 
 /** @param failures those of the whole run, in the order of time */
 export function repeatedErrors(
@@ -63,7 +70,9 @@ export function repeatedErrors(
   const lasts = !hasStopped && scene.timeline.end - last.event.time < last.event.time - same[0]!.event.time
   const isOfRecord = (failure: Failure): boolean => {
     const since = healthyAt(stand, failure, scene)
-    if (lasts && isRefusedByDatabase(stand, failure, scene)) return true
+    const refusal = databaseError(stand, failure, scene) ?? ''
+    if (lasts && OF_DATA.some(codes => codes.test(refusal))) return true
+    if (!isBroken && OF_SESSION.test(refusal)) return false
     if (setbacksOf(failure, since, scene).length > 0) return false
     const faults = faultsDuring(since, failure.event.time, scene.timeline).filter(
       ({ from, to }) => (to ?? from) > since,
@@ -114,14 +123,14 @@ function healthyAt({ partition, offset }: Stand, failure: Failure, { timeline, t
   return (write ?? factsOf('process-started', 'started', timeline, trace).find(isOwn))?.event.time ?? 0
 }
 
-/** The database has understood a statement with the record's id, and has refused it, as for a duplicate key. */
-function isRefusedByDatabase(stand: Stand, failure: Failure, { attempts }: Scene): boolean {
+/** The error with which the database itself has refused the latest statement with the record's id. */
+function databaseError(stand: Stand, failure: Failure, { attempts }: Scene): string | undefined {
   const latest = attempts.findLast(
     one => one.index < failure.index && isSameProcess(one, failure) && hasName(one.contents.join(' '), stand.id ?? ''),
   )
   const read = stand.reads.findLast(one => one.index < failure.index && isSameProcess(one, failure))
-  if (latest?.kind !== 'statement' || latest.isInjected || latest.index < (read?.index ?? Infinity)) return false
-  return latest.error !== undefined && !OF_SESSION.test(latest.error)
+  if (latest?.kind !== 'statement' || latest.isInjected || latest.index < (read?.index ?? Infinity)) return undefined
+  return latest.error
 }
 
 /** The injected errors, refused requests and failed connections of a process between a time and its failure. */

@@ -28,7 +28,7 @@ export const stuckPartitions: Detector = scene => {
   const found = [...failingProcess(failures, scene), ...(stall === undefined ? [] : refusedStep(stall, scene))]
   // A record that has become a dead letter holds up no partition.
   if (stall?.refusal === undefined) found.push(...ofPartitions(unread, failures, scene))
-  return found.map(one => ({ ...one, cause: { ...one.cause, evidence: { ...stall, ...one.cause.evidence } } }))
+  return found
 }
 
 function ofPartitions(

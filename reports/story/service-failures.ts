@@ -1,6 +1,6 @@
 /** What failed in a process of a service while it had a record that it then did not write. */
 import type { Finding } from '../../checkers/contract.ts'
-import { isLoggedError } from '../../src/base/log-message.ts'
+import { provesError } from '../../src/base/log-message.ts'
 import { loggedMessage } from '../../src/trace/words/services.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
@@ -26,7 +26,7 @@ const OF_KAFKA_CLIENT = /"logger":\s*"kafkajs"/
 /** The lines that services have logged as errors, in the order of time. */
 export const loggedErrors = ({ timeline, trace }: { readonly timeline: Timeline; readonly trace: ColumnarTrace }) =>
   factsOf('service-wrote', 'note', timeline, trace)
-    .filter(({ data }) => isLoggedError(data.line.split('\n', 1)[0]!))
+    .filter(({ data }) => provesError(data.line.split('\n', 1)[0]!))
     .map(one => ({ ...one, error: loggedMessage(one.data.line), isOfClient: OF_KAFKA_CLIENT.test(one.data.line) }))
 
 /**

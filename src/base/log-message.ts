@@ -34,3 +34,19 @@ const ERROR_LEVEL = /\b(?:ERROR|FATAL|SEVERE)\b|\blevel=(?:error|fatal)\b|^\[?er
 /** Whether a line is logged as an error. A field such as `error: null` or `errors=0` does not make it one. */
 export const isLoggedError = (line: string): boolean =>
   /error|fatal|severe|exception|"level":[56]0/i.test(line) && ERROR_LEVEL.test(messageOf(line))
+
+const LOWER = '(?:trace|debug|info|warn|warning)'
+const LOWER_LEVEL = new RegExp(`(?:\\b${LOWER.toUpperCase()}|\\blevel=${LOWER}|^\\[?${LOWER})\\b`)
+const LOWER_FIELD = new RegExp(`^\\{[^{]*"level":\\s*(?:"${LOWER}"|[1-4]0\\b)`, 'i')
+
+/**
+ * Whether a line is an error that a cause may rest on: one with a lower level only mentions an error. Verdicts use
+ * `isLoggedError`, because a service that logs its failures as warnings must not pass for that reason.
+ */
+export function provesError(line: string): boolean {
+  if (!isLoggedError(line) || LOWER_FIELD.test(line)) return false
+  const [before] = messageOf(line)
+    .replace(/\p{Cc}\[[\d;]*m/gu, '')
+    .split(ERROR_LEVEL, 1)
+  return !LOWER_LEVEL.test(before!)
+}

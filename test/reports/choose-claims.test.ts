@@ -40,6 +40,23 @@ it('keeps one claim for each partition of a stall', () => {
   for (const order of permutations(claims)) expect(chooseClaims(order, true)).toEqual(claims.slice(0, 2))
 })
 
+const [POISON, WAITS] = [
+  claim('poison-record', 1, { partition: 'a-0' }),
+  claim('never-returns', 1, { partition: 'a-1' }),
+]
+const stuck = (partition: string) => claim('stuck-partition', 1, { partition })
+
+it.each([
+  ['partitions have different reasons', [POISON, WAITS, stuck('a-0')], [0, 1]],
+  ['a claim about the process is the rival of one', [POISON, WAITS, claim('process-fails')], [0]],
+  ['one record explains the end of the process', [POISON, stuck('a-1'), claim('process-fails')], [0]],
+  ['the process explains all partitions', [stuck('a-0'), stuck('a-1'), claim('process-fails')], [2]],
+  ['another topic is not read', [POISON, stuck('b-0'), claim('topic-not-subscribed', 1, { topic: 'b' })], [0, 2]],
+  ['a claim about its topic is a rival', [POISON, claim('topic-not-subscribed', 1, { topic: 'a' })], []],
+])('chooses for each partition of a stall if %s', (_, claims, chosen) => {
+  for (const order of permutations(claims)) expect(chooseClaims(order, true)).toEqual(chosen.map(at => claims[at]))
+})
+
 it('numbers the steps that prove a cause, and shows them on the page', () => {
   const found = { ...claim('lost-update'), steps: [step(7), step(3)] }
   const cause = withStepNumbers(found, [step(3, 'in other words'), step(5), step(7)])

@@ -9,6 +9,7 @@ import { findCauses } from '../../reports/causes/find-causes.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
 import { firstDifference } from '../../reports/story/first-difference.ts'
 import { workLog } from '../../reports/story/work-log.ts'
+import { isLoggedError } from '../../src/base/log-message.ts'
 import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
 import { LONG } from '../long.ts'
 import { SMALL } from '../plan/fixture.ts'
@@ -27,6 +28,10 @@ const sql =
   (text: string, result: string | null, host = A, isOpen = false): Step =>
   (trace, time) =>
     trace.query(time, host, text, result, isOpen)
+const fault =
+  (kind: string): Step =>
+  (trace, time) =>
+    trace.observe(time, '', { kind: 'fault', phase: 'start', id: 0, fault: kind, text: `${kind} ${A}` })
 const request =
   (id: number, host = A): Step =>
   (trace, time) =>
@@ -154,11 +159,76 @@ describe('a request whose row is never sent', () => {
     expect([causeOf(...late, poll(1, ID)), causeOf(...late, poll(0))]).toEqual([undefined, undefined])
   })
 
+  it.each([
+    ['DELETE FROM events WHERE id <= 2', 'DELETE 2'],
+    ['UPDATE events SET sent = true WHERE id <= 2', 'UPDATE 2'],
+  ])('is not blamed on a cursor if the next read comes after %s', (text, result) => {
+    expect(causeOf(...late, sql(text, result, RELAY), poll(2))).toBeUndefined()
+    expect(causeOf(...late, poll(2), sql(text, result, RELAY))).toBe('cursor-skips-row')
+  })
+
+  it.each([
+    ['UPDATE events SET taken = true RETURNING *', 'UPDATE 1', undefined],
+    ['DELETE FROM events RETURNING *', 'DELETE 1', undefined],
+    [`INSERT INTO events VALUES (${OTHER + 1}) RETURNING *`, 'INSERT 0 1', 'dual-write'],
+  ])('tells a relay from a handler by %s', (text, tag, code) => {
+    expect(causeOf(sql(text, `${tag} {"order":${OTHER}}`, B), request(ID), store(ID, A), kill)).toBe(code)
+  })
+
   it('is a dual write only if the process ended, and no relay reads the table', () => {
     const stored = [request(ID), store(ID, A)]
     const codes = [causeOf(...stored, kill), causeOf(...stored), causeOf(poll(0, OTHER), ...stored, kill)]
     expect(codes).toEqual(['dual-write', undefined, undefined])
   })
+})
+
+describe('a handler that makes no request', () => {
+  const causeOf = (line: string | null, step: Step) => {
+    const next: Step = (trace, time) => {
+      trace.lineOfSends = line
+      trace.write(time, 'client-1', 'orders', 1, `{"id":${OTHER}}`).read(time + 2_000, A, 1)
+      trace.bill(time + 3_000, A, 0, `{"id":${OTHER}}`).confirm(time + 5_000, A, 0)
+      trace.commit(time + 6_000, A, 2, null)
+    }
+    return explain(missing('topic bills'), [read, step, commit, next]).cause?.code
+  }
+
+  it('has swallowed the error of a reset only if the run cannot show all its requests', () => {
+    expect([causeOf(null, fault('break')), causeOf('a.js:1', fault('break'))]).toEqual(['swallowed-error', undefined])
+  })
+
+  it.each([
+    ['{"level":"info","msg":"retrying after TimeoutError: x"}', undefined],
+    ['{"level":30,"msg":"ERROR count is 0"}', undefined],
+    ['{"event":"TimeoutError: x","level":"debug"}', undefined],
+    ['time=1 level=warn msg="TimeoutError: x"', undefined],
+    ['12:00:00 [main] \u001b[32mINFO\u001b[0m retrying after TimeoutException: x', undefined],
+    ['{"level":"error","msg":"INFO has failed"}', 'swallowed-error'],
+    ['ReplyError: unknown command INFO', 'swallowed-error'],
+  ])('is judged by the level of %j', (line, code) => {
+    expect(causeOf('a.js:1', (trace, time) => trace.observe(time, A, { kind: 'service-wrote', line }))).toBe(code)
+    // Verdicts still count the line.
+    expect(isLoggedError(line)).toBe(true)
+  })
+})
+
+it.each([
+  ['23505', true, true],
+  ['SQLITE_CONSTRAINT_UNIQUE', true, true],
+  ['1062', true, true],
+  ['42601', false, true],
+  ['42601', true, false],
+  ['55P03', true, false],
+  ['55P03', false, false],
+  ['40001', true, false],
+  ['SQLITE_BUSY', true, false],
+])('judges a record that always gets %s (after a fault: %s, poison: %s)', (code, hasFault, isPoison) => {
+  const throws: Step = (trace, time) =>
+    trace.fail(time, A, `${code} no`).observe(time, A, { kind: 'service-threw', error: 'Error: no', source: 'a.js:1' })
+  const round = [read, sql(`INSERT INTO bills VALUES (${ID})`, null), throws]
+  const stall = { anomaly: 'no-progress', evidence: { unread: [{ partition: 'orders-0', offset: 0 }] } }
+  const { cause } = explain(stall, [...(hasFault ? [fault('pause')] : []), ...round, ...round, ...round])
+  expect(cause?.code).toBe(isPoison ? 'poison-record' : 'stuck-partition')
 })
 
 it('explains a wrong order by the read that took a later row before a failed write was retried', () => {

@@ -153,6 +153,15 @@ describe('a value from the memory of a process', () => {
     expect(explain(old, [...steps, set(A, 110)]).codes).not.toContain('stale-cache')
   })
 
+  it('is not named if the record itself has the value', () => {
+    const codesWith = (cents: number) => {
+      const given: Step = (run, time) => run.write(time, 'client-1', 'orders', 3, `{"id":1000003,"cents":${cents}}`)
+      const wrong = balance(120, { writers: [0, 1, 3].map(writer) })
+      return explain(wrong, [...first, ...other, given, read(A, 3), set(A, 120)]).codes
+    }
+    expect([codesWith(10), codesWith(120)]).toEqual([['stale-cache'], []])
+  })
+
   it.each([
     ['the process reads the row again', [...first, ...other, read(A, 2), get(A, 125), set(A, 120)]],
     ['the write is only late', [...first, read(A, 2), ...other, set(A, 120)]],
