@@ -220,19 +220,22 @@ export interface UserCode {
 /** What the real process behind a machine has done, as `receive` will get it. */
 export type RecordedEvents = (host: string) => readonly unknown[]
 
-/** Other inputs for a service, derived from its samples and seeds. Each has a workload with its own baseline. */
+/**
+ * Other inputs for a service, derived from its samples and seeds. Each has a workload with its own baseline. Only a
+ * simulated service has the optional methods, since they need its baselines.
+ */
 export interface InputVariants {
   /** Without the ones that the definition switches off. @param survey of the input as the definition gives it */
-  names(survey: SurveyedPoints): readonly string[]
+  names?(survey: SurveyedPoints): readonly string[]
   /** Always the same object for a name. Undefined: the definition has no such variant. */
   workload(name: string | undefined): Workload | undefined
   /** How the service rejects this input without faults, if it does. */
-  whyDropped(name: string, runsOf: (workload: Workload) => ControlRuns): Promise<string | undefined>
+  whyDropped?(name: string, runsOf: (workload: Workload) => ControlRuns): Promise<string | undefined>
   /**
    * Tells whether a later record of this input can hide the loss of an earlier one. Both baselines must have run.
    * @param single an input in which no two records share an entity
    */
-  hidesLosses(name: string | undefined, single: string | undefined): boolean
+  hidesLosses?(name: string | undefined, single: string | undefined): boolean
 }
 
 export type ExpiryContext = Pick<DrainContext, 'env' | 'outside' | 'bootstrapServers' | 'topics'>

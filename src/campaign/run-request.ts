@@ -105,11 +105,11 @@ async function processSubjects(
   if (workloads.length === 0) return []
   if (commands.faultWarning !== undefined) output.warn(`warning: ${commands.faultWarning}`)
   const { processSubject } = await import('../subjects/process/campaign/run-command.ts')
-  const { metadata, conditions } = request.generate
+  const { metadata, conditions, variant } = request.generate
   // Another thread would run the config file's workload of that name, and not the object that the caller has given.
   const jobs = ownWorkloads !== undefined ? 1 : request.hasDefaultJobs === true ? undefined : request.jobs
   const onFailure = record.tellEarly.bind(record)
-  const own = { jobs, seed, signal, metadata, conditions, sharesTime, onFailure, onFailedBaseline }
+  const own = { jobs, seed, signal, metadata, conditions, variant, sharesTime, onFailure, onFailedBaseline }
   const run = { ...request, ...commands, ...own }
   // In released JSON, a sweep is a trial with a negative index.
   return workloads.map((one, at) => processSubject(one, run, output, sweep => record.add({ ...sweep, index: -1 - at })))

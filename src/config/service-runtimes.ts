@@ -64,7 +64,6 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
       'wire',
       'beyondBudget',
       'exotic',
-      'variant',
       'checkers',
     ],
   },

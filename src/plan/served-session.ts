@@ -33,7 +33,8 @@ export type SessionInput =
  * From format 3, a session may have `migratedAtMs`, and may end with what its reference runs have shown.
  * From format 4, it may have the responses and rows of a real PostgreSQL.
  * From format 5, its plan may have `conditions`, which change the records and responses that the processes get.
- * From format 6, an operator may add partitions or reset offsets beside the processes.
+ * From format 6, an operator may add partitions or reset offsets beside the processes, and the plan may have an input
+ * `variant`, whose records are fed in the order of the plan.
  */
 export const RECORDING_FORMAT = 6
 

@@ -16,10 +16,12 @@ export function checkNamedConditions({ conditions, variant }: GenerateOptions, w
     // A sweep may learn the feeds, and checks the conditions then.
     const facts = isReal && one.facts?.feeds.length === 0 ? undefined : one.facts
     checkConditions(conditions, isReal ? 'command' : 'entry', one.name, facts)
-    if (variant !== undefined && supports(one, 'random-trials') && one.variants?.workload(variant) === undefined)
+    // Beside other workloads, a real process that lacks the variant keeps its input, as in earlier releases.
+    const needsVariant = variant !== undefined && (!isReal || hasOnlySweeps(workloads))
+    if (needsVariant && one.variants?.workload(variant) === undefined)
       throw new TrialError(
         'usage',
-        `'${one.name}' has no input variant '${variant}'`,
+        `--variant names '${variant}', but '${one.name}' has no such input variant`,
         '`trial run --verbose` lists the variants that it has tried',
       )
   }

@@ -14,11 +14,8 @@ export const mayVary = (input: { readonly vary?: boolean }): boolean =>
   input.vary ?? loadedSamplesOf(input) !== undefined
 
 /** Variants need the state comparison to check records that share rows, and a user's `check` may rely on its input. */
-export const hasVariants = ({ command, severities, check, feeds, requests = [] }: ResolvedService): boolean =>
-  command === undefined &&
-  severities.wrongState === 'failure' &&
-  check === undefined &&
-  [...feeds, ...requests].some(mayVary)
+export const hasVariants = ({ severities, check, feeds, requests = [] }: ResolvedService): boolean =>
+  severities.wrongState === 'failure' && check === undefined && [...feeds, ...requests].some(mayVary)
 
 export const isSwitchedOff = ({ variants = {} }: ServiceDefinition, name: string): boolean =>
   variants === false || variants[name] === false || variants[name.split(':')[0]!] === false

@@ -13,6 +13,8 @@ import type { RecordOffsets } from './kafka-messages.ts'
 /** Matches the number of an entity. These numbers begin at `FIRST_ENTITY`. */
 const ENTITY_NUMBERS = /(?<!\d)8[01]\d{5}(?!\d)/g
 
+export const withoutEntityNumbers = (name: string): string => name.replace(ENTITY_NUMBERS, '{id}')
+
 export class InputRecords implements RecordOffsets {
   readonly hasApi: boolean
   /** Tells whether the injection points of a record trigger no fault. */
@@ -43,7 +45,7 @@ export class InputRecords implements RecordOffsets {
 
   /** Writes `{id}` for the entity numbers of the mixed input, so that its injection points keep their usual names. */
   withoutEntities(name: string): string {
-    return this.isMixed ? name.replace(ENTITY_NUMBERS, '{id}') : name
+    return this.isMixed ? withoutEntityNumbers(name) : name
   }
 
   /** Returns the topic or route of the input with this id. */

@@ -19,11 +19,13 @@ import type { RecordChange, VariableInput, Variation } from './variation.ts'
  * Entities alternately get five and six consecutive records, so that each kind of record is the first of some entity.
  * Many small entities repeat the writes that can race: the first insert of a row, and the last item of a stock.
  */
-const RECORDS_PER_ENTITY = 5.5
+export const RECORDS_PER_ENTITY = 5.5
 /** A seeded number up to this may be a percentage, and is not multiplied. */
 const MAX_RATE = 100
 /** For how many records a small quantity suffices, in the row of an entity and in a row of the service's `seed`. */
 const SERVED = { entity: 2, service: 4 }
+/** A fault hits the first record of a real process that reaches its point, so that record must take the last item. */
+const SERVED_BY_PROCESSES = 1
 
 const entityOf = (id: number): number => FIRST_ENTITY + Math.floor((id - FIRST_ID) / RECORDS_PER_ENTITY)
 
@@ -68,6 +70,7 @@ export function stepOfEntity(
 export function smallSeeds(input: VariableInput): Variation | undefined {
   const { definition, templates } = input
   const constant = rowsOf(definition.seed)
+  const served = definition.command === undefined ? SERVED.entity : SERVED_BY_PROCESSES
   const variation: Variation = {
     changeOf(template, id) {
       const seed = template.seedOf(id)
@@ -75,7 +78,7 @@ export function smallSeeds(input: VariableInput): Variation | undefined {
       if (rows.length === 0) return undefined
       // It is not known which amount a record takes from which column, or if it takes one item, so entities try each.
       const units = [...template.amountsOf(id).flatMap(amount => [amount, amount]), 1]
-      const small = withQuantities(seed, constant, () => Math.ceil(SERVED.entity * units[entityOf(id) % units.length]!))
+      const small = withQuantities(seed, constant, () => Math.ceil(served * units[entityOf(id) % units.length]!))
       const selectors = rows.map(row => template.copiesOf(selectorOf(template, id, row) ?? '', id))
       const choices = [new Map(selectors.flatMap(fields => [...fields])), ...selectors]
       const alone = { fields: new Map(), seed: entityOf(id) % 2 === 0 ? seed : withQuantities(seed, constant, () => 0) }

@@ -99,6 +99,8 @@ export interface ServiceComparison {
   readonly shortfalls?: readonly TopicShortfall[]
   /** Whether a reference run accepts the last step that real processes have kept refusing. Otherwise absent. */
   readonly acceptsRefusedStep?: boolean
+  /** Why this trial of an input variant proves nothing. */
+  readonly variantRejection?: string
 }
 
 export const COMPARISON = optionalKey<ServiceComparison>('service-comparison')

@@ -29,6 +29,7 @@ import { FIRST_ID } from '../side-effects.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { EXPERIMENT_STATE, type ExperimentEvent, RUNNER_HOST, type ExperimentState } from './experiment-state.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
+import type { VariedService } from '../variants/varied-service.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { isOwnTopic } from '../definition/sinks.ts'
 import { suggestsDeadLetters } from '../definition/released-roles.ts'
@@ -44,6 +45,8 @@ export interface CommandService extends InputDefinition {
   readonly programs: readonly Program[]
   /** @param learned the definition with the feeds that a run has shown */
   factsOf(learned: ResolvedService): ServiceFacts
+  /** This is set in the workload of an input variant. */
+  readonly varied?: VariedService | undefined
   readonly setup?: Setup | undefined
   readonly cluster?: GivenCluster | undefined
   databases(shape: WorkloadShape): readonly { readonly client: ClientSpec; readonly start: OperationDraft }[]
@@ -86,6 +89,7 @@ export function commandWorkload(
       const { env, outside, allOperations } = context
       const state = EXPERIMENT_STATE.of(outside)
       if (LEARNED.in(outside) === undefined) LEARNED.set(outside, withFeeds(definition, allOperations))
+      if (service.varied !== undefined) state.feedsInOrderOf(allOperations.map(({ id }) => FIRST_ID + id))
       PROCESSES.of(outside).set(env.node, env)
       return workloadOf(learned(outside)).client(inExperiments(context, state))
     },

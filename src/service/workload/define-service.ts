@@ -57,7 +57,7 @@ import { factsOf } from './service-facts.ts'
 import { SimulatedReferences } from './simulated-references.ts'
 import { REJECTS_LARGE, rejectsLarge } from '../verdict/large-records.ts'
 import { expireInput } from './expire-input.ts'
-import { withVariants } from './variant-workloads.ts'
+import { withCommandVariants, withVariants } from './variant-workloads.ts'
 import { runOperator } from './run-operator.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import { BASELINE_CALLS } from '../verdict/api-verdict.ts'
@@ -115,18 +115,18 @@ export function serviceIn(folder: string, options: ServiceOptions): Workload {
   if (definition.command === undefined)
     return withVariants(definition, schemas, (own, references) => workloadOf(own, inProcessNode, parts, references))
   const runtime = commandRuntime(definition, folder)
-  return commandWorkload(
-    {
-      definition,
-      schemas,
-      folder,
-      programs,
-      setup,
-      cluster: settings.cluster,
-      databases: shape => databases.map(one => one.draft(shape)),
-    },
-    runtime,
-    learned => workloadOf(learned, runtime, parts),
+  const common = { schemas, folder, programs, setup, cluster: settings.cluster }
+  return withCommandVariants(definition, varied =>
+    commandWorkload(
+      {
+        ...common,
+        definition: varied?.definition ?? definition,
+        varied,
+        databases: shape => databases.map(one => one.draft(shape)),
+      },
+      runtime,
+      learned => workloadOf(learned, runtime, parts),
+    ),
   )
 }
 

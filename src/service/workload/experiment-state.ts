@@ -65,6 +65,8 @@ export class ExperimentState {
   private finalReadsAsked = 0
   private readonly asked = new Set<number>()
   private last = 0
+  /** The place of each id in the order of feeding, counted from `FIRST_ID`. By default an id is its own place. */
+  private places = new Map<number, number>()
   private readonly changed = new Signal()
 
   feed(ids: readonly number[], isBaseline: boolean): void {
@@ -73,7 +75,7 @@ export class ExperimentState {
       if (isBaseline) this.faultFree.add(id)
     }
     // Even an empty list must start the sender of a reference run, which waits until `last` reaches `FIRST_ID`.
-    this.last = Math.max(this.last, FIRST_ID, ...ids)
+    this.last = Math.max(this.last, FIRST_ID, ...ids.map(id => this.placeOf(id)))
     this.changed.notifyAll()
   }
 
@@ -109,7 +111,19 @@ export class ExperimentState {
 
   /** Waits until it is known whether this record is to be sent. */
   *isAsked(id: number): Task<boolean> {
-    while (this.last < id) yield* this.changed.wait()
+    while (this.last < this.placeOf(id)) yield* this.changed.wait()
     return this.asked.has(id)
+  }
+
+  /** The ids of an input variant tell the entities of their records, so they do not rise from batch to batch. */
+  feedsInOrderOf(ids: readonly number[]): void {
+    if (this.places.size > 0) return
+    this.places = new Map(ids.map((id, at) => [id, FIRST_ID + 1 + at]))
+    // A backlog is asked for before any client has started.
+    if (this.asked.size > 0) this.last = Math.max(...[...this.asked].map(id => this.placeOf(id)))
+  }
+
+  private placeOf(id: number): number {
+    return this.places.get(id) ?? id
   }
 }

@@ -3,6 +3,7 @@
  * carry no id, such as a child row or a total, to the records that their process is working on. A message that the
  * service also sends while it is idle is periodic work, and belongs to no record.
  */
+import { withoutEntityNumbers } from '../../service/injection/input-records.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { type Micros, type Millis, US_PER_MS } from '../../base/time.ts'
 import { inProgram } from '../../config/injection-point.ts'
@@ -78,8 +79,9 @@ export class Attribution {
   pass(phase: 'before' | 'after', message: ServiceMessage, host: string): ServiceMessage | undefined {
     const { tracker, fetchedBy } = this
     const { kind, protocol, acks, sink, program, isInternal, inTransaction, ids, tables = [] } = message
-    if (protocol === 'http' && phase === 'before' && this.rules === undefined) this.calls.push(message.name)
-    const name = withEndpoint(message.name, this.endpoints)
+    const general = tracker.isVaried ? withoutEntityNumbers(message.name) : message.name
+    if (protocol === 'http' && phase === 'before' && this.rules === undefined) this.calls.push(general)
+    const name = withEndpoint(general, this.endpoints)
     if (ids.length === 0) return this.passWithoutId(phase, { ...message, name }, host)
     const step = { ...message, name: inProgram(name, program) }
     const point = `${phase} ${step.name}`

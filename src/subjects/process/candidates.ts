@@ -23,6 +23,8 @@ export interface Candidate {
   readonly conditions?: Conditions | undefined
   /** The generated records of the baseline and of these experiments. */
   readonly input?: readonly Batch[] | undefined
+  /** The input variant, for a token. A confirmation keeps the variant of the run that has failed. */
+  readonly variant?: string | undefined
   /** The default is KRaft. */
   readonly metadata?: MetadataMode | undefined
 }
@@ -60,6 +62,7 @@ export const wholeRun = ({ finished, input, instances, plan }: ProcessRun): Cand
   instances,
   conditions: plan.conditions,
   input: input?.slice(0, BASELINE_BATCHES + finished.length),
+  variant: plan.variant,
   metadata: plan.cluster.metadata,
 })
 
@@ -93,7 +96,7 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
   const isShared = !isLocated && isSharedRow(finding)
   const likeliest = isShared
     ? byEvidence(finished, writersOf(finding)!)
-    : isLocated || input
+    : isLocated || (input && found.plan.variant === undefined)
       ? before.toReversed()
       : before
   const suspects = likeliest.slice(0, input ? MAX_WITH_INPUT : MAX_SUSPECTS)
@@ -104,8 +107,7 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
   const alone = isSimple ? [{ ...candidate(first), instances: 1 }] : []
   // A failure of a single instance rules out a race between instances, which saves a slow service minutes.
   const isAloneFirst = commitsRarely(found.baseline) && (input ?? conditions) === undefined && at !== -1
-  const smaller = [
-    ...(isAloneFirst ? alone : []),
+  const withoutFaults = [
     ...(at === -1 || (input && !isLocated) ? [candidate([])] : []),
     // The cause may need no fault: the input values, the conditions, or a race between the instances.
     ...(input || conditions || (isShared && instances > 1)
@@ -116,6 +118,12 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
           ),
         ]
       : []),
+  ]
+  // The records of a variant also race without the pause, but only by chance, so such a token would often pass.
+  const widensRace = found.plan.variant !== undefined && experiment[0]?.fault === 'pause'
+  const smaller = [
+    ...(isAloneFirst ? alone : []),
+    ...(widensRace ? withoutFaults.slice(-1).map(one => ({ ...one, instances: 1 })) : withoutFaults),
     ...(isAloneFirst ? [] : alone),
     ...(experiment.length > 1 ? experiment.map(fault => candidate(first, [[fault]])) : []),
     ...suspects.map(index => candidate([index])),

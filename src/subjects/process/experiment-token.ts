@@ -11,7 +11,7 @@ import { findWrongValue, isCount, isListOf, isOneOf, isOptional, isShaped } from
 import { isOperation } from '../../trial/input/plan-shape.ts'
 import { isConditions } from '../../plan/conditions/named-conditions.ts'
 import type { Candidate } from './candidates.ts'
-import type { Conditions } from '../../config/conditions.ts'
+import { type Conditions, hasConditions } from '../../config/conditions.ts'
 
 export interface PinnedFailure extends Candidate {
   readonly workload: string
@@ -21,14 +21,14 @@ export interface PinnedFailure extends Candidate {
 /** In format 2, a backlog is a batch of its own. */
 type StoredBatch = Batch | (Omit<Batch, 'arrival'> & { readonly arrival: 'backlog' })
 type TokenFields = [workload: string, anomaly: string, instances: number, experiments: string[][][], ...LaterFields]
-type LaterFields = [input?: StoredBatch[] | null, metadata?: MetadataMode, conditions?: Conditions]
+type LaterFields = [input?: StoredBatch[] | null, metadata?: MetadataMode, conditions?: Conditions, variant?: string]
 
 const PREFIX = 'r1-'
 /** Format 2 adds generated input, further faults, and ZooKeeper mode. */
 const PREFIX_2 = 'r2-'
 /** Format 3 adds conditions. */
 const PREFIX_3 = 'r3-'
-/** Format 4 adds these conditions, which a reader of format 3 would accept and then leave out. */
+/** Format 4 adds the input variant and these conditions, which a reader of format 3 would accept and then leave out. */
 const PREFIX_4 = 'r4-'
 const CONDITIONS_4 = [
   'idlePartitions',
@@ -61,7 +61,7 @@ const readBatch = (stored: StoredBatch): Batch =>
 const packed = (fields: readonly unknown[]): string => deflateRawSync(JSON.stringify(fields)).toString('base64url')
 
 export function experimentToken(pinned: PinnedFailure): string {
-  const { workload, anomaly, instances, experiments, input, metadata, conditions = {} } = pinned
+  const { workload, anomaly, instances, experiments, input, metadata, conditions = {}, variant } = pinned
   const content = [
     workload,
     anomaly,
@@ -69,8 +69,9 @@ export function experimentToken(pinned: PinnedFailure): string {
     experiments.map(experiment => experiment.map(({ fault, point }) => [fault, point])),
   ]
   const isFormat4 = CONDITIONS_4.some(name => name in conditions)
-  if (Object.keys(conditions).length > 0)
-    return (isFormat4 ? PREFIX_4 : PREFIX_3) + packed([...content, input ?? null, metadata ?? 'kraft', conditions])
+  const withConditions = [...content, input ?? null, metadata ?? 'kraft', conditions]
+  if (variant !== undefined) return PREFIX_4 + packed([...withConditions, variant])
+  if (hasConditions(conditions)) return (isFormat4 ? PREFIX_4 : PREFIX_3) + packed(withConditions)
   const stored = input?.map(({ backlog, ...batch }): StoredBatch =>
     backlog === undefined ? batch : { ...batch, records: backlog, arrival: 'backlog' },
   )
@@ -84,13 +85,15 @@ export function experimentToken(pinned: PinnedFailure): string {
 export function readExperimentToken(token: string): PinnedFailure {
   try {
     const bytes = inflateRawSync(Buffer.from(token.slice(PREFIX.length), 'base64url'), { maxOutputLength: MAX_BYTES })
-    const [workload, anomaly, instances, all, input, metadata, conditions] = JSON.parse(bytes.toString()) as TokenFields
+    const fields = JSON.parse(bytes.toString()) as TokenFields
+    const [workload, anomaly, instances, all, input, metadata, conditions, variant] = fields
     const experiments = all.map(experiment =>
       experiment.map(([name, point]) => ({ fault: EXPERIMENT_FAULTS.find(one => one === name)!, point: point! })),
     )
     const texts = [workload, anomaly, ...experiments.flat().flatMap(({ fault, point }) => [fault, point])]
     if (
       texts.every(text => typeof text === 'string') &&
+      (variant === undefined || typeof variant === 'string') &&
       Number.isInteger(instances) &&
       instances > 0 &&
       findWrongValue(input ?? undefined, isInput) === undefined &&
@@ -104,7 +107,8 @@ export function readExperimentToken(token: string): PinnedFailure {
         experiments,
         ...(input && { input: input.map(readBatch) }),
         ...(metadata === 'zookeeper' && { metadata }),
-        ...(conditions && { conditions }),
+        ...(hasConditions(conditions) && { conditions }),
+        ...(variant !== undefined && { variant }),
       }
   } catch {
     // The error below says all that a user can act on.

@@ -73,6 +73,7 @@ export class LiveRun {
       service.definition.api !== undefined,
     )
     this.cluster.isSurvey = options.isSurvey === true
+    this.cluster.tracker.isVaried = plan.variant !== undefined
     this.cluster.onOutput = options.onOutput
     const late = plan.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : name))
     this.hasLateFeeds = hasLateFeeds(plan.conditions, batches)

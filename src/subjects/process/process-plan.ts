@@ -45,8 +45,8 @@ export interface ProcessPlan {
   readonly hosts: readonly string[]
 }
 
-/** When the first run of each service began. All of its runs use this as the time of their migrations. */
-const migrationTimes = new WeakMap<CommandService, number>()
+/** When the first run of each service began. Its runs and variants use this as the time of their migrations. */
+const migrationTimes = new WeakMap<CommandService['programs'], number>()
 
 export function processPlan(service: CommandService, wanted: RunShape): ProcessPlan {
   const { definition, programs, cluster } = service
@@ -60,7 +60,7 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
   const server = metadata === 'zookeeper' ? COMMAND_SERVER_WITH_ZOOKEEPER : COMMAND_SERVER
   const served = servedPlan({ brokers, metadata, topics: [], server, seed, beyondBudget: false }, Date.now())
   const base = { ...served, cluster: onGivenCluster(served.cluster, cluster) }
-  if (!migrationTimes.has(service)) migrationTimes.set(service, service.setup?.ranAtMs ?? base.served!.epochMs)
+  if (!migrationTimes.has(programs)) migrationTimes.set(programs, service.setup?.ranAtMs ?? base.served!.epochMs)
   const shape = { ...shapeOf({ ...base, conditions }), cluster }
   // The experiment runner creates a late topic. A client may auto-create it first, with the broker's default size.
   const asLate = { createdAt: 0, partitions: shape.server.numPartitions }
@@ -84,8 +84,9 @@ export function processPlan(service: CommandService, wanted: RunShape): ProcessP
   const late = batches.some(({ arrival }) => arrival === 'late-topics') ? lateTopicsOf(definition) : []
   const plan: Plan = {
     ...base,
-    served: { ...base.served!, migratedAtMs: wanted.migratedAtMs ?? migrationTimes.get(service)! },
+    served: { ...base.served!, migratedAtMs: wanted.migratedAtMs ?? migrationTimes.get(programs)! },
     workload: definition.name,
+    ...(service.varied && { variant: service.varied.name }),
     ...(Object.keys(conditions).length > 0 && { conditions }),
     topics: topics.map(topic => ({ ...userTopicSpec(shape, topic), ...(late.includes(topic.name) && asLate) })),
     clients: [

@@ -45,6 +45,13 @@ const serialInput = (steps: readonly ReferenceStep[], changes: Partial<Reference
   ...changes,
 })
 
+const plannedInput = ({ batches }: ReferenceSource): ReferenceInput =>
+  serialInput(
+    batches
+      .flatMap(({ records, trailers }) => [...records, ...trailers])
+      .map(({ id }) => ({ id: FIRST_ID + id, partition: undefined, at: 0 })),
+  )
+
 const isSuspect = (comparison: ServiceComparison | undefined): boolean =>
   (comparison?.state?.differences[0] ?? comparison?.state?.unknown) !== undefined
 
@@ -118,14 +125,20 @@ export class ProcessReferences {
   begin(source: ReferenceSource, parallel: ParallelRunner): void {
     if ((this.baseline ?? this.parallel) !== undefined) return
     this.parallel = parallel
-    const steps = source.batches
-      .flatMap(({ records, trailers }) => [...records, ...trailers])
-      .map(({ id }) => ({ id: FIRST_ID + id, partition: undefined, at: 0 }))
-    void parallel.run(source, serialInput(steps)).then(run => {
+    void parallel.run(source, plannedInput(source)).then(run => {
       if (run === undefined || hasFailed(run.observation) || this.parallel === undefined) return
       this.baseline = { ...run, source }
       this.repeated = parallel.run(source, repetitionOf(this.baseline))
     })
+  }
+
+  get knownBaseline(): RunObservation | undefined {
+    return this.baseline?.observation
+  }
+
+  /** Makes a reference run with all records of these batches. */
+  async ofAll(source: ReferenceSource): Promise<RunObservation> {
+    return (await this.run(source, plannedInput(source))).observation
   }
 
   /** Two reference runs with the same input, or none, for the report of the latest trial. */
@@ -150,6 +163,8 @@ export class ProcessReferences {
       const same = attemptsIn(definition, reference, comparison.baseline).find(({ id }) => id === stall.id)
       comparison = { ...comparison, acceptsRefusedStep: same?.isAccepted === true }
     }
+    const { varied } = commandOf(this.workload)!
+    if (comparison && varied) comparison = await varied.reviewed(trial, comparison, runs)
     // Further reference runs would only repeat the warning.
     this.hasWarned = definition.severities.wrongState === 'warning' && (comparison?.state?.differences.length ?? 0) > 0
     this.plain ??= comparison && storable({ baseline: comparison.baseline, exceptions: {} })
@@ -217,8 +232,12 @@ export class ProcessReferences {
 }
 
 /** Masks the secrets in a comparison. Sink names stay, because the verdict looks them up. Calls are already masked. */
-function storable({ baseline, state, ...rest }: ServiceComparison): ServiceComparison {
+function storable({ baseline, state, variantRejection, ...rest }: ServiceComparison): ServiceComparison {
   const { problem, notes } = baseline
-  const safe = { ...rest, baseline: { ...baseline, ...masked({ problem, notes }) }, state: masked(state) }
+  const safe = {
+    ...rest,
+    baseline: { ...baseline, ...masked({ problem, notes }) },
+    ...masked({ state, variantRejection }),
+  }
   return JSON.parse(JSON.stringify(safe)) as ServiceComparison
 }

@@ -36,6 +36,7 @@ import type { SweepOptions } from './sweep-options.ts'
 import { SweepRuns } from './sweep-runs.ts'
 import { TimeReserve } from './time-reserve.ts'
 import { cutShortBy, verdictOf, whyTooShort } from './sweep-results.ts'
+import { SweepVariants } from './variants/sweep-variants.ts'
 
 /** The first runs are short, since most failures show early. */
 const EXPERIMENTS_PER_RUN = [6, 16, 40]
@@ -60,7 +61,9 @@ export class ProcessSubject implements Subject<Experiment> {
   sweep: Sweep = { moments: [], planned: 0, tried: [], isComplete: false, untried: [] }
   /** This is undefined when a token is replayed, and when there is no baseline. */
   conditions: SweepConditions | undefined = undefined
-  readonly runner: SweepRuns
+  readonly variants: SweepVariants
+  /** Makes the runs of the planned experiments. */
+  runner: SweepRuns
   began = performance.now()
   readonly workload: Workload
   private readonly service: CommandService
@@ -80,17 +83,10 @@ export class ProcessSubject implements Subject<Experiment> {
     this.workload = workload
     this.service = commandOf(workload)!
     this.options = options
-    this.runner = new SweepRuns(workload, options)
+    this.runner = new SweepRuns(workload, options).forVariant(options.only?.variant)
+    this.variants = new SweepVariants(this.runner, options)
     this.failures = new SweepFailures(workload, options)
     this.helpers = new SweepHelpers(options)
-  }
-
-  get feeds() {
-    return this.runner.feeds
-  }
-
-  get instances(): number {
-    return this.runner.instances
   }
 
   /** @throws TrialError('config'), for example if the processes could reach real servers and are not allowed to */
@@ -108,6 +104,7 @@ export class ProcessSubject implements Subject<Experiment> {
       this.options.note?.(`waiting for ${count(this.planned!.lent, 'experiment')} in other runs`)
       await (scheduler.isStopped ? this.helpers.stop() : this.helpers.nextResult())
     }
+    if (this.planned) await this.variants.tryIfDue(this.planned.plan, scheduler, run => this.check(run, true))
   }
 
   async finish(scheduler: Scheduler<Experiment>, ended: SubjectEnding): Promise<void> {
@@ -173,12 +170,23 @@ export class ProcessSubject implements Subject<Experiment> {
         return false
       }
     }
+    if (this.variants.named !== undefined && !(await this.switchToVariant())) return false
     const canGoOn = await this.search()
     this.conditions =
       options.only === undefined ? this.runner.baseline && this.conditionsFor(this.runner.baseline) : undefined
     if (this.planned?.plan.experiments.length === 0) await this.conditions?.tryNamed()
     await this.conditions?.tryFields()
     return canGoOn
+  }
+
+  /** Only a service that works with its own input can be said to reject a variant. @returns whether it works */
+  private async switchToVariant(): Promise<boolean> {
+    const run = await this.runner.start({ instances: 1, maxExperiments: 0, next: () => undefined })
+    this.runner.baseline = run.baseline
+    const works = run.baseline !== undefined && verdictOf(run).verdict === 'valid'
+    if (works) this.runner = await this.variants.runnerOfNamed()
+    else await this.check(run)
+    return works
   }
 
   /** A fault at the start gets a single instance, since a second one would hide that the first does not recover. */
@@ -266,7 +274,9 @@ export class ProcessSubject implements Subject<Experiment> {
       inputSeed: runs.length,
       next: (baseline, finished) => this.next(baseline, finished, instances),
       parallel: () =>
-        runs.length === 0 && instances > 1 ? this.helpers.forReferences(this.service, this.runner.network) : undefined,
+        runs.length === 0 && instances > 1 && this.runner.workload === this.workload
+          ? this.helpers.forReferences(this.service, this.runner.network)
+          : undefined,
       ...this.lendingWithinRun(),
       ...(onlyLearns && { maxExperiments: 0, conditions: undefined, input: undefined }),
     })
@@ -308,7 +318,8 @@ export class ProcessSubject implements Subject<Experiment> {
     if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
     if (isFirst && !scheduler.isStopped) {
       // Under a time limit, these runs could take the time in which the first tier would find a loss.
-      if (scheduler.deadline === Infinity) await this.failures.begin(this.duplicates[0]!, this.runner.start, scheduler)
+      if (scheduler.deadline === Infinity)
+        await this.failures.begin(this.duplicates[0]!, this.runner.forVariant(run.plan.variant).start, scheduler)
       this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
     }
     const names = Object.keys(run.plan.conditions ?? {}).join(', ')
@@ -373,6 +384,7 @@ export class ProcessSubject implements Subject<Experiment> {
       return this.failures.add({ ...pinned, ...suspect, failed: 1, runs: 1 }, this.scheduler)
     }
     await this.helpers.stop()
-    await this.failures.confirm(suspect, this.planned?.tried ?? [], this.runner.start, this.scheduler)
+    const { start } = this.runner.forVariant(suspect.run.plan.variant)
+    await this.failures.confirm(suspect, this.planned?.tried ?? [], start, this.scheduler)
   }
 }

@@ -3,6 +3,8 @@
  * whether its offsets are committed. This only decides when to inject a fault and how long to wait, and gives no
  * verdict. HTTP requests of the input are tracked like records.
  */
+import { type ReadRecord, sendIdOf } from '../../../workloads/clients/records.ts'
+import { FIRST_ID } from '../../service/side-effects.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
@@ -50,6 +52,8 @@ const topicOf = (partition: string): string => partition.slice(0, partition.last
 export class RecordTracker implements Observer {
   /** When something last happened to a record for the first time. */
   progressAt: Micros = 0
+  /** Whether the run has an input variant, whose records and messages may name only their entity. */
+  isVaried = false
   /** When a Kafka Streams application first joined its group. */
   streamsJoinedAt: Micros | undefined = undefined
   /** By topic, the groups that have subscribed to it or have committed offsets of it. */
@@ -113,6 +117,11 @@ export class RecordTracker implements Observer {
   }
 
   readonly has = (id: number): boolean => this.records.has(id)
+
+  hiddenIdsOf(record: Pick<ReadRecord, 'headers'>): readonly number[] {
+    const id = this.isVaried ? sendIdOf(record) : undefined
+    return id !== undefined && this.has(FIRST_ID + id) ? [FIRST_ID + id] : []
+  }
 
   get ids(): readonly number[] {
     return [...this.records.keys()]

@@ -38,8 +38,8 @@ export async function surveyCommand(workload: Workload, options: SurveyOptions):
 
 /** Summarises the last run of the service. */
 export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectResult): CommandSurvey {
-  const { sweep, runs, instances, warnings } = subject
-  const feeds = subject.feeds.map(({ name }) => name)
+  const { sweep, runs, runner, warnings } = subject
+  const feeds = runner.feeds.map(({ name }) => name)
   const run = runs.at(-1)
   const baseline = run?.baseline
   const failure = run && failuresOf(run)[0]
@@ -64,7 +64,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),
     lastTopics: [...writes].filter(name => run?.lastTopics?.includes(name) && !feeds.includes(name)),
     places: isRejected ? [] : [...new Set([...withIds, ...compared])],
-    instances,
+    instances: runner.instances,
     output: run?.output ?? [],
     refused: sweep.network!.refused,
     unusedDatabases: sweep.network!.unusedDatabases,

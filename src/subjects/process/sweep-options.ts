@@ -21,6 +21,8 @@ export interface SweepOptions {
   readonly scenario?: Experiment | undefined
   /** Conditions for every run, whatever the definition's bounds are. By default the sweep chooses them. */
   readonly conditions?: Conditions | undefined
+  /** The input variant of every experiment. By default a few variants get runs of their own. */
+  readonly variant?: string | undefined
   /** Whether other workloads get the part of `--time` that this sweep leaves. */
   readonly sharesTime?: boolean | undefined
   readonly metadata?: MetadataMode | undefined

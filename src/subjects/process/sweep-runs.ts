@@ -1,33 +1,42 @@
 /**
  * Starts the runs of a sweep of real processes, and keeps what they have in common: the feeds, the number of instances,
- * the network, the baseline and the reference runs.
+ * the network, the baseline and the reference runs. Each input variant has its own.
  */
 import type { Workload } from '../../../workloads/contract.ts'
+import { inVariant } from '../../../workloads/in-variant.ts'
+import { masked } from '../../base/secrets/secrets.ts'
+import type { Millis } from '../../base/time.ts'
 import type { Conditions } from '../../config/conditions.ts'
 import type { FedTopicDefinition } from '../../service/definition/definition.ts'
 import type { Connections } from '../../service/runtime/process/contract.ts'
 import type { NetworkChoice } from '../../service/runtime/process/network/choose-network.ts'
 import { type CommandService, commandOf } from '../../service/workload/command-workload.ts'
+import { withMaskedErrors } from '../../trial/users/masked-run.ts'
 import { INTERRUPTED } from '../core/subject.ts'
 import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
+import { processPlan } from './process-plan.ts'
 import { ProcessReferences } from './process-references.ts'
 import { type ProcessRun, runProcesses } from './run-processes.ts'
 import type { RunRequest } from './sweep-failures.ts'
 import { canRunTwice } from './sweep-helpers.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { verdictOf } from './sweep-results.ts'
+import { variedBatches } from './variants/varied-batches.ts'
 
 export class SweepRuns {
   /** The conditions of each valid run, including the runs of a confirmation. */
   readonly passed: Conditions[] = []
-  readonly connections: Connections[] = []
+  connections: Connections[] = []
+  /** How long the first run has taken, with its reference runs. */
+  firstRunMs: Millis = 0
+  readonly workload: Workload
   feeds: readonly FedTopicDefinition[]
   instances: number
   network!: NetworkChoice
   baseline: ProcessBaseline | undefined = undefined
   private references: ProcessReferences
-  private readonly workload: Workload
+  private readonly ofVariants = new Map<string | undefined, SweepRuns>()
   private readonly service: CommandService
   private readonly options: SweepOptions
 
@@ -41,21 +50,58 @@ export class SweepRuns {
   }
 
   readonly start = async (own: RunRequest): Promise<ProcessRun> => {
-    const { seed, signal, note, onOutput, isSurvey, only, metadata = only?.metadata } = this.options
+    const { seed, signal, note, onOutput } = this.options
     if (signal?.aborted === true) throw INTERRUPTED
-    const { feeds, instances, baseline, network, references } = this
-    const common = { seed, signal, note, isSurvey, metadata, feeds, instances, baseline, network, references }
-    const run = await runProcesses(this.workload, { ...common, onOutput, onPhase: note, ...own })
+    const { service, common } = this
+    const { inputSeed = 0, maxExperiments, conditions } = own
+    const input =
+      own.input ?? (service.varied && variedBatches(service, `${seed}/${inputSeed}`, maxExperiments, conditions))
+    const began = Date.now()
+    const run = await runProcesses(this.workload, { ...common, onOutput, onPhase: note, ...own, input })
+    this.firstRunMs ||= Date.now() - began
     this.connections.push(run.connections)
     if (own.conditions && run.finished.length > 0 && verdictOf(run).verdict === 'valid')
       this.passed.push(own.conditions)
     return run
   }
 
+  /** @throws TrialError('config') if the definition has no such variant */
+  forVariant(name: string | undefined): SweepRuns {
+    const { workload, options, ofVariants, instances, network, connections } = this
+    if (name === workload.variant) return this
+    const runner = ofVariants.get(name) ?? new SweepRuns(inVariant(workload, name), options)
+    ofVariants.set(name, runner)
+    return Object.assign(runner, { instances, network, connections })
+  }
+
+  /** The first reference run, which has got its records one at a time. */
+  get serialBaseline() {
+    return this.references.knownBaseline
+  }
+
+  /** Makes a reference run with the variant. @returns how the service rejects that input, if it does */
+  async whyRejects(name: string): Promise<string | undefined> {
+    const { workload, service, references, common } = this.forVariant(name)
+    if (common.signal?.aborted === true) throw INTERRUPTED
+    const batches = variedBatches(service, common.seed, 1).map(batch => ({ ...batch, trailers: [] }))
+    const run = () => references.ofAll({ ...common, baseline: this.baseline, batches })
+    const { plan } = processPlan(service, { ...common, experiments: batches.length, input: batches })
+    return withMaskedErrors(plan, workload, async () =>
+      masked(await service.varied!.whyDropped(service.schemas, this.serialBaseline!, run)),
+    )
+  }
+
+  private get common() {
+    const { seed, signal, note, isSurvey, only, metadata = only?.metadata } = this.options
+    const { feeds, instances, baseline, network, references } = this
+    return { seed, signal, note, isSurvey, metadata, feeds, instances, baseline, network, references }
+  }
+
   /** The settings for runs in other threads, or undefined if the service cannot run there. */
   get forThreads() {
     const { seed, only, conditions, metadata, switches } = this.options
-    if (only !== undefined || this.instances < 2 || !canRunTwice(this.service, this.network)) return undefined
+    const { service, instances, network } = this
+    if ((only ?? service.varied) !== undefined || instances < 2 || !canRunTwice(service, network)) return undefined
     return { seed, conditions, metadata, switches, feeds: this.feeds.map(({ name }) => name), baseline: this.baseline! }
   }
 

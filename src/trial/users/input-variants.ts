@@ -17,7 +17,7 @@ const reasons = new WeakMap<Workload, string | undefined>()
 
 /** The most promising comes first. It needs no run but the baseline of the input as the definition gives it. */
 export async function variantsOf(workload: Workload, options: Progress = {}): Promise<readonly string[]> {
-  return workload.variants?.names(await surveyPoints(inVariant(workload, undefined), options)) ?? []
+  return workload.variants?.names?.(await surveyPoints(inVariant(workload, undefined), options)) ?? []
 }
 
 /** Why no trial may have this variant. It runs the variant's baseline, which its trials need anyway. */
@@ -27,7 +27,7 @@ export async function whyDropped(workload: Workload, name: string, options: Prog
   const runsOf = (one: Workload) => limitedControlRuns(baselinePlan(one, 1), one, options)
   const reason = await withMaskedErrors(baselinePlan(workload, 1), workload, async () => {
     try {
-      return masked(await workload.variants!.whyDropped(name, runsOf))
+      return masked(await workload.variants!.whyDropped!(name, runsOf))
     } catch (error) {
       if (error instanceof ExceededLimit) return error.message
       throw error
@@ -63,10 +63,10 @@ const inputs = new WeakMap<Workload, ExperimentInputs>()
 export async function experimentInputs(workload: Workload, options: Progress = {}): Promise<ExperimentInputs> {
   if (inputs.has(workload)) return inputs.get(workload)!
   const names = await variantsOf(workload, options)
-  const { mixed, dropped } = await acceptedMix(workload, names.filter(canBeMixed), options)
+  const { mixed, dropped } = await acceptedMix(names.filter(canBeMixed), name => whyUnusable(workload, name, options))
   const hasDistinct = names.includes('distinct') && (await whyUnusable(workload, 'distinct', options)) === undefined
   const single = hasDistinct ? 'distinct' : undefined
-  const needsSingle = single !== mixed && workload.variants!.hidesLosses(mixed, single)
+  const needsSingle = single !== mixed && workload.variants!.hidesLosses!(mixed, single)
   // A service that rejects the many steps of a lasting entity may still accept the variant alone.
   const isUsed = (name: string): boolean =>
     (needsSingle && name === single) || partsOfVariant(mixed ?? '').includes(name)
@@ -75,11 +75,11 @@ export async function experimentInputs(workload: Workload, options: Progress = {
 }
 
 /** Each try costs a baseline, so the parts run one by one only if the service rejects their mix. */
-async function acceptedMix(workload: Workload, names: readonly string[], options: Progress) {
+export async function acceptedMix(names: readonly string[], whyNot: (name: string) => Promise<string | undefined>) {
   const isShared = (name: string): boolean => name.startsWith('shared:')
   // The steps of an entity share one field. The next field only takes its place if the service rejects it.
   const fits = (name: string, others: readonly string[]): boolean => !isShared(name) || !others.some(isShared)
-  const why = (parts: readonly string[]) => whyUnusable(workload, mixedName(parts), options)
+  const why = (parts: readonly string[]) => whyNot(mixedName(parts))
   const dropped: Record<string, string> = {}
   let parts = names.filter((name, at) => fits(name, names.slice(0, at)))
   if (parts.length > 0 && (await why(parts)) !== undefined) {
@@ -98,10 +98,14 @@ async function acceptedMix(workload: Workload, names: readonly string[], options
 /** @param name what the user has asked for. @throws TrialError('config') if its trials would prove nothing */
 export async function checkVariant(workload: Workload, name: string | undefined, options: Progress): Promise<void> {
   const why = name && workload.variants && (await whyDropped(workload, name, options))
-  if (why === undefined) return
-  const others = (await variantsOf(workload, options))
+  if (why !== undefined) throw unusableVariant(workload, name!, why, await variantsOf(workload, options))
+}
+
+/** @param names all variants of the service */
+export function unusableVariant(workload: Workload, name: string, why: string, names: readonly string[]): TrialError {
+  const others = names
     .map(other => (workload.variants!.workload(other) === undefined ? mixedName([other]) : other))
     .filter(other => other !== name)
   const hint = others.length === 0 ? 'leave out --variant' : `try one of: ${others.join(', ')}`
-  throw new TrialError('config', `'${workload.name}' cannot run the input variant ${name}: ${why}`, hint)
+  return new TrialError('config', `'${workload.name}' cannot run the input variant ${name}: ${why}`, hint)
 }

@@ -66,6 +66,10 @@ const INPUTS: Readonly<Record<string, string>> = {
     "'service.cjs', check",
     "'service.cjs', sinks: {}, feeds: [{ name: 'orders', vary: true, value: id => ({ id, cents: 12 - (id % 7) }) }]",
   ),
+  'varied-command.mjs': CONFIG.replace(
+    "['node', 'service.cjs']",
+    "$&, sinks: {}, feeds: [{ name: 'orders', vary: true, value: id => ({ id, cents: 12 - (id % 7) }) }]",
+  ),
   'changed.mjs': CONFIG.replace("'simulated'", "'generated'")
     .replace(/const check = .*/, 'const check = () => []')
     .replace('service.cjs', 'commits-last.cjs'),

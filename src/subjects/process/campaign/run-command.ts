@@ -118,10 +118,12 @@ async function summarise(
   }
   const stalled = failures.some(one => one.finding.anomaly === 'no-progress') ? undefined : runs.find(hasStalled)
   const stall = stalled && (await reportStall(stalled, workload, run, output))
-  const risky = swept.conditions?.risks ?? []
+  const risky = [...swept.variants.risks, ...(swept.conditions?.risks ?? [])]
   const risks = []
   for (const risk of risky) risks.push(await reportRisk(risk, workload, run, output))
-  const tried = swept.conditions?.results(swept.runner.passed, failures)
+  const ofConditions = swept.conditions?.results(swept.runner.passed, failures)
+  const ofVariants = swept.variants.results(runs)
+  const tried = ofConditions && { ...ofConditions, ...ofVariants, runs: [...ofConditions.runs, ...ofVariants.runs] }
   const stored = run.writesReports ? [...[...failures, ...risky].map(one => one.run), stalled, bug] : []
   new Set(runs.flatMap(({ plan }) => limitsMet(plan))).forEach(warn)
   new Set(stored.flatMap(one => (one ? secretsInData(one.plan, commandOf(workload)!) : []))).forEach(warn)

@@ -103,9 +103,11 @@ export async function reportRisk(
   // The command is printed on the line of the risk, so it uses a short id: a token may hold all records.
   const out = resolve(options.out) === resolve(DEFAULT_OUT) ? [] : ['--out', pathHere(options.out)]
   const short = report === null ? undefined : trialCommand('replay', shortIdOf(token!), ...out)
+  const { variant } = risk.run.plan
   const faults = risk.experiments.flat().length > 0 && { faults: textOf(risk) }
   return {
     conditions: risk.conditions ?? {},
+    ...(variant !== undefined && { variant }),
     anomaly,
     title,
     ...(cause && { cause: cause.code }),
@@ -141,7 +143,7 @@ export async function reportStall(
 
 /** Returns the token that repeats these experiments, and the command that replays the token. */
 export function replayOf(
-  { experiments, instances, input, metadata, conditions }: Candidate,
+  { experiments, instances, input, metadata, conditions, variant }: Candidate,
   anomaly: string,
   workload: Workload,
   { configFile, words, switches: { isolate = false } }: SweepReports,
@@ -154,6 +156,7 @@ export function replayOf(
     input,
     metadata,
     conditions,
+    variant,
   })
   const isFound = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
   const home = homeOf(workload, configFile)
@@ -173,12 +176,12 @@ function repetitionOf(
   options: SweepReports,
 ): NonNullable<ReportRequest['repeated']> {
   const { experiments, run } = candidate
-  const { conditions, cluster } = run.plan
+  const { conditions, variant, cluster } = run.plan
   const faults = experiments.flat().length
   const startPoints = (run.baseline?.points ?? []).filter(isOfStart).map(({ name }) => name)
   const restart = experiments.flat().some(({ point }) => startPoints.includes(point)) ? ', after a kill' : ''
   return {
-    ...replayOf({ ...candidate, conditions, metadata: cluster.metadata }, anomaly, workload, options),
+    ...replayOf({ ...candidate, conditions, variant, metadata: cluster.metadata }, anomaly, workload, options),
     isolate: options.switches.isolate ?? false,
     faults:
       faults === 0

@@ -1,0 +1,119 @@
+/**
+ * Declares `VariedService`, the definition of a service under one input variant. It judges from runs without faults
+ * whether the service accepts that input. The simulation and real processes only differ in how they make those runs.
+ */
+import { TrialError } from '../../base/trial-error.ts'
+import { isMixed, parseVariant, partsOfVariant } from '../../config/variants.ts'
+import { commitOrder } from '../baseline/commit-order.ts'
+import type { ReferenceRuns } from '../baseline/reference-runs.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
+import { orderedFeedsOf } from '../feeds/options.ts'
+import type { SeededDefinition } from '../feeds/seeds.ts'
+import type { ObservedStep, RunObservation } from '../observation/observation.ts'
+import type { TopicSchemas } from '../registry/topic-schemas.ts'
+import type { ServiceComparison } from '../verdict/comparison.ts'
+import { defaultVerdict } from '../verdict/default-verdict.ts'
+import { variationOf } from './choose-variants.ts'
+import { entityStepOf } from './mixed-ids.ts'
+import { newProblem, whyNotEncoded, whyRejected, whySameEvent } from './rejection.ts'
+import { growingFields, sampledSteps } from './sampled-entities.ts'
+import { distinctEntities } from './shared-entities.ts'
+import { isOfKey, Template } from './template.ts'
+import { unnamedSteps, withoutDoubts } from './unnamed-steps.ts'
+import { type VariableInput, type Variation, variedDefinition } from './variation.ts'
+
+export const variableInput = (definition: ResolvedService): VariableInput => ({
+  definition,
+  templates: Template.allOf(definition),
+})
+
+export class VariedService {
+  readonly name: string
+  readonly input: VariableInput
+  readonly variation: Variation
+  readonly definition: ResolvedService & SeededDefinition
+  private readonly sharedField: string | undefined
+
+  /** @returns undefined if the variant would change nothing in this input */
+  static of(given: VariableInput, name: string): VariedService | undefined {
+    // Real processes keep their database for a whole run, so the baseline would use up the few rows of `shared` fields.
+    const distinct = name === 'small-seeds' && given.definition.command !== undefined && distinctEntities(given)
+    const input = distinct ? variableInput(variedDefinition(given, distinct)) : given
+    const variation = variationOf(input, name)
+    return variation && new VariedService(name, input, variation)
+  }
+
+  private constructor(name: string, input: VariableInput, variation: Variation) {
+    this.name = name
+    this.input = input
+    this.variation = variation
+    this.definition = variedDefinition(input, variation)
+    this.sharedField = partsOfVariant(name)
+      .map(parseVariant)
+      .find(part => part?.kind === 'shared')?.field
+  }
+
+  /** Whether the steps of an entity have a growing field, such as a version. */
+  get grows(): boolean {
+    const { sharedField: field, input } = this
+    return field !== undefined && input.templates.some(one => growingFields(one, sampledSteps(one, field)).size > 0)
+  }
+
+  /**
+   * Says how the service rejects this input without faults, if it does.
+   * @param plain the baseline of the input as the definition gives it
+   * @param baseline makes the baseline of this variant
+   */
+  async whyDropped(schemas: TopicSchemas, plain: RunObservation, baseline: () => Promise<RunObservation>) {
+    const { definition } = this
+    const unfit = whyNotEncoded(definition, schemas)
+    if (unfit !== undefined) return unfit
+    try {
+      const run = await baseline()
+      return this.whyOneEvent(plain, run) ?? whyRejected(definition, run) ?? newProblem(definition, run)
+    } catch (error) {
+      // A database may refuse the variant's seeded rows.
+      if (error instanceof TrialError && error.code === 'config') return error.message
+      throw error
+    }
+  }
+
+  /**
+   * Adds `variantRejection` to the comparison of a trial that proves nothing. The service may accept the variant's
+   * baseline and still reject the input of one trial, which has more records, or lacks the first step of an entity
+   * after shrinking. A trial may also fail only because its steps have no ids.
+   */
+  async reviewed(
+    run: RunObservation,
+    found: ServiceComparison,
+    { serial, longer }: Pick<ReferenceRuns, 'serial'> & { readonly longer?: ReferenceRuns['longer'] | undefined },
+  ): Promise<ServiceComparison> {
+    const { definition } = this
+    const unnamed = unnamedSteps(this.input, this.variation, run.steps)
+    const { comparison, rejection } = await withoutDoubts({ definition, run, comparison: found, unnamed, longer })
+    if (rejection !== undefined) return { ...comparison, variantRejection: rejection }
+    const { findings, incomplete } = defaultVerdict(definition, run, comparison)
+    const hasStalled = run.isStuck || run.realTime?.stall !== undefined
+    if (!hasStalled && findings.length === 0 && incomplete === undefined) return comparison
+    const sent = run.steps.filter(({ record, request }) => (record ?? request) !== undefined)
+    const whyAt = async (pace: 'quick' | 'patient') =>
+      whyRejected(definition, await serial(commitOrder(sent, run.writes), pace))
+    const variantRejection = (await whyAt('quick')) && (await whyAt('patient'))
+    return variantRejection === undefined ? comparison : { ...comparison, variantRejection }
+  }
+
+  private whyOneEvent(plain: RunObservation, run: RunObservation): string | undefined {
+    const { sharedField: field, name } = this
+    const { definition, templates } = this.input
+    if (field === undefined || run.isStuck) return undefined
+    // Samples that share the field prove that production sends such records.
+    const isSampled = (source: string): boolean =>
+      templates.some(template => template.name === source && sampledSteps(template, field).length > 0)
+    const shares = ({ id, source }: ObservedStep): boolean =>
+      !isMixed(name) || (entityStepOf(id) !== undefined && !isSampled(source))
+    const isOrderedKey = templates
+      .filter(({ given }) => orderedFeedsOf(definition).some(feed => feed === given))
+      .some(template => template.kinds.some(id => [...template.copiesOf(field, id).keys()].some(isOfKey)))
+    return whySameEvent(definition, plain, run, isOrderedKey, shares)
+  }
+}
