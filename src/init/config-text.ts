@@ -98,7 +98,7 @@ function fieldsText(draft: Draft, root: string, here: string): string {
   const programs = (draft.programs ?? []).map(program => programText(program, root, here))
   const feed = ({ topic, fields, records }: DraftFeed): string => {
     // A trial does not vary records from a function, which may be the user's, unless the feed has `vary: true`.
-    const isGuessed = command === undefined && records !== undefined && records.samples === undefined
+    const isGuessed = records !== undefined && records.samples === undefined
     return block('', [`name: ${quoted(topic)}`, ...own(fields), ...(isGuessed ? ['vary: true'] : [])], '{}', 2)
   }
   const migrations = (all: readonly DraftMigration[]): readonly string[] => {

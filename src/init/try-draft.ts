@@ -8,7 +8,7 @@ import type { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
 import { evaluateConfig } from '../trial/input/load-config.ts'
 import { baselinePlan } from '../trial/users/control-runs.ts'
-import { AMOUNT_VALUES, SHARED_NUMBERS } from '../service/feeds/samples/sample-fields.ts'
+import { AMOUNT_VALUES } from '../service/feeds/samples/sample-fields.ts'
 import { CALLER_HOST } from '../service/requests/sent-requests.ts'
 import { configText } from './config-text.ts'
 import type { Draft, DraftFeed, Observed, RunOptions } from './draft.ts'
@@ -60,10 +60,9 @@ export async function tryDraft(
   }
 }
 
-/** Each kind of record is sent twice, or more often if records share rows or vary their amounts. */
+/** Each kind of record is sent twice, or more often if records vary their amounts. */
 const recordsNeeded = ({ records }: DraftFeed): number =>
-  (records?.kinds.length ?? 1) * (records?.shared === undefined ? 2 : 3 * SHARED_NUMBERS.length) +
-  (records?.amounts?.length ? AMOUNT_VALUES : 0)
+  (records?.kinds.length ?? 1) * 2 + (records?.amounts?.length ? AMOUNT_VALUES : 0)
 
 /** Removes `checked: false` from a feed, so that the try shows what its records do. */
 export const checked = ({ fields: { checked: _, ...fields }, ...feed }: DraftFeed): DraftFeed => ({ ...feed, fields })

@@ -29,13 +29,8 @@ it('keeps a draft before the first try, and takes back a made-up value that ends
 })
 
 const real: Draft = { ...first, command: ['node', 'main.js'] }
-const add = (before: number, cents: number): number => before + cents
 
-it.each([
-  ['adds to', real, add, 3],
-  ['overwrites', real, (_: number, cents: number) => cents, 12],
-  ['has input variants', first, add, 12],
-])('varies amounts, and shares a row only if a real process adds to it: %s', async (_, start, update, accounts) => {
+it.each([first, real])('varies amounts, and leaves shared rows to the input variants: %#', async start => {
   const shape = changed(new Map(), [
     ['value\tdepositId', text('deposit-{id}')],
     ['value\taccount', text('account-{id}')],
@@ -46,7 +41,7 @@ it.each([
     ids.map(new Function(`return ${feeds[0]!.fields['value']}`)())
   const run = async (draft: Draft): Promise<Observed> => {
     const sums = new Map<string, number>()
-    for (const { account, cents } of valuesOf(draft)) sums.set(account, update(sums.get(account) ?? 0, cents))
+    for (const { account, cents } of valuesOf(draft)) sums.set(account, (sums.get(account) ?? 0) + cents)
     return observed({
       isStuck: false,
       records: ids.map(id => ({ id, topic: 'orders', sideEffects: [{ place: 'table ledger', text: String(id) }] })),
@@ -57,7 +52,7 @@ it.each([
   const feeds = [feedOf('orders', { from: '', kinds: [{ shape, rows: [] }] })]
   const values = valuesOf((await learn({ ...start, feeds }, { starting: [] }, { run, given: NO_INPUT })).draft)
   expect(new Set(values.map(({ cents }) => cents)).size).toBe(7)
-  expect(new Set(values.map(({ account }) => account)).size).toBe(accounts)
+  expect(new Set(values.map(({ account }) => account)).size).toBe(12)
 })
 
 it.each([

@@ -1,10 +1,5 @@
 /** Tests the rows that `trial init` seeds. */
-import { runInNewContext } from 'node:vm'
 import { afterAll, expect, it } from 'vitest'
-import type { Draft } from '../../src/init/draft.ts'
-import { feedOf } from '../../src/init/records/record-plan.ts'
-import { withServiceSeed } from '../../src/init/records/service-seed.ts'
-import { changed, constant, type Field, pathOf, text } from '../../src/init/records/shape.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
 import { NIGHTLY } from '../long.ts'
 import { configIn, installed, program } from './projects.ts'
@@ -81,120 +76,12 @@ it.each([
   expect([code, stdout], stderr).toEqual([1, expect.stringContaining('wrong-state')])
 })
 
-it('seeds the rows that a real process updates, and lets its records share them', NIGHTLY, async () => {
+it('seeds the rows that a real process updates, one for each record', NIGHTLY, async () => {
   const cwd = giftCards(DEBIT)
   const { stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=a.json', '--', 'node', 'main.js')
   const config = configIn(cwd)
-  expect(config, stdout + stderr).toContain("shared: ['value.code']")
-  expect(config).toMatch(/owners: \[9000000, 9000001, 9000002\].*cards: \[9000000, 9000001, 9000002\]/)
-  // A card that runs out would leave most records without an update.
-  expect(Number(/balance: (\d+)/.exec(config)![1])).toBeGreaterThan(1000)
-})
-
-const serviceSeedOf = (feeds: Draft['feeds']) => withServiceSeed({ feeds, fields: {} } as Draft).fields['seed']
-
-it('keeps in the seed of a feed only the rows that have the id of a record', () => {
-  const [code, order] = [text('GIFT-{id}'), text('o-{id}')]
-  const columns = { cards: code, orders: order }
-  const rows = Object.keys(columns).map(table => ({ table, path: pathOf('rows', table), isShared: false }))
-  const shape = changed(new Map(), [
-    [pathOf('value', 'code'), code],
-    [pathOf('value', 'order'), order],
-    ...Object.entries(columns).map(([table, field]) => [pathOf('rows', table, 'id'), field] as const),
-  ])
-  // The table that the field selects is not the seeded one.
-  const shared = { paths: [pathOf('value', 'code'), pathOf('rows', 'cards', 'id')], table: 'redemptions' }
-  const feed = feedOf('orders', { from: '', kinds: [{ shape, rows }], shared })
-  expect([feed.fields['seed'], serviceSeedOf([feed])]).toEqual([
-    'id => ({ orders: { id: `o-${id}` } })',
-    '{ cards: [9000000, 9000001, 9000002].map(id => ({ id: `GIFT-${id}` })) }',
-  ])
-})
-
-it('seeds one row for feeds that share it, with the larger balance, after its parent', () => {
-  const [code, hold] = [text('GIFT-{id}'), text('HOLD-{id}')]
-  const feed = (tables: readonly string[], balance: number, column: string, value: Field) => {
-    const rows = tables.map(table => ({ table, path: pathOf('rows', table), isShared: false }))
-    const paths = [pathOf('value', column), pathOf(rows.at(-1)!.path, column)]
-    const shape = changed(new Map(), [
-      ...rows.map(({ path }) => [pathOf(path, 'code'), code] as const),
-      ...paths.map(path => [path, value] as const),
-      [pathOf('rows', 'cards', 'balance'), constant(balance)],
-    ])
-    return feedOf(column, { from: '', kinds: [{ shape, rows }], shared: { paths, table: tables.at(-1)! } })
-  }
-  // The second feed needs a card only as the parent of a hold.
-  const feeds = [feed(['cards'], 5_000, 'code', code), feed(['codes', 'cards', 'holds'], 10, 'hold', hold)]
-  const seed = runInNewContext(`(${serviceSeedOf(feeds)})`)
-  expect(Object.keys(seed)).toEqual(['codes', 'cards', 'holds'])
-  expect(seed.cards).toEqual([0, 1, 2].map(n => ({ code: `GIFT-900000${n}`, balance: 5_000 })))
-})
-
-const [CODE, SERIAL, OWNER] = [text('GIFT-{id}'), text('S-{id}'), text('o-{id}')]
-
-type RowsByTable = Record<string, Record<string, Field>>
-
-/** Its records select the row of the last table by the first column of that row. */
-function sharingFeed(ofKinds: RowsByTable | RowsByTable[]) {
-  const all = [ofKinds].flat()
-  const [selected, columns] = Object.entries(all[0]!).at(-1)!
-  const [column, value] = Object.entries(columns)[0]!
-  const kinds = all.map(tables => {
-    const rows = Object.keys(tables).map(table => ({ table, path: pathOf('rows', table), isShared: false }))
-    const fields = rows.flatMap(({ table, path }) =>
-      Object.entries(tables[table]!).map(([name, field]) => [pathOf(path, name), field] as const),
-    )
-    const key = tables[selected]![column] ?? value
-    return { shape: changed(new Map(), [[pathOf('value', column), key], ...fields]), rows }
-  })
-  const shared = { paths: [pathOf('value', column), pathOf('rows', selected, column)], table: selected }
-  return feedOf(column, { from: '', kinds, shared })
-}
-
-const mergedSeed = (...feeds: (RowsByTable | RowsByTable[])[]) =>
-  runInNewContext(`(${serviceSeedOf(feeds.map(sharingFeed))})`)
-
-it('gives a row that two feeds share the columns of both, and the larger value of each number', () => {
-  const [card] = mergedSeed(
-    { cards: { code: CODE, balance: constant(5_000), points: constant(1), currency: constant('EUR') } },
-    { cards: { code: CODE, balance: constant(10), points: constant(900), is_member: constant(true) } },
-  ).cards
-  expect(card).toEqual({ code: 'GIFT-9000000', balance: 5_000, points: 900, currency: 'EUR', is_member: true })
-})
-
-it('seeds a parent first if only the last feed refers to it', () => {
-  const [owners, cards] = [{ id: OWNER }, { code: CODE }]
-  const seed = mergedSeed({ cards }, { owners }, { owners, cards: { ...cards, owner: OWNER } })
-  expect(Object.keys(seed)).toEqual(['owners', 'cards'])
-})
-
-it('seeds a parent first if only the second kind of record of a feed refers to it', () => {
-  const both = { owners: { id: OWNER }, cards: { code: CODE, owner: OWNER } }
-  const seed = mergedSeed(both, [{ cards: { code: SERIAL } }, both])
-  expect(Object.keys(seed)).toEqual(['owners', 'cards'])
-})
-
-it('takes a text on which two feeds differ from the feed that takes most from the row', () => {
-  const [card] = mergedSeed(
-    { cards: { code: CODE, status: constant('x'), balance: constant(10) } },
-    { cards: { code: CODE, status: constant('active'), balance: constant(5_000) } },
-  ).cards
-  expect(card).toEqual({ code: 'GIFT-9000000', status: 'active', balance: 5_000 })
-})
-
-it('gives the key of a row to only one of the rows that match it', () => {
-  const transfer = ['FROM', 'TO'].map(side => ({ cards: { code: text(`${side}-{id}`), owner: OWNER } }))
-  const { cards } = mergedSeed(transfer, { cards: { serial: SERIAL, owner: OWNER } })
-  expect(cards.slice(0, 2)).toEqual([
-    { code: 'FROM-9000000', owner: 'o-9000000', serial: 'S-9000000' },
-    { code: 'TO-9000000', owner: 'o-9000000' },
-  ])
-})
-
-it('joins the rows of two feeds if a third feed has the keys of both', () => {
-  const [code, serial] = [{ code: CODE }, { serial: SERIAL }]
-  const seed = mergedSeed({ cards: code }, { cards: serial }, { cards: { ...code, ...serial } })
-  expect(seed.cards).toEqual([0, 1, 2].map(n => ({ code: `GIFT-900000${n}`, serial: `S-900000${n}` })))
+  expect(config, stdout + stderr).toMatch(/ids: \[[^\]]*'value.code'/)
+  expect(config.replace(/\s+/g, ' ')).toMatch(/seed: id => .*owners: .*cards: \{ code: `GIFT-/)
 })
 
 const FEE = `

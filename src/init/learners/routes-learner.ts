@@ -79,7 +79,7 @@ export class RoutesLearner implements Learner {
   }
 }
 
-function requestCode({ route: { method, path }, plan }: SentRoute, { requestPort: port, command }: Draft): string {
+function requestCode({ route: { method, path }, plan }: SentRoute, { requestPort: port }: Draft): string {
   const shape = changed(plan.kinds[0]!.shape, [['key', path.includes(ID) ? text(path) : constant(path)]])
   const { key, value, ...others } = new FeedCode(shape).fields()
   const fields = {
@@ -87,7 +87,7 @@ function requestCode({ route: { method, path }, plan }: SentRoute, { requestPort
     path: key!.replace(/^\(\) => /, ''),
     ...(port !== undefined && { port: String(port) }),
     ...(plan.samples === undefined ? { body: value, ...others } : { samples: samplesCode(plan) }),
-    ...(plan.samples === undefined && command === undefined && { vary: 'true' }),
+    ...(plan.samples === undefined && { vary: 'true' }),
   }
   const parts = Object.entries(fields).map(([name, code]) => `${name}: ${code}`)
   return block('', parts, '{}', 2)

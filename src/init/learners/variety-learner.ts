@@ -1,17 +1,13 @@
 /**
  * Varies the records once `trial init` has found some that work, because equal records hide mistakes. It adds further
- * kinds of event, different amounts and, for a real process, records that share database rows. Each change is a guess,
- * and is undone if the service does less with the new records.
+ * kinds of event and different amounts. Each change is a guess, and is undone if the service does less with the new
+ * records.
  */
 import { cellsOf } from '../../service/observation/rows.ts'
-import { tableOf } from '../../service/row-writes.ts'
-import type { SideEffect } from '../../service/side-effects.ts'
-import { accumulates, type SharingPlan, sharingPlans } from '../command/shared-rows.ts'
 import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
 import { named, workingTopics, works } from '../progress.ts'
 import { isAmount } from '../records/demands.ts'
 import { leavesOf, type RecordPlan, withPlans } from '../records/record-plan.ts'
-import { withServiceSeed } from '../records/service-seed.ts'
 import { isBelow, type Path, shownPath } from '../records/shape.ts'
 import { repetitionsIn } from '../repetitions.ts'
 import { workingKinds } from './candidates-learner.ts'
@@ -58,8 +54,6 @@ export class VarietyLearner implements Learner {
       const amounts = feed.records!.amounts === undefined ? amountsOf(feed, observed) : []
       return amounts.length > 0 ? { amounts } : undefined
     })
-    for (const feed of draft.command === undefined ? [] : feeds)
-      for (const [plan, detail] of sharingPlans(feed, observed)) yield sharing(draft, feed.topic, plan, detail)
   }
 
   private note(feed: DraftFeed, observed: Observed): void {
@@ -69,13 +63,10 @@ export class VarietyLearner implements Learner {
   tell({ feeds }: Draft) {
     const lines = feeds.flatMap(({ topic, records }) => {
       if (records === undefined) return []
-      const { kinds, untried = [], amounts = [], shared } = records
+      const { kinds, untried = [], amounts = [] } = records
       const parts = [
         ...(kinds.length > 1 ? [`${kinds.length} ${records.samples ? 'samples' : 'kinds of event'}`] : []),
         ...(amounts.length > 0 ? [`different ${named(amounts.map(shownPath))}`] : []),
-        ...(shared
-          ? [`few values of ${shownPath(shared.paths[0]!)}, so that records share rows of ${shared.table}`]
-          : []),
       ]
       return [
         ...(parts.length > 0 ? [`varies    ${topic}: ${parts.join('; ')}`] : []),
@@ -86,28 +77,18 @@ export class VarietyLearner implements Learner {
   }
 }
 
-/**
- * Maps each sink with side effects to its table. A change to a seeded row also names the column: `table cards.balance`.
- */
-const placesIn = ({ records }: Observed): ReadonlyMap<string, string | undefined> =>
-  new Map(records.flatMap(({ sideEffects }) => sideEffects.map(one => [one.place, tableOfEffect(one)] as const)))
+const placesIn = ({ records }: Observed): ReadonlySet<string> =>
+  new Set(records.flatMap(({ sideEffects }) => sideEffects.map(({ place }) => place)))
 
-const tableOfEffect = ({ place, seeded }: SideEffect): string | undefined => tableOf(seeded?.sink ?? place)
-
-/**
- * Tells whether the service does as much with the varied records as it did before.
- * @param exceptTable a table in which the records' ids need not appear any more
- */
-function isAsGood(now: Observed, before: Observed, exceptTable?: string): boolean {
+/** Tells whether the service does as much with the varied records as it did before. */
+function isAsGood(now: Observed, before: Observed): boolean {
   const places = placesIn(now)
   const [repeated, earlier] = [repetitionsIn(now), repetitionsIn(before)]
   const timesOf = ({ times }: typeof repeated): string => JSON.stringify([...times].map(([, counts]) => [...counts]))
   return (
     !now.isStuck &&
     workingTopics(before).every(topic => workingTopics(now).includes(topic)) &&
-    [...placesIn(before)].every(
-      ([place, table]) => places.has(place) || (exceptTable !== undefined && table === exceptTable),
-    ) &&
+    [...placesIn(before)].every(place => places.has(place)) &&
     repeated.duplicated.every(place => earlier.duplicated.includes(place)) &&
     timesOf(repeated) === timesOf(earlier) &&
     (now.failedStatements.length === 0 || before.failedStatements.length > 0) &&
@@ -123,13 +104,4 @@ function amountsOf(feed: DraftFeed, { records }: Observed): readonly Path[] {
     const value = field.is === 'constant' && isBelow(path, 'value') ? field.value : undefined
     return Number.isInteger(value) && Number(value) >= 2 && (isAmount(path) || cells.has(Number(value))) ? path : []
   })
-}
-
-function sharing(draft: Draft, topic: string, plan: SharingPlan, detail: string): Proposal {
-  const { shared } = plan
-  return {
-    draft: withServiceSeed(withPlans(draft, new Map([[topic, plan]]))),
-    because: `with few values of ${shownPath(shared.paths[0]!)} in ${topic}, for ${shared.table}${detail}`,
-    isKept: (now, before) => isAsGood(now, before, shared.table) && accumulates(shared.table, now, before),
-  }
 }

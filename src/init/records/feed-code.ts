@@ -2,10 +2,9 @@
  * Generates the source code of a feed (`key`, `value`, `headers`, `seed`) for the config that `trial init` writes. The
  * input is one shape (see shape.ts) for each kind of record. With several shapes, the record's id selects one in turn.
  */
-import { amountValues, SHARED_NUMBERS } from '../../service/feeds/samples/sample-fields.ts'
+import { amountValues } from '../../service/feeds/samples/sample-fields.ts'
 import { keyText, quoted } from '../config-text.ts'
 import type { Code } from '../draft.ts'
-import { dividedRows, type SharedFields } from './entity-rows.ts'
 import type { SeededRow } from './rows.ts'
 import { constant, type Field, fieldsOf, ID, isSame, OBJECT, type Path, type Shape } from './shape.ts'
 
@@ -13,29 +12,14 @@ import { constant, type Field, fieldsOf, ID, isSame, OBJECT, type Path, type Sha
 const WIDTH = 108
 const UUID = /^a\{id\}-a000-4000-8000-[\da-f]{12}$/
 
-/** The fields that vary between records apart from the id: amounts, and references to shared entities. */
+/** The fields that vary between records apart from the id. */
 export interface Variety {
   readonly amounts?: readonly Path[] | undefined
-  readonly shared?: SharedFields | undefined
 }
 
 export interface RowCode {
   readonly table: string
   readonly code: string
-}
-
-/** The row of an entity that records share. In the code of its columns, `id` is the number of that entity. */
-export interface EntityRow {
-  readonly table: string
-  readonly columns: ReadonlyMap<string, ColumnCode>
-}
-
-interface ColumnCode {
-  readonly code: string
-  /** Whether the value contains the number of the entity. */
-  readonly hasId: boolean
-  /** The value of the column, if it is a constant number. */
-  readonly number: number | undefined
 }
 
 export class FeedCode {
@@ -51,7 +35,7 @@ export class FeedCode {
   /** @param rows the seeded rows of each shape */
   fields(rows: readonly (readonly SeededRow[])[] = []): Code {
     const { shapes } = this
-    const own = shapes.map((shape, at) => dividedRows(shape, rows[at] ?? [], this.options.shared).ofRecord)
+    const own = shapes.map((_, at) => (rows[at] ?? []).filter(({ isShared }) => !isShared))
     const value = this.written('value', WIDTH - 'value: id => ()'.length)
     const hasHeaders = shapes.some(shape => fieldsOf(shape, 'headers').length > 0)
     const headers = hasHeaders ? this.written('headers', WIDTH - 20) : undefined
@@ -81,37 +65,7 @@ export class FeedCode {
     return rows.map(({ table, path }) => ({ table, code: this.written(path, WIDTH - table.length - 6, [shape]) }))
   }
 
-  /** Returns the rows that records share, which belong in the service's `seed`. */
-  entityRows(rows: readonly (readonly SeededRow[])[]): readonly EntityRow[] {
-    // Generating the records first numbers their UUIDs, so that the rows get the same UUIDs.
-    this.fields(rows)
-    const found = new Map<string, EntityRow>()
-    for (const [at, shape] of this.shapes.entries())
-      for (const row of dividedRows(shape, rows[at] ?? [], this.options.shared).ofEntity) {
-        const columns = fieldsOf(shape, row.path).filter(([, column]) => this.options.shared!.paths.includes(column))
-        const values = columns.map(([name, column]) => [name, shape.get(column)])
-        const key = JSON.stringify([row.table, columns.length === 0 ? row.path : values])
-        // Several kinds of record may need the same row, in different states. The first one counts.
-        if (!found.has(key)) found.set(key, this.entityRow(row, shape))
-      }
-    return [...found.values()]
-  }
-
-  private entityRow({ table, path }: SeededRow, shape: Shape): EntityRow {
-    const columns = new Map<string, ColumnCode>()
-    for (const [name, column] of fieldsOf(shape, path)) {
-      const field = shape.get(column)!
-      columns.set(name, {
-        code: this.written(column, innerWidth(name, column), [shape], true),
-        hasId: field.is === 'id' || field.is === 'text',
-        number: field.is === 'constant' && typeof field.value === 'number' ? field.value : undefined,
-      })
-    }
-    return { table, columns }
-  }
-
-  /** @param isPlain whether `id` already stands for the number of an entity in the surrounding code */
-  private written(path: Path, width = WIDTH, shapes = this.shapes, isPlain = false): string {
+  private written(path: Path, width = WIDTH, shapes = this.shapes): string {
     const fieldIn = (shape: Shape): Field => shape.get(path) ?? (path === 'key' ? constant(null) : OBJECT)
     const namesIn = (shape: Shape): string =>
       String(
@@ -122,26 +76,18 @@ export class FeedCode {
     const [shape, field] = [shapes[0]!, fieldIn(shapes[0]!)]
     if (shapes.some(other => !isSame(fieldIn(other), field) || namesIn(other) !== namesIn(shape)))
       return inTurn(
-        shapes.map(one => this.written(path, width - 4, [one], isPlain)),
+        shapes.map(one => this.written(path, width - 4, [one])),
         width,
       )
-    const isShared = !isPlain && this.options.shared?.paths.includes(path) === true
-    const id = isShared ? this.sharedNumber : 'id'
-    if (field.is === 'id') return id
-    if (field.is === 'text') return this.template(field.template, id)
+    if (field.is === 'id') return 'id'
+    if (field.is === 'text') return this.template(field.template)
     if (field.is === 'constant') return this.constant(path, field.value)
     const parts = fieldsOf(shape, path).map(([name, inner]) => {
-      const code = this.written(inner, innerWidth(name, inner), shapes, isPlain)
+      const code = this.written(inner, innerWidth(name, inner), shapes)
       return field.is === 'list' ? code : propertyCode(name, code)
     })
     if (field.is === 'json') return `JSON.stringify(${bracketed(parts, '{}', width - 16)})`
     return bracketed(parts, field.is === 'list' ? '[]' : '{}', width)
-  }
-
-  /** The code that picks a shared entity from the id, such that each kind of record occurs with each entity. */
-  private get sharedNumber(): string {
-    const turn = this.shapes.length === 1 ? 'id' : `Math.floor(id / ${this.shapes.length})`
-    return `${SHARED_NUMBERS[0]} + (${turn} % ${SHARED_NUMBERS.length})`
   }
 
   private constant(path: Path, value: unknown): string {
@@ -150,17 +96,17 @@ export class FeedCode {
     return isAmount ? `${value} - (id % ${amountValues(value)})` : String(value)
   }
 
-  private template(template: string, id: string): string {
-    if (template === ID) return `String(${id})`
+  private template(template: string): string {
+    if (template === ID) return 'String(id)'
     const uuid = (found: string): string => {
       if (!this.uuids.includes(found)) this.uuids.push(found)
       const variant = this.options.keepsUuids ? Number.parseInt(found.slice(-12), 16) : this.uuids.indexOf(found)
-      return variant === 0 ? `uuidOf(${id})` : `uuidOf(${id}, ${variant})`
+      return variant === 0 ? 'uuidOf(id)' : `uuidOf(id, ${variant})`
     }
     if (UUID.test(template)) return uuid(template)
     const escaped = template.replace(/[\\`]|\$(?=\{)/g, '\\$&')
     const parts = new RegExp(String.raw`${UUID.source.slice(1, -1)}|\{id\}`, 'g')
-    return `\`${escaped.replace(parts, found => `\${${found === ID ? id : uuid(found)}}`)}\``
+    return `\`${escaped.replace(parts, found => `\${${found === ID ? 'id' : uuid(found)}}`)}\``
   }
 }
 
@@ -169,23 +115,13 @@ interface FeedCodeOptions extends Variety {
   readonly keepsUuids?: boolean
 }
 
-/** Generates a `seed` that lists the rows by table. Each row of `shared` is repeated for every shared entity. */
-export function seedCode(tables: readonly string[], rows: readonly RowCode[], shared: readonly RowCode[] = []): string {
+/** Generates a `seed` that lists the rows by table. */
+export function seedCode(tables: readonly string[], rows: readonly RowCode[]): string {
   const entries = tables.map(table => {
-    const codesIn = (all: readonly RowCode[]): string[] => all.flatMap(row => (row.table === table ? row.code : []))
-    const [plain, each] = [codesIn(rows), [...new Set(codesIn(shared))]]
-    const call = each.length === 1 ? `map(id => (${each[0]}))` : `flatMap(id => ${bracketed(each, '[]', WIDTH - 50)})`
-    const ofEntities = each.length === 0 ? [] : [`[${SHARED_NUMBERS.join(', ')}].${call}`]
-    const [only, ...others] = [...plain, ...ofEntities]
-    const parts = [...plain, ...ofEntities.map(code => `...${code}`)]
-    return `${tableText(table)}: ${others.length === 0 ? only : bracketed(parts, '[]', WIDTH - 20)}`
+    const codes = rows.flatMap(row => (row.table === table ? row.code : []))
+    return `${tableText(table)}: ${codes.length === 1 ? codes[0] : bracketed(codes, '[]', WIDTH - 20)}`
   })
   return bracketed(entries, '{}', WIDTH - 15)
-}
-
-export function entityRowCode({ table, columns }: EntityRow): RowCode {
-  const parts = [...columns].map(([name, { code }]) => propertyCode(name, code))
-  return { table, code: bracketed(parts, '{}', WIDTH - 50) }
 }
 
 const propertyCode = (name: string, code: string): string => (code === name ? code : `${keyText(name)}: ${code}`)

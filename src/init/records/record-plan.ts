@@ -51,17 +51,16 @@ export function feedOf(topic: string, records: RecordPlan): DraftFeed {
   return { topic, records, fields: { ...(schema !== undefined && { schema }), ...(own ?? code) } }
 }
 
-export const codeOf = (plan: RecordPlan): FeedCode =>
+const codeOf = (plan: RecordPlan): FeedCode =>
   new FeedCode(
     plan.kinds.map(({ shape }) => shape),
     { ...plan, keepsUuids: plan.samples !== undefined },
   )
 
-export function samplesCode({ kinds, samples, amounts = [], shared }: RecordPlan): string {
+export function samplesCode({ kinds, samples, amounts = [] }: RecordPlan): string {
   const carriers = kinds.flatMap(({ shape }) =>
     [...shape].flatMap(([path, { is }]) => ((is === 'id' || is === 'text') && isOfRecord(path) ? path : [])),
   )
-  const isShared = (path: Path): boolean => shared?.paths.includes(path) === true
   const list = (name: string, paths: readonly Path[]): readonly string[] => {
     const fields = paths.flatMap(path => {
       const inner = samples!.ids?.filter(id => isInField(id, path)) ?? []
@@ -72,15 +71,11 @@ export function samplesCode({ kinds, samples, amounts = [], shared }: RecordPlan
   }
   const parts = [
     `file: ${quoted(`{root}${samples!.file}`)}`,
-    ...list(
-      'ids',
-      carriers.filter(path => !isShared(path)),
-    ),
+    ...list('ids', carriers),
     ...list(
       'amounts',
       amounts.filter(path => kinds.some(({ shape }) => shape.has(path))),
     ),
-    ...list('shared', carriers.filter(isShared)),
     ...(kinds.length < samples!.count ? [`only: [${kinds.map(({ sample }) => sample).join(', ')}]`] : []),
   ]
   return block('', parts, '{}', 4 + 'samples: '.length)
