@@ -57,7 +57,8 @@ export function withCommandVariants(
   definition: ResolvedService,
   workloadOf: (varied?: VariedService) => Workload,
 ): Workload {
-  if (!hasVariants(definition)) return workloadOf()
+  // Only the default check makes the reference runs that tell whether the service rejects a variant.
+  if (!hasVariants(definition) || !definition.defaultCheck) return workloadOf()
   const varied = byName(definition, service => asVariant(workloadOf(service), service.name, variants))
   const variants: InputVariants = { workload: name => (name === undefined ? workload : varied(name)) }
   const workload: Workload = { ...workloadOf(), variants }
