@@ -234,7 +234,9 @@ export class ProcessSubject implements Subject<Experiment> {
   }
 
   private conditionsFor(baseline: ProcessBaseline): SweepConditions {
-    const { options, scheduler } = this
+    const { scheduler, variants } = this
+    // Whoever names a variant gets only the conditions that they name too.
+    const options = { ...this.options, ...(variants.named && { conditions: this.options.conditions ?? {} }) }
     const { feeds, instances } = this.runner
     const definition = { ...this.service.definition, feeds }
     const facts = this.service.factsOf(definition)
