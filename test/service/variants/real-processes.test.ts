@@ -76,7 +76,9 @@ describe('the batches of a variant', () => {
     const seed = { stock: [0, 1, 2].map(n => ({ sku: `LAMP-900000${n}`, available: 3000 })) }
     const { service, batches, skus } = inputOf('small-seeds', { feeds: [{ name: 'orders', samples }], seed })
     expect(new Set(skus.flat()).size).toBe(2 * batches.length)
-    const rows = seedsOf(service.definition, sendsOf(batches))!.steps.flatMap(step => ('row' in step ? step.row : []))
+    const rows = seedsOf(service.definition, sendsOf(batches))!.steps.flatMap(step =>
+      'table' in step ? [step.row] : [],
+    )
     for (const sku of skus.flat()) expect(rows.find(row => row['sku'] === sku)!['available']).toBeLessThanOrEqual(3)
   })
 
