@@ -105,6 +105,12 @@ it.each([
   expect('backlog' in unprobed!).toBe(isListed)
 })
 
+it('lets the batch of each program outlast its timeout', () => {
+  const points = ['orders', 'mail'].map(program => ({ ...BASELINE.points[0]!, program }))
+  const { probes } = planConditions(facts, { points, groupTimeoutsMs: [10_000] }, { runtime: 'command', faults: [] })
+  expect(conditionsIn(probes)).toContainEqual({ backlog: 200, latency: 130 })
+})
+
 it('gives a client library each of its conditions alone', () => {
   expect(conditionsIn(planConditions(undefined, BASELINE, { runtime: 'client', faults: [] }).withinBounds)).toEqual([
     { backlog: 3_000 },

@@ -1,4 +1,5 @@
 /** Chooses the latency with which one batch of a backlog outlasts a timeout of a real client's group. */
+import { groupBy } from '../../base/group-by.ts'
 import type { Millis } from '../../base/time.ts'
 import { BEYOND_LIMIT } from './catalogue/backlog.ts'
 import type { ConditionBaseline } from './condition.ts'
@@ -18,11 +19,13 @@ const backlogMs = (timeoutMs: Millis): Millis => 2 * BEYOND_LIMIT * timeoutMs
 export function slowBatchProbe({ points, groupTimeoutsMs = [] }: ConditionBaseline, records: number): SlowBatchProbe {
   const calls = points.filter(one => one.name.startsWith('before') && one.protocol !== 'kafka' && !one.isInternal)
   if (calls.length === 0) return {}
-  const reached = Math.max(0, ...groupTimeoutsMs.filter(ms => backlogMs(ms) < MINUTE))
+  // Each program has its own batch, and the programs of a chain take their time one after the other.
+  const fewest = Math.min(...[...groupBy(calls, ({ program }) => program).values()].map(({ length }) => length))
+  const reached = Math.max(0, ...groupTimeoutsMs.filter(ms => (backlogMs(ms) * calls.length) / fewest < MINUTE))
   const longest = Math.max(0, ...groupTimeoutsMs)
   const leftOut = `a batch that outlasts the client's timeout of ${amountText('ms', longest)} would take too long`
   return {
-    ...(reached > 0 && { latency: 10 * Math.ceil(backlogMs(reached) / (records * calls.length) / 10) }),
+    ...(reached > 0 && { latency: 10 * Math.ceil(backlogMs(reached) / (records * fewest) / 10) }),
     ...(longest > reached && { leftOut }),
   }
 }

@@ -65,6 +65,8 @@ function ordersOf({ messages }) {
   if (MISTAKE === 'counts-offsets') return messages.filter(one => one.offset - messages[0].offset < messages.length)
   if (MISTAKE === 'drops-batch' && !messages.every(idOf)) return []
   if (MISTAKE === 'ignores-large') return messages.filter(({ value }) => value.length < 50_000)
+  if (MISTAKE === 'exits-at-large' && messages.some(({ value }) => value.length > 50_000)) process.exit(1)
+  if (MISTAKE === 'exits-at-new-field' && messages.some(({ value }) => value.includes('padding'))) process.exit(1)
   if (MISTAKE === 'ignores-old') return messages.filter(({ timestamp }) => Date.now() - timestamp < 86_400_000)
   return messages.filter(idOf)
 }

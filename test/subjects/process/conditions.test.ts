@@ -218,6 +218,14 @@ describe.skipIf(process.platform === 'win32')('a sweep', NIGHTLY, () => {
     expect(readFileSync(reported!.report!, 'utf8')).toContain('id="conditions"')
   })
 
+  it.each([
+    ['exits-at-large', 'unknown'],
+    ['exits-at-new-field', 'valid'],
+  ])('of a service that %s within its `recordSize` is %s', async (mistake, verdict) => {
+    const fields = { conditions: { ...ALL_OFF, recordSize: 100_000 }, recoveryMs: 5_000 }
+    expect((await sweep(mistake, fields, { faults: [] })).verdict).toBe(verdict)
+  })
+
   it('tries named conditions also without any fault', async () => {
     const named = { faults: [], conditions: { brokenRecords: 1 }, shrinks: false }
     expect((await sweep('drops-batch', {}, named)).verdict).toBe('invalid')

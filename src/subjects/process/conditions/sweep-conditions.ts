@@ -38,6 +38,7 @@ import { failuresOf, verdictOf } from '../sweep-results.ts'
 const SHARE_OF_TIME = 0.5
 /** The search for risks gets at least this time, even after a short sweep. */
 const MIN_RISK_MS = 30_000
+const SMALL_RECORD_BYTES = 200
 
 type PlannedRun = ConditionCase & { readonly instances: number }
 
@@ -130,7 +131,7 @@ export class SweepConditions {
         continue
       }
       const run = await this.start(one, false)
-      if (options.conditions === undefined && verdictOf(run).reason.includes(REJECTED_LARGE)) {
+      if (options.conditions === undefined && (await this.refusesPadding(run, one))) {
         // The service may be right to refuse the added text, so its bound is only reported as not reached.
         await this.require(this.withoutLarge(one))
         continue
@@ -138,6 +139,14 @@ export class SweepConditions {
       await host.check(run)
       if (run.finished.length === 0) scheduler.unknown(`\`${names}\` was not tried: the service did no work`)
     }
+  }
+
+  /** A service that stalls at a large record, but takes the same record with little padding, fails at its size. */
+  private async refusesPadding(run: ProcessRun, one: PlannedRun): Promise<boolean> {
+    if (!verdictOf(run).reason.includes(REJECTED_LARGE)) return false
+    if (!hasStalled(run)) return true
+    const small = await this.start({ ...one, experiments: [[]], conditions: { recordSize: SMALL_RECORD_BYTES } }, true)
+    return verdictOf(small).reason.includes(REJECTED_LARGE)
   }
 
   /**
@@ -150,10 +159,13 @@ export class SweepConditions {
     const why = this.whyNoRisks(isWhole)
     if (why !== undefined) return cases.forEach(one => this.leaveOut(one, why))
     const leftMs = Math.max(MIN_RISK_MS, SHARE_OF_TIME * (sweptMs - withinBoundsMs) - withinBoundsMs)
-    const deadline = Math.min(host.scheduler.deadline, Date.now() + leftMs)
+    const fromNow = (): number => Math.min(host.scheduler.deadline, Date.now() + leftMs)
+    let deadline = fromNow()
     await this.share(cases, true, async (one, isSuspect) => {
       try {
         await this.seekIn(one, deadline, isSuspect)
+        // A batch that outlasts a timeout comes first, and would use up the time of all cheaper probes.
+        if (one === cases[0] && one.conditions.latency !== undefined) deadline = fromNow()
       } catch (error) {
         // The user's functions in the definition may throw under conditions beyond its bounds.
         if (error !== INTERRUPTED && !(error instanceof TrialError)) throw error
