@@ -14,7 +14,7 @@ export const conditionTablesOf = ({ workloads }: CampaignOutcome): readonly Cond
   Object.entries(workloads).flatMap(([name, { conditions }]) => (conditions ? tableOf(name, conditions) : []))
 
 function tableOf(service: string, totals: ConditionTotals): ConditionTable {
-  const { variants, droppedVariants = {} } = totals
+  const { variants, droppedVariants = {}, untriedVariants = [] } = totals
   return {
     title: `${service}: conditions`,
     columns: ['condition', 'required', 'largest passed', 'smallest failed', 'note'],
@@ -22,6 +22,7 @@ function tableOf(service: string, totals: ConditionTotals): ConditionTable {
     notes: [
       ...(variants.length === 0 ? [] : [`input variants: ${variants.join(', ')}`]),
       ...Object.entries(droppedVariants).map(([name, why]) => `the input variant ${name} was dropped: ${why}`),
+      ...untriedVariants.map(name => `the input variant ${name} was not tried; --variant runs it`),
     ],
   }
 }
@@ -52,7 +53,7 @@ function rowOf(condition: Condition, totals: ConditionTotals): readonly string[]
 
 /** The table in one line. A stated bound that no trial has reached limits the verdict, so it is named first. */
 export function conditionParts(totals: ConditionTotals): readonly string[] {
-  const { variants, droppedVariants = {} } = totals
+  const { variants, droppedVariants = {}, untriedVariants = [] } = totals
   const unknown = Object.keys(totals.undecided ?? {})
   const open = CATALOGUE.filter(one => !hasRun(one, totals) && whyLeftOut(one, totals) === undefined)
   const untried = [...unreachedBounds(totals), ...open.flatMap(({ name }) => (unknown.includes(name) ? [] : name))]
@@ -64,5 +65,6 @@ export function conditionParts(totals: ConditionTotals): readonly string[] {
     ...(untried.length === 0 ? [] : [`not reached: ${shortList(untried, 3)}`]),
     ...(unknown.length === 0 ? [] : [`no verdict: ${shortList(unknown, 3)}`]),
     ...(dropped.length === 0 ? [] : [`dropped: ${shortList(dropped, 2)}`]),
+    ...(untriedVariants.length === 0 ? [] : [`variants not tried: ${shortList(untriedVariants, 2)}`]),
   ]
 }

@@ -44,4 +44,6 @@ export interface ConditionResults {
   readonly undecided?: { readonly [Name in ConditionName]?: string }
   /** By the name of each variant that the service rejects without faults: the reason. */
   readonly droppedVariants?: { readonly [name: string]: string }
+  /** The variants for which a sweep of real processes had no time or no room. */
+  readonly untriedVariants?: readonly string[]
 }

@@ -105,7 +105,9 @@ describe('a sweep', () => {
     { when: 'after its first tier', tried: ['small-seeds', MIXED] },
     { when: 'within its first tier', waiting: singles, tried: [] },
     { when: 'with few rounds', experiments: [PAUSE], tried: [] },
-    { when: 'without time', deadline: 0, tried: [] },
+    { when: 'without time', deadline: 0, tried: [], untried: 'small-seeds' },
+    { when: 'if no fault hits', finished: { isInjected: false }, tried: [], dropped: 'small-seeds' },
+    { when: 'if the service stalls', verdict: 'unknown', finished: { stall: {} }, tried: [], checks: 2 },
     { when: 'before its end, with rare commits', commitMs: 30_000, tried: [] },
     { when: 'if one is rejected', rejects: 'small-seeds', tried: [MIXED, 'shared:value.orderId'] },
   ])('tries the variants $tried $when', async one => {
@@ -114,15 +116,21 @@ describe('a sweep', () => {
     const [id, sink] = [FIRST_ID + 1, 'table stock']
     const row = { place: sink, text: `LAMP-${id}`, key: ['sku'], row: { sku: `LAMP-${id}` } }
     const observed = { steps: [{ id, source: 'orders' }], state: [row], writes: [{ sink, overwrites: true }] }
-    const valid = { result: { verdict: 'valid', findings: [], results: [] } }
+    const { verdict = 'valid', finished = { isInjected: true }, checks = 0, dropped = rejects } = one
+    const run = { result: { verdict, findings: [], results: [] }, finished: [finished] }
+    const check = vi.fn(async () => {})
     vi.spyOn(plain, 'serialBaseline', 'get').mockReturnValue(observed as never)
     vi.spyOn(plain, 'whyRejects').mockImplementation(async name => (name === rejects ? 'a reason' : undefined))
-    vi.spyOn(plain, 'forVariant').mockReturnValue({ start: async () => valid } as never)
+    vi.spyOn(plain, 'forVariant').mockReturnValue({ start: async () => run } as never)
     const variants = new SweepVariants(plain, OPTIONS)
     const scheduler = { waiting, deadline, failures: 0, shard: { index: 0 } }
-    await variants.tryIfDue({ singles, experiments, firstTier: [PAUSE] }, scheduler as never, async () => {})
-    const { runs, droppedVariants } = variants.results([])
-    expect([runs.map(({ variant }) => variant), Object.keys(droppedVariants!)[0]]).toEqual([one.tried, rejects])
+    await variants.tryIfDue({ singles, experiments, firstTier: [PAUSE] }, scheduler as never, check)
+    const { runs, droppedVariants, untriedVariants } = variants.results([])
+    expect([runs.map(({ variant }) => variant), Object.keys(droppedVariants!)[0]]).toEqual([one.tried, dropped])
+    expect([check.mock.calls.length, untriedVariants?.find(name => name === 'small-seeds')]).toEqual([
+      checks,
+      one.untried,
+    ])
   })
 })
 

@@ -15,6 +15,7 @@ import { INTERRUPTED } from '../../core/subject.ts'
 import { confirm, type Confirmed } from '../confirm.ts'
 import { commitsRarely } from '../record-waits.ts'
 import type { ProcessRun } from '../run-processes.ts'
+import { hasStalled } from '../stalled-run.ts'
 import { requestFor } from '../sweep-failures.ts'
 import type { SweepOptions } from '../sweep-options.ts'
 import { failuresOf, verdictOf } from '../sweep-results.ts'
@@ -36,6 +37,7 @@ export class SweepVariants {
   private readonly dropped: Record<string, string> = {}
   /** By variant, why the service rejects it, or undefined if it accepts it. */
   private readonly reasons = new Map<string, string | undefined>()
+  private untried: readonly string[] = []
   private hasBegun = false
 
   /** @param plain makes the runs with the input of the definition */
@@ -79,19 +81,21 @@ export class SweepVariants {
       // The sweep has passed before it looks for risks.
       if (error !== INTERRUPTED || !this.seeksRisks) throw error
     }
-    const left = names.filter(name => !(name in this.dropped) && !tried.flatMap(partsOfVariant).includes(name))
-    if (left.length > 0 && scheduler.failures === 0)
-      this.options.note?.(`these input variants were not tried, and --variant runs one: ${left.join(', ')}`)
+    this.untried = names.filter(name => !(name in this.dropped) && !tried.flatMap(partsOfVariant).includes(name))
   }
 
   /** @param runs the runs of the sweep */
-  results(runs: readonly ProcessRun[]): Pick<ConditionResults, 'runs' | 'droppedVariants'> {
+  results(runs: readonly ProcessRun[]): Pick<ConditionResults, 'runs' | 'droppedVariants' | 'untriedVariants'> {
     const others = [...runs, ...this.risks.map(({ run }) => run)].flatMap(run => {
       const [{ variant }, { verdict }] = [run.plan, verdictOf(run)]
       return variant === undefined || verdict === 'unknown' ? [] : { variant, isValid: verdict === 'valid' }
     })
     const all = [...this.passed.map(variant => ({ variant, isValid: true })), ...others]
-    return { runs: all.map(one => ({ conditions: {}, ...one })), droppedVariants: this.dropped }
+    return {
+      runs: all.map(one => ({ conditions: {}, ...one })),
+      droppedVariants: this.dropped,
+      ...(this.untried.length > 0 && { untriedVariants: this.untried }),
+    }
   }
 
   private get seeksRisks(): boolean {
@@ -152,8 +156,11 @@ export class SweepVariants {
     })
     runner.baseline = run.baseline
     const [{ verdict, reason }, [finding]] = [verdictOf(run), failuresOf(run)]
-    if (verdict === 'valid') this.passed.push(name)
-    // Input that the harness has made up must not cost a service its verdict.
+    if (verdict === 'valid' && run.finished.some(({ isInjected }) => isInjected)) this.passed.push(name)
+    else if (verdict === 'valid') this.dropped[name] = 'no fault has hit it'
+    // The service has finished this input without faults, so a stall counts as it does with any other input.
+    else if (hasStalled(run) && !seeksRisks) await check(run)
+    // Other doubts, such as the order of racing records, come from the input that the harness has made up.
     else if (finding === undefined) this.dropped[name] = reason
     else if (!seeksRisks) await check(run)
     else {
