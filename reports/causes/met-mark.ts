@@ -53,7 +53,7 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
   const goesOn =
     last.some(one => one.index > guard.index && (!hasSucceeded(one) || (one.isWrite && isLacking(one)))) ||
     (guard.error === undefined && failureStep('', { id: told.id, read: since, until: commit.index, queries }, scene))
-  if (goesOn) return []
+  if (goesOn || tookOtherBranch(mark, all, isLacking)) return []
   const first = mark.during.find(({ writer }) => writer.id === told.id)
   const failed = earlier.findLast(
     one => one.index > (first?.start.index ?? Infinity) && isSameProcess(one, mark) && one.error !== undefined,
@@ -79,6 +79,15 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
   const evidence = { ...recordFields(told), place: mark.place, result: resultOf(guard) }
   const cause = causeOf('marked-done-before-work', text, evidence, guard.event.source)
   return [claim(cause, accessStep(guard, scene), ...steps)]
+}
+
+/** A first try has finished if it committed a write with its mark that never accompanies the missing write. */
+function tookOtherBranch(mark: Work, all: readonly Work[], isLacking: (write: Work) => boolean): boolean {
+  const changes = all.filter(mayHaveChanged)
+  const writers = new Set(changes.filter(isLacking).flatMap(one => writerOf(one) ?? []))
+  const usual = new Set(changes.filter(one => writers.has(writerOf(one)!)).map(({ change }) => change))
+  if (mark.transaction === undefined || writers.size === 0) return false
+  return changes.some(one => one.transaction === mark.transaction && one.index > mark.index && !usual.has(one.change))
 }
 
 /** Whether a statement has another result than in the reference run, or without one, than in the first try. */

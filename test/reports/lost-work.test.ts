@@ -76,6 +76,16 @@ describe.each([true, false])('a mark, with a reference run: %s', hasReference =>
     expect(decisive).toBe(guard)
   })
 
+  it('is no cause if its transaction has finished another branch of the work', () => {
+    const write = (table: string, id = ID) =>
+      sql(`INSERT INTO ${table} VALUES (${id}) ON CONFLICT DO NOTHING`, 'INSERT 0 1', A, true)
+    const branch = (table: string, id = ID) => [write('seen', id), write(table, id), sql('COMMIT', 'COMMIT')]
+    const other = [request(OTHER), ...branch('bills', OTHER)]
+    const steps = [...other, read, ...branch('refusals'), kill, read, insert('seen', 0), commit]
+    const { cause } = explain(missing('table bills'), steps, reference(...branch('bills')))
+    expect(cause?.code).not.toBe('marked-done-before-work')
+  })
+
   it('is not an idempotent write after which the work has failed', () => {
     const steps = [
       read,
