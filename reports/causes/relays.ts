@@ -84,15 +84,9 @@ export const passedByCursor: Detector = scene => {
         `${quoted(next[0]!.contents[0]!)}, and never got the row.`
       const source = usualSource(read, works)
       const cause = causeOf('cursor-skips-row', text, { id: Number(id), place: row.place }, source)
-      const others = [row, later, next[0]!].map(one => accessStep(one, scene))
-      return [
-        claim(
-          cause,
-          { ...accessStep(read, scene), ...(source !== null && { source }) },
-          ...others,
-          ...transactionEndSteps(row, scene),
-        ),
-      ]
+      const readStep = (one: Work) => ({ ...accessStep(one, scene), ...(source !== null && { source }) })
+      const others = [accessStep(row, scene), accessStep(later, scene), readStep(next[0]!)]
+      return [claim(cause, readStep(read), ...others, ...transactionEndSteps(row, scene))]
     }
   return []
 }
