@@ -16,7 +16,7 @@ export interface Entry {
   readonly args: readonly string[]
   readonly preload?: readonly string[]
   readonly variables: Readonly<Record<string, string>>
-  /** Why the file is taken for an entry, such as "`npm start` starts it". */
+  /** Why the file is treated as an entry, such as "`npm start` starts it". */
   readonly because: string
   readonly place?: Place
   /** The compiled file that the command names, if `file` is its source. */

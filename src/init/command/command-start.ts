@@ -231,7 +231,7 @@ export class CommandStart implements Learner {
     return names.length === 0 ? undefined : { draft: { ...draft, env }, because: `with ${names.join(', ')}` }
   }
 
-  /** Assigns a protocol to each refused port of `localhost`. An unknown port is taken for an HTTP service. */
+  /** Assigns a protocol to each refused port of `localhost`. An unknown port is treated as an HTTP service. */
   private portsFor(draft: Draft, { refused = [] }: CommandSurvey): Draft['ports'] {
     const offered: readonly string[] = ['http', 'kafka', ...this.surroundings.databases]
     const entries = refused.flatMap(({ host, port, protocol }) => {

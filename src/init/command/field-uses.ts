@@ -60,7 +60,7 @@ class RecordFlow {
       if (items[0]?.text.toLowerCase() === 'value') this.bind(items[1]?.text, 'value')
     for (const one of code.variables) if (annotationOf(one, 'Payload')) this.bind(one.name, 'value')
     this.spread()
-    // A function that is only registered, and never called, is taken for a handler that receives the record.
+    // A function that is only registered, and never called, is treated as a handler that receives the record.
     const called = new Set(code.calls.map(calleeOf))
     const passed = new Set(
       code.expressions.flatMap(({ text, is, parent }) => (parent && (is === 'name' || is === 'member') ? text : [])),

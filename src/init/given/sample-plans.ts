@@ -33,7 +33,7 @@ import {
 const MAX_SAMPLES = 12
 /** Three steps of an entity show whether a field grows. */
 const MAX_STEPS = 3
-/** A field with more distinct values than this is not taken for an event type. */
+/** A field with more distinct values than this is not treated as an event type. */
 const MAX_KINDS = 8
 /** This number marks the place of the id in a template. No sample is likely to contain it. */
 const MARKER = 1_987_654

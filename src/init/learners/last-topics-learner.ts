@@ -1,6 +1,6 @@
 /**
- * Makes a topic a result if the real processes that read it write nothing, for example because they only print. It
- * would otherwise be an intermediate topic, in which no trial looks for duplicates.
+ * Gives a topic the role `result` if the real processes that read it write nothing, for example because they only
+ * print. The topic would otherwise count as intermediate, and no trial would look for duplicates in it.
  */
 import { sinkName } from '../../base/sink-name.ts'
 import { emptyTables, errorsOfEveryRecord } from '../doctor/remarks.ts'
@@ -29,7 +29,10 @@ export function lastTopicsLearner(): Learner {
   }
 }
 
-/** A reader that fails, or never gets to its own sink, must not make a service without any result seem to work. */
+/**
+ * Whether the readers may have written nothing only because they failed or never reached their write. Treating their
+ * topic as the result would then make a broken service seem to work.
+ */
 function mayLackResults(
   { writes, programs = [], postgres, database, stores = {} }: Draft,
   observed: Observed,

@@ -12,7 +12,7 @@ export interface ValuedToken extends Token {
   readonly inner?: readonly ValuedToken[]
 }
 
-/** Each literal is replaced by this character and an index. The lexer takes that for one word, and so keeps it. */
+/** Each literal is replaced by this character and an index. The lexer treats that as one word, and so keeps it. */
 const MARK = '\ue000'
 
 function marked(sql: string, dialect: Dialect) {

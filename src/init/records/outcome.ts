@@ -97,7 +97,7 @@ export function rankOf(topic: string, outcome: Outcome): number {
   // A record that gets as far as a missing table is right, and the next run must show what the database lacks.
   const isOnItsWay = error === undefined ? writes > 0 && !hasFailed : isMissingTable(outcome.errorCode)
   if (!hasEffect(topic, outcome)) return regular.length + Number(isOnItsWay)
-  // A sink that gets the id twice counts less, because a trial would take that for duplicate processing.
+  // A sink that gets the id twice counts less, because a trial would mistake that for duplicate processing.
   const places = regular.reduce((sum, place) => sum + (countAt(place) === 1 ? 4 : 1), 0)
   return WORKING_RANK + places - (hasFailed ? 9 : 0) - (error === undefined ? 0 : 9)
 }

@@ -1,7 +1,7 @@
 /**
  * This learner of `trial init` finds out which records a service accepts on each topic that it reads. It runs the
- * service with a probe (probe.ts), writes the results into the feeds of the draft config, and tells the user for which
- * topics it found no working record.
+ * service with a probe (probe.ts), which passes candidate records straight to the service's handlers. The learner
+ * writes the records that work into the feeds (input topics) of the draft config, and lists the topics that have none.
  */
 import { SERVICE_PROBE } from '../../service/probe.ts'
 import { idsIn, type SideEffect } from '../../service/side-effects.ts'
@@ -78,7 +78,7 @@ export class RecordsLearner implements Learner {
     const works = (topic: string): boolean =>
       this.learned.get(topic)?.hasEffect ||
       (workingTopics(observed).includes(topic) && !this.learned.get(topic)?.wasRejected)
-    // A sample without a topic was tried on every topic. The topics that it does not suit get guessed records.
+    // A sample that names no topic was tried on every topic. Topics on which the sample fails get guessed records.
     const isSampled = (topic: string): boolean =>
       samples.has(topic) &&
       (works(topic) ||
@@ -107,7 +107,7 @@ export class RecordsLearner implements Learner {
     for (let round = -1, left = topics; left.length > 0;) {
       const encoded = new Map(left.map(topic => [topic, encodings.get(topic)![round]]))
       const seen = await this.probe(draft, encoded, run, samples)
-      // A client that creates no topics fails at its first write to a missing topic, whatever the record is.
+      // If the client cannot create a missing output topic, every record fails. So add the topic and probe again.
       const missing = left.some(topic => !this.isDone(topic)) ? missingTopics(draft, seen) : []
       if (missing.length > 0 && draft.writes.length < first.writes.length + MAX_MISSING_TOPICS) {
         draft = { ...draft, writes: [...draft.writes, ...missing] }
@@ -121,8 +121,8 @@ export class RecordsLearner implements Learner {
   }
 
   /**
-   * Tells whether the records of a topic have no regular side effect in this try. A side effect does not count if the
-   * probe has met an error, or has found that its sink only reports failures.
+   * Whether the records of a topic lack a regular side effect in the observed run of the draft. A side effect does not
+   * count if the probe has met an error, or has found that the table, topic or endpoint only receives failures.
    */
   isIdle(topic: string, observed: Observed): boolean {
     const learned = this.learned.get(topic)
@@ -134,7 +134,7 @@ export class RecordsLearner implements Learner {
     return error !== undefined || own.length === 0 || !own.every(({ sideEffects }) => sideEffects.some(isRegular))
   }
 
-  /** Returns the input topics whose records make the service write something, but not their ids. */
+  /** Returns the input topics whose records make the service write data that does not contain the records' ids. */
   withoutIds({ feeds }: Draft, { written, isStuck }: Observed): readonly string[] {
     if (isStuck || written.length === 0) return []
     return feeds.flatMap(({ topic }) => {
@@ -143,6 +143,7 @@ export class RecordsLearner implements Learner {
     })
   }
 
+  /** Returns lines for the user: `assumes` lists what was learned, and `lacks` what the user must write by hand. */
   tell(draft: Draft, observed: Observed) {
     const [{ feeds }, { records }] = [draft, observed]
     const topics = [...new Set([...feeds.map(({ topic }) => topic), ...this.probed.keys()])]
@@ -162,6 +163,10 @@ export class RecordsLearner implements Learner {
     return { assumes, lacks: failing.flatMap(topic => (this.learned.get(topic)?.isGiven ? [] : this.lacking(topic))) }
   }
 
+  /**
+   * Runs the service once with a probe, and keeps the best record of each topic. The probe's `ideas` are further
+   * changes to a record that are worth trying, here the headers of a NestJS request.
+   */
   private async probe(
     draft: Draft,
     topics: ReadonlyMap<string, Encoding | undefined>,
@@ -177,7 +182,8 @@ export class RecordsLearner implements Learner {
       }),
       hints,
     )
-    // The run's own records are withheld from the handlers. A tombstone with an id fits every schema.
+    // Handlers get only the probe's records, so the feeds' values do not matter. A feed with a schema must still encode
+    // its records, so it sends tombstones, which fit every schema.
     const feeds = draft.feeds.map(({ topic }) => {
       const { schema } = topics.get(topic) ?? {}
       return { topic, fields: schema === undefined ? {} : { schema, key: 'id => String(id)', value: '() => null' } }
@@ -193,7 +199,7 @@ export class RecordsLearner implements Learner {
       const known = this.learned.get(topic)
       const schema = topics.get(topic)?.schema
       const isFurther = schema === undefined || learned.outcome.coverage.size > (known?.outcome.coverage.size ?? 0)
-      // The user's sample stays, unless a guess works.
+      // A guessed record replaces the user's sample only if the guess has a side effect.
       const isGiven = samples.has(topic)
       // A guess that also causes an error is no better than the rejected sample.
       if (!isGiven && known?.isGiven && known.wasRejected && learned.outcome.error !== undefined) continue
@@ -203,7 +209,7 @@ export class RecordsLearner implements Learner {
     return seen
   }
 
-  /** Discounts records that are only forwarded, as from a retry topic, to a topic whose records have no effect. */
+  /** Marks records as having no effect if the service only forwards them to topics whose records have none. */
   private dropForwarders(): void {
     const isDeadEnd = (place: string): boolean => this.learned.get(place.replace(/^topic /, ''))?.hasEffect === false
     for (const [topic, learned] of this.learned)
@@ -212,8 +218,8 @@ export class RecordsLearner implements Learner {
   }
 
   /**
-   * Drops the feeds of topics that only query data. Their replies may list the ids of other records, and then no reply
-   * could be checked.
+   * Drops the feeds of topics whose handlers only query data. The reply to a query may list the ids of other records,
+   * which would make it impossible to check any reply.
    */
   private withoutQueries(draft: Draft): Draft {
     const working = draft.feeds.flatMap(({ topic }) => (this.learned.get(topic)?.hasEffect ? topic : []))
@@ -253,7 +259,7 @@ export class RecordsLearner implements Learner {
     const feeds = draft.feeds.map(feed => {
       const learned = this.learned.get(feed.topic)
       if (learned === undefined) return feed
-      // Another learner may have varied these records since.
+      // Each result is applied only once, so that later changes by other learners are not overwritten.
       if (this.applications.has(learned)) return feed
       this.applications.add(learned)
       return feedOf(feed.topic, planOf(learned, feed.records))

@@ -26,7 +26,7 @@ import {
 export type Idea = Demand & { readonly field?: Field }
 
 const MAX_OPTIONS = 40
-/** A longer length in a comparison is taken for an upper limit, which no generated string reaches. */
+/** A longer length in a comparison is treated as an upper limit, which no generated string reaches. */
 const MAX_LENGTH = 64
 /** These properties are not fields of a record: loggers, promises and type checks look for them on any object. */
 const NO_FIELDS = /^(?:then|toJSON|constructor|length|inspect|stack|get[A-Z]\w*|\d+|[_$].*[_$])$/

@@ -25,7 +25,7 @@ export async function withResponders(
   const { service, draft, hasSideEffects, obstacle } = known
   if (obstacle !== undefined) return known
   const responders: LearnedService[] = []
-  // The service's Kafka request may have been taken for a record's side effect, although no reply came.
+  // The service's Kafka request may have been mistaken for a record's side effect, although no reply came.
   const isDone = hasSideEffects && !known.observed!.isStuck && draft.feeds.every(({ fields }) => !('checked' in fields))
   for (const program of isDone ? [] : findResponders(known, programs)) {
     const learned = await learnService(program, { ...learningOf(program.name), given: NO_INPUT, keeps() {} })

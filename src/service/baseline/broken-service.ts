@@ -174,7 +174,7 @@ function unreadPartition({ unreadPartitions = [] }: RunObservation): BaselinePro
 }
 
 /**
- * Finds a table whose updates never change a row. The service then only takes its path for a missing row, such as a
+ * Finds a table whose updates never change a row. The service then only runs its code for a missing row, such as a
  * refusal, so its real work would not be tested.
  */
 function unchangedTable(run: RunObservation, sinks: Sinks): BaselineProblem | undefined {

@@ -10,7 +10,7 @@ export const FAILURE_WORD = /dead|dlq|dlt|fail|error|reject|poison|quarantin|par
 const UNMISTAKABLE = /dlq|dlt|dead[-_. ]?letter/i
 const ATTEMPTS = /idempoten|dedup|audit|attempt|(?:\b|_)(?:logs?|locks?|claims?|requests?_?(?:keys?|ids?))\b/i
 
-/** Such a sink is taken for a dead-letter sink if it is empty in the baseline. */
+/** Such a sink is treated as a dead-letter sink if it is empty in the baseline. */
 export function suggestsDeadLetters(sink: string): boolean {
   const { kind, name } = parseSink(sink)
   return kind !== 'call' && (kind === 'topic' ? FAILURE_WORD : DEAD_LETTER_TABLE).test(name)

@@ -12,7 +12,7 @@ import { jsonIn } from './responses.ts'
 const STRINGS = /"(?:[^"\\]|\\.)*"(?:\s*:)?/g
 /** Matches a string of at least three words, which ids, dates, names and the values of enums rarely have. */
 const FREE_TEXT = /^"(?![[{<]).*\p{L} \p{L}+ \p{L}.*"$/u
-/** The filler has no digit, so it cannot be taken for an id. */
+/** The filler has no digit, so it cannot be mistaken for an id. */
 const FILLER = ' lorem ipsum'
 
 /**

@@ -18,7 +18,7 @@ export interface Increment {
 export const INCREMENTS = new OutsideKey<Increment[]>('service-increments', () => [])
 
 const WORD = /^(?:[A-Za-z][a-z_-]{0,29}|[A-Z_-]{1,30})$/
-/** A larger change is taken for that of a timestamp, not of a counter. */
+/** A value that changes by more than this is treated as a timestamp, not as a counter. */
 const MAX_INCREMENT = 1e9
 
 /**

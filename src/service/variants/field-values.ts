@@ -34,7 +34,7 @@ export function renumbered<T>(data: T, from: number, to: number): T {
   return Object.fromEntries(renumbered(Object.entries(data), from, to)) as T
 }
 
-/** Moves a number out of the range of ids: the check would take seven digits that begin with 1 for a record's id. */
+/** Moves a number out of the range of ids: the check would mistake seven digits that begin with 1 for a record's id. */
 export const unlikeId = (number: number): number =>
   idsIn(String(Math.trunc(number))).size === 0 ? number : number + FIRST_ID
 

@@ -1,6 +1,6 @@
 /**
  * Decides, from runs without faults, whether an input variant (the user's input with one change) can be used. A service
- * may reject the changed records, or take them for repeats of one event. That is no bug, so the variant is dropped.
+ * may reject the changed records, or treat them as repeats of one event. That is no bug, so the variant is dropped.
  */
 import { groupBy } from '../../base/group-by.ts'
 import { shortened } from '../../base/shortened.ts'

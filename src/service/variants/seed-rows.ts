@@ -31,7 +31,7 @@ export const mapRows = (seed: Seed, change: (one: TableRow) => SeedRow): Seed =>
 
 /**
  * Returns the columns of a row with quantities that may run out, such as a stock or a balance.
- * @param constant the rows of the service's `seed`; a number in their first column is taken for a key, not a quantity
+ * @param constant the rows of the service's `seed`; a number in their first column is treated as a key, not a quantity
  */
 export function quantitiesOf({ row }: TableRow, constant: readonly TableRow[]): readonly string[] {
   const keys = constant.map(one => String(Object.values(one.row)[0]))

@@ -1,6 +1,7 @@
 /**
- * Declares `VariedService`, the definition of a service under one input variant. It judges from runs without faults
- * whether the service accepts that input. The simulation and real processes only differ in how they make those runs.
+ * Declares `VariedService`, the definition of a service under one input variant (a changed form of its input). The
+ * class judges from runs without faults whether the service accepts that input. The simulation and real processes
+ * differ only in how they make those runs.
  */
 import { TrialError } from '../../base/trial-error.ts'
 import { isMixed, parseVariant, partsOfVariant } from '../../config/variants.ts'
@@ -37,6 +38,7 @@ export class VariedService {
   /** @returns undefined if the variant would change nothing in this input */
   static of(given: VariableInput, name: string): VariedService | undefined {
     // Real processes keep their database for a whole run, so the baseline would use up the few rows of `shared` fields.
+    // The input therefore gets distinct entities first.
     const distinct = name === 'small-seeds' && given.definition.command !== undefined && distinctEntities(given)
     const input = distinct ? variableInput(variedDefinition(given, distinct)) : given
     const variation = variationOf(input, name)

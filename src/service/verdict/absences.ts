@@ -1,7 +1,8 @@
 /**
- * Explains, for the verdict, why a step (an input record or request) is missing from a sink. If the sink has every step
- * of that feed in the baseline, the reason must come from evidence. An absence that the other checks have overlooked
- * therefore leaves the trial unknown.
+ * Explains, for the verdict, why a step (an input record or request) is missing from a sink (a table, topic or endpoint
+ * that the service writes to). The baseline, a run without faults, shows which sinks get every step of an input topic
+ * or route. If a step is missing from such a sink and no evidence explains why, the verdict is unknown. A loss that the
+ * other checks have overlooked therefore cannot pass as valid.
  */
 import type { AbsenceReason } from '../../../checkers/sinks.ts'
 import { count } from '../../base/words.ts'
@@ -40,6 +41,10 @@ function whyAbsent(step: CheckedStep, sink: string, checked: CheckedRun, compari
   return outcome === 'lost' || allowed.includes('never-handled') ? 'lost' : 'unexplained'
 }
 
+/**
+ * Whether the step may be missing from the sink even if the service is correct. For example, `missedBy` is set if some
+ * or all programs began to read after the record, as a new consumer group may.
+ */
 function isNotExpected(
   { id, missedBy }: CheckedStep,
   sink: string,
@@ -49,7 +54,7 @@ function isNotExpected(
   if (missedBy !== undefined || run.uncheckable?.includes(sink) || exceptions.notExpected?.[id]?.includes(sink))
     return true
   if (exceptions.withoutId?.includes(id) && !run.intermediate.has(sink)) return true
-  // The step is not expected in a sink whose final state equals that of a reference run.
+  // A reference run has the same input and no faults. If the sink ends in the same state there, nothing is missing.
   const compared = sinks.endpointOf(run.effects.find(({ place }) => place === sink)?.seeded?.sink ?? sink)
   return (
     state?.coverage.some(one => one.sink === compared && one.method !== undefined) === true &&
@@ -57,6 +62,7 @@ function isNotExpected(
   )
 }
 
+/** Returns the reason for an unknown verdict, or undefined if every absence is explained. */
 export function whyUnaccounted(absences: readonly Absence[], isFaultFree = false): string | undefined {
   const unexplained = absences.filter(({ reason }) => reason === 'unexplained')
   const [first] = unexplained

@@ -1,10 +1,13 @@
 /**
- * Checks that the steps (input records or requests) of each key or entity take effect in their order, which
- * ordered-steps.ts defines. In each sink only the first side effect of a step counts, so a redelivery is no reordering.
- * In a table whose rows are overwritten, the last step must also be the one that stays.
- * Unless `ordered` names a feed or route, nobody has said that its order matters. Then only results with a common
- * subject are compared: calls and overwritten rows that name the key, and output records with an equal key. Such a feed
- * is only checked under the condition `ordered`. Such a route is always checked, but its reordering is only a risk.
+ * Checks that the steps (input records or requests) of each key or entity take effect in the order that
+ * ordered-steps.ts defines. In each sink (a table, topic or endpoint) only the first side effect of a step counts, so a
+ * redelivery is not a reordering. If steps overwrite a row, the row must end with the write of the last step.
+ *
+ * The definition's `ordered` option names the feeds (input topics) and HTTP routes whose order matters. For any other
+ * feed or route, two results are compared only if they are about the same thing: calls or overwritten rows that contain
+ * the step's key, or output records with equal keys. If the option names no feed, feeds are checked only in trials with
+ * the condition `ordered`, which tests the service as if order mattered. Routes that the option omits are always
+ * checked, but a reordering there is only a risk: it is reported, and does not change the verdict.
  */
 import type { ServiceFinding } from '../service-finding.ts'
 import type { ReorderedWrites } from '../../../checkers/evidence/of-services.ts'
@@ -50,8 +53,8 @@ export interface KeyOrder {
 }
 
 /**
- * Returns the side effects in the order of each lane. Calls are recorded as they take effect, and the drain reads each
- * partition in order.
+ * Returns the side effects, in the order in which they happened within each lane. No sorting is needed, because calls
+ * are recorded as they take effect, and each partition is read in offset order at the end of the trial.
  */
 function effectsIn(outside: ReadonlyOutside): readonly Effect[] {
   const sent = SIDE_EFFECTS.in(outside).flatMap(trace => {
@@ -86,7 +89,7 @@ export function checkKeyOrder(
   const routes = orderedRoutesOf(definition)
   const isNamed = ({ route }: OrderedStep): boolean => (route === undefined ? !isTried : routes.includes(route))
   const subjectIn = (trace: SideEffect | undefined, step: OrderedStep): string | undefined => {
-    // The key of a written record is the only order that a caller can ask of a topic.
+    // Kafka keeps order only per key, so the output records of requests are compared only if their keys are equal.
     if (step.route !== undefined && trace?.position !== undefined && isNamed(step)) return subjectOf(trace, step.key)
     if (step.route !== undefined && step.key === '') return undefined
     return isNamed(step) ? step.key : trace && isResult(trace.place) ? subjectOf(trace, step.key) : undefined
@@ -105,7 +108,7 @@ export function checkKeyOrder(
   const all = [...stale, ...overtaken]
   const fails = ({ earlier, later }: Pair) => earlier.route === undefined || (isNamed(earlier) && isNamed(later))
   const risky = all.filter(one => !fails(one))
-  // Pairs from other routes must not hide that the order which the definition demands was never checked.
+  // If `ordered` is set, pairs of other routes are not counted. They would hide that its order was never checked.
   const counted = orderedFeedsOf(definition).length + routes.length > 0 ? pairs.filter(fails) : pairs
   return { findings: all.filter(fails).map(findingOf), risks: risksOf(risky, definition), pairs: counted.length }
 }
@@ -119,17 +122,17 @@ function compareEffects(
   const overtaken: Reordering[] = []
   const pairs: Pair[] = []
   const seen = new Set<string>()
-  /** By lane and key, the latest step that has taken effect. */
+  /** For each lane and key, the step that is latest in the input order among those that have taken effect. */
   const furthest = new Map<string, { readonly step: OrderedStep; readonly effect: Effect }>()
   const effects = sequences.length === 0 ? [] : effectsIn(outside)
   const lanes = new Map<string, Set<string>>()
   for (const { place, lane, ids } of effects)
     for (const id of ids) lanes.set(`${place} ${id}`, (lanes.get(`${place} ${id}`) ?? new Set<string>()).add(lane))
   for (const effect of effects) {
-    // The steps of one statement or call take effect together.
+    // The steps of one statement or call take effect together, so they are sorted to count as being in order.
     const own = [...effect.ids].flatMap(id => known.get(id) ?? []).sort((a, b) => a.step.from - b.step.from)
     for (const { step, index } of own) {
-      // A record that is sent again may go to another partition, and nothing shows which copy was the first.
+      // A step whose output is in several partitions is skipped, because nothing shows which copy was written first.
       if (seen.has(`${effect.lane} ${step.id}`) || lanes.get(`${effect.place} ${step.id}`)!.size > 1) continue
       seen.add(`${effect.lane} ${step.id}`)
       const subject = subjectIn(effect.trace, step)
@@ -154,11 +157,16 @@ interface WrittenStep {
   readonly write: RowWrite
 }
 
+/** Describes a table in which only one of the steps of a key still has its id at the end of the trial. */
 interface Overwritten {
-  /** The only row of the table with a step of the key. */
+  /** The row that holds the id of that step. */
   readonly row: SideEffect
+  /** The step whose id remains in the table. */
   readonly stays: WrittenStep
-  /** The steps of the key whose row `stays` has replaced, or whose write changed nothing because they are older. */
+  /**
+   * The other steps of the key that `stays` has superseded. Either `stays` overwrote what they wrote, or they precede
+   * `stays` in the input and their own write changed nothing.
+   */
   readonly gone: readonly WrittenStep[]
 }
 
@@ -188,7 +196,10 @@ function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOuts
   })
 }
 
-/** Adds a side effect for each record whose row a record with the same key has overwritten, so it is not lost. */
+/**
+ * Adds a side effect for each record that another record with the same key has superseded in a table. The id of such a
+ * record is not in the table, so the verdict would otherwise report the record as lost.
+ */
 export function leaveOverwritten(definition: WithFeeds, outside: Outside): void {
   for (const { row, stays, gone } of overwrittenTables(recordSequences(definition, outside), outside))
     for (const { step } of gone)

@@ -11,7 +11,7 @@ import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { LateRepeat, ServiceComparison } from './comparison.ts'
 import type { TrialReferences } from './trial-references.ts'
 
-/** A write this long after the delivery is taken for a timer's. Retries during the usual outage end sooner. */
+/** A write this long after the delivery is attributed to a timer. Retries during the usual outage end sooner. */
 const TIMER_US = msToUs(20_000)
 
 const copiesIn = ({ repeats }: CheckedStep, sink: string): number =>

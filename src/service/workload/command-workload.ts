@@ -1,7 +1,8 @@
 /**
- * The workload of a service with a `command`, which runs as real processes. It wraps the usual workload of a service:
- * the experiment runner decides when records are sent and when the processes stop, and topics that the definition
- * leaves out are learned from the run.
+ * The workload of a service with a `command`, which runs as real processes. Such a run consists of experiments, each of
+ * which sends some records and injects one or two faults. This file wraps the usual workload of a service, so that the
+ * experiment runner decides when records are sent and when the processes stop. If the definition omits its feeds (input
+ * topics) or output topics, they are learned from the run.
  */
 import type { ClientContext, Workload } from '../../../workloads/contract.ts'
 import {
@@ -43,9 +44,9 @@ import { sinkName } from '../../base/sink-name.ts'
 /** What the experiment runner needs to know about the service to make its plans. */
 export interface CommandService extends InputDefinition {
   readonly programs: readonly Program[]
-  /** @param learned the definition with the feeds that a run has shown */
+  /** @param learned the definition, completed with the input topics that the service has read in a run */
   factsOf(learned: ResolvedService): ServiceFacts
-  /** This is set in the workload of an input variant. */
+  /** This is set if the workload sends an input variant, which is a changed form of the definition's input. */
   readonly varied?: VariedService | undefined
   readonly setup?: Setup | undefined
   readonly cluster?: GivenCluster | undefined
@@ -56,11 +57,14 @@ export interface CommandService extends InputDefinition {
 export const commandOf = (workload: Workload): CommandService | undefined =>
   workload.command as CommandService | undefined
 
-/** The definition with the topics that this trial has shown. */
+/** The definition, completed with the topics that the service has used in this trial. */
 export const LEARNED = optionalKey<ResolvedService>('service-learned-definition')
 /** The latest process of each host. */
 const PROCESSES = new OutsideKey('service-command-processes', () => new Map<string, Env>())
-/** The first id for the runner's faults. It is above the ids of the faults that the nemesis injects. */
+/**
+ * The first id for cuts, which are the faults that the experiment runner injects itself, such as connection resets. The
+ * faults of the nemesis have lower ids, so the two never collide.
+ */
 const FIRST_CUT = 10_000
 
 /** @param workloadOf makes the workload of a service with these topics */
@@ -72,7 +76,7 @@ export function commandWorkload(
   const { definition } = service
   const { compare: _compare, injectionPoints: _injectionPoints, ...usual } = workloadOf(definition)
   const learned = (outside: ReadonlyOutside): ResolvedService => LEARNED.in(outside) ?? definition
-  // Under this condition a process may exit for as long as its topics are missing.
+  // The condition `lateTopics` creates the input topics late. A process may exit until then, and must be restarted.
   const hasLateFeeds = (outside: ReadonlyOutside): boolean =>
     CONDITIONS.in(outside).lateTopics !== undefined && lateTopicsOf(definition).length === 0
   return {
@@ -119,6 +123,7 @@ export function commandWorkload(
   }
 }
 
+/** Lets the runner control a client. `isAsked` waits until the runner has decided whether to send or skip an input. */
 function inExperiments(context: ClientContext, state: ExperimentState): ClientContext {
   return {
     ...withAcknowledgements(withRequestOutcomes(context, state.requestOutcomes), state.stored),
@@ -128,6 +133,7 @@ function inExperiments(context: ClientContext, state: ExperimentState): ClientCo
   }
 }
 
+/** Applies an event from the experiment runner. `ExperimentEvent` lists the kinds. */
 function apply(event: ExperimentEvent, outside: Outside): void {
   const state = EXPERIMENT_STATE.of(outside)
   const processes = PROCESSES.in(outside)
@@ -141,7 +147,7 @@ function apply(event: ExperimentEvent, outside: Outside): void {
     state.firstCutAt = Math.min(state.firstCutAt, TRAFFIC.in(outside)?.now() ?? 0)
     observeCut(event, processes.get(event.cut), outside)
   } else if ('stop' in event) {
-    // In real time only the runner can tell a slow machine from a service that is stuck.
+    // In real time only the runner can distinguish a slow machine from a stuck service, so it declares the end.
     const traffic = TRAFFIC.in(outside)
     traffic?.finishes()
     SERVICE_ACTIVITY.of(outside).finishes(traffic?.now() ?? 0)
@@ -153,7 +159,7 @@ function apply(event: ExperimentEvent, outside: Outside): void {
   }
 }
 
-/** Adds a fault of the experiment runner to the trace. The nemesis does not inject it, and so does not report it. */
+/** Adds a fault of the experiment runner to the trace, because the nemesis only reports its own faults. */
 export function observeCut(
   { fault = 'break', text }: Extract<ExperimentEvent, { readonly cut: string }>,
   process: Env | undefined,
@@ -171,10 +177,13 @@ function withFeeds(definition: ResolvedService, operations: readonly PlanOperati
   return { ...definition, feeds }
 }
 
-/** Adds the topics that the run has written. A dead-lettered record is not lost, even if `writes` omits its topic. */
+/**
+ * Adds the topics that the service has written to `writes`. Dead-letter topics are added even if the definition lists
+ * other topics, because their records would otherwise be reported as lost.
+ */
 function withWrites(definition: ResolvedService, outside: ReadonlyOutside): ResolvedService {
   const { writes, feeds, roles } = definition
-  // With declared roles, the drain reads every topic that may be a result.
+  // With declared roles nothing needs adding: the drain (the trial's final read) covers every possible result topic.
   if (roles === 'declared') return definition
   const { writtenTopics = [], readTopics = new Set<string>() } = TRAFFIC.in(outside) ?? {}
   const isResult = (name: string): boolean =>

@@ -1,6 +1,9 @@
 /**
  * Runs the caller, a client of the trial. It sends the plan's HTTP requests, the steps of its `entities` (sequences of
  * records and requests about one thing, such as an order), and the calls that test the service's API.
+ *
+ * With real processes, the input is sent in experiments, each of which tests one or two faults. Only then does the
+ * context have `isAsked`, which waits until the experiment runner wants an input sent (true) or skips it (false).
  */
 import { all, type Future, spawned, type Task } from '../../base/task.ts'
 import { inputGroups, type InputOperation, isEntityStep } from '../../config/input.ts'
@@ -22,6 +25,7 @@ export function* runCaller(
   feeds: TrialFeeds,
 ): Task<void> {
   const { env, operations, outside, isAsked } = context
+  // This is set in a reference run, which has no faults and sends one input at a time for comparison with a trial.
   const serial = SERIAL_INPUT.in(outside)
   if (serial !== undefined) return yield* sendSerially(context, definition, feeds, serial)
   const sender = new StepSender(context, definition, feeds)
@@ -53,12 +57,12 @@ export function* runCaller(
 }
 
 /**
- * Starts one task for each entity. A step waits until Kafka has acknowledged the step before it, or the service has
- * accepted it. An entity ends at a step that fails, because its later steps may rely on that one.
- * @returns completes when all of them have ended
+ * Starts one task for each entity. Each step is sent after Kafka has acknowledged, or the service has accepted, the
+ * previous step. If a step fails, the entity's later steps are not sent, because they may rely on the failed one.
+ * @returns a future that completes when the tasks of all entities have ended
  */
 function startEntities({ env, operations, allOperations, isAsked }: ClientContext, sender: StepSender): Future<void> {
-  // A caller that was restarted does not know how far its earlier entities have come.
+  // A restarted caller does not know the progress of the entities that it began earlier, so it skips them.
   const firstSteps = new Set(inputGroups(allOperations).map(([first]) => first!.id))
   const entities = inputGroups(operations.filter(isEntityStep)).filter(([first]) => firstSteps.has(first!.id))
   const startedAt = env.now()

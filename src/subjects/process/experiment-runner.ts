@@ -168,7 +168,7 @@ export class ExperimentRunner {
     if (periodMs !== undefined) {
       await this.waits.forQuiet(LATE_MS / 3)
       await observeIdle(Math.min(periodMs, FIRST_WRITE_MS))
-      // Periodic work may have been taken for the writes of these records.
+      // Periodic work may have been mistaken for the writes of these records, so wait for the real writes.
       await cluster.until(() => this.isAtWork || cluster.isQuietFor(FIRST_WRITE_MS), MAX_WAIT_MS)
     }
     const rules = attribution.endBaseline()

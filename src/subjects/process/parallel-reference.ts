@@ -1,6 +1,6 @@
 /**
- * Makes a reference run in a worker thread, while the main thread runs a trial. One thread cannot do both, because all
- * of its runs use the same databases.
+ * Makes a reference run (a trial's input without faults, for comparison) in a worker thread, while the main thread runs
+ * a trial. One thread cannot do both at once, because all runs of a thread use the same databases.
  */
 import type { Workload } from '../../../workloads/contract.ts'
 import type { Switches } from '../../config/switches.ts'
@@ -23,11 +23,14 @@ export interface ReferenceRequest extends Pick<ReferenceSource, 'seed' | 'batche
 export interface ReferenceThread {
   /** @returns undefined if the thread has failed or was stopped */
   run(request: ReferenceRequest): Promise<ReferenceRun | undefined>
-  /** Ends the thread's processes. It makes no further run. */
+  /** Ends the thread's processes. The thread makes no further run. */
   stop(): Promise<void>
 }
 
-/** Each thread prepares its own databases. Only simulated migrations give them the same times and random values. */
+/**
+ * Whether the databases start with the same contents in every thread. Each thread prepares its own databases, and only
+ * simulated migrations produce the same times and random values in all of them.
+ */
 export const startsAlikeInThreads = ({ definition, setup }: CommandService): boolean =>
   setup === undefined && storesOf(definition).length === 0 && (!definition.postgres || hasPglite(definition))
 
@@ -40,7 +43,7 @@ export async function requestReference(
 ): Promise<ReferenceRun | undefined> {
   const names = feeds.map(({ name }) => name)
   const run = await thread.run({ switches, seed, batches, baseline, metadata, feeds: names, migratedAtMs, input })
-  // An object loses its class on the way between threads.
+  // An object loses its prototype when it is sent between threads, so the prototype is restored here.
   if (run?.observation.rowHistory) Object.setPrototypeOf(run.observation.rowHistory, RowHistory.prototype)
   return run?.observation.isStuck === false ? run : undefined
 }

@@ -1,4 +1,7 @@
-/** Keeps the reference runs of a sweep of real processes, so that a later trial with the same input can reuse them. */
+/**
+ * Keeps the reference runs of real processes, so that a later trial with the same input can reuse them. A reference run
+ * has a trial's input and no faults, and shows which state the trial must reach.
+ */
 import type { ReferenceStep } from '../../service/baseline/reference-runs.ts'
 import { FIRST_ID } from '../../service/side-effects.ts'
 import { type Batch, sendsOf } from './batches.ts'

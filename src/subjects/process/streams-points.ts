@@ -1,6 +1,6 @@
 /**
- * Ranks the injection points of a Kafka Streams application. An experiment may wait for a whole commit interval, so the
- * sweep begins where the processing guarantee shows: at the commit and at the output.
+ * Ranks the points at which faults are injected into a Kafka Streams application. Testing one point may take a whole
+ * commit interval, so the points that best test the processing guarantee come first: the commit and the output.
  */
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import { isOwnTopic } from '../../service/definition/sinks.ts'
@@ -13,7 +13,7 @@ export function isAtInternalTopic(name: string): boolean {
 
 export function withStreamsRanks(points: readonly InjectionPoint[]): readonly InjectionPoint[] {
   const requests = points.filter(({ name }) => name.startsWith('before') && !isAtInternalTopic(name))
-  // A second OffsetCommit may never come, since one request commits both topics if one thread has both tasks.
+  // A second OffsetCommit is not chosen, as it may never come: a thread with both tasks commits them in one request.
   const commit = requests.findLast(({ kind, name }) => kind === 'commit' && !/^before OffsetCommit .*#/.test(name))
   const output = requests.findLast(({ kind, name }) => kind === 'write' && !name.includes(' #'))
   return points.map(point => {

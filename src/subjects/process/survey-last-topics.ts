@@ -1,4 +1,4 @@
-/** Finds the topics in which the visible work on a record ends, although a program of the service reads them. */
+/** Finds the topics that a program of the service reads without doing any visible work on their records. */
 import { groupBy } from '../../base/group-by.ts'
 import { isOwnTopic } from '../../service/definition/sinks.ts'
 import type { Passed } from './record-tracker.ts'

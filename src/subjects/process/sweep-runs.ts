@@ -1,6 +1,7 @@
 /**
- * Starts the runs of a sweep of real processes, and keeps what they have in common: the feeds, the number of instances,
- * the network, the baseline and the reference runs. Each input variant has its own.
+ * Starts the runs of a sweep, which tests real processes with each fault at each injection point. `SweepRuns` keeps
+ * what the runs share: the feeds (input topics), the number of instances, the network, and the runs without faults that
+ * serve for comparison (the baseline and the reference runs). Each input variant has its own `SweepRuns`.
  */
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
@@ -25,7 +26,7 @@ import { verdictOf } from './sweep-results.ts'
 import { variedBatches } from './variants/varied-batches.ts'
 
 export class SweepRuns {
-  /** The conditions of each valid run, including the runs of a confirmation. */
+  /** The conditions (such as a backlog) of each valid run, including runs that were made to confirm a failure. */
   readonly passed: Conditions[] = []
   connections: Connections[] = []
   /** How long the first run has taken, with its reference runs. */
@@ -105,7 +106,7 @@ export class SweepRuns {
     return { seed, conditions, metadata, switches, feeds: this.feeds.map(({ name }) => name), baseline: this.baseline! }
   }
 
-  /** Makes a run without input, and takes the topics that the service reads in it as the feeds. */
+  /** Makes a run without input, and uses the topics that the service reads in that run as the feeds. */
   async learnFeeds(): Promise<ProcessRun> {
     const run = await this.start({ instances: 1, maxExperiments: 0, next: () => undefined })
     const { topics } = run

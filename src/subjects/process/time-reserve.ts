@@ -1,6 +1,6 @@
 /**
- * Estimates how long a sweep of real processes needs for one more experiment and the check of its run, so that
- * reference runs fit into `--time`.
+ * Estimates how long real processes need for one more experiment (a test of one or two faults) and the check of its
+ * run. The check repeats the input without faults in reference runs, which must also fit into `--time`.
  */
 import type { Millis } from '../../base/time.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
@@ -14,7 +14,7 @@ export class TimeReserve {
   private readonly now: () => Millis
   private phaseBegan: Millis = 0
   private startMs: Millis = 0
-  /** The first check also makes the reference runs that all later checks reuse, so the cheapest check counts. */
+  /** The shortest check per experiment so far. The first check is slower, as it makes runs that later ones reuse. */
   private checkMs: Millis | undefined = undefined
   private readonly durations: Millis[] = []
   private isRunning = false

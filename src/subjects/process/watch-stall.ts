@@ -14,15 +14,19 @@ import { CERTAIN_STALL_MS, CRASH_LOOP, MAX_WAIT_MS, scaledTimeout, STALL_MS } fr
 const SETTLE_CLUSTER_MS = 5_000
 
 export interface StallWatch {
-  /** Returns the id of the first record that still waits, or undefined if the service has recovered. */
+  /** Returns the id of the first record that is still unprocessed, or undefined if the service has recovered. */
   stuckRecord(): number | undefined
   /** Whether the stall is already certain, and needs no further wait. */
   isCertain(): boolean
-  /** The time to recover that the definition allows, if it states any. */
+  /** How long the service may take to recover, if its definition sets a limit. */
   readonly recoveryMs: Millis | undefined
 }
 
-/** A search for risks takes this for a stall, unless the definition says how long a recovery may take. */
+/**
+ * Whether the processes keep exiting without making progress. A run that only looks for risks (violations that do not
+ * change the verdict) treats this as a stall at once. If the definition sets a recovery time, the result is false, so
+ * that the service gets all of that time.
+ */
 export const isInCrashLoop = ({ cluster, definition }: RecordWaits): boolean =>
   definition.recoveryMs === undefined &&
   cluster.isQuietFor(CRASH_LOOP.ms) &&
@@ -44,7 +48,7 @@ async function watchOnce({ cluster, until }: RecordWaits, watch: StallWatch): Pr
     // The wait needs a limit, because a service that cycles its records through a retry topic is never quiet.
     await until('the service to recover', isOver, scaledTimeout(ms + MAX_WAIT_MS))
     const isQuiet = watch.isCertain() || cluster.now - cluster.tracker.progressAt >= ms * US_PER_MS
-    // The cluster gets time to become idle, because a process in a crash loop is down for a part of the time.
+    // Evidence needs an idle cluster. A process in a crash loop is often down, so this waits for an idle moment.
     await cluster.until(() => watch.stuckRecord() === undefined || isIdle(cluster.trial), SETTLE_CLUSTER_MS)
     const id = watch.stuckRecord()
     if (id === undefined) return undefined
@@ -69,7 +73,7 @@ function stallAt(id: number, cluster: LiveCluster, recoveryMs: Millis | undefine
   const needsConsumer = groups.length > 0 || !tracker.isRequest(id)
   const hasStopped = isRunning && needsConsumer && !activity.hasConsumedSince(middle, groups)
   const seen = error?.isExit === true ? 'exits' : hasStopped ? 'stopped-fetching' : error && 'repeats-error'
-  // The evidence only counts if the cluster has recovered, since a broken cluster would explain all of it.
+  // A broken cluster would cause the same symptoms, so they only count as evidence if the cluster has recovered.
   const evidence = isIdle(trial) ? (seen ?? (recoveryMs === undefined ? undefined : 'recovery-time')) : undefined
   const last = tracker.passed(id).at(-1)?.point
   return masked({

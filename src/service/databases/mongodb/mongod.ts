@@ -80,7 +80,8 @@ export class Mongod {
   }
 
   /**
-   * Creates an unused session id. Clients repeat theirs in a replay, whose writes the server would take for retries.
+   * Creates an unused session id. Clients reuse their session ids in a replay, so the server would otherwise mistake
+   * their writes for retries.
    */
   newSession(): Document {
     return { id: new (bson().UUID)(hex(++this.sessions, 32)) }

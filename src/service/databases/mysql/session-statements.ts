@@ -119,7 +119,7 @@ export class SessionStatements {
   private withDatabase(request: Request): Request {
     const { databases, machine, mysqld } = this.process
     const { text, payload } = request
-    // TypeORM takes MariaDB's LONGTEXT for another type, and would drop the column with its data at each start.
+    // TypeORM mistakes MariaDB's LONGTEXT for another type, and would drop the column with its data at each start.
     const added = /^ALTER TABLE (\S+) ADD (\S+) json\b/.exec(text)
     if (mysqld.isMariadb && added !== null && this.previous === `ALTER TABLE ${added[1]} DROP COLUMN ${added[2]}`)
       machine.refuse(

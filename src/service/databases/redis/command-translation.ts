@@ -57,7 +57,7 @@ export function compiled(process: RedisProcess, script: string): Reply {
 function scriptStep(name: string, command: Command, context: TranslationContext): CommandTranslation {
   const [, given = '', count = '', ...rest] = command
   const script = name.startsWith('evalsha') ? context.scripts.get(given.toLowerCase()) : given
-  // Let the server reject a bad key count. Otherwise the prelude's extra argument could be taken for a key.
+  // Let the server reject a bad key count. Otherwise the prelude's extra argument could be mistaken for a key.
   if (!/^\d+$/.test(count) || Number(count) > rest.length)
     return { send: ['eval', 'return', ...command.slice(2)], reply: reply => reply }
   if (script === undefined) return answer(NO_SCRIPT)

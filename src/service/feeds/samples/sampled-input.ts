@@ -32,7 +32,7 @@ export const loadedSamplesOf = (input: object): LoadedSamples | undefined => Ref
 
 const hasId = (text: string): boolean => [...idsIn(text)].some(id => id <= FIRST_ID + MAX_IDS)
 
-/** A number in a sample that a trial would take for the id of another record. */
+/** A number in a sample that a trial would mistake for the id of another record. */
 export const looksLikeId = (field: unknown): boolean =>
   hasId(String(field instanceof WrittenNumber ? Number(field) : field))
 
@@ -141,7 +141,7 @@ function loadSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refu
       if (shared.has(name)) return withId(field, entity, uuids)
       if (ids.has(name)) return withId(field, id, uuids)
       const sent = amounts.has(name) ? variedAmount(field, id) : field
-      // The decimals of 0.1000000 would be taken for the id of another record.
+      // The decimals of 0.1000000 would be mistaken for the id of another record.
       return sent instanceof WrittenNumber && hasId(String(sent)) ? Number(sent) : sent
     })
   }

@@ -1,6 +1,7 @@
 /**
- * Applies the conditions that change the input or the plan of a run with real processes. Tokens store the input without
- * these changes, so none of them depends on the seed.
+ * Applies the conditions (ordinary events in production, such as old or large records) that change the input or the
+ * plan of a run with real processes. Replay tokens store the input without these changes, so no change may depend on
+ * the seed.
  */
 import type { Conditions, ServiceFacts } from '../../../config/conditions.ts'
 import { inputGroups, type InputOperation, isInputOperation } from '../../../config/input.ts'
@@ -26,7 +27,10 @@ interface PlannedService {
   readonly plan: Plan
 }
 
-/** Whether the feeds are late because of the condition. The field `lateTopics` has batches of its own instead. */
+/**
+ * Whether the condition `lateTopics` delays the creation of the feeds (input topics). This is false if the definition's
+ * own field `lateTopics` delays them, because that field has separate batches.
+ */
 export const hasLateFeeds = (conditions: Conditions | undefined, batches: readonly Batch[]): boolean =>
   conditions?.lateTopics !== undefined && batches.every(({ arrival }) => arrival === undefined)
 
@@ -35,11 +39,11 @@ export function appliedToBatches(batches: readonly Batch[], service: PlannedServ
   const isRepeated = (step: InputOperation): boolean => step.f === 'request' && !isCall(service.definition, step)
   return (idlePartitions ? withEmptyPartition(batches, service) : batches).map((batch, index) => {
     let records = asInSimulation('recordAge', batch.records, service)
-    // The recording holds every byte, so only the first experiment has large records.
+    // Only the first batch after the baseline gets large records, because the run's recording stores every byte.
     if (index === BASELINE_BATCHES) records = asInSimulation('recordSize', records, service)
     if (repeatedRequests && index >= BASELINE_BATCHES)
       records = records.map(step => (isRepeated(step) ? repeated(step) : step))
-    // All keys move once, while none of them is in work, so that their records keep their order.
+    // All keys change partition once, while no record is being processed, so that each key keeps its order.
     return addedPartitions && index > 0 ? changed({ ...batch, records }, inAddedPartition) : { ...batch, records }
   })
 }
@@ -51,7 +55,7 @@ export function appliedToPlan(given: Plan, batches: readonly Batch[], feeds: rea
   const additions = addedPartitions ? partitionAdditions(given, feeds, 0) : []
   const others = given.operations.filter(one => !isInputOperation(one))
   let plan: Plan = { ...given, operations: [...sends, ...others, ...additions] }
-  // A reference run has no conditions, but it gets the old records too.
+  // A reference run (the same input without faults) has old records but no conditions, so the age comes from the input.
   const ageMs = sends.filter(step => step.f === 'send').find(send => send.ageMs)?.ageMs
   if (ageMs !== undefined) plan = keepingOldInput(plan, ageMs, feeds)
   if (hasLateFeeds(given.conditions, batches)) plan = withLateFeeds(plan, feeds)
@@ -111,7 +115,7 @@ function withEmptyPartition(batches: readonly Batch[], { definition, plan, facts
   const change = (steps: Steps): Steps => steps.flatMap(step => (leftOut.has(step) ? [] : (byId.get(step.id) ?? step)))
   return batches.map(batch => {
     const kept = batch.records.filter(step => !leftOut.has(step) && isTarget(definition, step))
-    // The next record of the same feed takes the place of a target that is left out.
+    // If a record at which a fault is aimed is left out, the next record of the same feed becomes the target.
     const targets = batch.records
       .filter(({ id }) => batch.targets.includes(FIRST_ID + id))
       .flatMap(target => kept.find(step => step.id >= target.id && sourceOf(step) === sourceOf(target)) ?? [])

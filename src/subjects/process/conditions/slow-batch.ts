@@ -1,6 +1,6 @@
 /**
- * Detects a consumer whose batch outlasts a timeout of its group. It loses its partitions before it can commit, and
- * gets the same batch again. Every record has its writes then, so no other wait would notice.
+ * Detects a consumer whose batch outlasts a timeout of its group. The consumer loses its partitions before it can
+ * commit, and gets the same batch again. The writes of every record still happen, so no other wait detects this stall.
  */
 import type { Stall } from '../../../../checkers/stall.ts'
 import { type Millis, msToUs, US_PER_MS } from '../../../base/time.ts'
@@ -33,7 +33,8 @@ export async function watchSlowBatch(
   const { tracker } = cluster
   if (commitWaitMs(baseline) === 0 || definition.allowed.includes('no-progress')) return undefined
   const timeoutMs = Math.min(...(baseline.groupTimeoutsMs ?? []))
-  // A service may reduce its batches after some failures, so only a risk is reported at once.
+  // A service may reduce its batches after some failures, so it gets time to recover. A run that only looks for risks
+  // (violations that do not change the verdict) does not wait for that.
   const patienceMs = definition.recoveryMs ?? (seeksRisks ? 0 : STALL_MS)
   let stall: Stall | undefined
   await waits.until('the backlog to be committed', () => {

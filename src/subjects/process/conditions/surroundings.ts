@@ -1,6 +1,7 @@
 /**
- * Changes the surroundings of real processes once in a run: their databases are down at the start, topics or partitions
- * are created, or their groups are rewound. The service must then get to its records.
+ * Changes the environment of a service's real processes once in a run: the databases are down at the start, topics or
+ * partitions are created late, or the offsets of consumer groups are reset. These changes are conditions, which are
+ * ordinary events in production, so the service must still process its records afterwards.
  */
 import type { Stall } from '../../../../checkers/stall.ts'
 import { type Millis, msToUs } from '../../../base/time.ts'
@@ -16,6 +17,7 @@ import { isInCrashLoop, watchStall } from '../watch-stall.ts'
 
 export class Surroundings {
   private readonly waits: RecordWaits
+  /** Whether a violation in this run is only a risk, which is reported but does not change the verdict. */
   private readonly seeksRisks: boolean
 
   constructor(waits: RecordWaits, seeksRisks: boolean) {
@@ -23,13 +25,13 @@ export class Surroundings {
     this.seeksRisks = seeksRisks
   }
 
-  /** Lets the service start without its databases or without its late feeds, and then provides them. */
+  /** Lets the service start without its databases or without its feeds (input topics), and then provides them. */
   async startWithout(hasLateFeeds: boolean, { startMs = 0, readers = [] }: ProcessBaseline): Promise<void> {
     const { cluster } = this.waits
     const { startWithoutDatabase } = cluster.conditions
     for (const program of readers) cluster.readers.add(program)
     cluster.activity.beginExperiment()
-    // A slow program would not notice an outage that ends before it has started.
+    // The outage includes the startup time, since a slow program would otherwise start too late to notice it.
     if (startWithoutDatabase !== undefined) await this.stopDatabases(startMs + startWithoutDatabase)
     if (hasLateFeeds) {
       await cluster.sleep(scaledTimeout(startMs + LATE_MS))
@@ -37,12 +39,14 @@ export class Surroundings {
     } else await this.waits.forInstances()
   }
 
+  /** Tells the workload to create the topics that were missing at the start, and waits until the cluster is idle. */
   async createLateTopics(): Promise<void> {
     const { cluster } = this.waits
     cluster.tell({ createsLateTopics: true })
     await cluster.until(() => isIdle(cluster.trial), scaledTimeout(FIRST_WRITE_MS))
   }
 
+  /** Asks the operator, a client that acts as the cluster's administrator, to do a task, and waits until it is done. */
   async operate(task: OperatorTask): Promise<void> {
     const { cluster, until } = this.waits
     cluster.tell({ operator: task })
@@ -61,7 +65,7 @@ export class Surroundings {
     })
   }
 
-  /** Resets the groups, and waits until the service has read these records again. */
+  /** Resets the offsets of the consumer groups, and waits until the service has read these records again. */
   async rewind(ids: readonly number[], { commitMs = 0 }: ProcessBaseline): Promise<Stall | undefined> {
     const { waits } = this
     const { tracker, trial } = waits.cluster
@@ -77,9 +81,9 @@ export class Surroundings {
         const record = stored.get(id)
         return record !== undefined && (committed.get(record.partition) ?? 0) <= record.offset
       })
-      // The tracker takes only the first reading of a record for progress.
+      // The tracker counts only the first read of a record as progress, so repeated work is counted here.
       if (open.length < fewest) [fewest, tracker.progressAt] = [open.length, waits.cluster.now]
-      // A service that has stored its positions elsewhere neither reads nor commits the records again.
+      // A service that stores its positions elsewhere never commits the records again, so catching up is enough.
       return waits.isReady && traffic.hasCaughtUp(feeds) ? undefined : open[0]
     }, FIRST_COMMIT_MS + commitMs)
     await waits.forQuiet(waits.lateMs)
@@ -90,11 +94,14 @@ export class Surroundings {
     const { cluster } = this.waits
     for (const host of cluster.trial.workload.facts!.databases)
       if (!injectActions(cluster, [killOf({ host }, msToUs(ms))])) this.waits.giveUp(`${host} could not be stopped`)
-    // A server may refuse requests until it has reconnected, and its backoff may have grown as long as the outage.
+    // A service may refuse requests until it reconnects. Its backoff can be as long as the outage, so the wait doubles.
     await cluster.sleep(cluster.takesRequests ? 2 * ms : ms)
   }
 
-  /** A group without an offset may begin after the first records of a new partition. The verdict reports that. */
+  /**
+   * A group without a committed offset may start after the first records of a new partition. This method marks those
+   * records as skipped, so that the run does not wait for them. The verdict still reports them.
+   */
   private noteSkipped(): void {
     const { tracker, trial } = this.waits.cluster
     const resets = TRAFFIC.in(trial.outside)?.groups?.resets

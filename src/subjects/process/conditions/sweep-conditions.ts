@@ -71,7 +71,10 @@ function whyNot(name: ConditionName, { definition, baseline }: SweptService): st
   return !getsRecords && ADD_RECORDS.some(one => one === name) ? 'it gets no single records' : undefined
 }
 
-/** Another thread learns its baseline from the records of this run, and would take their loss for a filter. */
+/**
+ * Whether another thread may make this run. That thread learns its baseline from the run's own records, so it would
+ * mistake the loss of large or old records for deliberate filtering.
+ */
 const mayBeLent = ({ conditions }: PlannedRun): boolean => (conditions.recordSize ?? conditions.recordAge) === undefined
 
 export class SweepConditions {

@@ -1,6 +1,7 @@
 /**
- * Adds runs with input variants to a sweep of real processes. The planned experiments keep the definition's input, in
- * which no later step hides a loss. Each variant costs at least four starts of the service, so only a few are tried.
+ * Adds runs with input variants (changed forms of the input) to a sweep of real processes. The sweep's planned faults
+ * are still tested with the definition's input, in which no later record or request can hide the loss of an earlier
+ * one. Each variant costs at least four starts of the service, so only a few variants are tried.
  */
 import { canBeMixed, describeVariant, partsOfVariant } from '../../../config/variants.ts'
 import type { ConditionResults } from '../../../plan/conditions/condition-results.ts'
@@ -30,12 +31,13 @@ const MAX_REJECTED = 5
 type Check = (run: ProcessRun) => Promise<void>
 
 export class SweepVariants {
+  /** The confirmed violations that are reported without changing the verdict. */
   readonly risks: Confirmed[] = []
   private readonly plain: SweepRuns
   private readonly options: SweepOptions
   private readonly passed: string[] = []
   private readonly dropped: Record<string, string> = {}
-  /** By variant, why the service rejects it, or undefined if it accepts it. */
+  /** Maps each variant to the reason why the service rejects it, or to undefined if the service accepts the variant. */
   private readonly reasons = new Map<string, string | undefined>()
   private untried: readonly string[] = []
   private hasBegun = false
@@ -78,7 +80,7 @@ export class SweepVariants {
         await this.run(name, scheduler, check).catch((error: unknown) => (this.dropped[name] = this.reasonOf(error)))
       }
     } catch (error) {
-      // The sweep has passed before it looks for risks.
+      // The sweep only looks for risks after it has passed, so an interruption here does not change its verdict.
       if (error !== INTERRUPTED || !this.seeksRisks) throw error
     }
     this.untried = names.filter(name => !(name in this.dropped) && !tried.flatMap(partsOfVariant).includes(name))
@@ -105,7 +107,8 @@ export class SweepVariants {
   private isDue({ singles, experiments, firstTier }: SweepPlan, scheduler: Scheduler<Experiment>): boolean {
     const { conditions, variant, sharesTime } = this.options
     const { waiting, failures, unknownReason, shard } = scheduler
-    // A token and a scenario have no singles, and `--rounds` may leave some out.
+    // Variants need a sweep with all single-fault experiments. A replay token or a scenario has none of them, and
+    // `--rounds` may leave some out.
     const isWhole = singles.length > 0 && singles.every(one => experiments.includes(one))
     if (!isWhole || shard.index > 0 || (conditions ?? variant ?? unknownReason) !== undefined) return false
     if (this.seeksRisks) return waiting.length === 0 && failures === 0 && sharesTime !== true
@@ -118,7 +121,7 @@ export class SweepVariants {
     return chooseVariants(variableInput(commandOf(workload)!.definition), baseline, [])
   }
 
-  /** Yields the variants that the service accepts. The mixed input has the place of its first part. */
+  /** Yields the variants that the service accepts. A mix of several variants is yielded in place of the first one. */
   private async *accepted(names: readonly string[], mayGoOn: () => boolean): AsyncIterable<string> {
     const { plain, reasons, dropped } = this
     const why = async (name: string): Promise<string | undefined> => {
@@ -160,7 +163,7 @@ export class SweepVariants {
     else if (verdict === 'valid') this.dropped[name] = 'no fault has hit it'
     // The service has finished this input without faults, so a stall counts as it does with any other input.
     else if (hasStalled(run) && !seeksRisks) await check(run)
-    // Other doubts, such as the order of racing records, come from the input that the harness has made up.
+    // Other unknown verdicts, as for racing records, are caused by the generated input, so the variant is dropped.
     else if (finding === undefined) this.dropped[name] = reason
     else if (!seeksRisks) await check(run)
     else {

@@ -1,4 +1,4 @@
-/** Chooses the few experiments with which a sweep of real processes tries an input variant. */
+/** Chooses the few experiments (faults at injection points) that test real processes with an input variant. */
 import type { InjectionPoint } from '../../../config/injection-point.ts'
 import type { Experiment } from '../../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
@@ -8,8 +8,8 @@ const [PAUSES, KILLS] = [2, 3]
 export const MAX_EXPERIMENTS = PAUSES + KILLS
 
 /**
- * A pause before a write lets another instance change what the paused one has read, and moves partitions between the
- * instances. A kill makes the steps of an entity come again.
+ * Chooses pauses and kills. A pause before a write lets another instance change what the paused instance has read, and
+ * moves partitions between the instances. A kill causes the records of an entity to be delivered again.
  * @param plain the injection points of the definition's input, at which the sweep has its own experiments
  */
 export function variantExperiments(
@@ -20,7 +20,7 @@ export function variantExperiments(
   const isNew = ({ name }: InjectionPoint): boolean => !plain.some(other => other.name === name)
   const followsRead = (point: InjectionPoint): boolean =>
     points.slice(0, points.indexOf(point)).some(({ kind }) => kind === 'read')
-  // The write to a shared row mostly lacks the record's id, which makes its point uncertain.
+  // Uncertain points come first: a write to a shared row usually lacks the record's id, which makes it uncertain.
   const rank = (point: InjectionPoint): number => 2 * Number(point.isUncertain === true) + Number(followsRead(point))
   const writesFor = (fault: ExperimentFault): InjectionPoint[] =>
     faults.includes(fault)

@@ -1,6 +1,7 @@
 /**
- * Generates the batches of real processes under an input variant. A usual batch has too few records for an entity, so
- * each batch gets more of them, and the variant arranges those as it does in a simulated trial.
+ * Generates the input batches of real processes under an input variant. A usual batch has too few records for an entity
+ * (a sequence of records about one thing, such as an order). Each batch therefore gets more records, which the variant
+ * arranges as it does in a simulated trial.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { draw32 } from '../../../base/random.ts'
@@ -14,7 +15,7 @@ import type { VariedService } from '../../../service/variants/varied-service.ts'
 import type { CommandService } from '../../../service/workload/command-workload.ts'
 import { BASELINE_BATCHES, type Batch, generateBatches, sendsOf } from '../batches.ts'
 
-/** A batch has two entities for every two feeds or routes. */
+/** A batch has two entities for every two feeds (input topics) or routes. */
 const RECORDS = 2 * RECORDS_PER_ENTITY
 /** The ids of the mixed input suffice for about this many experiments in one run. */
 const MAX_EXPERIMENTS = 12
@@ -44,7 +45,7 @@ export function variedBatches(
   return batches.map((batch, index) => {
     const isBaseline = index < BASELINE_BATCHES
     const own = (arranged.get(index) ?? []).map(step => ({ ...step, at: 0, ...(isBaseline && { isBaseline }) }))
-    // Conditions have placed their records among the usual ones, which must therefore stay.
+    // Conditions, such as a backlog, place their records among the usual records, which must therefore stay.
     const kept = batch.records.filter(step => !isVaried(step) || (!isBaseline && hasConditions(conditions)))
     const targets = [...own.filter(isAimedAt), ...kept.filter(({ id }) => batch.targets.includes(FIRST_ID + id))]
     return { ...batch, records: [...own, ...kept], targets: targets.map(({ id }) => FIRST_ID + id) }
@@ -66,7 +67,7 @@ function byBatch(steps: readonly InputOperation[], { input, variation }: VariedS
   const firstBatches = new Map<number, number>()
   return groupBy(steps, step => {
     const id = FIRST_ID + step.id
-    // A run that knows the baseline feeds only the first of its batches.
+    // A run with a known baseline sends only the first baseline batch, so the baseline's steps go into that batch.
     if ((entityStepOf(id)?.entity ?? Infinity) < LASTING_ENTITIES) return step.at < BASELINE_BATCHES ? 0 : step.at
     const template = input.templates.find(({ name }) => name === sourceOf(step))!
     const entity = variation.changeOf(template, id)?.entity?.number ?? id

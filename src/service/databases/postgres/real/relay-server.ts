@@ -16,7 +16,7 @@ import { RelaySession, type RunningUnit } from './relay-session.ts'
 
 /** The keepalive time, as with PGlite. It frees the locks of a client whose machine has lost power. */
 const IDLE_US = 10_000_000
-/** A unit that takes longer is taken to wait for a lock, and others may run. */
+/** A unit that takes longer is assumed to be waiting for a lock, so other units may run. */
 const TURN_US = 50_000
 const CHANGES_ROUTINES = /FUNCTION|PROCEDURE|^DO$/
 

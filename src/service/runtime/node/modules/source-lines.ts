@@ -142,7 +142,7 @@ export function sourceMapComment(
     names: map.names,
     mappings: encode(mappings),
   })
-  // The string is split, or tools would take this line for the source map of this file.
+  // The string is split, or tools would mistake this line for the source map of this file.
   return ['\n//#', `sourceMappingURL=data:application/json;base64,${Buffer.from(json).toString('base64')}`].join(' ')
 }
 
