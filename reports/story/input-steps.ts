@@ -1,7 +1,7 @@
 /** Begins the story of a user's code with its input: the records that the failure is about, with their values. */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
-import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { callEvidenceOf, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { findSubject, type PartitionOffset } from './find-subject.ts'
 import { reportedIds } from './finding-fields.ts'
@@ -41,6 +41,8 @@ export function sentStep({ id, text, host, time, operation }: SentInput, name = 
  * one is only a suspect, so the story follows the writers that the cause names.
  */
 export function followedIds(finding: Finding, cause: Cause | undefined): readonly string[] {
+  // The calls of an API have steps of their own, which name them by their callers.
+  if (callEvidenceOf(finding) !== undefined) return []
   const named = [cause?.evidence['id'], cause?.evidence['laterId'], cause?.evidence['ids']].flat()
   const writers = stateEvidenceOf(finding)?.writers.filter(({ id }) => named.includes(id)) ?? []
   return writers.length === 0 ? reportedIds(finding) : writers.slice(0, MAX_INPUTS).map(({ id }) => String(id))

@@ -4,6 +4,7 @@ import { causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 import { deliveriesIn } from '../../../reports/story/deliveries.ts'
 import { faultSteps } from '../../../reports/story/fault-steps.ts'
+import { namedInputSteps } from '../../../reports/story/input-steps.ts'
 import { injectedErrorSteps } from '../../../reports/story/service-failures.ts'
 import { deliverySteps } from '../../../reports/story/state-steps.ts'
 import { MAX_STORY } from '../../../reports/story/story-rules.ts'
@@ -156,6 +157,14 @@ it('follows the writers of a row that the cause names, and otherwise the first',
   const cause = causeOf('lost-update', '', { place: evidence.place, ids: [ID + 1, ID + 3] })
   expect(buildStory({ ...input, cause }).map(({ operation }) => operation)).toEqual([1, 3])
   expect(buildStory(input).map(({ operation }) => operation)).toEqual([0])
+})
+
+it('does not tell the request of an API call, which has a step of its own', () => {
+  const request = { kind: 'service-requested', id: ID, method: 'GET', path: '/a', body: '' } as const
+  const run = { ...inputOf(new ServiceTrace().observe(10_000, SERVICE, request)), nameOf: String }
+  const finding = { ...MISSING, anomaly: 'nonlinearizable', evidence: { id: ID, impossible: { id: ID } } }
+  expect(namedInputSteps(run, undefined)).toHaveLength(1)
+  expect(namedInputSteps({ ...run, finding }, undefined)).toEqual([])
 })
 
 it('shows what the last writer of a row had read of it', () => {
