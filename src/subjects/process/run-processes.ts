@@ -126,7 +126,6 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
   })
   const { output, connections } = live
   const { outside } = cluster.trial
-  const { tracker } = cluster
   // The definition chooses broken records and late topics. They are stored, so that a token survives its changes.
   const isChosen = (plan.conditions?.brokenRecords && service.definition.brokenRecords) || plan.conditions?.lateTopics
   return {
@@ -141,6 +140,13 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],
     outside,
     connections,
+    ...trafficOf(live, options),
+  }
+}
+
+function trafficOf({ cluster, runner }: LiveRun, options: ProcessRunOptions) {
+  const { tracker } = cluster
+  return {
     busyFeeds: new Set(
       tracker.ids.filter(id => tracker.passed(id).some(({ kind }) => kind === 'write')).map(id => tracker.feedOf(id)),
     ),
