@@ -7,6 +7,7 @@ import { isOfMissingResult } from '../story/finding-fields.ts'
 import { type FirstDifference, idsInQuestion, isEqualRepeat, removalOf } from '../story/first-difference.ts'
 import { idsFound } from '../story/relay-steps.ts'
 import { setsActualValue, touchesSink } from '../story/row-match.ts'
+import { isDelete, isInsert } from '../story/service-queries.ts'
 import { accessStep } from '../story/state-steps.ts'
 import { isSameProcess } from '../story/user-facts.ts'
 import { mayBeOf, mayHaveChanged, type Work, workLog, writerOf } from '../story/work-log.ts'
@@ -93,13 +94,25 @@ export const firstDifferenceCause: Detector = scene => {
 }
 
 /** A service that has left out a write because of what it read from another record has not lost that write. */
-export function isContradicted(cause: Cause, { difference }: Scene): boolean {
+export function isContradicted(cause: Cause, scene: Scene): boolean {
+  if (cause.code === 'applied-twice') return hasLostItsMark(String(cause.evidence['id']), workLog(scene).works)
+  const { difference } = scene
   const other = difference?.reason?.other
   const whose = other && writerOf((other.own ?? other.usual)!)
   if (whose === undefined || difference!.kind !== 'missing' || difference!.reason!.work.isInterrupted) return false
   return (
     losesWork(cause) && String(cause.evidence['id']) === difference!.writer.id && whose.id !== difference!.writer.id
   )
+}
+
+/** A service that stored the record's id, deleted rows there and stored it again needs no advice to store the id. */
+function hasLostItsMark(id: string, works: readonly Work[]): boolean {
+  const changes = works.filter(({ query, effect, isWrite }) => query !== undefined && isWrite && effect === 'done')
+  const marks = changes.filter(({ query, ids }) => isInsert(query!.data) && ids.includes(id))
+  return changes.some(({ query, place, index }) => {
+    const own = isDelete(query!.data) ? marks.filter(mark => mark.place === place) : []
+    return own.some(mark => mark.index < index) && own.some(mark => mark.index > index)
+  })
 }
 
 const fieldsOf = ({ writer, delivery }: FirstDifference): Cause['evidence'] => ({

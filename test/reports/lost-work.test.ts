@@ -63,6 +63,26 @@ function explain(given: Pick<Finding, 'anomaly' | 'evidence'>, steps: readonly S
 
 const missing = (place: string) => ({ anomaly: 'never-handled', evidence: { id: ID, missed: [place] } })
 
+it.each([
+  ['DELETE 0', true],
+  ['DELETE 1', false],
+])('advises to store the id of a repeated update only if no cleanup has removed it: %s', (deleted, isAdvised) => {
+  const work = [sql(`INSERT INTO seen VALUES (${ID})`, 'INSERT 0 1'), sql('UPDATE totals SET n = n + 5', 'UPDATE 1')]
+  const values = [{ column: 'n', expected: '5', actual: '10' }]
+  const writers = [{ id: ID, deliveries: 2 }]
+  const evidence = {
+    place: 'table totals',
+    difference: 'changed',
+    drift: 'surplus',
+    row: {},
+    values,
+    writers,
+    diff: [],
+  }
+  const steps = [read, ...work, sql('DELETE FROM seen WHERE is_old', deleted), kill, read, ...work, commit]
+  expect(explain({ anomaly: 'wrong-state', evidence }, steps).cause?.code === 'applied-twice').toBe(isAdvised)
+})
+
 describe.each([true, false])('a mark, with a reference run: %s', hasReference => {
   const insert = (table: string, rows: number | null) =>
     sql(`INSERT INTO ${table} VALUES (${ID}) ON CONFLICT DO NOTHING`, rows === null ? null : `INSERT 0 ${rows}`)
