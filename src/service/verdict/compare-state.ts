@@ -96,8 +96,11 @@ class StateComparison {
 
   async run(confirms: boolean): Promise<StateResult> {
     if (hasFailed(this.expected)) this.expected = this.checked(await this.references.serial('patient'))
-    if (this.differ(this.expected, this.actual))
+    const { cachedTopics } = this.references
+    if (cachedTopics.length > 0 || this.differ(this.expected, this.actual))
       this.learn(this.baseline, await this.references.runs.repeatedBaseline())
+    for (const topic of cachedTopics)
+      this.comparer.learnBatches(topic, await this.references.quick(), (await this.references.atOnce())!)
     const stages = [
       this.runQuickly,
       this.followPositions,

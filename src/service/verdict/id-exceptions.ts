@@ -14,6 +14,7 @@ import { locateSteps } from '../observation/locate-steps.ts'
 import { type ObservedStep, type RunObservation, writesById } from '../observation/observation.ts'
 import { stateOf } from '../observation/rows.ts'
 import { isStored } from '../side-effects.ts'
+import { findCachedTopics, withCachedTopics } from './cached-topics.ts'
 import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
 import { signatureOf } from './row-differences.ts'
@@ -34,12 +35,20 @@ export async function findExceptions(
   const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
   const lacking = steps.filter(isLacking)
   let exceptions: IdExceptions = {}
-  if (sinks.areDeclared)
-    exceptions = {
-      ...(await explainedSerially(lacking, references, baseline, sinks)),
-      copies: await copiesOf(steps, references, sinks),
-    }
-  else if (lacking.some(({ results }) => results.size > 0))
+  if (sinks.areDeclared) {
+    const cached = (references.cachedTopics = await findCachedTopics(steps, references, sinks))
+    const open =
+      cached.length === 0
+        ? steps
+        : checkIds(trial, { baseline, exceptions: withCachedTopics({}, steps, cached, baseline) }, sinks)
+    const serial = await explainedSerially(open.filter(isLacking), references, baseline, sinks)
+    exceptions = withCachedTopics(
+      { ...serial, copies: await copiesOf(open, references, sinks) },
+      steps,
+      cached,
+      baseline,
+    )
+  } else if (lacking.some(({ results }) => results.size > 0))
     exceptions = await explainedConcurrently(lacking, references, baseline, sinks)
   exceptions = withoutRefused(await withBatchedTopics(exceptions, references, baseline, sinks), trial)
   if (!sinks.areDeclared && trial.realTime)

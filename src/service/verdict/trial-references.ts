@@ -78,6 +78,8 @@ export class TrialReferences {
   readonly order: readonly ReferenceStep[]
   /** The part of the baseline that has the same steps, if it can replace a quick reference run. */
   readonly shared: RunObservation | undefined
+  /** The topics that the id check has left to the state comparison, because a cache combines their records. */
+  cachedTopics: readonly string[] = []
   private readonly made = new Map<string, Promise<RunObservation>>()
   private repeated: Promise<RunObservation> | undefined = undefined
 

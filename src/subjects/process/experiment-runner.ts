@@ -225,8 +225,9 @@ export class ExperimentRunner {
       (known !== undefined || (this.hasDeclaredWrites && !mayBeRelayed()))
     const writeMs = Math.max(FIRST_WRITE_MS, 2 * (known?.lateMs ?? expected.lateMs))
     await this.waits.until('the writes for the baseline records', () => haveWrites() || isOver(writeMs))
+    // The cache of Kafka Streams may hold all writes back until the first commit.
     const firstCommitMs =
-      !this.hasWrites || !(isFirst || tracker.hasCommits)
+      !(this.hasWrites || tracker.hasStreams) || !(isFirst || tracker.hasCommits)
         ? 0
         : tracker.readers.size > 0
           ? FIRST_COMMIT_MS
