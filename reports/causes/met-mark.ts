@@ -41,7 +41,7 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
   const guard = last.findLast(
     one => !isOfTimer(one) && one.index < commit.index && differs(one, byStep.get(one.step) ?? [], scene),
   )
-  if (guard === undefined || isRelayed(told.id, scene)) return []
+  if (guard === undefined || isRelayed(told.id, scene, read)) return []
   const earlier = own.filter(one => one.index < guard.index && !isOfTimer(one))
   const mark = earlier.findLast(
     one => mayHaveChanged(one) && !isLacking(one) && placesWritten(one).some(place => touchesSink(guard, place)),

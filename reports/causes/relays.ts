@@ -6,7 +6,7 @@ import { removalOf } from '../story/first-difference.ts'
 import { idsFound } from '../story/relay-steps.ts'
 import { placesWritten, touchesSink } from '../story/row-match.ts'
 import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
-import { isSameProcess } from '../story/user-facts.ts'
+import { type Fact, isSameProcess } from '../story/user-facts.ts'
 import { type Work, workLog } from '../story/work-log.ts'
 import { quoted } from './difference-text.ts'
 import { claim } from './proofs.ts'
@@ -21,12 +21,18 @@ const isRelayOf = (write: Work, read: Work): boolean =>
   idsFound(read).some(id => !read.ids.includes(id)) &&
   placesWritten(write).some(place => touchesSink(read, place))
 
-/** Whether a row for this record is in an outbox. Then the rest of its work is up to the relay. */
-export function isRelayed(id: string, scene: Scene): boolean {
+/**
+ * Whether a row for this record is in an outbox. Then the rest of its work is up to the relay.
+ * @param delivery only rows of the consumers of its topics count, since the record may itself come from an outbox
+ */
+export function isRelayed(id: string, scene: Scene, delivery?: Fact<'client-polled'>): boolean {
   const { works } = workLog(scene)
   const reads = [...works, ...(scene.difference?.comparison.reference.works ?? [])]
   const rows = works.filter(one => one.isWrite && one.effect === 'done' && one.ids.includes(id))
-  return rows.some(row => reads.some(read => isRelayOf(row, read)))
+  const topics = new Set(delivery?.data.partitions.map(({ topic }) => topic))
+  const polls = scene.reads.filter(({ data }) => data.partitions.some(({ topic }) => topics.has(topic)))
+  const own = rows.filter(row => polls.length === 0 || polls.some(({ event }) => event.host === row.event.host))
+  return own.some(row => reads.some(read => isRelayOf(row, read)))
 }
 
 /** A result shows only its first rows. The others show in what the relay passes on with them before its next read. */

@@ -96,6 +96,17 @@ describe.each([true, false])('a mark, with a reference run: %s', hasReference =>
     expect(decisive).toBe(guard)
   })
 
+  it.each([
+    [B, true],
+    [A, false],
+  ])('is the cause unless the row in an outbox comes from a consumer of the record: %s', (host, isCause) => {
+    const row = sql(`INSERT INTO events VALUES (${ID})`, 'INSERT 0 1', host)
+    const poll = sql('SELECT * FROM events', `SELECT 1 {"order":${ID}}`, RELAY)
+    const steps = [row, poll, read, insert('seen', 1), kill, read, insert('seen', 0), commit]
+    const { cause } = explain(missing('table bills'), steps, reference(insert('seen', 1), insert('bills', 1)))
+    expect(cause?.code === 'marked-done-before-work').toBe(isCause)
+  })
+
   it('is no cause if its transaction has finished another branch of the work', () => {
     const write = (table: string, id = ID) =>
       sql(`INSERT INTO ${table} VALUES (${id}) ON CONFLICT DO NOTHING`, 'INSERT 0 1', A, true)
