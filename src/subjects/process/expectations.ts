@@ -27,6 +27,8 @@ const isStored = (name: string): boolean => /^\w+ (?:postgres|mysql|mongodb|redi
 
 /** Compares the writes for a record with those for the baseline records, whose writes may still be arriving. */
 export class Expectations {
+  /** Whether the baseline has shown that a cache of Kafka Streams sends one result for several records. */
+  combinesWrites = false
   private readonly tracker: RecordTracker
   private readonly baselineIds: readonly number[]
 
@@ -48,6 +50,7 @@ export class Expectations {
   isLacking(id: number): boolean {
     if (this.tracker.isCall(id)) return this.tracker.outcomeOf(id) === undefined
     const { done, lacking } = this.compare(id)
+    if (this.isCombined(id, lacking)) return false
     // A request that has failed may have all of its writes or none.
     return done.length === 0 ? !this.tracker.hasFailed(id) : lacking.length > 0
   }
@@ -96,7 +99,7 @@ export class Expectations {
     const isForwarded = ({ sink, isByTime }: Passed): boolean =>
       isByTime === true && [...tracker.readers.keys()].some(topic => sink === sinkName('topic', topic))
     const last = passed.findLast(({ kind }) => kind === 'write' || kind === 'commit')
-    return tracker.isCommitted(id) && last?.kind === 'commit' && !passed.some(isForwarded)
+    return tracker.isCommitted(id) && (last?.kind === 'commit' || this.combinesWrites) && !passed.some(isForwarded)
   }
 
   get usualWrites(): UsualWrites {
@@ -109,7 +112,20 @@ export class Expectations {
    */
   hasAll(id: number, usual: UsualWrites): boolean {
     const done = confirmedIn(this.tracker.passed(id))
-    return (usual.get(this.tracker.feedOf(id)) ?? []).every(name => done.includes(name))
+    const lacking = (usual.get(this.tracker.feedOf(id)) ?? []).filter(name => !done.includes(name))
+    return lacking.length === 0 || this.isCombined(id, lacking)
+  }
+
+  /** Whether the cache has made each of these writes for another record, between this record's fetch and its commit. */
+  private isCombined(id: number, lacking: readonly string[]): boolean {
+    const { tracker } = this
+    if (!this.combinesWrites || lacking.length === 0 || !tracker.isCommitted(id)) return false
+    const own = tracker.passed(id)
+    const [from, until] = [own[0]?.time ?? Infinity, own.at(-1)?.time ?? 0]
+    const between = tracker.ids
+      .flatMap(other => tracker.passed(other))
+      .filter(({ time }) => from < time && time <= until)
+    return lacking.every(name => between.some(({ point }) => point === name))
   }
 
   private writesAfterResponse(id: number): boolean {
@@ -140,7 +156,9 @@ export class Expectations {
   /** The longest delay in the baseline between a write for a record and the record's previous message. */
   get lateMs(): Millis {
     const gaps = this.baselineIds.flatMap(id =>
-      this.tracker.passed(id).map(({ kind, time }, at, all) => {
+      this.tracker.passed(id).map(({ kind, point, time }, at, all) => {
+        // A table of Kafka Streams may send an old value again whenever its key gets a new record.
+        if (this.tracker.hasStreams && all.findIndex(one => one.point === point) < at) return 0
         // Messages without an id are skipped, because they may belong to the same timer job as the write.
         const before = all.slice(0, at).findLast(({ isByTime }) => isByTime !== true)
         return kind === 'write' ? time - (before?.time ?? time) : 0

@@ -147,6 +147,7 @@ export class ExperimentRunner {
     const observeIdle = (ms: Millis) => attribution.observeIdle(() => cluster.sleep(ms))
     let batch = batches[0]!
     this.waits.knownLateMs = known?.lateMs ?? 0
+    expected.combinesWrites = known?.combinesWrites === true
     if (known === undefined) await observeIdle(IDLE_MS)
     // The batch is empty if all feeds of the service are late topics.
     if (batch.records.length === 0) return known
@@ -176,6 +177,7 @@ export class ExperimentRunner {
     const sources = this.definition.feeds.filter(feed => feed.checked !== false).length + routes.size
     if (!this.isAtWork) return undefined
     const baseline = processBaselineOf(tracker, batch.targets, expected.lateMs, sources > 1, rules)
+    expected.combinesWrites = baseline.combinesWrites === true
     // Only group members count as readers: a program that just waits for an occasional reply joins no group.
     for (const { program, isReading, isJoining } of cluster.instances.values())
       if (program !== undefined && isReading && isJoining === true) cluster.readers.add(program)
@@ -288,6 +290,7 @@ export class ExperimentRunner {
     this.waits.knownLateMs = lateMs
     this.isReference = true
     this.stopsEarly = stopsEarly
+    expected.combinesWrites = baseline?.combinesWrites === true
     if (cluster.tracker.readers.size === 0) await cluster.sleep(scaledTimeout(LATE_MS))
     const ids = this.feed(records, true)
     this.baselineIds.push(...ids)

@@ -19,6 +19,8 @@ export interface ProcessBaseline {
   readonly commitMs: Millis | undefined
   /** Whether a program uses Kafka Streams. `commitMs` then estimates its commit interval. */
   readonly hasStreams?: true
+  /** Whether Kafka Streams has committed some records without the writes that the others got. */
+  readonly combinesWrites?: true
   /** Whether a commit was sent while a write for its record had no response yet. */
   readonly commitsEarly: boolean
   /** Whether records were left without their writes and a commit, as by a service that waits for a full batch. */
@@ -118,6 +120,8 @@ export function processBaselineOf(
     commitMs,
     holdsRecords: tracker.ids.some(id => expected.isLacking(id) && !tracker.isCommitted(id)),
     usualWrites: expected.usualWrites,
+    ...(tracker.hasStreams &&
+      tracker.ids.some(id => expected.isLacking(id) && tracker.isCommitted(id)) && { combinesWrites: true }),
   }
 }
 
