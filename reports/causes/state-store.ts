@@ -76,8 +76,8 @@ export const storeUpdatedTwice: Detector = scene => {
     sends[1] === update
       ? `${first} read ${writer.name} and wrote its state to the changelog, outside a transaction. Kafka delivered ` +
         `the record again, and ${second} updated that state a second time.`
-      : `Kafka delivered ${writer.name} twice, and each delivery sent it to ${sends[0].place}, outside a transaction. ` +
-        `${nameOf(update.event.host)} read the second copy too, and updated its state store.`
+      : `Kafka delivered ${writer.name} twice, and each delivery sent it to ${sends[0].place}, outside a ` +
+        `transaction. ${nameOf(update.event.host)} read the second copy too, and updated its state store.`
   const steps = [
     ...deliveries.flatMap(one => deliverySteps(one, scene)),
     accessStep(sends[0], scene),

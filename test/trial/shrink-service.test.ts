@@ -50,8 +50,9 @@ it('starts from the lost record, and treats a kill and the hold of its HTTP call
   expect([failure.before.faults, failure.after.faults]).toEqual([1, 1])
 
   const run = await traceRun(failure, workload)
-  const told = run.story.map(({ event }) => run.timeline.events[event ?? -1]).filter(event => event?.code === 'fault')
-  expect(told).toMatchObject([{ fields: { fault: 'crash' } }])
+  const told = run.story.flatMap(({ event }) => run.timeline.events[event ?? -1] ?? [])
+  // The step in which the process is killed tells the fault.
+  expect(told.filter(({ code, kind }) => code === 'fault' || kind === 'stopped')).toMatchObject([{ kind: 'stopped' }])
   expect(faultList(run.model)).toMatchObject([{ need: 'needed' }])
   expect(run.model.firedFaults).toHaveLength(1)
   expect(switchables(run).filter(({ kind }) => kind === 'fault')).toMatchObject([{ planWithout: { faults: [] } }])
