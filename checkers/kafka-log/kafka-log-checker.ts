@@ -25,7 +25,7 @@ import { OWED, OwedByTopic } from './owed-by-topic.ts'
 import { Scan } from './scan.ts'
 import { Story } from './story.ts'
 
-/** Checks topics by their own guarantees if the history names them, and otherwise all by those of the context. */
+/** Checks each topic by its own guarantees if the history names them, and otherwise by the shared guarantees. */
 class KafkaHistoryCheck implements HistoryCheck {
   private readonly context: CheckContext
   private check: HistoryCheck
