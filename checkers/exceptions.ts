@@ -201,6 +201,14 @@ export const GENERAL_EXCEPTIONS = {
     limit: 'One order explains the whole sink.',
     beyond: '`wrong-state`, or unknown if the writes do not show the order',
   },
+  'cached-topic': {
+    label: 'combined by the cache of Kafka Streams',
+    evidence: 'Two runs of real processes without faults differ in the number of records in the topic and a changelog.',
+    limit:
+      'The latest value of each key is equal, and does not depend on batching. The input changes a field that is ' +
+      'compared, and `wrong-state` is not allowed.',
+    beyond: '`wrong-state`; unknown',
+  },
   'clock-time': {
     label: 'a time from the clock',
     evidence: 'The column follows the clock in two runs without faults.',

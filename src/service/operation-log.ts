@@ -23,6 +23,8 @@ export interface SinkWrite {
   readonly time: Micros
   /** Set only for records: where the broker stored the first record. Its transaction may still be aborted. */
   readonly stored?: { readonly partition: string; readonly offset: number; readonly isTransactional: boolean }
+  /** Set only for records: how many the batch has. */
+  readonly recordCount?: number
   /** The records are kept only for a topic named like a dead-letter topic, which the final read may not cover. */
   readonly records?: readonly SideEffect[]
 }

@@ -66,10 +66,7 @@ export function learnModel(
     !isBatched && seen.some(({ ids }) => ids.length > 0) && 'rows-with-ids',
     isBatched && seen.every(row => itemsOf(row).length > 0) && 'items',
     isRegrouped && 'sums',
-    isRegrouped &&
-      sink.kind === 'topic' &&
-      seen.every(({ ids, source }) => ids.length < 2 && source.fields?.['key'] !== null) &&
-      'latest',
+    isRegrouped && sink.kind === 'topic' && mayHoldLatestValues(seen) && 'latest',
   ]
   for (const method of methods) {
     if (method === false) continue
@@ -81,6 +78,9 @@ export function learnModel(
   }
   return uncomparable(reason)
 }
+
+export const mayHoldLatestValues = (rows: Rows): boolean =>
+  rows.every(({ ids, source }) => ids.length < 2 && source.fields?.['key'] !== null)
 
 /** Returns the column of the header by which the trial marks its input records. */
 const idHeaderIn = (rows: Rows): string =>
@@ -121,8 +121,9 @@ export function comparedRows(model: SinkModel, rows: Rows): Rows {
 function selected(method: Method | undefined, rows: Rows): Rows {
   if (method === 'rows-with-ids') return rows.filter(({ ids }) => ids.length > 0)
   if (method === 'items') return rows.flatMap(itemsOf)
-  if (method === 'latest') return [...new Map(rows.map(row => [row.source.fields?.['key'], row])).values()]
-  return method === undefined ? [] : rows
+  if (method !== 'latest') return method === undefined ? [] : rows
+  const inOrder = [...rows].sort((a, b) => (a.lastPosition ?? 0) - (b.lastPosition ?? 0))
+  return [...new Map(inOrder.map(row => [row.source.fields?.['key'], row])).values()]
 }
 
 /** Refines the model by one pair. Fields whose names vary are replaced by their sum, if both runs agree on it. */

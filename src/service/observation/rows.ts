@@ -18,6 +18,8 @@ export interface StateRow {
   readonly source: SideEffect
   /** In a topic with at-least-once delivery, the later records that equal this one. */
   readonly copies?: readonly StateRow[]
+  /** Where the last of these equal records stands among all records of that topic. */
+  readonly lastPosition?: number
 }
 
 export type RunState = ReadonlyMap<string, readonly StateRow[]>
@@ -105,7 +107,12 @@ export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'
 function withoutCopies(rows: readonly StateRow[], { delivery, ignore }: Sink): readonly StateRow[] {
   if (delivery !== 'at-least-once') return rows
   const same = groupBy(rows, row => (row.ids.length === 0 ? row : `${row.ids} ${contentOf(row.source, ignore)}`))
-  return [...same.values()].map(([first, ...copies]) => ({ ...first!, copies }))
+  const positions = new Map(rows.map((row, at) => [row, at]))
+  return [...same.values()].map(all => ({
+    ...all[0]!,
+    copies: all.slice(1),
+    lastPosition: positions.get(all.at(-1)!)!,
+  }))
 }
 
 /** Keeps only the last of the writes that replace one resource, and the first of the calls with one idempotency key. */

@@ -13,6 +13,7 @@ import {
   isTransactionalOf,
   lastOffsetOf,
   producerIdOf,
+  recordCountOf,
 } from '../../kafka/protocol/records/record-batch.ts'
 import type { FetchedPartitionData } from '../../kafka/wire/tap/decode.ts'
 import { type FetchOffsets, FetchSessions } from '../../kafka/wire/tap/fetch-sessions.ts'
@@ -188,7 +189,8 @@ export class BrokerConnection implements Subscriber {
     const ids = traffic.records.stored(partition, offset, records)
     const stored = { partition, offset, isTransactional: isTransactionalOf(records, 0) }
     const kept = suggestsDeadLetters(sink) && { records: dataIn(records).map(one => sideEffectOfSent(sink, one)) }
-    traffic.operations.writes.push({ sink, ids: new Set(ids), hasChanged: true, time, stored, ...kept })
+    const recordCount = recordCountOf(records, 0)
+    traffic.operations.writes.push({ sink, ids: new Set(ids), hasChanged: true, time, stored, recordCount, ...kept })
     traffic.lateWork?.left(sink, ids)
   }
 

@@ -2,27 +2,51 @@
  * Finds the output topics that get the updates of a table in Kafka Streams. Its cache sends only the latest value of
  * each key, so an id may be missing or repeated there without any fault. The state comparison checks these topics.
  */
+import { WRONG_STATE } from '../../../checkers/sinks.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
-import { learnModel } from '../baseline/sink-model.ts'
-import type { Sinks } from '../definition/sinks.ts'
+import {
+  columnsOf,
+  learnModel,
+  mayHoldLatestValues,
+  type RowsPair,
+  type SinkModel,
+  whyUncompared,
+} from '../baseline/sink-model.ts'
+import { isWithin, type Sink, type Sinks } from '../definition/sinks.ts'
 import { isTopic } from '../observation/locate-steps.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import { stateOf } from '../observation/rows.ts'
+import { stateOf, type StateRow } from '../observation/rows.ts'
+import { idsIn } from '../side-effects.ts'
 import type { CheckedStep } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
-import { hasFailed, type TrialReferences } from './trial-references.ts'
+import { type CachedTopic, hasFailed, type TrialReferences } from './trial-references.ts'
 
-/** Runs without faults must differ in the number of records in such a topic, and agree on the last of each key. */
-export async function findCachedTopics(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
+const isChangelog = (sink: string): boolean => sink.endsWith('-changelog')
+const keyOf = ({ source }: StateRow): unknown => source.fields?.['key']
+const isOff = ({ outcome, repeats }: CheckedStep): boolean => outcome !== 'handled' || repeats.length > 0
+const haveSameLength = ([a, b]: RowsPair): boolean => a.length === b.length
+const storeUpdatesIn = ({ writes }: RunObservation): number =>
+  writes.reduce((sum, { sink, recordCount = 1 }) => sum + (isChangelog(sink) ? recordCount : 0), 0)
+
+/**
+ * Two runs without faults must differ in the number of records, both in such a topic and in the changelogs. If only the
+ * topic has fewer, the service has dropped them itself.
+ * @param allowed the anomalies that the whole service allows
+ */
+export async function findCachedTopics(
+  steps: readonly CheckedStep[],
+  references: TrialReferences,
+  sinks: Sinks,
+  allowed: readonly string[],
+): Promise<readonly CachedTopic[]> {
   const { trial, runs } = references
-  if (trial.realTime === undefined || !trial.writes.some(({ sink }) => sink.endsWith('-changelog'))) return []
+  if (trial.realTime === undefined || storeUpdatesIn(trial) === 0) return []
   const rowsIn = (run: RunObservation, topic: string) => stateOf(run, sinks).get(topic) ?? []
   const quick = await references.cheapest()
   const suspects = [...new Set(steps.flatMap(({ results }) => [...results.keys()]))].filter(isTopic).filter(topic => {
     const rows = rowsIn(quick, topic)
     // A cache can only combine steps that share a key.
-    const hasSharedKeys = new Set(rows.map(({ source }) => source.fields?.['key'])).size < steps.length
-    const isOff = ({ outcome, repeats }: CheckedStep): boolean => outcome !== 'handled' || repeats.length > 0
+    const hasSharedKeys = new Set(rows.map(keyOf)).size < steps.length
     return hasSharedKeys && (steps.some(isOff) || rows.length !== rowsIn(trial, topic).length)
   })
   const atOnce = suspects.length === 0 ? undefined : await references.atOnce()
@@ -31,11 +55,38 @@ export async function findCachedTopics(steps: readonly CheckedStep[], references
     [await references.quick(), atOnce],
     [await runs.baseline(), await runs.repeatedBaseline()],
   ] as const
-  if (pairs.flat().some(hasFailed)) return []
-  return suspects.filter(topic => {
-    const rows = pairs.map(([a, b]) => [rowsIn(a, topic), rowsIn(b, topic)] as const)
-    return learnModel(sinks.of(topic), rows, rows.flat(2), true).method === 'latest'
+  if (pairs.flat().some(hasFailed) || pairs.every(([a, b]) => storeUpdatesIn(a) === storeUpdatesIn(b))) return []
+  return suspects.flatMap(topic => {
+    const rows = pairs.map(([a, b]): RowsPair => [rowsIn(a, topic), rowsIn(b, topic)])
+    if (rows.every(haveSameLength) || !mayHoldLatestValues(rows.flat(2))) return []
+    const model = learnModel(sinks.of(topic), rows, rows.flat(2), true)
+    if (model.method !== 'latest' && model.method !== undefined) return []
+    const doubt = whyLatestProvesNothing(model, rows, sinks.of(topic), allowed)
+    if (doubt === undefined) return { topic }
+    const unknown =
+      `the cache of a state store combines the records of ${topic}, so only the latest value of each key can be ` +
+      `checked, but ${doubt}. To have every record checked, set \`statestore.cache.max.bytes=0\` in the trial`
+    return steps.some(isOff) ? { topic, unknown } : []
   })
+}
+
+/** The latest values replace the check of ids, so their comparison must be able to show a loss. */
+function whyLatestProvesNothing(model: SinkModel, pairs: readonly RowsPair[], sink: Sink, allowed: readonly string[]) {
+  if ([...allowed, ...sink.allowed].includes(WRONG_STATE)) return `the definition allows \`${WRONG_STATE}\``
+  if (model.method === undefined) return 'runs without faults have no latest value in common'
+  const rows = pairs.flat(2)
+  const columns = columnsOf(rows).filter(column => isWithin(column, 'value'))
+  const compared = columns.filter(column => whyUncompared(model, column) === undefined)
+  // A random value or a time also differs between runs in which the cache has sent the same records.
+  const alike = learnModel(sink, pairs.filter(haveSameLength), rows, false)
+  const batched = columns.find(column => !compared.includes(column) && whyUncompared(alike, column) === undefined)
+  if (batched !== undefined && alike.method !== undefined && pairs.some(haveSameLength))
+    return `${batched} also differs without faults if the service gets several records together`
+  const keys = new Set(rows.map(keyOf)).size
+  const followsInput = (column: string): boolean =>
+    rows.some(({ cells, ids }) => ids.some(id => idsIn(cells.get(column) ?? '').has(id))) ||
+    new Set(rows.map(row => JSON.stringify([keyOf(row), row.cells.get(column)]))).size > keys
+  return compared.some(followsInput) ? undefined : 'the input changes none of the fields that are compared'
 }
 
 /** Lets each step that the service has got be any number of times in the cached topics of its feed. */

@@ -71,7 +71,7 @@ async function compare(
   const checksState = definition.severities.wrongState === 'failure'
   // If a wrong state is only a warning, a repeated update still fails a simulated trial, as in earlier releases.
   const hasUpdates = !checksState && trial.realTime === undefined && trial.increments.length > 0
-  const exceptions = stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks)
+  const exceptions = stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks, allowed)
   const { lateDeadLetters } = exceptions
   if (lateDeadLetters !== undefined) references = referencesFor({ lateDeadLetters })
   // Shrinking needs no risks, so it saves this reference run unless a limit makes dead letters a failure.

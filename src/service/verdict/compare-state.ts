@@ -99,8 +99,9 @@ class StateComparison {
     const { cachedTopics } = this.references
     if (cachedTopics.length > 0 || this.differ(this.expected, this.actual))
       this.learn(this.baseline, await this.references.runs.repeatedBaseline())
-    for (const topic of cachedTopics)
-      this.comparer.learnBatches(topic, await this.references.quick(), (await this.references.atOnce())!)
+    for (const { topic, unknown } of cachedTopics)
+      if (unknown !== undefined) this.comparer.exclude(topic, 'batched')
+      else this.comparer.learnBatches(topic, await this.references.quick(), (await this.references.atOnce())!)
     const stages = [
       this.runQuickly,
       this.followPositions,
@@ -285,7 +286,8 @@ class StateComparison {
     }
     const differences: StateEvidence[] = []
     const times: StateEvidence[] = []
-    let unknown: StateResult['unknown']
+    const [ofCache] = this.references.cachedTopics.flatMap(one => one.unknown ?? [])
+    let unknown: StateResult['unknown'] = ofCache === undefined ? undefined : { code: 'batch-unknown', text: ofCache }
     for (const [sink, found] of suspects) {
       const uncertain = whyUncertain({
         trial,

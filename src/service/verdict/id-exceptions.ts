@@ -30,13 +30,15 @@ export async function findExceptions(
   references: TrialReferences,
   baseline: ServiceBaseline,
   sinks: Sinks,
+  allowed: readonly string[],
 ): Promise<IdExceptions> {
   const { trial } = references
   const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
   const lacking = steps.filter(isLacking)
   let exceptions: IdExceptions = {}
   if (sinks.areDeclared) {
-    const cached = (references.cachedTopics = await findCachedTopics(steps, references, sinks))
+    references.cachedTopics = await findCachedTopics(steps, references, sinks, allowed)
+    const cached = references.cachedTopics.map(({ topic }) => topic)
     const open =
       cached.length === 0
         ? steps

@@ -79,7 +79,7 @@ export class TrialReferences {
   /** The part of the baseline that has the same steps, if it can replace a quick reference run. */
   readonly shared: RunObservation | undefined
   /** The topics that the id check has left to the state comparison, because a cache combines their records. */
-  cachedTopics: readonly string[] = []
+  cachedTopics: readonly CachedTopic[] = []
   private readonly made = new Map<string, Promise<RunObservation>>()
   private repeated: Promise<RunObservation> | undefined = undefined
 
@@ -124,4 +124,10 @@ export class TrialReferences {
   async longer(): Promise<RunObservation | undefined> {
     return this.trial.wasShort ? (this.repeated ??= this.runs.longer?.()) : undefined
   }
+}
+
+export interface CachedTopic {
+  readonly topic: string
+  /** Why the latest values of this topic cannot replace the check of ids. The trial is then unknown. */
+  readonly unknown?: string
 }

@@ -4,26 +4,60 @@ import { type Delivery, type Model, outcomeOf, upTo } from './model-service.ts'
 
 const realTime = { faultFree: new Set<number>(), uncommitted: new Set<number>(), unknownReason: undefined }
 
+interface Table extends Partial<Model> {
+  /** `uncached` writes the changelog for each record, even if the results are combined. */
+  readonly store?: 'none' | 'uncached'
+  readonly hasCache?: boolean
+  /** A bug: of the records in a batch, only the last of each key is added to the total. */
+  readonly skipsInBatch?: boolean
+  readonly fields?: (total: number, random: number) => object
+}
+
 /** Sends the latest record of each of two keys. In a batch, only the last two of the six records leave the cache. */
-const table = ({ hasStore = true, hasCache = true } = {}): Model => ({
+const table = ({ store, hasCache = true, skipsInBatch, fields, ...rest }: Table = {}): Model => ({
   trial: { realTime },
   handle({ id, n, fault }, world) {
-    if (hasStore)
+    const isSent = !hasCache || fault !== 'batch' || n >= 4
+    if (isSent || !skipsInBatch) world.memory[n % 2] = (world.memory[n % 2] ?? 0) + n + 1
+    if (store === 'uncached' || (store === undefined && isSent))
       world.writes.push({ sink: 'topic app-store-changelog', ids: new Set([id]), hasChanged: true, time: 0 })
-    if (!hasCache || fault !== 'batch' || n >= 4) world.send('latest', { id }, `k${n % 2}`)
+    if (isSent) world.send('latest', { id, ...fields?.(world.memory[n % 2]!, world.random()) }, `k${n % 2}`)
   },
   reads: ['app-store-changelog'],
+  ...rest,
 })
 const withFault = (at: number, fault: string): Delivery[] => upTo(6).map(n => (n === at ? [n, fault] : n))
+const [COMBINED, LOSES_EARLIER, LOSES_LATEST] = [withFault(1, 'batch'), withFault(1, 'drop'), withFault(5, 'drop')]
+const totals = (more: Table = {}): Model => table({ fields: (total, random) => ({ total, random }), ...more })
+const withSink = (entry: NonNullable<Model['sinks']>[string]): Model =>
+  table({ fields: () => ({ currency: 'EUR' }), sinks: { 'topic latest': entry } })
+
+/** The records of a key come from several partitions, so another one may be the last when they come at once. */
+const repartitioned: Model = {
+  ...table(),
+  handle: (one, world) => table().handle(one.fault === 'batch' ? { ...one, n: (one.n + 2) % 6 } : one, world),
+}
 
 it.each<[string, Model, Delivery[], string]>([
-  ['a value that a later one has replaced in the cache', table(), withFault(1, 'batch'), 'valid'],
+  ['a value that a later one has replaced in the cache', table(), COMBINED, 'valid'],
   ['a repeat of the latest value', table(), [...upTo(6), 5], 'valid'],
-  ['a loss of the latest value', table(), withFault(5, 'drop'), 'wrong-state'],
+  ['a loss of the latest value', table(), LOSES_LATEST, 'wrong-state'],
   ['an old value that comes back', table(), [...upTo(6), 1], 'wrong-state'],
-  ['a loss without a cache', table({ hasCache: false }), withFault(1, 'drop'), 'never-handled'],
+  ['an old value that comes back as a copy', withSink({ delivery: 'at-least-once' }), [...upTo(6), 1], 'wrong-state'],
+  ['a copy of the latest value', withSink({ delivery: 'at-least-once' }), [...upTo(6), 5], 'valid'],
+  ['a loss without a cache', table({ hasCache: false }), LOSES_EARLIER, 'never-handled'],
   ['a repeat without a cache', table({ hasCache: false }), [...upTo(6), 5], 'handled-twice'],
-  ['a loss in a batch without a store', table({ hasStore: false }), withFault(1, 'batch'), 'never-handled'],
+  ['a loss in a batch without a store', table({ store: 'none' }), COMBINED, 'never-handled'],
+  ['a loss in a batch beside a store without a cache', table({ store: 'uncached' }), COMBINED, 'never-handled'],
+  ['a total beside a random value', totals(), COMBINED, 'valid'],
+  ['a total that lacks an earlier record', totals(), LOSES_EARLIER, 'wrong-state'],
+  ['a total that is wrong in every batch', totals({ skipsInBatch: true }), COMBINED, 'unknown'],
+  ['a latest value that depends on the order', repartitioned, COMBINED, 'unknown'],
+  ['a loss if the service allows a wrong state', table({ allowed: ['wrong-state'] }), LOSES_LATEST, 'unknown'],
+  ['a loss if the sink allows a wrong state', withSink({ allowed: ['wrong-state'] }), LOSES_LATEST, 'unknown'],
+  ['all ids if the sink allows a wrong state', withSink({ allowed: ['wrong-state'] }), upTo(6), 'valid'],
+  ['a loss if only a constant is compared', withSink({ ignore: ['value.id'] }), LOSES_LATEST, 'unknown'],
+  ['a replaced value if a constant is ignored', withSink({ ignore: ['value.currency'] }), COMBINED, 'valid'],
 ])('checks %s', async (_, model, deliveries, outcome) => {
   expect(await outcomeOf(model, deliveries)).toBe(outcome)
 })

@@ -178,7 +178,8 @@ const taxed = jobs(({ fault }) => ({ tax: fault ? 0 : 19 }))
 const HOUR_MS = 3_600_000
 const subscribed = { trial: { subscribedTopics: ['orders', 'work'] } }
 
-const GENERAL: Record<keyof typeof GENERAL_EXCEPTIONS, Pair> = {
+/** cached-topics.test.ts has the limits of `cached-topic`. */
+const GENERAL: Record<Exclude<keyof typeof GENERAL_EXCEPTIONS, 'cached-topic'>, Pair> = {
   bookkeeping: both(
     {
       handle: (one, world) => (world.put('log', { id: one.id }), one.fault ?? claims(one, world)),
