@@ -112,7 +112,8 @@ export const MISTAKES = {
     evidence: 'The work was done, its offset was not committed yet, and the next delivery did it again.',
     fix:
       'Kafka delivers at least once. Make the work idempotent (a unique key, an idempotency key), or commit the ' +
-      'result and the offset in one transaction. A Kafka transaction must contain the offsets (`sendOffsets`).',
+      'result and the offset in one transaction. A Kafka transaction must contain the offsets (`sendOffsets`, or ' +
+      '`exactly_once_v2` in Kafka Streams).',
   },
   'retried-write': {
     evidence: 'A write took effect without a successful response, and the process repeated it within one delivery.',
@@ -130,8 +131,8 @@ export const MISTAKES = {
   },
   'store-updated-twice': {
     evidence:
-      'An aggregate is wrong, a record of its key was processed twice outside a transaction, and a changelog topic ' +
-      'got an update afterwards.',
+      'An aggregate is too large, a record of its key was processed twice outside a transaction, and a changelog ' +
+      'topic got an update afterwards.',
     fix:
       'Write the changelog, the results and the offsets in one transaction. In Kafka Streams, set ' +
       '`processing.guarantee=exactly_once_v2`.',

@@ -4,6 +4,7 @@
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import type { ChangedValue } from '../../checkers/sinks.ts'
 import { parseSink } from '../../src/base/sink-name.ts'
 import type { WriterDelivery } from '../story/deliveries.ts'
 import { accessStep, deliverySteps } from '../story/state-steps.ts'
@@ -36,8 +37,11 @@ export function findReprocessing(
     const [update] = updatesAfter(again)
     if (first === undefined || update === undefined || !hasKey(textOf(again))) continue
     if (first.record?.offset === record?.offset) {
-      const earlier = updatesAfter(first).findLast(({ index }) => index < again.start.index)
-      if (earlier !== undefined) return { deliveries: [first, again], sends: [earlier, update], update }
+      const before = updatesAfter(first).filter(({ index }) => index < again.start.index)
+      for (const later of updatesAfter(again)) {
+        const earlier = before.findLast(({ place }) => place === later.place)
+        if (earlier !== undefined) return { deliveries: [first, again], sends: [earlier, later], update: later }
+      }
       continue
     }
     // The topic holds the record twice. That is reprocessing only if two deliveries of the input have each sent it.
@@ -55,14 +59,23 @@ export function findReprocessing(
   return undefined
 }
 
+/** A second update makes a number larger or a list longer. A text may be wrong for any other reason. */
+export function hasGrown(values: readonly ChangedValue[]): boolean {
+  const growth = values.map(({ column, expected, actual }) =>
+    column.includes('[]')
+      ? (actual ?? '').length - (expected ?? '').length
+      : Math.abs(Number(actual)) - Math.abs(Number(expected)),
+  )
+  return growth.some(amount => amount > 0) && !growth.some(amount => amount < 0)
+}
+
 const hasTransactions = ({ timeline, trace }: Scene): boolean =>
   factsOf('client-transaction', 'transaction', timeline, trace).length > 0
 
 export const storeUpdatedTwice: Detector = scene => {
   const { finding, timeline, nameOf, isReal } = scene
   const { place, difference, row, values } = stateEvidenceOf(finding)!
-  const isTooSmall = values.some(({ expected, actual }) => Math.abs(Number(actual)) < Math.abs(Number(expected)))
-  if (isReal !== true || difference !== 'changed' || isTooSmall || hasTransactions(scene)) return []
+  if (isReal !== true || difference !== 'changed' || !hasGrown(values) || hasTransactions(scene)) return []
   if (parseSink(place).kind !== 'topic') return []
   const textOf = ({ record }: WriterDelivery): string =>
     (record && timeline.partitions[record.partition]?.records[record.offset]) ?? ''

@@ -1,6 +1,6 @@
 /** Tests which deliveries and sends prove that a record has reached a state store twice. */
 import { expect, it } from 'vitest'
-import { findReprocessing } from '../../reports/causes/state-store.ts'
+import { findReprocessing, hasGrown } from '../../reports/causes/state-store.ts'
 import type { WriterDelivery } from '../../reports/story/deliveries.ts'
 import type { Work } from '../../reports/story/work-log.ts'
 
@@ -32,8 +32,21 @@ it.each([
   ['a restored state', 'a reads in 0, a sends s-changelog k, b reads in 0, b sends s-changelog k', [1, 3]],
   ['a state that died with its process', 'a reads in 0, b reads in 0, b sends s-changelog k', undefined],
   ['another key', 'a reads in 0, a sends s-changelog x, b reads in 0, b sends s-changelog k', undefined],
+  ['another store', 'a reads in 0, a sends t-changelog k, b reads in 0, b sends s-changelog k', undefined],
   ['a repeated repartition', `a reads in 0, a sends keyed k, b reads in 0, b sends keyed k, ${BOTH_COPIES}`, [1, 3]],
   ['two records for one input', `a reads in 0, a sends keyed k, a sends keyed k, ${BOTH_COPIES}`, undefined],
 ])('looks for reprocessing with %s', (_, events, expected) => {
   expect(sendsIn(events)).toEqual(expected)
+})
+
+it.each([
+  ['value', '7', '12', true],
+  ['value', '-7', '-12', true],
+  ['value', '12', '7', false],
+  ['value.items[]', 'a, b', 'a, b, b', true],
+  ['value.items[]', '7', '7, 7', true],
+  ['value.items[]', 'a, b', 'b', false],
+  ['value.status', 'paid', 'pending', false],
+])('decides whether a second update can turn %s from %s into %s', (column, expected, actual, isPossible) => {
+  expect(hasGrown([{ column, expected, actual }])).toBe(isPossible)
 })
