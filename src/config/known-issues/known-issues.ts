@@ -1180,8 +1180,8 @@ const issues = [
       name: 'KAFKA-20357',
       link: 'https://github.com/apache/kafka/pull/22096',
       note:
-        'Merged later than the source that was compared. It stores the previous epoch in records of the flexible ' +
-        'version.',
+        'The change stores the previous epoch in the transaction log. It is not known which release first has it, ' +
+        'and the reproducer still shows the issue on 4.4.0.',
     },
   },
 ] as const satisfies readonly KnownIssue[]
