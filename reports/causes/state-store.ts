@@ -61,11 +61,13 @@ export function findReprocessing(
 
 /** A second update makes a number larger or a list longer. A text may be wrong for any other reason. */
 export function hasGrown(values: readonly ChangedValue[]): boolean {
-  const growth = values.map(({ column, expected, actual }) =>
-    column.includes('[]')
-      ? (actual ?? '').length - (expected ?? '').length
-      : Math.abs(Number(actual)) - Math.abs(Number(expected)),
-  )
+  const growth = values.flatMap(({ column, expected, actual }) => {
+    if (expected === null || actual === null) return []
+    const itemsOf = (text: string) => (column.includes('[]') ? text.split(', ') : [text])
+    const [before, after] = [itemsOf(expected), itemsOf(actual)]
+    if (after.length !== before.length) return after.length - before.length
+    return after.map((item, at) => Math.abs(Number(item)) - Math.abs(Number(before[at])))
+  })
   return growth.some(amount => amount > 0) && !growth.some(amount => amount < 0)
 }
 

@@ -46,6 +46,9 @@ it.each([
   ['value.items[]', 'a, b', 'a, b, b', true],
   ['value.items[]', '7', '7, 7', true],
   ['value.items[]', 'a, b', 'b', false],
+  ['value.counts[]', '3, 4', '3, 5', true],
+  ['value.items[].status', 'paid', 'pending', false],
+  ['value.total', null, '5', false],
   ['value.status', 'paid', 'pending', false],
 ])('decides whether a second update can turn %s from %s into %s', (column, expected, actual, isPossible) => {
   expect(hasGrown([{ column, expected, actual }])).toBe(isPossible)
