@@ -205,9 +205,9 @@ export const GENERAL_EXCEPTIONS = {
     label: 'combined by the cache of Kafka Streams',
     evidence: 'Two runs of real processes without faults differ in the number of records in the topic and a changelog.',
     limit:
-      'The latest value of each key is equal, and does not depend on batching. The input changes a field that is ' +
-      'compared, and `wrong-state` is not allowed.',
-    beyond: '`wrong-state`; unknown',
+      'Each key has the same latest value as in the reference run. That value does not depend on batching, the input ' +
+      'changes a field that is compared, and `wrong-state` is not allowed.',
+    beyond: '`wrong-state` for another latest value, and otherwise unknown',
   },
   'clock-time': {
     label: 'a time from the clock',

@@ -65,23 +65,27 @@ export async function findCachedTopics(
     if (doubt === undefined) return { topic }
     const unknown =
       `the cache of a state store combines the records of ${topic}, so only the latest value of each key can be ` +
-      `checked, but ${doubt}. To have every record checked, set \`statestore.cache.max.bytes=0\` in the trial`
-    return steps.some(isOff) ? { topic, unknown } : []
+      `checked, but ${doubt}. To have every record checked, give the application \`statestore.cache.max.bytes=0\``
+    const needsException = ({ hasResult, missed, repeats }: CheckedStep): boolean =>
+      !hasResult ||
+      missed.includes(topic) ||
+      (!allowed.includes('handled-twice') && repeats.some(({ sink, isAllowed }) => sink === topic && !isAllowed))
+    return steps.filter(isOff).some(needsException) ? { topic, unknown } : []
   })
 }
 
 /** The latest values replace the check of ids, so their comparison must be able to show a loss. */
 function whyLatestProvesNothing(model: SinkModel, pairs: readonly RowsPair[], sink: Sink, allowed: readonly string[]) {
   if ([...allowed, ...sink.allowed].includes(WRONG_STATE)) return `the definition allows \`${WRONG_STATE}\``
-  if (model.method === undefined) return 'runs without faults have no latest value in common'
+  if (model.method === undefined) return 'runs without faults end with different latest values'
   const rows = pairs.flat(2)
   const columns = columnsOf(rows).filter(column => isWithin(column, 'value'))
   const compared = columns.filter(column => whyUncompared(model, column) === undefined)
   // A random value or a time also differs between runs in which the cache has sent the same records.
   const alike = learnModel(sink, pairs.filter(haveSameLength), rows, false)
-  const batched = columns.find(column => !compared.includes(column) && whyUncompared(alike, column) === undefined)
-  if (batched !== undefined && alike.method !== undefined && pairs.some(haveSameLength))
-    return `${batched} also differs without faults if the service gets several records together`
+  const batched = columns.find(column => whyUncompared(model, column) === 'varies' && !whyUncompared(alike, column))
+  if (batched !== undefined)
+    return `${batched} also differs without faults. If it is a time or a random value, add it to \`ignore\` of that sink`
   const keys = new Set(rows.map(keyOf)).size
   const followsInput = (column: string): boolean =>
     rows.some(({ cells, ids }) => ids.some(id => idsIn(cells.get(column) ?? '').has(id))) ||

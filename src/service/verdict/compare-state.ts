@@ -99,9 +99,8 @@ class StateComparison {
     const { cachedTopics } = this.references
     if (cachedTopics.length > 0 || this.differ(this.expected, this.actual))
       this.learn(this.baseline, await this.references.runs.repeatedBaseline())
-    for (const { topic, unknown } of cachedTopics)
-      if (unknown !== undefined) this.comparer.exclude(topic, 'batched')
-      else this.comparer.learnBatches(topic, await this.references.quick(), (await this.references.atOnce())!)
+    for (const { topic } of cachedTopics)
+      this.comparer.learnBatches(topic, await this.references.quick(), (await this.references.atOnce())!)
     const stages = [
       this.runQuickly,
       this.followPositions,

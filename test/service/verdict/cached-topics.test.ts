@@ -38,6 +38,15 @@ const repartitioned: Model = {
   handle: (one, world) => table().handle(one.fault === 'batch' ? { ...one, n: (one.n + 2) % 6 } : one, world),
 }
 
+/** Every run combines other records, so no two runs show which fields vary by themselves. */
+const unsteady: Model = {
+  ...table(),
+  handle(one, world) {
+    const isCombined = one.n === 0 && world.variant === 1
+    totals({ skipsInBatch: true }).handle(isCombined ? { ...one, fault: 'batch' } : one, world)
+  },
+}
+
 it.each<[string, Model, Delivery[], string]>([
   ['a value that a later one has replaced in the cache', table(), COMBINED, 'valid'],
   ['a repeat of the latest value', table(), [...upTo(6), 5], 'valid'],
@@ -52,6 +61,9 @@ it.each<[string, Model, Delivery[], string]>([
   ['a total beside a random value', totals(), COMBINED, 'valid'],
   ['a total that lacks an earlier record', totals(), LOSES_EARLIER, 'wrong-state'],
   ['a total that is wrong in every batch', totals({ skipsInBatch: true }), COMBINED, 'unknown'],
+  ['such a total if no two runs are alike', unsteady, COMBINED, 'unknown'],
+  ['a loss of the latest value beside such a total', totals({ skipsInBatch: true }), LOSES_LATEST, 'wrong-state'],
+  ['an allowed repeat', table({ allowed: ['wrong-state', 'handled-twice'] }), [...upTo(6), 5], 'valid'],
   ['a latest value that depends on the order', repartitioned, COMBINED, 'unknown'],
   ['a loss if the service allows a wrong state', table({ allowed: ['wrong-state'] }), LOSES_LATEST, 'unknown'],
   ['a loss if the sink allows a wrong state', withSink({ allowed: ['wrong-state'] }), LOSES_LATEST, 'unknown'],
