@@ -75,6 +75,12 @@ export const firstDifferenceCause: Detector = scene => {
     one.during.length > 1 &&
     mayBeOf(one, difference.writer)
   if (kind === 'missing' && reason === undefined && workLog(scene).works.some(isCombined)) return []
+  // The cache of a state store leaves out other sends in each run, so a missing one does not explain a wrong value.
+  const mayBeCached =
+    write.kind === 'send' &&
+    stateEvidenceOf(scene.finding)?.difference === 'changed' &&
+    workLog(scene).works.some(({ place }) => place.endsWith('-changelog'))
+  if (kind === 'missing' && reason === undefined && mayBeCached) return []
   const vain = vainWrite(difference, workLog(scene))
   const decisive = reason?.work ?? (kind === 'missing' ? vain : write)
   const evidence = {
