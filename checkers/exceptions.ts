@@ -205,8 +205,8 @@ export const GENERAL_EXCEPTIONS = {
     label: 'combined by the cache of Kafka Streams',
     evidence: 'Two runs of real processes without faults differ in the number of records in the topic and a changelog.',
     limit:
-      'Each key has the same latest value as in the reference run. That value does not depend on batching, the input ' +
-      'changes a field that is compared, and `wrong-state` is not allowed.',
+      'Each key has the same latest value as in the reference run. Each field is compared or listed in `ignore`, ' +
+      'the input changes a field that is compared, and `wrong-state` is not allowed.',
     beyond: '`wrong-state` for another latest value, and otherwise unknown',
   },
   'clock-time': {

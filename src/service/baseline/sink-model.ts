@@ -66,7 +66,7 @@ export function learnModel(
     !isBatched && seen.some(({ ids }) => ids.length > 0) && 'rows-with-ids',
     isBatched && seen.every(row => itemsOf(row).length > 0) && 'items',
     isRegrouped && 'sums',
-    isRegrouped && sink.kind === 'topic' && mayHoldLatestValues(seen) && 'latest',
+    isRegrouped && sink.kind === 'topic' && mayHoldLatestValues(pairs, seen) && 'latest',
   ]
   for (const method of methods) {
     if (method === false) continue
@@ -79,8 +79,13 @@ export function learnModel(
   return uncomparable(reason)
 }
 
-export const mayHoldLatestValues = (rows: Rows): boolean =>
-  rows.every(({ ids, source }) => ids.length < 2 && source.fields?.['key'] !== null)
+/** A record with several ids is a batch, which no later record replaces, unless the latest ones still have all ids. */
+export function mayHoldLatestValues(pairs: readonly RowsPair[], seen: Rows): boolean {
+  if (seen.some(({ source }) => source.fields?.['key'] === null)) return false
+  const idCount = (rows: Rows): number => new Set(rows.flatMap(({ ids }) => ids)).size
+  const keepsIds = (rows: Rows): boolean => idCount(selected('latest', rows)) === idCount(rows)
+  return seen.every(({ ids }) => ids.length < 2) || pairs.flat().every(keepsIds)
+}
 
 /** Returns the column of the header by which the trial marks its input records. */
 const idHeaderIn = (rows: Rows): string =>

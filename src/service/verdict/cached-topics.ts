@@ -12,7 +12,7 @@ import {
   type SinkModel,
   whyUncompared,
 } from '../baseline/sink-model.ts'
-import { isWithin, type Sink, type Sinks } from '../definition/sinks.ts'
+import { isWithin, type Sinks } from '../definition/sinks.ts'
 import { isTopic } from '../observation/locate-steps.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { stateOf, type StateRow } from '../observation/rows.ts'
@@ -58,34 +58,44 @@ export async function findCachedTopics(
   if (pairs.flat().some(hasFailed) || pairs.every(([a, b]) => storeUpdatesIn(a) === storeUpdatesIn(b))) return []
   return suspects.flatMap(topic => {
     const rows = pairs.map(([a, b]): RowsPair => [rowsIn(a, topic), rowsIn(b, topic)])
-    if (rows.every(haveSameLength) || !mayHoldLatestValues(rows.flat(2))) return []
+    if (rows.every(haveSameLength) || !mayHoldLatestValues(rows, rows.flat(2))) return []
     const model = learnModel(sinks.of(topic), rows, rows.flat(2), true)
     if (model.method !== 'latest' && model.method !== undefined) return []
-    const doubt = whyLatestProvesNothing(model, rows, sinks.of(topic), allowed)
+    const doubt = whyLatestProvesNothing(model, rows.flat(2), topic, sinks, allowed)
     if (doubt === undefined) return { topic }
     const unknown =
       `the cache of a state store combines the records of ${topic}, so only the latest value of each key can be ` +
       `checked, but ${doubt}. To have every record checked, give the application \`statestore.cache.max.bytes=0\``
-    const needsException = ({ hasResult, missed, repeats }: CheckedStep): boolean =>
+    const usual = rowsIn(quick, topic).flatMap(({ ids }) => ids)
+    const isExcess = (id: number, { sink, isAllowed, effects }: CheckedStep['repeats'][number]): boolean =>
+      sink === topic && !isAllowed && effects.length > usual.filter(one => one === id).length
+    const needsException = ({ id, hasResult, missed, repeats }: CheckedStep): boolean =>
       !hasResult ||
       missed.includes(topic) ||
-      (!allowed.includes('handled-twice') && repeats.some(({ sink, isAllowed }) => sink === topic && !isAllowed))
+      (!allowed.includes('handled-twice') && repeats.some(one => isExcess(id, one)))
     return steps.filter(isOff).some(needsException) ? { topic, unknown } : []
   })
 }
 
 /** The latest values replace the check of ids, so their comparison must be able to show a loss. */
-function whyLatestProvesNothing(model: SinkModel, pairs: readonly RowsPair[], sink: Sink, allowed: readonly string[]) {
-  if ([...allowed, ...sink.allowed].includes(WRONG_STATE)) return `the definition allows \`${WRONG_STATE}\``
+function whyLatestProvesNothing(
+  model: SinkModel,
+  rows: readonly StateRow[],
+  topic: string,
+  sinks: Sinks,
+  allowed: readonly string[],
+) {
+  if ([...allowed, ...sinks.of(topic).allowed].includes(WRONG_STATE)) return `the definition allows \`${WRONG_STATE}\``
   if (model.method === undefined) return 'runs without faults end with different latest values'
-  const rows = pairs.flat(2)
   const columns = columnsOf(rows).filter(column => isWithin(column, 'value'))
   const compared = columns.filter(column => whyUncompared(model, column) === undefined)
-  // A random value or a time also differs between runs in which the cache has sent the same records.
-  const alike = learnModel(sink, pairs.filter(haveSameLength), rows, false)
-  const batched = columns.find(column => whyUncompared(model, column) === 'varies' && !whyUncompared(alike, column))
-  if (batched !== undefined)
-    return `${batched} also differs without faults. If it is a time or a random value, add it to \`ignore\` of that sink`
+  // Such a field may be a time, but it may also hold the only total that shows a loss.
+  const varying = columns.filter(column => whyUncompared(model, column) === 'varies')
+  if (varying.length > 0)
+    return (
+      `runs without faults differ in ${varying.join(', ')}. If that is only a time or a random value, add to ` +
+      `\`sinks\`: ${sinks.line(topic, { ignore: varying })}`
+    )
   const keys = new Set(rows.map(keyOf)).size
   const followsInput = (column: string): boolean =>
     rows.some(({ cells, ids }) => ids.some(id => idsIn(cells.get(column) ?? '').has(id))) ||

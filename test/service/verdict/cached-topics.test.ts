@@ -28,7 +28,12 @@ const table = ({ store, hasCache = true, skipsInBatch, fields, ...rest }: Table 
 })
 const withFault = (at: number, fault: string): Delivery[] => upTo(6).map(n => (n === at ? [n, fault] : n))
 const [COMBINED, LOSES_EARLIER, LOSES_LATEST] = [withFault(1, 'batch'), withFault(1, 'drop'), withFault(5, 'drop')]
-const totals = (more: Table = {}): Model => table({ fields: (total, random) => ({ total, random }), ...more })
+const totals = (more: Table = {}): Model =>
+  table({
+    fields: (total, random) => ({ total, random }),
+    sinks: { 'topic latest': { ignore: ['value.random'] } },
+    ...more,
+  })
 const withSink = (entry: NonNullable<Model['sinks']>[string]): Model =>
   table({ fields: () => ({ currency: 'EUR' }), sinks: { 'topic latest': entry } })
 
@@ -38,12 +43,14 @@ const repartitioned: Model = {
   handle: (one, world) => table().handle(one.fault === 'batch' ? { ...one, n: (one.n + 2) % 6 } : one, world),
 }
 
-/** Every run combines other records, so no two runs show which fields vary by themselves. */
-const unsteady: Model = {
+/** Each value lists the ids that its key has got so far. */
+const lists: Model = {
   ...table(),
-  handle(one, world) {
-    const isCombined = one.n === 0 && world.variant === 1
-    totals({ skipsInBatch: true }).handle(isCombined ? { ...one, fault: 'batch' } : one, world)
+  handle({ id, n, fault }, world) {
+    world.memory.push(id)
+    if (fault === 'batch' ? n < 4 : fault === undefined && n < 2) return
+    world.writes.push({ sink: 'topic app-store-changelog', ids: new Set([id]), hasChanged: true, time: 0 })
+    world.send('latest', { ids: world.memory.filter(other => other % 2 === id % 2) }, `k${n % 2}`)
   },
 }
 
@@ -58,10 +65,13 @@ it.each<[string, Model, Delivery[], string]>([
   ['a repeat without a cache', table({ hasCache: false }), [...upTo(6), 5], 'handled-twice'],
   ['a loss in a batch without a store', table({ store: 'none' }), COMBINED, 'never-handled'],
   ['a loss in a batch beside a store without a cache', table({ store: 'uncached' }), COMBINED, 'never-handled'],
-  ['a total beside a random value', totals(), COMBINED, 'valid'],
+  ['a total beside a random value that is ignored', totals(), COMBINED, 'valid'],
   ['a total that lacks an earlier record', totals(), LOSES_EARLIER, 'wrong-state'],
   ['a total that is wrong in every batch', totals({ skipsInBatch: true }), COMBINED, 'unknown'],
-  ['such a total if no two runs are alike', unsteady, COMBINED, 'unknown'],
+  ['a total inside a random text', table({ fields: (...both) => ({ note: both.join() }) }), [...upTo(6), 5], 'unknown'],
+  ['a list that a commit has sent once more', lists, withFault(0, 'commit'), 'valid'],
+  ['a list that has an id twice', lists, [...upTo(6), 5], 'wrong-state'],
+  ['a list that lacks an id', lists, LOSES_EARLIER, 'wrong-state'],
   ['a loss of the latest value beside such a total', totals({ skipsInBatch: true }), LOSES_LATEST, 'wrong-state'],
   ['an allowed repeat', table({ allowed: ['wrong-state', 'handled-twice'] }), [...upTo(6), 5], 'valid'],
   ['a latest value that depends on the order', repartitioned, COMBINED, 'unknown'],

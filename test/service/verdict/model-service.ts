@@ -45,8 +45,6 @@ export const upTo = (count: number): number[] => Array.from({ length: count }, (
 
 class World {
   now = 0
-  /** Tells the runs apart: 0 is the baseline, and 1 its repetition. */
-  readonly variant: number
   readonly memory: number[] = []
   readonly writes: SinkWrite[] = []
   readonly errors: SinkError[] = []
@@ -55,6 +53,7 @@ class World {
   /** The ids that the writes of the open transaction share. */
   transaction: number | readonly number[] | undefined = undefined
   private readonly tables = new Map<string, Map<unknown, Row>>()
+  private readonly variant: number
   private readonly numbered: readonly string[]
   private draws = 0
 
