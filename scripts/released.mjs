@@ -34,6 +34,11 @@ const RELEASES = [
     commit: 'efab492656e62116a4892b4138d8597a9a58eb4d',
     folder: join(ROOT, '.released/.later/efab4926'),
   },
+  {
+    name: '80e967c2',
+    commit: '80e967c29be8870f627c881774ab9b9bd68ecd09',
+    folder: join(ROOT, '.released/.later/80e967c2'),
+  },
 ]
 
 const mainOf = ({ folder }) => join(folder, 'dist/src/cli/main.js')

@@ -63,6 +63,7 @@ it('the corrections named are those since the release that concern the plan and 
     f946f5e9: [],
     ccbae3c2: [],
     efab4926: [],
+    '80e967c2': [],
   }
   const isDuplicate = (anomaly: string) => anomaly === 'duplicate'
   expect(correctedRules('06176e3', plan, isDuplicate, corrections)).toEqual(['any', 'duplicates'])

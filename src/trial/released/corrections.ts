@@ -173,6 +173,7 @@ const CORRECTIONS: Corrections = {
     },
   ],
   efab4926: [],
+  '80e967c2': [],
 }
 
 /**

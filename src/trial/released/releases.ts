@@ -7,6 +7,7 @@ export const RELEASES = [
   { commit: 'f946f5e9', version: '0.1.0', build: '070b916cb38e02bd' },
   { commit: 'ccbae3c2', version: '0.2.0', build: '786acf410573f2f8' },
   { commit: 'efab4926', version: '0.3.0', build: '1c25a28145b29280' },
+  { commit: '80e967c2', version: '0.4.0', build: '5c6678723d86a476' },
 ] as const
 
 export type Release = (typeof RELEASES)[number]['commit']
