@@ -1,4 +1,4 @@
-/** Finds a service that has asked for uncommitted records, and has got one of an aborted transaction. */
+/** Detects a service that fetched with read_uncommitted and received a record of an aborted transaction. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { reportedIds } from '../story/finding-fields.ts'
 import { appendStep, isAborted, leaderAppends } from '../story/leader-appends.ts'

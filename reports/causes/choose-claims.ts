@@ -1,17 +1,20 @@
-/** Chooses among the claims of all detectors, whatever their order, and finds their steps in the story. */
+/**
+ * Chooses which claims to report, regardless of the order of the detectors. A claim is a cause that a detector
+ * proposes, together with the events that prove it.
+ */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { refines } from '../../checkers/catalogue/refinements.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { FoundCause } from './scene.ts'
 import { topicOf } from './unread-topics.ts'
 
-/** @param isStall each partition or topic has a claim of its own; any other finding has one */
+/** @param isStall whether the service has stalled. Then each partition or topic may have its own cause. */
 export function chooseClaims(claims: readonly FoundCause[], isStall: boolean): readonly FoundCause[] {
   const proven = claims.filter(({ steps }) => steps.length > 0)
   if (!isStall) return bestOf(proven)
   const narrowest = proven.filter(one => proven.every(other => !covers(one, other) || covers(other, one)))
   const chosen = [...new Set(narrowest.flatMap(one => bestOf(proven.filter(other => covers(other, one)))))]
-  // A record that stops a consumer also explains why the other partitions of that consumer stand.
+  // A record that stops a consumer also explains why the other partitions of that consumer are stuck.
   return chosen
     .filter(one => !chosen.some(other => refines(other.cause.code, one.cause.code)))
     .sort((a, b) => compare(subjectOf(a), subjectOf(b)))
@@ -24,7 +27,10 @@ const subjectOf = ({ cause: { evidence } }: FoundCause): string =>
 const covers = (one: FoundCause, other: FoundCause): boolean =>
   ['', subjectOf(other), topicOf(String(other.cause.evidence['partition'] ?? ''))].includes(subjectOf(one))
 
-/** The earliest claim whose code refines all others. If there is none, the run does not show which is right. */
+/**
+ * Returns the earliest claim whose cause is more specific than all the other causes. If there is no such claim, the run
+ * does not show which one is right, and nothing is returned.
+ */
 const bestOf = (rivals: readonly FoundCause[]): FoundCause[] =>
   rivals
     .filter(({ cause: { code } }) => rivals.every(({ cause }) => cause.code === code || refines(code, cause.code)))
@@ -41,7 +47,7 @@ const compare = (a: string, b: string): number => Number(a > b) - Number(a < b)
 const decisiveAt = ({ steps }: FoundCause): number =>
   steps.find(({ isDecisive }) => isDecisive)?.time ?? Number.MAX_SAFE_INTEGER
 
-/** The story may tell the event of a claim in its own words. */
+/** Adds the numbers of the story's steps that prove the cause. The story may word the same event differently. */
 export function withStepNumbers({ cause, steps }: FoundCause, story: readonly StoryStep[]): Cause {
   const isProof = ({ event, text, time }: StoryStep): boolean =>
     steps.some(one => (one.event !== null && one.event === event) || (one.text === text && one.time === time))

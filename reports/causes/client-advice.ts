@@ -42,10 +42,10 @@ function withFramework(cause: Cause, { timeline, trace, told, isReal }: Scene): 
   return framework === undefined ? cause : { ...cause, evidence: { ...cause.evidence, framework } }
 }
 
-/** kafkajs does not name itself to brokers, unlike the other client that runs in the simulation. */
+/** Presumes kafkajs in the simulation, because the other client that runs there sends its name to the brokers. */
 export const presumedClient = ({ isReal }: Scene): ClientName | undefined => (isReal === true ? undefined : 'kafkajs')
 
-/** Undefined also if the programs of the service use different clients. */
+/** Returns undefined if the client library is unknown, or if the programs of the service use different ones. */
 function clientOf({ timeline, trace }: Scene): ClientName | undefined {
   return clientNamed([
     ...factsOf('service-names-client', 'note', timeline, trace).map(({ data }) => data.name),

@@ -1,4 +1,7 @@
-/** Says in a few sentences where a run and its reference run part. The story has the statements in full. */
+/**
+ * Summarizes where a run diverges from its reference run, which has the same input and no faults. Long statements are
+ * shortened here, because the story shows them in full.
+ */
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { type ResultDifference, resultOf, tokensOf } from '../story/compare-runs.ts'
 import type { FirstDifference } from '../story/first-difference.ts'
@@ -12,7 +15,7 @@ const REFERENCE = 'a serial run without faults'
 
 export const quoted = (text: string): string => `\`${shownWithin(text.replace(/\s+/g, ' '), LONGEST)}\``
 
-/** `the UPDATE of table stock (main.js:11)` */
+/** Returns a phrase such as `the UPDATE of table stock (main.js:11)`. */
 export function nameOfWrite(write: Work): string {
   const { kind, detail, query, event } = write
   const places = placesWritten(write)
@@ -21,7 +24,7 @@ export function nameOfWrite(write: Work): string {
   return `the ${ofStatement ?? `${kind} ${detail}`}${event.source ? ` (${event.source})` : ''}`
 }
 
-/** PostgreSQL begins the result of a query with the number of its rows. */
+/** Formats a result for a sentence, and removes PostgreSQL's command tag `SELECT 1` before a single row. */
 export function shownResult(work: Work): string {
   const result = resultOf(work).replace(/^SELECT 1 /, '')
   return result === 'SELECT 0' ? 'no row' : work.result === undefined || work.error ? result : quoted(result)
@@ -61,7 +64,7 @@ export const writesLike = ({ write, writer: { id } }: FirstDifference, { works }
       (one.ids.includes(id) || one.during.some(({ writer }) => writer.id === id)),
   )
 
-/** The try of a missing write. Undefined: the run shows none. */
+/** Finds an attempt at the missing write that had no effect, if the run has one. */
 export const vainWrite = (difference: FirstDifference, log: WorkLog): Work | undefined =>
   difference.kind === 'missing' ? writesLike(difference, log).findLast(one => !mayHaveChanged(one)) : undefined
 
@@ -70,7 +73,8 @@ function effectText(difference: FirstDifference, log: WorkLog): string {
   const there = reason?.usual === undefined ? `in ${REFERENCE}` : 'there'
   const [name, other] = [nameOfWrite(write), overwritten && (writerOf(overwritten)?.name ?? 'another record')]
   if (vainWrite(difference, log)) return `${name} had no effect, unlike ${there}.`
-  // A request that a fault has dropped on its way is in no event, so only a result shows that the service has decided.
+  // A request that a fault dropped leaves no event. We say that the service chose to skip the write only if it had
+  // received a different result before.
   if (kind === 'missing' && reason === undefined) return `${name} is missing. The service makes it ${there}.`
   if (kind === 'missing') return `the service left out ${name}, which it makes ${there}.`
   if (kind === 'late') return `${name} came after the write for ${other}, and replaced it. It comes first ${there}.`
@@ -86,7 +90,7 @@ function effectText(difference: FirstDifference, log: WorkLog): string {
   return `the service made ${name} a second time${values}${other ? `, after ${other} had changed the row` : ''}.`
 }
 
-/** The values in which two executions of a statement differ, or else both in full. */
+/** Returns the values in which two executions of a statement differ, or both statements if they differ too much. */
 function changedValues(write: Work, other: Work): readonly [string, string] {
   const texts = [write, other].map(({ contents }) => contents.join(', '))
   const [own = [], usual = []] = texts.map(tokensOf)
@@ -95,7 +99,9 @@ function changedValues(write: Work, other: Work): readonly [string, string] {
   return [places.map(at => quoted(own[at]!)).join(', '), places.map(at => quoted(usual[at]!)).join(', ')]
 }
 
-/** Two deliveries that take different branches leave the writes of both. */
+/**
+ * Mentions a write that only an earlier delivery made. If two deliveries take different branches, both leave writes.
+ */
 function earlierText({ writer, delivery, comparison, write, reason }: FirstDifference): string {
   const writes = comparison.workFor(writer.id).filter(one => one.isWrite && one.index < (delivery?.start.index ?? 0))
   const isRepeated = ({ step }: Work): boolean =>

@@ -1,6 +1,6 @@
 /**
- * A client library has reported a send as successful, and has left the missing record out. The failed request alone
- * looks like an error that the service has swallowed.
+ * Detects a client library that reported a send as successful although it had dropped the missing record. Without this
+ * detector, the failed request would look like an error that the service swallowed.
  */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
@@ -40,7 +40,7 @@ function explainsLoss(drop: Drop, id: string, scene: Scene): boolean {
   return !isStored && !isSentAgain && !isInFailedTransaction(drop, scene)
 }
 
-/** Then the record would be missing even if the client had sent it. */
+/** If the transaction did not commit, the record would be missing even if the client had sent it. */
 function isInFailedTransaction(drop: Drop, { timeline, trace }: Scene): boolean {
   const phases = factsOf('client-transaction', 'transaction', timeline, trace).filter(one => isSameProcess(one, drop))
   return (

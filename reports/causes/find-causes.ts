@@ -33,7 +33,7 @@ import { beganAtEnd, callWithoutTimeout, endlessLoop, oldTimestamp, repeatedInpu
 import { unreadResult } from './unread-topics.ts'
 import { stateCauses } from './wrong-state.ts'
 
-/** All of them run, and their order means nothing. */
+/** Every detector in this list runs, and their order does not affect the result. */
 const DETECTORS: readonly Detector[] = [
   endlessLoop,
   oldTimestamp,
@@ -64,9 +64,9 @@ export function findCauses(
 ): readonly FoundCause[] {
   const { finding, timeline, trace } = run
   const given = (finding.causes ?? []).map((cause): FoundCause => ({ cause, steps: [] }))
-  // What a bug of Kafka or of a client library has caused is no mistake of the user.
+  // A failure caused by a bug in Kafka or in a client library is not the user's mistake.
   if (finding.isUsers !== true || finding.known !== undefined || finding.guarantee !== null) return given
-  // The detectors follow a record, and would take a number in the title for its id.
+  // This finding names no record, and the detectors would mistake a number in its title for a record id.
   if (finding.historyChecker !== undefined && finding.records === undefined) return given
   const ofCalls = callEvidenceOf(finding)
   if (ofCalls !== undefined) return [...staleView(ofCalls, run), ...given].slice(0, 1)
@@ -78,24 +78,24 @@ export function findCauses(
   const own = record === undefined ? [] : reads.filter(read => holds(read, record))
   const told = own.length === 0 ? undefined : recordCase(subject!, record!, own, run)
   const scene: Scene = { ...run, told, reads, attempts: workLog(run).works, textOf }
-  // The wire has shown what the client did, and the other detectors would blame the application.
+  // The protocol traffic shows that the client library is at fault. The detectors would blame the application.
   if (given.some(({ cause }) => isOfClientRule(cause))) {
     // A consumer that is configured to begin at the end skips records too, and that is no bug of its library.
     const [start] = given.some(({ cause }) => cause.code === 'client-skips') ? beganAtEnd(scene) : []
     return start === undefined ? given : [{ ...start, cause: withClientAdvice(start.cause, scene) }]
   }
   const state = stateEvidenceOf(finding)
-  // The other detectors follow an id, and would take a write without it for a missing write.
+  // Wrong state has its own detectors. The general ones follow a record id, and would miss writes that lack it.
   const named =
     state === undefined
       ? DETECTORS
       : [() => stateCauses(state, scene), storeUpdatedTwice, repeatedWrite, overtakenWrite]
   const claims = arrange(named).flatMap(detect => detect(scene).filter(({ cause }) => !isContradicted(cause, scene)))
   const chosen = chooseClaims(claims, finding.anomaly === 'no-progress')
-  // The wire has shown a wrong setting of a client, which leads to what the detectors find.
+  // A cause that the checker has named, such as a wrong client setting, is the root of what the detectors find.
   if (given.length > 0) return [{ ...given[0]!, steps: chosen.flatMap(({ steps }) => steps) }]
   if (chosen.length === 0) return firstDifferenceCause(scene)
-  // A stall names a partition, which must not count as the subject of a claim while the claims compete.
+  // Add the stall's evidence only now. It names a partition, which `chooseClaims` would take for the claim's own.
   const { stall } = serviceEvidence(finding)
   return chosen.map(({ cause, steps }) => ({
     cause: withClientAdvice({ ...cause, evidence: { ...stall, ...cause.evidence } }, scene),

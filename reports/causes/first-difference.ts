@@ -1,4 +1,7 @@
-/** Explains a failure by what the service did otherwise than in the reference run. It needs no known mistake. */
+/**
+ * Explains a failure by the first difference from the reference run, which has the same input and no faults. This also
+ * works for mistakes that are not in the catalogue.
+ */
 import { type Cause, causeOf, losesWork } from '../../checkers/catalogue/mistakes.ts'
 import { evidenceFor, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { resultOf } from '../story/compare-runs.ts'
@@ -15,16 +18,16 @@ import { differenceText, nameOfWrite, quoted, shownResult, vainWrite, writesLike
 import { claim } from './proofs.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
 
-/** A delivery has repeated a write that an earlier one had made, and the state differs by it. */
+/** Detects a redelivery that repeated the write of an earlier delivery, and so changed the final state. */
 export const repeatedWrite: Detector = scene => {
   const { difference, finding, nameOf } = scene
   const state = stateEvidenceOf(finding)
   if (difference?.kind !== 'surplus' || state?.difference !== 'changed') return []
   const { writer, write, counterpart: first, delivery } = difference
   if (first === undefined || delivery?.previous === undefined || first.during.includes(delivery)) return []
-  // Such a write does not add to the value. It brings an old value back.
+  // Repeating an assignment restores an old value. It does not apply a change twice.
   if (isEqualRepeat(difference) && touchesSink(write, state.place) && setsActualValue(write, state)) return []
-  // The service has decided anew, by what another of its writes has changed.
+  // The service computed a new write after reading the effect of another of its writes, so this is not a repeat.
   const seen = difference.reason?.other?.own
   if (
     !isEqualRepeat(difference) &&
@@ -40,7 +43,7 @@ export const repeatedWrite: Detector = scene => {
   return [{ cause, steps: differenceSteps(difference, write, scene) }]
 }
 
-/** One process has written two records of a partition in the wrong order. */
+/** Detects a process that wrote two records of one fetched batch in the wrong order. */
 export const overtakenWrite: Detector = scene => {
   const { difference } = scene
   const [own, other] = [difference?.delivery, difference?.overwritten?.during[0]]
@@ -64,9 +67,10 @@ export const firstDifferenceCause: Detector = scene => {
   const [made, usual] = [workLog(scene), difference.comparison.reference].map(
     log => writesLike(difference, log).filter(mayHaveChanged).length,
   )
-  // The comparison gives each write to the records that its process has read. It may carry the ids of others too.
+  // The comparison attributes a write only to records that its process has read. A write that seems to be missing may
+  // therefore have been made together with the work for another record.
   if (kind === 'missing' && made! >= usual!) return []
-  // A cache sends one record without an id for several inputs, so none of them has lost its send.
+  // A cache may combine several inputs into one output record without an id. Then no send is missing.
   const isCombined = (one: Work): boolean =>
     one.kind === 'send' &&
     one.place === write.place &&
@@ -75,7 +79,8 @@ export const firstDifferenceCause: Detector = scene => {
     one.during.length > 1 &&
     mayBeOf(one, difference.writer)
   if (kind === 'missing' && reason === undefined && workLog(scene).works.some(isCombined)) return []
-  // The cache of a state store leaves out other sends in each run, so a missing one does not explain a wrong value.
+  // The cache of a state store suppresses different sends in each run, so a missing send does not explain a wrong
+  // value.
   const mayBeCached =
     write.kind === 'send' &&
     stateEvidenceOf(scene.finding)?.difference === 'changed' &&
@@ -99,7 +104,10 @@ export const firstDifferenceCause: Detector = scene => {
   return [{ cause, steps: vain && vain !== decisive ? [accessStep(vain, scene), ...steps] : steps }]
 }
 
-/** A service that has left out a write because of what it read from another record has not lost that write. */
+/**
+ * Returns whether the run refutes a cause. For example, a write was not lost if the service chose to skip it because of
+ * data that it had written for another record.
+ */
 export function isContradicted(cause: Cause, scene: Scene): boolean {
   if (cause.code === 'applied-twice') return hasLostItsMark(String(cause.evidence['id']), workLog(scene).works)
   const { difference } = scene
@@ -111,7 +119,10 @@ export function isContradicted(cause: Cause, scene: Scene): boolean {
   )
 }
 
-/** A service that stored the record's id, deleted rows there and stored it again needs no advice to store the id. */
+/**
+ * Returns whether the service inserted the record's id, deleted rows from that table, and inserted the id again. Such a
+ * service already stores ids, so the advice to do so would not help.
+ */
 function hasLostItsMark(id: string, works: readonly Work[]): boolean {
   const changes = works.filter(({ query, effect, isWrite }) => query !== undefined && isWrite && effect === 'done')
   const marks = changes.filter(({ query, ids }) => isInsert(query!.data) && ids.includes(id))
@@ -126,7 +137,7 @@ const fieldsOf = ({ writer, delivery }: FirstDifference): Cause['evidence'] => (
   ...delivery?.record,
 })
 
-/** The record was stored, and a DELETE came before its result was written, or took the result itself. */
+/** Detects a DELETE that removed the record's row, either before the row was processed or when it was the result. */
 function removedRecord(scene: Scene): FoundCause | undefined {
   const { difference, finding, nameOf } = scene
   const [id] = idsInQuestion(scene)
@@ -148,7 +159,10 @@ function removedRecord(scene: Scene): FoundCause | undefined {
   return { cause: causeOf('first-difference', text, evidence, removal.event.source), steps: removalSteps(found, scene) }
 }
 
-/** A write failed, and a later one came before its retry. Counting writes would take that retry for a duplicate. */
+/**
+ * Detects a failed write whose retry came after the write for a later record. A comparison that only counts writes
+ * would mistake that retry for a duplicate.
+ */
 function overtakenRetry(scene: Scene): FoundCause | undefined {
   const order = evidenceFor('out-of-order', scene.finding)
   if (order === undefined) return undefined
@@ -161,7 +175,7 @@ function overtakenRetry(scene: Scene): FoundCause | undefined {
   if (retry === undefined || overtaking === undefined || retry.index <= overtaking.index) return undefined
   const failed = own.findLast(one => one.error !== undefined && one.settled < overtaking.index)
   if (failed === undefined) return undefined
-  // A relay chooses its next row with a statement that names no record.
+  // An outbox relay selects its next row with a statement that contains no record id.
   const choice = works
     .filter(one => one.index > failed.settled && one.index < overtaking.index && isSameProcess(one, overtaking))
     .findLast(one => one.ids.length === 0 && idsFound(one).includes(String(later.id)))

@@ -1,4 +1,4 @@
-/** Why Kafka itself has shown an anomaly: a setting that allows it, a known issue, or a defect that the trial has. */
+/** Explains an anomaly of Kafka itself by a setting that allows it, a known issue, or a defect that was switched on. */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { type GuaranteeConfig, lossBudget } from '../../checkers/guarantees.ts'
@@ -44,7 +44,7 @@ export function kafkaCauses(run: FailedRun): Cause[] {
   }
   if (OF_DURABILITY.includes(finding.guarantee) || finding.anomaly === 'unconfirmed-loss') return losses
   if (finding.guarantee === 'no-duplicate' || finding.guarantee === 'send-order') return retryCauses(run)
-  // A lost record or offset may explain these too.
+  // A lost record or offset could also explain the anomaly, so blame the application only if no loss is possible.
   return losses.length > 0 ? [] : applicationCauses(finding)
 }
 
@@ -62,7 +62,7 @@ function knownIssueCauses(id: string, own: Needs | undefined): Cause[] {
   return [{ ...causeOf('known-issue', `${id}: ${issue.mechanism}`, { issue: id }), fix }]
 }
 
-/** Which of several defects is the cause was not tested. */
+/** Names a defect only if it is the only one enabled, because the run does not show which of several is the cause. */
 const defectCauses = ({ defects }: Plan): Cause[] =>
   DEFECTS.filter(({ id }) => defects.length === 1 && defects[0] === id).map(({ id, mechanism, fixedIn }) => ({
     ...causeOf('enabled-defect', `The trial has the defect ${id} switched on. ${mechanism}`, { defect: id }),
@@ -143,7 +143,7 @@ function applicationCauses({ anomaly, checker }: Finding): Cause[] {
   }
 }
 
-/** If the configuration has lost a write, a read through the log would have missed it too. */
+/** Blames local reads only if no write can have been lost. A read through the log would miss a lost write too. */
 function isOfLocalView(run: FailedRun): boolean {
   const { finding, plan } = run
   return (

@@ -1,4 +1,6 @@
-/** Finds that one process had two records of a key in work at once, and so let the later one overtake the earlier. */
+/**
+ * Detects a process that handled two records of one key concurrently, so that the later record overtook the earlier.
+ */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { type Attempt, attemptText } from '../story/attempts.ts'
@@ -21,15 +23,15 @@ export const keyInParallel: Detector = scene => {
   if (earlier === undefined || later?.partition !== earlier.partition) return []
   const writesOf = (id: string) => attempts.filter(({ isWrite, ids }) => isWrite && ids.includes(id))
   const [first, second] = [writesOf(earlier.id), writesOf(later.id)]
-  // After an error, a restart or a detour through a topic, the order may be lost in another way. Then the two writes
-  // must have begun together.
+  // An error, a restart or a retry topic can also reorder records. In those cases, we blame concurrency only if the two
+  // writes began at almost the same time.
   const isPlain = first.every(one => one.error === undefined && isSameProcess(one, earlier.read))
   const overtakenBy = (write: Attempt) => first.find(one => one.place === write.place && isSameProcess(one, write))
   const overtaking = second.find(write => {
     const own = overtakenBy(write)
     if (!isPlain && !(own && Math.abs(write.event.time - own.event.time) < TOGETHER_US)) return false
     if (own === undefined || own.index === write.index) return false
-    // A call is one event, without a separate response. One that waited for another would come later.
+    // An HTTP call and its response are one event, so two calls are concurrent if they have the same time.
     return write.index < (own.end?.index ?? Infinity) || (own.kind === 'call' && write.event.time === own.event.time)
   })
   if (overtaking === undefined || !isSameProcess(overtaking, earlier.read)) return []

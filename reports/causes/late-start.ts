@@ -1,4 +1,4 @@
-/** Finds a consumer that began to read after a record which nobody had committed. */
+/** Detects a consumer that skipped an uncommitted record because it started at a later offset. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { holds } from '../story/find-subject.ts'
@@ -9,7 +9,7 @@ import { factsOf } from '../story/user-facts.ts'
 import { claim } from './proofs.ts'
 import type { FoundCause, Scene } from './scene.ts'
 
-/** Each time that a process of the service began in this partition without a committed offset. */
+/** Lists the times when a process of the service started to read this partition without using a committed offset. */
 function startsIn(partition: string, { timeline, trace }: Scene) {
   const unasked = factsOf('service-begins-at-end', 'note', timeline, trace)
     .filter(({ data }) => data.partition === partition)

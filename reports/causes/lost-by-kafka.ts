@@ -1,4 +1,4 @@
-/** A user's code has failed because Kafka lost a record that it had acknowledged, as its settings allow. */
+/** Detects a failure of a user's code that was caused by Kafka losing an acknowledged record, as its settings allow. */
 import { builtInEvidence } from '../../checkers/evidence/evidence.ts'
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink, sinkName } from '../../src/base/sink-name.ts'
@@ -24,11 +24,11 @@ import type { Detector, FoundCause, Scene } from './scene.ts'
 interface Loss {
   readonly name: string
   readonly append: AppendedRecord
-  /** The request after which the producer took the record for stored. */
+  /** The Produce request after which the producer considered the record stored. */
   readonly send: BatchSend
-  /** Of the first leader that lacked the record; undefined: the same leader went on without it. */
+  /** The election of the first leader that lacked the record. It is undefined if the leader did not change. */
   readonly election: Extract<StoryStep, { code: 'elected' }> | undefined
-  /** The line that has sent it. */
+  /** The line of the user's code that sent the record. */
   readonly source: string | null
 }
 
@@ -43,7 +43,7 @@ export const lostByKafka: Detector = scene => {
   return []
 }
 
-/** The lost ones among the appends to one topic, if the finding may be that the topic lacks them. */
+/** Returns the lost appends to one topic, provided that their loss could explain the finding. */
 function missedAmong(appends: readonly AppendedRecord[], { finding, timeline }: Scene): AppendedRecord[] {
   const lost = appends.filter(one => isLost(one, timeline))
   const { missed } = builtInEvidence(finding)
@@ -76,7 +76,7 @@ function explained(name: string, append: AppendedRecord, scene: Scene): FoundCau
   return causes.map(cause => ({ cause, steps: ofKafka(steps, decisive) }))
 }
 
-/** Undefined: the trial itself has sent the record, and no code of the user has waited for it. */
+/** Returns undefined if the record was sent by the trial itself rather than by the user's code. */
 function confirmationStep(name: string, send: BatchSend, { timeline: { events }, nameOf }: Scene) {
   const { client, acks, acknowledged, sentAt } = send
   const index = eventsAt(events, acknowledged?.time ?? sentAt).find(at => {

@@ -1,10 +1,10 @@
-/** Finds a consumer that has asked for its coordinator in vain, and has then given up before it joined its group. */
+/** Detects a consumer that could not find its group coordinator and gave up before it had joined the group. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { untimed } from '../story/story.ts'
 import { factsOf, requestsOf } from '../story/user-facts.ts'
 import { type FoundCause, type Scene } from './scene.ts'
 
-/** No client backs off for so long. */
+/** No client backs off for this long, so a consumer that stays silent for longer has stopped. */
 const SILENCE_US = 30_000_000
 
 export function gaveUpOnCoordinator({ timeline, trace, nameOf }: Scene): FoundCause[] {

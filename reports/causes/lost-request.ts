@@ -1,4 +1,4 @@
-/** Why an HTTP request lacks a result: the order of its response and its writes decides, and what became of these. */
+/** Explains why an HTTP request lacks a side effect, from the outcome of its writes and the time of its response. */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
@@ -14,12 +14,12 @@ import { type Detector, faultsDuring, type FoundCause, type Scene } from './scen
 
 interface LostRequest {
   readonly request: Fact<'service-requested'>
-  /** Undefined: it got no 2xx. */
+  /** The 2xx response, if the request got one. */
   readonly response: Fact<'service-responded'> | undefined
-  /** Its writes to the places that lack it, and those to others that have succeeded. */
+  /** `wanted` has the request's writes to the sinks that lack it, and `done` its successful writes to other sinks. */
   readonly wanted: readonly Attempt[]
   readonly done: readonly Attempt[]
-  /** Whether other requests got their 2xx before their write had succeeded; undefined: none shows it. */
+  /** Whether any other request got its 2xx before its write had succeeded. It is undefined if none can be compared. */
   readonly isEarly: boolean | undefined
 }
 
@@ -45,7 +45,7 @@ export const lostRequest: Detector = scene => {
     done: own.filter(one => !isWanted(one) && hasSucceeded(one)),
     isEarly: samples.length === 0 ? undefined : samples.includes(true),
   }
-  // Kafka or a rollback has taken a write that had succeeded.
+  // The write succeeded, so it was lost later, by Kafka or in a rollback.
   if (lost.wanted.some(hasSucceeded)) return []
   return lost.done.length > 0 ? halfWritten(lost, missed, scene) : acceptedTooEarly(lost, scene)
 }
@@ -99,7 +99,7 @@ function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, s
       : last.index > response.index ||
         last.end !== undefined ||
         isEarly === true ||
-        // Otherwise the write may have failed with its connection before the response.
+        // If there was a fault in between, the write may have failed with its connection before the response was sent.
         faultsDuring(last.event.time, response.event.time - 1, scene.timeline).length === 0
   if (!isPending) return []
   const ended = last?.error === undefined ? end && endStep(end, `request ${id}`, scene) : undefined

@@ -1,6 +1,6 @@
 /**
- * A record that was sent with acks=0 has never reached a log. Such a send gets no response, so it also looks like one
- * that the service did not await.
+ * Detects a record that was sent with acks=0 and never reached a log. Such a send gets no response, so it also looks
+ * like a send that the service did not await.
  */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
@@ -16,13 +16,13 @@ import { withProducerAdvice } from './producer-advice.ts'
 import { attemptStep, claim, faultStep, hasLines } from './proofs.ts'
 import { type Detector, faultsDuring, type Scene } from './scene.ts'
 
-/** The last time that a process got the record or request. */
+/** The last delivery of the record, or the arrival of the HTTP request. */
 interface Input {
   readonly id: string
   readonly start: Act
 }
 
-/** A fault that hits the send of a real process comes within this time after its input. */
+/** A fault is assumed to have hit the send of a real process only if it occurs within this time after the input. */
 const SOON_US = 5_000_000
 
 export const lostSend: Detector = scene => {
@@ -63,8 +63,8 @@ function inputOf({ finding, told, timeline, trace }: Scene): Input | undefined {
 }
 
 /**
- * The request that an experiment drops never enters the simulation, so only its fault shows it. A process that ended
- * at that time may not have got as far as the send.
+ * Finds the fault that dropped a real process's send. The dropped request never reaches the simulated cluster, so the
+ * fault is its only trace. A process that ended at that time may not have reached the send at all.
  */
 function droppingFault(start: Act, scene: Scene): FaultSpan | undefined {
   const { time, host } = start.event
@@ -72,6 +72,6 @@ function droppingFault(start: Act, scene: Scene): FaultSpan | undefined {
   const faults = faultsDuring(time, until, scene.timeline)
   const reset = faults.find(({ kind, involved = [] }) => kind === 'break' && involved.includes(host))
   const hasEnded = (endOfProcess(start, scene)?.event.time ?? Infinity) <= until
-  // Where the run has the lines of the code, it also has each send.
+  // A run that records source lines also records every send, so nothing needs to be inferred from faults.
   return hasLines(scene) ? undefined : (reset ?? (hasEnded ? undefined : faults[0]))
 }

@@ -1,6 +1,6 @@
 /**
- * Why a record counts as done although its result is missing. The order of commit and write decides, and where the lost
- * record shows no write, the order that the service keeps for its other records.
+ * Explains why a record's offset was committed although its side effect is missing. The cause follows from the order of
+ * the commit and the write. If the lost record has no write, that order is inferred from the service's other records.
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
@@ -19,59 +19,61 @@ import { attemptStep, claim, commitStep, endStep, faultStep, hasLines, isAutomat
 import { isRelayed } from './relays.ts'
 import { type Detector, faultsDuring, type FoundCause, idAt, recordBefore, recordFields, type Scene } from './scene.ts'
 
-/** The delivery of the record whose commit has counted. */
+/** The delivery of the lost record after which its offset was committed. */
 export interface Delivery {
   readonly told: RecordCase
   readonly read: Fact<'client-polled'>
   readonly commit: ServiceCommit
-  /** Its writes to the places that lack the record. */
+  /** The writes of this delivery to the sinks that lack the record. */
   readonly writes: readonly Attempt[]
-  /** Undefined: the process ran until the trial was over. */
+  /** How the process ended. It is undefined if the process ran until the end of the trial. */
   readonly end: ProcessEnd | undefined
-  /** An experiment held a write of the process outside the simulation, until the record was committed. */
+  /** Whether an injected fault held back a write of a real process until the record's offset was committed. */
   readonly isHeld: boolean
 }
 
-/** What the process saw fail before its commit. */
+/** An error or timeout that the process saw before it committed the offset. */
 interface Failure {
   readonly text: string
   readonly error: string | null
   readonly step: StoryStep
 }
 
-/** How the service treated another record. */
+/** The order of the write and the offset commit for another record, which shows how the service normally behaves. */
 interface Sample {
   readonly write: Attempt
   /** The commit was sent before the write had its response. */
   readonly isEarly: boolean
-  /** From the commit to the begin of the write; negative: the write began first. */
+  /** The time from the commit to the start of the write. It is negative if the write started first. */
   readonly afterUs: number
-  /** The process sent a commit while the write was under way, or a second one before it: it has not waited for it. */
+  /**
+   * Whether the process committed during the write, or twice before it. Either shows that it did not await the write.
+   */
   readonly isPassed: boolean
 }
 
 /** A write that begins within this time after the commit comes from the same call of the handler. */
 const AT_ONCE_US = 50_000
 const SOON_US = 1_000_000
-/** With these errors the offset may be in the coordinator's log all the same. */
+/** A commit that fails with one of these errors may still have been appended to the coordinator's log. */
 const INDEFINITE: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE', 'REQUEST_TIMED_OUT'])
 
 export const lostWork: Detector = scene => {
   const { told, finding } = scene
   if (told === undefined || !isMissing(told, scene)) return []
-  // What a user's check misses need not carry an id, unless the results of other records do.
+  // A user's own check may look for side effects without ids. These cannot be traced unless some writes carry an id.
   if (finding.anomaly !== 'never-handled' && !scene.attempts.some(({ isWrite, ids }) => isWrite && ids.length > 0))
     return []
   const delivery = countedDelivery(told, scene)
   const samples = samplesBeside(told, scene)
   if (delivery === undefined) return failedEarlyCommit(told, samples, scene)
   const failure = failureBefore(delivery, samples, scene)
-  // If the results of other records come after their commits, a guard is not needed to explain the loss.
+  // If other records are committed before their writes finish, that explains the loss without a deduplication check.
   const isPrompt = !delivery.isHeld && !samples.some(({ isEarly }) => isEarly)
   return [
     ...(isPrompt ? metMark(delivery, ({ place }) => told.isInQuestion(place), scene) : []),
     ...overtaken(delivery, scene),
-    // A process that has seen its work fail has waited for it.
+    // A process that saw its write fail must have awaited it, so it did not commit too early.
     ...(failure === undefined ? committedEarly(delivery, samples, scene) : [swallowed(failure, delivery, scene)]),
   ]
 }
@@ -86,7 +88,7 @@ function countedDelivery(told: RecordCase, scene: Scene): Delivery | undefined {
       )
       .map(one => withTransactionEnd(one, told.queries))
     const end = endOfProcess(read, scene)
-    // Unlike a fault of a plan, the hold hits no host.
+    // The fault that holds back a write has no target hosts, which distinguishes it from the faults of a plan.
     const isHeld = faultsDuring(commit.event.time, end?.event.time ?? 0, scene.timeline).some(
       ({ kind, from, hosts, involved = [] }) =>
         kind === HELD_WRITE && hosts.length === 0 && from >= commit.event.time && involved.includes(read.event.host),
@@ -96,7 +98,10 @@ function countedDelivery(told: RecordCase, scene: Scene): Delivery | undefined {
   return undefined
 }
 
-/** A service that commits first never gets to the write if the commit fails, and the commit may count nevertheless. */
+/**
+ * Detects a service that commits before it writes, and skipped the write because the commit returned an error. The
+ * coordinator may have stored that commit nevertheless.
+ */
 function failedEarlyCommit(told: RecordCase, samples: readonly Sample[], scene: Scene): FoundCause[] {
   const last = told.reads.at(-1)
   const commitsFirst = samples.length > 0 && samples.every(({ afterUs }) => afterUs > 0)
@@ -114,7 +119,7 @@ function failedEarlyCommit(told: RecordCase, samples: readonly Sample[], scene: 
 
 const isWanted = ({ isWrite, place }: Attempt, { isInQuestion }: RecordCase): boolean => isWrite && isInQuestion(place)
 
-/** Records that were read once and written with success. */
+/** Samples the other records whose first write succeeded. */
 function samplesBeside(told: RecordCase, { reads, attempts, timeline, trace }: Scene): Sample[] {
   const commits = factsOf('service-commits', 'call', timeline, trace)
   return reads.flatMap(read =>
@@ -199,7 +204,7 @@ function failureBefore(delivery: Delivery, samples: readonly Sample[], scene: Sc
     return hasGivenUp(unanswered, delivery, samples, scene) ? { text, error: null, step } : undefined
   }
   if (delivery.isHeld || writes.some(isPending) || samples.some(({ isEarly }) => isEarly)) return undefined
-  // Without a connection there is no write, only an error. One during an earlier record of the fetch is not this one's.
+  // If connecting fails, the trace has an error but no write. Ignore errors during earlier records of the same fetch.
   const before = scene.attempts.findLast(
     one => one.index < commit.index && isSameProcess(one, read) && isOfEarlier(one, told, scene),
   )
@@ -207,9 +212,9 @@ function failureBefore(delivery: Delivery, samples: readonly Sample[], scene: Sc
   const handling = { id: told.id, read: since, until: commit.index, queries: told.queries }
   const step = failureStep(who, handling, scene)
   if (step !== undefined) return { text: `While it had ${told.name}, ${step.text}`, error: null, step }
-  // Where the run has the lines of the code, it also has each request.
+  // A run that records source lines also records every request, so nothing needs to be inferred from faults.
   if (hasLines(scene)) return undefined
-  // The request that an experiment drops never enters the simulation, so only its fault shows it.
+  // A real process's request that a fault drops never reaches the simulation, so the fault is its only trace.
   const reset = faultsDuring(read.event.time, commit.event.time, scene.timeline).find(
     ({ kind, involved = [] }) => kind === 'break' && involved.includes(read.event.host),
   )
@@ -253,7 +258,7 @@ function committedEarly(delivery: Delivery, samples: readonly Sample[], scene: S
   if (!isHeld && (commit.data.transactionalId !== null || !isShown)) return []
   const write = open ?? early[0]?.write
   const afterUs = open === undefined ? (early[0]?.afterUs ?? Infinity) : open.event.time - commit.event.time
-  // A row or a record that was stored before the commit may hand the work on, as an outbox does.
+  // A row or record that was stored before the commit may delegate the remaining work, as an outbox does.
   const isHandedOn = told.elsewhere.some(({ isDone, index }) => isDone && index < commit.index)
   if (!isHeld && isHandedOn && (afterUs > AT_ONCE_US || samples.some(one => one.afterUs > AT_ONCE_US))) return []
   const { source } = commit.data
@@ -268,11 +273,11 @@ function committedEarly(delivery: Delivery, samples: readonly Sample[], scene: S
     const text = `${committed} while a write was still on its way, before ${told.name} had its result.${ending}`
     return [claim(causeOf('write-not-awaited', text, evidence), ...steps)]
   }
-  // A commit by hand right before the write is wrong whatever ends the process.
+  // A manual commit just before the write is wrong however the process ends, so do not blame its SIGTERM handling.
   const isDeferred = open?.error === undefined && (source === null || afterUs > AT_ONCE_US)
   const dropped = end && isDeferred && droppedAtSigterm(end, `${committed}, after ${told.name}`, evidence, scene)
   if (dropped) return [claim(dropped, ended!, ...steps)]
-  // The thread of a producer may send after the commit, so the other records show whether the code waits for it.
+  // A producer's background thread may send after the commit, so the other records must show whether sends are awaited.
   const isBegun = afterUs <= 0 || (source === null && write?.kind === 'send' && early.some(one => one.isPassed))
   if (write !== undefined && (isBegun || (evidence.isAutomatic && afterUs <= AT_ONCE_US))) {
     const text = `${committed} without waiting for the ${write.kind} for ${told.name}.${ending}`
@@ -293,8 +298,8 @@ const isDoubtful = (write: Attempt, commit: ServiceCommit, early: readonly Sampl
 function wouldHaveWritten({ told, commit, writes, end }: Delivery, samples: readonly Sample[], scene: Scene): boolean {
   if (end === undefined || writes.length > 0) return false
   const early = samples.filter(({ isEarly }) => isEarly)
-  // A trial without any result is invalid only if the service has results without faults, and a place is missed only
-  // if this very record reaches it then.
+  // Without samples, rely on the checker. It reports a trial without any side effects only if the baseline has some,
+  // and it names a sink only if this record reaches that sink without faults.
   if (samples.length === 0)
     return (
       scene.finding.anomaly === 'never-handled' &&

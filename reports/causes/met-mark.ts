@@ -1,6 +1,7 @@
 /**
- * A guard has met the mark of an earlier try, and the process committed the record without the rest of its work. That
- * try is an earlier delivery, or a retry within the same one.
+ * Detects a record that was marked as done before its work was finished. On a redelivery or a retry, the service's
+ * deduplication check (`guard`) finds the marker of the first attempt (`mark`), and the service commits the offset
+ * without doing the remaining work.
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { groupBy } from '../../src/base/group-by.ts'
@@ -34,7 +35,8 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
   const last = own.filter(one => one.index > read.index && isSameProcess(one, read))
   const succeeded = [...(scene.difference?.comparison.workFor(told.id, true) ?? []), ...own].filter(hasSucceeded)
   const byStep = groupBy(succeeded, ({ step }) => step)
-  // A statement without an id that also runs while no record is in work only seems to belong to this one.
+  // A statement without an id that also runs while no record is being processed comes from a timer, not from this
+  // record.
   const all = [...works, ...(scene.difference?.comparison.reference.works ?? [])]
   const idle = new Set(all.filter(({ during, ids }) => during.length === 0 && ids.length === 0).map(({ step }) => step))
   const isOfTimer = ({ ids, step }: Work): boolean => ids.length === 0 && idle.has(step)
@@ -47,7 +49,7 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
     one => mayHaveChanged(one) && !isLacking(one) && placesWritten(one).some(place => touchesSink(guard, place)),
   )
   if (mark === undefined || (mark.index > read.index && !earlier.some(({ step }) => step === guard.step))) return []
-  // The guard has not ended the work if the process went on with it, or if something else failed afterwards.
+  // The deduplication check is not the cause if the process continued the work, or if something else failed afterwards.
   const since = { ...read, index: guard.index }
   const queries = works.flatMap(({ query }) => query ?? [])
   const goesOn =
@@ -63,7 +65,7 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
     ...[failed, guard, mark].map(one => one && accessStep(one, scene)),
     commitStep(commit, told, scene),
   ]
-  // The work was tried first, so the mark did not come too early.
+  // The work was attempted before the marker was written, so the order is right, but the error was swallowed.
   if (failed !== undefined && failed.isWrite && isLacking(failed) && failed.index < mark.index) {
     const text =
       `${scene.nameOf(failed.event.host)} got ${failed.error} for ${told.name}, from its ${attemptText(failed)}. ` +
@@ -81,7 +83,10 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
   return [claim(cause, accessStep(guard, scene), ...steps)]
 }
 
-/** A first try has finished if it committed a write with its mark that never accompanies the missing write. */
+/**
+ * Returns whether the first attempt finished through another branch of the code. That is the case if the marker's
+ * transaction has a write that never occurs together with the missing write.
+ */
 function tookOtherBranch(mark: Work, all: readonly Work[], isLacking: (write: Work) => boolean): boolean {
   const changes = all.filter(mayHaveChanged)
   const writers = new Set(changes.filter(isLacking).flatMap(one => writerOf(one) ?? []))
@@ -90,11 +95,11 @@ function tookOtherBranch(mark: Work, all: readonly Work[], isLacking: (write: Wo
   return changes.some(one => one.transaction === mark.transaction && one.index > mark.index && !usual.has(one.change))
 }
 
-/** Whether a statement has another result than in the reference run, or without one, than in the first try. */
+/** Returns whether a statement's result differs from the reference run or, failing that, from the first attempt. */
 function differs(work: Work, succeeded: readonly Work[], { timeline }: Scene): boolean {
   const { query, end, error } = work
   if (query === undefined || end === undefined) return false
-  // An INSERT that fails without a fault has met a constraint.
+  // An INSERT that fails without a fault has violated a constraint.
   const isHit = work.isInjected || faultsDuring(work.event.time, end.event.time, timeline).length > 0
   if (error !== undefined) return isInsert(query.data) && !isHit
   const usual = succeeded.find(one => one !== work)

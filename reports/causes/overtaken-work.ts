@@ -1,4 +1,4 @@
-/** Finds a commit for a later record that has passed one which its process still had in work. */
+/** Detects a process that committed the offset of a later record while it was still processing an earlier one. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
@@ -7,7 +7,7 @@ import type { Delivery } from './lost-work.ts'
 import { attemptStep, claim, commitStep, endStep } from './proofs.ts'
 import { type FoundCause, idAt, recordBefore, recordFields, recordFrom, type Scene } from './scene.ts'
 
-/** A process that has not repeated a failed write after so long has given it up. */
+/** A process that has not retried a failed write within this time is assumed to have given up. */
 const MAX_BACKOFF_US = 10_000_000
 /** A commit that follows a write within this time comes from the code that has waited for it, and not from a timer. */
 const PROMPT_US = 250_000
@@ -37,7 +37,7 @@ function writesAt(partition: string, offset: number, process: Act, { attempts, t
   return attempts.filter(one => one.isWrite && one.ids.length === 1 && one.ids[0] === id && isSameProcess(one, process))
 }
 
-/** Whether the process commits each record when it is done, and would still have got to this one. */
+/** Returns whether the process commits records as they finish, and was still working on this one when it ended. */
 function wasInWork({ told: { record }, commit, writes, end }: Delivery, scene: Scene): boolean {
   const { timeline, trace, reads } = scene
   const last = writes.at(-1)

@@ -1,4 +1,7 @@
-/** Why a failure of a user's cluster has lost writes. Such a plan has one failure, so its faults tell. */
+/**
+ * Explains lost writes in a test of a user's cluster configuration. Each such plan simulates a single failure, so the
+ * cause follows from the hosts that its faults hit.
+ */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { topicOfProbe } from '../../checkers/probe/partition-answers.ts'
 import { listed } from '../../src/base/words.ts'
@@ -12,7 +15,7 @@ const emptiesDisk = (action: FaultAction): boolean =>
 
 const cutsPower = (action: FaultAction): boolean => 'machine' in action && action.machine
 
-/** @param ofSettings the causes in `acks` and in unclean elections */
+/** @param ofSettings the causes that were already found in `acks` and in unclean leader elections */
 export function probeLossCauses(plan: Plan, fired: readonly FiredFault[], key: string, ofSettings: Cause[]): Cause[] {
   const { cluster, faults, topics } = plan
   const topic = topics.find(({ name }) => name === topicOfProbe(key))

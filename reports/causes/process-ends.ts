@@ -1,4 +1,4 @@
-/** How the process of a service ended. */
+/** Finds how a process of the service ended, and whether it dropped pending work at a SIGTERM. */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { killedBy } from '../../src/base/exit-reason.ts'
 import { duration, listed } from '../../src/base/words.ts'
@@ -6,13 +6,13 @@ import { howEnded, isEndOfTrial, type ServiceRun } from '../story/service-steps.
 import { type Fact, factsOf, type Act, isSameProcess } from '../story/user-facts.ts'
 
 export interface ProcessEnd extends Fact<'process-stopped'> {
-  /** `was killed` */
+  /** A phrase such as `was killed`. */
   readonly text: string
-  /** The SIGTERM of a deploy that led to it. */
+  /** The SIGTERM that the process received during a deploy, if any. */
   readonly signal: Fact<'service-signalled'> | undefined
 }
 
-/** Undefined: the process that did this ran until the trial was over. */
+/** Finds the end of the process that performed `act`. Returns undefined if it ran until the end of the trial. */
 export function endOfProcess(act: Act, run: ServiceRun): ProcessEnd | undefined {
   const end = factsOf('process-stopped', 'stopped', run.timeline, run.trace).find(
     ({ index, event }) => index > act.index && event.host === act.event.host,
@@ -26,7 +26,7 @@ export function endOfProcess(act: Act, run: ServiceRun): ProcessEnd | undefined 
   }
 }
 
-/** @param done what has made the work count as done, as a clause */
+/** @param done a clause that says how the service acknowledged the work, such as by committing its offset */
 export function droppedAtSigterm(
   end: ProcessEnd,
   done: string,

@@ -1,4 +1,4 @@
-/** Adds to the fix of a cause how the producer's setting is written in the client that has sent the record. */
+/** Adds the producer setting that fixes a cause, in the syntax of the client library that sent the record. */
 import { adviceFor, clientNamed } from '../../checkers/catalogue/client-settings.ts'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
@@ -6,7 +6,7 @@ import type { BatchSend } from '../../src/trace/timeline/batch-sends.ts'
 import { presumedClient } from './client-advice.ts'
 import type { Scene } from './scene.ts'
 
-/** For the reference producer, which users' workloads configure. */
+/** The settings for this package's reference producer, which users configure in their workloads. */
 const OWN_SETTINGS = {
   acks: { acks: -1 },
   idempotence: { enableIdempotence: true, acks: -1 },
@@ -25,7 +25,7 @@ export function withProducerAdvice(cause: Cause, goal: 'acks' | 'idempotence', s
     return extended(where, [`In \`${where}\`, set ${settings.join(' and ')}.`])
   }
   const names = events.flatMap(({ code, fields }) => (code === 'service-names-client' ? fields.name : []))
-  // The writer of kafka-go sends no name at all, so the consumer of the same process tells the library.
+  // The writer of kafka-go sends no name, so the library is inferred from the member id of the same host's consumer.
   const members = events.flatMap(({ code, fields }) => (code === 'client-rebalance' ? fields.memberId : []))
   const client = clientNamed([...names, send.clientId]) ?? clientNamed(members)
   const advised = client ?? presumedClient(scene)

@@ -15,11 +15,11 @@ import { factsOf } from '../story/user-facts.ts'
 
 export interface ProgramAtFault {
   readonly name: string
-  /** What shows it. The sentence begins with the name. */
+  /** A sentence that gives the evidence. It begins with the program's name. */
   readonly text: string
-  /** If another program has handed the record to it: the finding as one about that record, for story and causes. */
+  /** The finding, restated for this program's own input and sink. The story and the causes are built from it. */
   readonly ownFinding?: Finding
-  /** That record has only a UUID, by which no cause is searched. */
+  /** Whether the program's input record has a UUID instead of an id. The detectors of causes cannot follow a UUID. */
   readonly lacksId?: boolean
 }
 
@@ -37,7 +37,7 @@ function only<T>(all: readonly T[]): T | undefined {
   return new Set(all).size === 1 ? all[0] : undefined
 }
 
-/** @returns undefined for a single program, and if the run does not show one */
+/** @returns undefined if there is only one program, or if the run does not show which one is at fault */
 export function programAtFault(run: ServiceRun, hosts: Hosts = {}): ProgramAtFault | undefined {
   const { finding } = run
   const programs = new Set(Object.values(hosts).flatMap(({ program }) => program ?? []))
@@ -70,7 +70,7 @@ function ofWrongState(state: StateEvidence, system: SystemRun): ProgramAtFault |
   if (upstream !== undefined) return { name: upstream.name, text: upstream.text }
   if (writer === undefined) return undefined
   const leading = shortTopics.filter(topic => system.inputsOf(writer).has(topic.place))
-  // A program that has got too few records also sends too few.
+  // Blame the topic furthest upstream, because a program that receives too few records also sends too few.
   const first = only(
     leading.filter(topic => {
       const sender = system.writerOf(topic.place)
@@ -95,7 +95,9 @@ class SystemRun {
   private readonly run: ServiceRun
   private readonly hosts: Hosts
   private readonly generated = new GeneratedIds<string>()
-  /** With the ids that their UUIDs stand for. */
+  /**
+   * The sends, statements and calls of all programs. Generated UUIDs are resolved to the ids of their input records.
+   */
   private readonly work: readonly Work[]
   private readonly reads: readonly { readonly program: string; readonly topic: string }[]
 
@@ -152,13 +154,13 @@ class SystemRun {
     })
   }
 
-  /** Undefined: none or several. */
+  /** Returns the program that writes to this sink, or undefined if there is not exactly one. */
   writerOf(place: string, id?: string): string | undefined {
     const writes = this.work.filter(one => one.isWrite && isSameSink(place, one.place))
     return only(writes.filter(({ ids }) => id === undefined || ids.includes(id)).map(({ program }) => program))
   }
 
-  /** @param missed absent: it has reached no result at all */
+  /** @param missed the sinks that lack the record, or undefined if it has reached no sink at all */
   lossOf(id: string, missed: readonly string[] | undefined): ProgramAtFault | undefined {
     const own = this.work.filter(({ ids }) => ids.includes(id))
     const isLacking = (write: Work): boolean =>
@@ -179,13 +181,13 @@ class SystemRun {
     return lacking && this.atStart(id, lacking, own)
   }
 
-  /** The send or call by which the program of this write had got its record. */
+  /** Finds the send or HTTP call that delivered the record to the program that made this write. */
   private inputOf(write: Work): Work | undefined {
     const leadsThere = ({ kind, place }: Work): boolean =>
       kind === 'send'
         ? this.readersOf(place).includes(write.program)
         : kind === 'call' && calleeOf(place) === write.program
-    // Of each sink only the first write counts: a later one is a repetition.
+    // Only the first write to each sink counts, because later ones are duplicates.
     const before = this.work.filter(one => one.index < write.index && one.ids.includes(write.ids[0]!))
     return before.findLast(one => leadsThere(one) && before.find(({ place }) => place === one.place) === one)
   }
@@ -212,7 +214,10 @@ class SystemRun {
     return { name, text, ownFinding, lacksId: record.name !== id }
   }
 
-  /** No trace shows a call between real processes, so a program that never had the record is not named. */
+  /**
+   * Blames the first program of the chain, but only if it is known to have received the record. Calls between real
+   * processes are not traced, so the chain may be incomplete.
+   */
   private atStart(id: string, { program: name, place }: Work, own: readonly Work[]): ProgramAtFault | undefined {
     const { finding, timeline, trace } = this.run
     const { topic } = serviceEvidence(finding)

@@ -1,4 +1,4 @@
-/** The steps with which the detectors of lost work prove their claims. */
+/** Builds the story steps that detectors give as evidence for a cause. */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
 import type { FaultSpan } from '../../src/trace/timeline/timeline.ts'
@@ -20,7 +20,10 @@ export const claim = (cause: Cause, decisive: StoryStep, ...others: (StoryStep |
   ],
 })
 
-/** Without any line of the service's code, as for a real process, a missing line does not mean that a library acted. */
+/**
+ * Returns whether the run records lines of the service's source code, which a run of real processes does not. Only then
+ * does an event without a line mean that a library acted by itself.
+ */
 export const hasLines = ({ attempts, reads }: Scene): boolean =>
   [...attempts, ...reads].some(({ event }) => event.source !== null)
 
@@ -42,7 +45,7 @@ export function faultStep({ id }: FaultSpan, { timeline: { events } }: Scene): S
   return stepAt({ code: 'event' }, `Fault: ${events[index]!.text}.`, index, events[index]!)
 }
 
-/** @param name of the record or request whose work the end of the process cuts off */
+/** @param name the name of the record or request that was being processed when the process ended */
 export function endStep({ index, event }: Act, name: string, { nameOf, trace }: Scene): StoryStep {
   const text = `${nameOf(event.host)} ${howEnded(event, trace)} before the work for ${name} is done.`
   return stepAt({ code: 'process-ended' }, text, index, event)

@@ -1,4 +1,4 @@
-/** Finds a handler that acted on what it had read from a row, although another one had written that row meanwhile. */
+/** Detects races in which a handler acted on a row that it had read, although another handler had written it since. */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { StateEvidence } from '../../checkers/sinks.ts'
@@ -20,7 +20,7 @@ interface ReadThenWrite {
   readonly write: Work
 }
 
-/** Gives each write the latest read of its process that no earlier write has taken. */
+/** Pairs each write with the latest read of the same process that is not yet paired with an earlier write. */
 function readsThenWrites(accesses: readonly Work[], isPair: (read: Work, write: Work) => boolean): ReadThenWrite[] {
   const reads = accesses.filter(({ isWrite, effect }) => !isWrite && effect === 'done')
   return accesses.flatMap(write => {
@@ -36,7 +36,7 @@ const mayLeadTo = (read: Work, write: Work): boolean =>
 
 const resultOf = ({ query }: Work): string => query!.end!.data.result
 
-/** Both got the same result, and each asked before the write of the other was known to be committed. */
+/** Returns whether both reads got the same result, each before the other handler's write was known to be committed. */
 const overlap = (one: ReadThenWrite, other: ReadThenWrite): boolean =>
   one !== other &&
   one.read.contents[0] === other.read.contents[0] &&
@@ -93,19 +93,19 @@ export function staleCache({ evidence, accesses }: RowCase, scene: Scene): Found
   const changes = accesses.filter(({ isWrite, effect }) => isWrite && effect === 'done')
   const last = changes.at(-1)
   if (difference !== 'changed' || drift === 'surplus' || !last || !setsActualValue(last, evidence)) return undefined
-  // A value that came with the input needs no memory.
+  // A value that is part of the input need not have come from a cache.
   if (setsActualValue({ ...last, contents: last.during.map(one => inputOf(one, scene)) }, evidence)) return undefined
   const own = accesses.filter(one => isSameProcess(one, last))
   const read = own.findLast(({ isWrite, index }) => !isWrite && index < last.index)
   const other = changes.findLast(one => !isSameProcess(one, last))
   if (read === undefined || other === undefined || other.index < read.settled) return undefined
   const write = changes.find(({ index }) => index > other.index)!
-  // A late or repeated write for an old record needs no memory to bring an old value back.
+  // A late or repeated write for an old record can restore an old value without any cache.
   const isNewValue = !changes.some(one => one.index < write.index && setsActualValue(one, evidence))
   const isForNewRecords =
     write.during.some(({ previous }) => !previous) &&
     write.during.every(({ start, previous }) => (!previous || isNewValue) && start.index > other.settled)
-  // If the process has read the row for this write too, it is no value that it had kept.
+  // The value counts as cached only if the same read has already served an earlier write.
   const kept = own.findLast(one => changes.includes(one) && one.index > read.index && one.index < other.index)
   if (!isForNewRecords || kept?.work !== write.work || write.work !== last.work) return undefined
   const overwritten = changes.filter(one => one.index > kept.index && one.index < write.index)
@@ -119,13 +119,16 @@ export function staleCache({ evidence, accesses }: RowCase, scene: Scene): Found
   }
 }
 
-/** The other row may differ in all but the values that were looked up, so this searches the whole sink. */
+/**
+ * Detects two handlers that both looked for a row and then both inserted it. The two rows may share only the values
+ * that were looked up, so this searches the whole sink.
+ */
 export function checkThenInsert({ evidence, accesses, ofSink }: RowCase, scene: Scene): FoundCause | undefined {
   const { place, difference } = evidence
   if (difference !== 'repeated' && difference !== 'unexpected') return undefined
   const pairs = readsThenWrites(ofSink, looksFor).filter(({ write }) => mayHaveChanged(write))
   for (const second of pairs) {
-    // If an earlier insert was visible, the service has inserted whatever it read.
+    // If an earlier insert was already visible, the service inserts regardless of what it reads, which is not a race.
     if (ofSink.some(one => one.effect === 'done' && one.settled < second.read.index && looksFor(second.read, one)))
       continue
     const first = pairs.find(
@@ -154,7 +157,7 @@ function looksFor(read: Work, { query }: Work): boolean {
   return wanted.length > 0 && wanted.every(value => hasName(query.data.sql, value))
 }
 
-/** Two deliveries of one record can race too. The check of ids reports that, with the id in place of a row. */
+/** Detects a race between two deliveries of one record. Its finding names a duplicate id instead of a row. */
 export const racingDeliveries: Detector = scene => {
   const { finding } = scene
   const { id, place } = serviceEvidence(finding)

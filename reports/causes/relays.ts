@@ -1,4 +1,4 @@
-/** Finds the relay that takes the rows of an outbox, and the read with which its cursor has passed a row. */
+/** Recognizes outbox relays, and detects a relay whose cursor has skipped a row. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { groupBy } from '../../src/base/group-by.ts'
 import { isOfMissingResult, reportedIds } from '../story/finding-fields.ts'
@@ -12,10 +12,10 @@ import { quoted } from './difference-text.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
 
-/** A relay may claim its rows with UPDATE or DELETE ... RETURNING. Unlike a handler's write, that names no record. */
+/** A relay may claim rows with UPDATE or DELETE ... RETURNING. Unlike a handler's write, these contain no record id. */
 const takesRows = ({ isWrite, query, ids }: Work): boolean => !isWrite || (query !== undefined && ids.length === 0)
 
-/** A relay reads the table of a write, and gets records for which it has not asked. */
+/** A read comes from a relay if it is on the table of the write, and returns record ids that it did not ask for. */
 const isRelayOf = (write: Work, read: Work): boolean =>
   takesRows(read) &&
   idsFound(read).some(id => !read.ids.includes(id)) &&
@@ -35,7 +35,10 @@ export function isRelayed(id: string, scene: Scene, delivery?: Fact<'client-poll
   return own.some(row => reads.some(read => isRelayOf(row, read)))
 }
 
-/** A result shows only its first rows. The others show in what the relay passes on with them before its next read. */
+/**
+ * Returns the ids that a relay has read. The trace keeps only the first rows of a result, so the rest are inferred from
+ * what the relay forwards before its next read.
+ */
 function idsTaken(read: Work, works: readonly Work[]): readonly string[] {
   const shown = idsFound(read)
   const after = works.filter(one => one.index > read.settled && isSameProcess(one, read))
@@ -45,17 +48,22 @@ function idsTaken(read: Work, works: readonly Work[]): readonly string[] {
   return [...shown, ...passed.filter(({ place }) => places.has(place)).flatMap(({ ids }) => ids)]
 }
 
-/** A statement that has waited for a connection of a pool has the line that released it, so the majority decides. */
+/**
+ * Returns the most frequent source line of a statement. An execution that waited for a pooled connection is wrongly
+ * attributed to the line that released the connection.
+ */
 function usualSource({ step }: Work, works: readonly Work[]): string | null {
   const same = works.filter(one => one.step === step)
   return [...groupBy(same, ({ event }) => event.source)].sort(([, a], [, b]) => b.length - a.length)[0]![0]
 }
 
-/** No statement says which rows it has deleted or marked as sent. */
+/**
+ * The trace does not show which rows a statement deleted or marked as sent, so a later change may have hit this row.
+ */
 const mayHide = (write: Work, row: Work): boolean =>
   write.change !== row.change && write.settled > row.settled && touchesSink(write, row.place)
 
-/** The relay got a later row while this one was not committed yet, and from then on it asked for other rows. */
+/** Detects a relay that read a later row while this one was uncommitted, and so moved its cursor past this row. */
 export const passedByCursor: Detector = scene => {
   const [id] = reportedIds(scene.finding)
   const { works } = workLog(scene)
@@ -68,7 +76,7 @@ export const passedByCursor: Detector = scene => {
     return []
   const rows = works.filter(one => one.query !== undefined && one.isWrite && one.effect !== 'none')
   const own = works.filter(one => one.isWrite && one.ids.includes(id))
-  // A result shows only its first rows, so the relay may have got the row if anything was sent for it.
+  // The trace keeps only the first rows of a result, so the relay may have read the row if anything was sent for it.
   if (own.some(one => one.query === undefined)) return []
   for (const row of rows.filter(one => own.includes(one) && one.effect === 'done'))
     for (const read of works.filter(one => one.index > row.index && one.index < row.settled && isRelayOf(row, one))) {
@@ -82,7 +90,7 @@ export const passedByCursor: Detector = scene => {
       )
       const next = works.filter(one => one.step === read.step && one.index > row.settled && one.result !== undefined)
       if (later === undefined || next.length === 0 || next.some(one => one.contents[0] === read.contents[0])) continue
-      // The parameter that changes may be a time. Only a row that is still as it was inserted proves a cursor.
+      // The changing parameter may be a time rather than a cursor. Blame a cursor only if the row cannot have changed.
       if (read.isWrite || rows.some(one => mayHide(one, row) && one.index < next[0]!.settled)) continue
       const text =
         `The row for ${row.during[0]?.writer.name ?? id} in ${row.place} was not committed yet when ` +

@@ -1,6 +1,6 @@
 /**
- * A user's code has failed because its producer retried a record, and Kafka appended it twice: the producer lacks
- * idempotence, or its library has made the retry look like a new batch.
+ * Detects a failure of a user's code that was caused by a producer retry which Kafka appended a second time. Either the
+ * producer is not idempotent, or its library made the retry look like a new batch.
  */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
@@ -30,7 +30,7 @@ export const repeatedByKafka: Detector = scene => {
   const facts = { ...all, polls: all.polls.filter(({ event }) => !isHarness(event.host)) }
   const claims = topics.flatMap(appends => {
     const kept = appends.filter(one => !isLost(one, timeline) && !isAborted(one, timeline))
-    // A title that names a key or a field of many records does not name one of these.
+    // If the title of the finding matches records with different contents, it does not identify a duplicate.
     if (finding.isBuiltIn !== true && kept.some(({ text }) => text !== kept[0]!.text)) return []
     return kept.flatMap((first, at) => {
       const second = kept.slice(at + 1).find(({ text, batch }) => text === first.text && batch !== first.batch)
@@ -78,7 +78,7 @@ function resentByClient(name: string, copies: Copies, facts: UserFacts, scene: S
 
 const placesOf = ([first, second]: Copies) => ({ partition: second.partition, offsets: [first.offset, second.offset] })
 
-/** Undefined: the second copy is from a new send, which idempotence would not have kept out. */
+/** Returns undefined if the second copy comes from a new send, which idempotence would not have deduplicated. */
 function retryOf([first, second]: Copies, scene: Scene): Sends | undefined {
   const { timeline, trace } = scene
   const sends = sendsOfBatch(first.batch.crc, timeline, trace)
@@ -88,14 +88,14 @@ function retryOf([first, second]: Copies, scene: Scene): Sends | undefined {
     ({ sentAt }) => sentAt <= second.batch.from,
   )
   if (send === undefined || retry?.client !== send.client || send.acks === 0) return undefined
-  // For a real process, the trace shows a response as arrived although an experiment has then cut it off.
+  // For a real process, the trace shows a response as delivered even if an injected connection reset dropped it.
   const isUnanswered = ({ acknowledged, client }: BatchSend): boolean =>
     acknowledged === undefined ||
     (scene.isReal === true &&
       faultsDuring(acknowledged.time, retry.sentAt, timeline).some(
         ({ kind, involved = [] }) => kind === 'break' && involved.includes(client) && involved.includes(first.host),
       ))
-  // A held request may arrive after its retry was sent, so with equal bytes any request may be the unanswered one.
+  // A delayed request may arrive after its retry, so any request with the same bytes may be the unacknowledged one.
   const unanswered = (isSameBytes ? sends : [send]).find(one => one !== retry && isUnanswered(one))
   if (unanswered === undefined) return undefined
   return isSameBytes || isEncodedAnew([send, retry], first, scene) ? [unanswered, retry] : undefined
@@ -121,7 +121,7 @@ const sendEvent = (send: BatchSend | undefined, { timeline: { events } }: Scene)
   send &&
   eventsAt(events, send.sentAt).find(at => events[at]!.host === send.client && events[at]!.code === 'service-sent')
 
-/** Whether the finding is about the second copy, or about what a reader has made of it. */
+/** Returns whether the finding is about the second copy itself, or about a side effect of consuming it. */
 function isFound(copies: Copies, { polls, writes }: UserFacts, { finding, timeline, attempts }: Scene): boolean {
   const topic = topicOf(copies[1])
   const { records = [], isBuiltIn } = finding
@@ -142,7 +142,7 @@ function isFound(copies: Copies, { polls, writes }: UserFacts, { finding, timeli
   )
 }
 
-/** Adds the appends of both copies, and their reads. The second append is decisive. */
+/** Adds steps for the appends and reads of both copies, and marks the second append as the decisive step. */
 function withCopies(steps: readonly StoryStep[], name: string, copies: Copies, { polls }: UserFacts, scene: Scene) {
   const { timeline, nameOf } = scene
   const [first, second] = copies

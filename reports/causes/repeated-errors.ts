@@ -1,6 +1,6 @@
 /**
- * Why a service fails again and again at the record at which a partition stands. The wording of the error decides
- * nothing: what counts is whether a failed connection, a refused request or a fault came before it.
+ * Explains why a service keeps failing at the record at which a partition is stuck. The cause does not depend on the
+ * wording of the error, but on whether a failed connection, a rejected request or a fault preceded it.
  */
 import { type CauseCode, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { databaseOn } from '../../src/base/database-titles.ts'
@@ -21,7 +21,7 @@ type Setback = Pick<Act, 'index' | 'event'>
 const CLOSING: readonly InjectedErrorName[] = ['terminated', 'connection-lost', 'closed', 'response-lost']
 /** The codes with which a broker refuses the content of a record. */
 const OF_CONTENT = ['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP']
-/** The classes of SQLSTATE that tell of a connection, of its transaction, of a lock or of the server. */
+/** These SQLSTATE classes report a problem with the connection, the transaction, a lock or the server. */
 const OF_SESSION = /^(?:08|25|40|53|55|57)[\dA-Z]{3}\b/
 /** Invalid data and violated constraints: their codes in PostgreSQL, SQLite, MySQL and MongoDB. */
 const OF_DATA = [
@@ -31,7 +31,7 @@ const OF_DATA = [
   /^(?:121|11000)\b/,
 ]
 
-/** @param failures those of the whole run, in the order of time */
+/** @param failures all failures of the run, in chronological order */
 export function repeatedErrors(
   stand: Stand,
   stands: readonly Stand[],
@@ -39,12 +39,12 @@ export function repeatedErrors(
   scene: Scene,
 ): FoundCause[] {
   const own = failuresAt(stand, stands, failures, scene)
-  // The error that lasts, not one that a fault caused on the way.
+  // Take the last error, because earlier ones may be temporary effects of a fault.
   const last = own.findLast(({ how }) => how === 'throws') ?? own.at(-1)
   if (last === undefined) return []
   const isAlike = ({ error }: Failure): boolean => shapeOf(error) === shapeOf(last.error)
   const same = own.filter(one => isAlike(one) && one.source === last.source)
-  // kafkajs repeats most errors, but stops its consumer at a TypeError or a SyntaxError.
+  // kafkajs retries after most errors, but stops its consumer after a TypeError or a SyntaxError.
   const hasStopped = last.how !== 'logs' && hasStoppedAt(last, scene)
   if (same.length < 2 && !hasStopped) return []
 
@@ -66,7 +66,7 @@ export function repeatedErrors(
   const isBroken = scene.inputs?.some(
     ({ place, ...input }) => input.isBroken && place?.partition === stand.partition && place.offset === stand.offset,
   )
-  // Errors that have ended with their fault did not keep the partition where it is.
+  // Errors that stopped when their fault ended do not explain why the partition is still stuck.
   const lasts = !hasStopped && scene.timeline.end - last.event.time < last.event.time - same[0]!.event.time
   const isOfRecord = (failure: Failure): boolean => {
     const since = healthyAt(stand, failure, scene)
@@ -79,15 +79,15 @@ export function repeatedErrors(
     )
     return faults.length === 0 || (lasts && isBroken === true)
   }
-  // An error that also comes after other records is not this record's.
+  // An error that mostly occurs after other records is not caused by this record.
   const alike = failures.filter(one => isAlike(one) && one.place === undefined)
   const isPeculiar = isNamedBy(last, stand) || same.length * 2 > alike.length
-  // A line of the log may be about anything, unless it began with the record and has gone on ever since.
+  // A logged error counts only if it first appeared after the record was read, and has recurred ever since.
   if (last.how === 'logs' && (!lasts || alike[0]!.index < (stand.reads[0]?.index ?? Infinity))) return []
   const proof = isPeculiar ? same.find(isOfRecord) : undefined
   if (proof !== undefined) return [claim('poison-record', proof)]
 
-  // A broken record would fail with a working connection too.
+  // A malformed record would fail with a working connection too.
   if (!lasts || isBroken) return []
   const first = same.find(one => isSameProcess(one, last))!
   const setbacks = setbacksOf(first, healthyAt(stand, first, scene), scene)
@@ -99,7 +99,7 @@ export function repeatedErrors(
 }
 
 function failuresAt(stand: Stand, stands: readonly Stand[], failures: readonly Failure[], scene: Scene): Failure[] {
-  /** A failure that names no record is this one's if the last fetch before it brought no other stuck record. */
+  /** A failure that names no record is attributed to this one if the preceding fetch returned no other stuck record. */
   const follows = (failure: Failure): boolean => {
     if (failure.place !== undefined || idsIn(failure.error).length > 0) return false
     const read = scene.reads.findLast(one => one.index < failure.index && isSameProcess(one, failure))
@@ -115,7 +115,9 @@ const isNeverRestored = ({ index, event }: Setback, failure: Failure, { attempts
 const sentence = ({ kind, host, text }: TimelineEvent, { nameOf }: Scene): string =>
   kind === 'fault' ? text : `${nameOf(host)} ${text.replace(/\.$/, '')}.`
 
-/** When the process last showed that it works: it began, or it wrote for the record before this one. */
+/**
+ * Returns when the process was last known to be healthy: at its write for the previous record, or else at its start.
+ */
 function healthyAt({ partition, offset }: Stand, failure: Failure, { timeline, trace, attempts }: Scene): number {
   const id = idAt(partition, recordBefore(partition, offset, timeline), timeline) ?? ''
   const isOwn = (act: Act): boolean => act.index < failure.index && isSameProcess(act, failure)

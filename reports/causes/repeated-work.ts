@@ -1,4 +1,7 @@
-/** Why a record has its result twice. Only the causes that at-least-once delivery brings suggest to allow that. */
+/**
+ * Explains a duplicated side effect. Only the causes that are inherent in at-least-once delivery advise the user to
+ * allow duplicates.
+ */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { OwnOffsetCommits } from '../../checkers/groups/own-offset-commits.ts'
@@ -61,7 +64,7 @@ function offByOne(told: RecordCase, scene: Scene): FoundCause | undefined {
   const own = asked.filter(({ data }) =>
     data.offsets.some(at => partitionName(at.topic, at.partition) === partition && at.offset === offset),
   )
-  // One commit is enough if it follows the record's own work.
+  // A single commit proves the mistake if it follows the processing of that same record.
   const commit =
     own.find(one =>
       scene.attempts.some(w => w.ids.includes(told.id) && w.index < one.index && isSameProcess(w, one)),
@@ -91,7 +94,7 @@ function deliveredAgain(
   const [read, again] = [readBefore(first, told), readBefore(second, told)]
   if (read === undefined || again === undefined || read === again) return undefined
   const commit = commitAfter(read, told.record, timeline, trace, again.index)
-  // Then something else has set the reader back, such as a new group or a seek.
+  // The offset was committed, so something else must have rewound the consumer, such as a new group or a seek.
   if (commit?.isConfirmed === true) return undefined
   const steps = [
     readStep(read, '', told, scene),
@@ -119,7 +122,7 @@ function deliveredAgain(
   return { cause: headers.length === 0 ? cause : { ...cause, fix: SAME_KEY }, steps }
 }
 
-/** A receiver cannot recognise a repeated call by a key that is new each time. */
+/** Returns the idempotency headers that differ between two calls, and so keep the receiver from deduplicating them. */
 function changedHeaders(first: ServiceWrite, second: ServiceWrite, attempts: readonly Attempt[]): string[] {
   const [before = [], after = []] = [first, second].map(
     write => attempts.find(one => one.index === write.index)?.headers,
@@ -140,7 +143,7 @@ function retried(told: RecordCase, first: ServiceWrite, second: ServiceWrite, sc
   }
 }
 
-/** The caller has sent this request only once. */
+/** Detects a write that the service retried while handling an HTTP request that the caller sent only once. */
 function retriedForRequest(scene: Scene): FoundCause[] {
   const { id, request, place } = serviceEvidence(scene.finding)
   if (request === undefined || id === undefined || place === undefined) return []

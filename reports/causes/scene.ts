@@ -1,4 +1,6 @@
-/** What the search for causes looks at, and the questions that several of its parts ask of a run. */
+/**
+ * Defines the input and output of the detectors that look for the cause of a failure, and the helpers that they share.
+ */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { FaultSpan, Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { RecordCase, ServiceRun } from '../story/service-steps.ts'
@@ -8,37 +10,37 @@ import type { Attempt } from '../story/attempts.ts'
 import type { FirstDifference } from '../story/first-difference.ts'
 
 export interface Scene extends ServiceRun {
-  /** The record that the finding is about; undefined: it names none, or no service has read it. */
+  /** The record that the finding is about. It is undefined if the finding names none, or if no service has read it. */
   readonly told: RecordCase | undefined
-  /** When processes of services got records. */
+  /** The fetches that returned records to the service's processes. */
   readonly reads: readonly Fact<'client-polled'>[]
-  /** Their sends, statements and calls. */
+  /** The sends, database statements and HTTP calls of the service's processes. */
   readonly attempts: readonly Attempt[]
-  /** Undefined: there is no reference run, or the service has written the same in it. */
+  /** The first difference from the reference run. It is undefined if there is no such run, or if the writes match. */
   readonly difference?: FirstDifference | undefined
-  /** The text of a file that a `source` names; undefined: it cannot be read. */
+  /** Returns the text of a source file, or undefined if it cannot be read. */
   readonly textOf: (file: string) => string | undefined
 }
 
 export interface FoundCause {
   readonly cause: Cause
   /**
-   * The events that prove it. With the one that has `isDecisive`, the mistake takes effect. Only a cause that a checker
-   * has named may have none.
+   * The events that prove the cause. The mistake takes effect at the one with `isDecisive`. The list may be empty only
+   * for a cause that a checker has named.
    */
   readonly steps: readonly StoryStep[]
 }
 
-/** Returns nothing unless the run has the evidence. */
+/** A detector returns a cause only if the run contains evidence for it. */
 export type Detector = (scene: Scene) => readonly FoundCause[]
 
 export const decisive = (step: StoryStep): StoryStep => ({ ...step, isDecisive: true })
 
-/** Undefined: the record shows none. */
+/** Returns the id in the record at this offset, if it contains one. */
 export const idAt = (partition: string, offset: number, { partitions }: Timeline): string | undefined =>
   idsIn(partitions[partition]?.records[offset] ?? '')[0]
 
-/** The offsets of a partition's records, in their order. Markers and gaps have none. */
+/** Returns the offsets of a partition's data records in order, without transaction markers and gaps. */
 const offsetsIn = (partition: string, { partitions }: Timeline): readonly number[] =>
   Object.keys(partitions[partition]?.records ?? {}).map(Number)
 

@@ -24,7 +24,7 @@ export const slowHandler: Detector = scene => {
   )
   const found = refusals.flatMap(refusal => silenceBefore(refusal, told?.reads ?? scene.reads, scene) ?? [])
   if (!isStall || found.length === 0) return found.slice(0, 1)
-  // A stall needs more than one lost session: the records take too long each time, or the consumer has stopped at it.
+  // One expired session does not explain a stall. Either sessions expire repeatedly, or the consumer has stopped.
   const stalls = stuckPartitions(scene)
   // kafkajs sends no heartbeats while it waits to retry a handler that has thrown for another reason.
   const isRetrying = ({ cause, steps }: FoundCause): boolean =>

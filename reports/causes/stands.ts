@@ -1,4 +1,7 @@
-/** The records at which the partitions of a stalled service stand, and when its consumers fell silent. */
+/**
+ * Finds the record at which each partition of a stalled service is stuck, and when its consumers stopped sending
+ * requests.
+ */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { msToUs } from '../../src/base/time.ts'
@@ -10,7 +13,7 @@ import { type Act, type Fact, factsOf, isSameProcess, requestsOf } from '../stor
 import { idAt, recordFrom, type Scene } from './scene.ts'
 import type { Failure } from './thrown-errors.ts'
 
-/** The record at which a partition stands. */
+/** The record at which the consumer of a partition is stuck. */
 export interface Stand {
   readonly partition: string
   readonly offset: number
@@ -18,15 +21,15 @@ export interface Stand {
   readonly reads: readonly Fact<'client-polled'>[]
 }
 
-/** What waits for longer than this at the end of the run is not merely slow. */
+/** An operation that has waited longer than this at the end of the run counts as hung rather than slow. */
 export const NEVER_US = 30_000_000
 /** Time that a consumer may take to stop: after an error, or at the end of the trial. */
 export const SHUTDOWN_US = 11_000_000
 const CONSUMING = /^(?:Fetch|Heartbeat|ConsumerGroupHeartbeat|JoinGroup|LeaveGroup)$/
 
 /**
- * A client fetches and commits whole batches. Within one, the partition stands at the record that an error names, or
- * else behind those that have their result.
+ * Finds the record at which a partition is stuck. Clients fetch and commit whole batches, so the committed offset is
+ * only a lower bound. We take the record that the errors name, or else the first fetched record that is unfinished.
  */
 export function standOf(partition: string, unread: number, failures: readonly Failure[], scene: Scene): Stand {
   const { timeline, attempts } = scene
@@ -47,7 +50,7 @@ export function standOf(partition: string, unread: number, failures: readonly Fa
   const named = waiting.find(stand => failures.filter(failure => isNamedBy(failure, stand)).length > 1)
   const isDone = ({ id = '' }: Stand): boolean => {
     const own = attempts.filter(({ ids }) => ids.includes(id))
-    // The first of several steps may have succeeded.
+    // Processing may take several steps, so the last one must have succeeded too.
     return own.some(one => one.isWrite && hasSucceeded(one)) && hasSucceeded(own.at(-1)!)
   }
   return (
@@ -74,7 +77,7 @@ export const decisiveAt = (text: string, { index, event }: Pick<Act, 'index' | '
   isDecisive: true,
 })
 
-/** The last read of the record by the process that acts, up to this act. */
+/** Returns a step for the last time that the process of `act` read the record before `act`. */
 export function readStep({ partition, offset, id, reads }: Stand, act: Act, { nameOf, timeline }: Scene): StoryStep[] {
   const read = reads.findLast(one => one.index <= act.index && isSameProcess(one, act))
   if (read === undefined) return []
@@ -84,7 +87,7 @@ export function readStep({ partition, offset, id, reads }: Stand, act: Act, { na
   return [stepAt({ code: 'polled' }, content ? `${text}: ${content}` : `${text}.`, read.index, read.event)]
 }
 
-/** Until when the process ran. */
+/** Returns when the process stopped, or the end of the run if it never did. */
 export const endOf = (act: Act, { timeline, trace }: Scene): number =>
   factsOf('process-stopped', 'stopped', timeline, trace).find(
     ({ index, event }) => index > act.index && event.host === act.event.host,
@@ -94,7 +97,7 @@ export const endOf = (act: Act, { timeline, trace }: Scene): number =>
 export function silentSince(act: Act, scene: Scene): number | undefined {
   const end = endOf(act, scene)
   const { stall } = serviceEvidence(scene.finding)
-  // A run in real time waits less long, and has itself seen that no request came in the second half of its wait.
+  // A run of real processes waits for a shorter time, and has already seen no request in the second half of that wait.
   const half = stall?.evidence === 'stopped-fetching' ? msToUs(stall.waitedMs) / 2 : Infinity
   const until = end - Math.min(SHUTDOWN_US, half / 2)
   const last = requestsOf(act.event.host, CONSUMING, scene.timeline).findLast(at => at < until)

@@ -16,7 +16,7 @@ import { decisive, type Detector, type Scene } from './scene.ts'
 interface Reprocessing {
   /** The delivery that was not committed, and the one that repeated it. */
   readonly deliveries: readonly [WriterDelivery, WriterDelivery]
-  /** What each of them sent to the repartition topic or to the changelog. */
+  /** The records that the two deliveries sent to the repartition topic or to the changelog. */
   readonly sends: readonly [Work, Work]
   /** The record of the changelog that followed the second delivery. */
   readonly update: Work

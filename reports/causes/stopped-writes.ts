@@ -1,4 +1,4 @@
-/** Why a partition has accepted no writes: what the lasting faults have left of its replicas and of the quorum. */
+/** Explains why a partition accepted no writes, from the replicas and voters that the active faults left available. */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceFor } from '../../checkers/evidence/evidence.ts'
@@ -10,7 +10,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 
 interface StopReason {
   readonly code: 'no-replica-left' | 'below-min-isr' | 'quorum-lost' | 'no-in-sync-replica'
-  /** A clause. */
+  /** A clause that can follow "because". */
   readonly text: string
 }
 
@@ -39,7 +39,7 @@ export function whyStopped(
   const left = replicas.filter(host => !gone.includes(host))
   if (left.length === 0) return { code: 'no-replica-left', text: 'no replica is left' }
   const { minInsyncReplicas } = resolveTopicConfig(server, new Map(Object.entries(topic.configs)))
-  // Only the writes of acks=all wait for the ISR, and so do those of coordinators.
+  // Only writes with acks=all need min.insync.replicas. Coordinators always write to internal topics that way.
   const isQuick = plan.clients.some(({ kind, config }) => kind === 'producer' && (config.acks ?? -1) !== -1)
   const needed = isQuick && !isInternalTopic(topic.name) ? 1 : Math.min(minInsyncReplicas, replicas.length)
   const inSync = left.some(host => lagging.includes(host)) ? 1 : left.length
@@ -56,7 +56,7 @@ function hostsHit({ cluster, faults }: Plan, voters: readonly string[], fired: r
   const [gone, lagging]: [string[], string[]] = [[], []]
   for (const { id, hosts, involved = hosts } of fired) {
     const kind = faults.find(fault => fault.id === id)?.action.kind
-    // Of the two sides of a network partition, the one with the majority of the voters goes on.
+    // In a network partition, the side with the majority of the voters stays available.
     const hasMajority = 2 * voters.filter(host => involved.includes(host)).length > voters.length
     if (kind === 'stall-replication') lagging.push(...hosts)
     else if (kind !== 'partition' || !hasMajority) gone.push(...involved)

@@ -1,6 +1,6 @@
 /**
- * Why services make no progress, in the simulation or as real processes: for each partition that they have not read to
- * its end, the record at which it stands, and what keeps them from getting past it.
+ * Explains why a service makes no progress, in the simulation or as real processes. For each partition with unread
+ * records, it finds the record at which the consumer is stuck, and the reason.
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
@@ -26,7 +26,7 @@ export const stuckPartitions: Detector = scene => {
   const { unread = [], stall } = serviceEvidence(scene.finding)
   const failures = failuresIn(scene)
   const found = [...failingProcess(failures, scene), ...(stall === undefined ? [] : refusedStep(stall, scene))]
-  // A record that has become a dead letter holds up no partition.
+  // A dead-lettered record does not block its partition.
   if (stall?.refusal === undefined) found.push(...ofPartitions(unread, failures, scene))
   return found
 }
@@ -53,7 +53,7 @@ function ofPartitions(
   ]
 }
 
-/** No handler can be waiting with a record that nobody has fetched. */
+/** Blames the consumer. The record was never fetched, so no handler can be blocked on it. */
 function notFetching(stand: Stand): FoundCause {
   const text = `${standsText(stand)}. The process runs, but its consumer sends no fetch or heartbeat.`
   const step = { ...untimed({ code: 'cause' }, text), isDecisive: true } as const
@@ -76,7 +76,7 @@ function standing(stand: Stand, stall: Stall | undefined, scene: Scene): FoundCa
   }
 }
 
-/** A request that the service does not accept, or a record of which it makes a dead letter. */
+/** Explains a stall in which the service keeps rejecting requests or dead-lettering records. */
 function refusedStep({ id, isRequest, refusal, waitedMs }: Stall, scene: Scene): FoundCause[] {
   if (isRequest !== true && refusal === undefined) return []
   const { timeline, trace, attempts, nameOf } = scene
@@ -107,7 +107,7 @@ function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Fail
         : stands.find(other => read !== undefined && other.reads.includes(read)) === stand
     if (!isOwn) return false
     const isLater = (other: Act): boolean => other.index > one.index && isSameProcess(other, one)
-    // A process that gave up on it would have done something since: a retry, or a commit.
+    // A process that had given up on this operation would have thrown, retried it or fetched the record again.
     const hasGoneOn =
       failures.some(other => other.how === 'throws' && isLater(other)) ||
       attempts.some(other => isLater(other) && other.detail === one.detail) ||
@@ -136,7 +136,10 @@ function failingProcess(failures: readonly Failure[], scene: Scene): FoundCause[
   return [{ cause: causeOf('process-fails', text, evidence, thrown?.source), steps: [decisiveAt(text, end)] }]
 }
 
-/** A consumer that falls silent right after an error has crashed. Without one, its handler may still be waiting. */
+/**
+ * Detects a consumer that stopped sending requests right after an error, or left its group. Silence alone is not
+ * enough, because its handler may still be waiting.
+ */
 function stoppedConsumer(failures: readonly Failure[], scene: Scene): FoundCause[] {
   const { timeline, trace } = scene
   const join = factsOf('service-joins', 'call', timeline, trace).findLast(one => silentSince(one, scene) !== undefined)

@@ -1,6 +1,6 @@
 /**
- * The exceptions in the code of services, the errors that they log, and the ends of their processes with an error. The
- * patterns here read the fixed log formats of kafkajs and NestJS, whatever the user's message in them says.
+ * Collects a service's exceptions, logged errors and failed exits. The patterns here match the fixed log formats of
+ * kafkajs and NestJS, and do not depend on the user's own messages.
  */
 import { CLEAN_EXIT } from '../../src/base/exit-reason.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
@@ -10,7 +10,7 @@ import { factsOf, type Act, isSameProcess } from '../story/user-facts.ts'
 import type { Scene } from './scene.ts'
 
 export interface Failure extends Act {
-  /** `SyntaxError: Unexpected token`, or `exit code 1`. */
+  /** A text such as `SyntaxError: Unexpected token` or `exit code 1`. */
   readonly error: string
   readonly how: 'throws' | 'logs' | 'ends with'
   readonly source: string | null
@@ -18,11 +18,11 @@ export interface Failure extends Act {
   readonly place: PartitionOffset | undefined
 }
 
-/** As kafkajs logs an error of a handler. */
+/** Matches the line that kafkajs logs when a handler throws. */
 const PLACE = /Error when calling each\w+.*?"topic":"([^"]+)","partition":(\d+),"offset":"(\d+)"/
-/** As the exception filter of NestJS logs what it then hides from kafkajs. */
+/** Matches the line in which the exception filter of NestJS logs an error that it then hides from kafkajs. */
 const FILTERED = /ExceptionsHandler\] +(.+)/
-/** Of the `stack` or the `error` in the log line of kafkajs. */
+/** Extracts the first line of the `stack`, `error` or `message` field from a log line of kafkajs. */
 const MESSAGE = /"(?:stack|error|message)":"(?!\[Runner)((?:[^"\\]|\\[^n])+)/
 const HIDDEN = 'an exception that NestJS turns into "Internal server error" without a log, such as that of a pipe'
 const JUST_BEFORE_US = 100_000
@@ -30,14 +30,14 @@ const JUST_BEFORE_US = 100_000
 const plain = (line: string): string => line.replace(/\p{Cc}\[[\d;]*m/gu, '')
 
 function placeIn(logged: string): PartitionOffset | undefined {
-  // For a batch it is the offset of the first record.
+  // For `eachBatch`, kafkajs logs the batch's first offset, which need not be that of the failing record.
   const [line, topic, partition, offset] = PLACE.exec(logged) ?? []
   return line?.includes('eachMessage')
     ? { partition: partitionName(topic!, Number(partition)), offset: Number(offset) }
     : undefined
 }
 
-/** In the order of time. */
+/** Returns the failures in chronological order. */
 export function failuresIn({ timeline, trace, attempts }: Scene): Failure[] {
   const written = factsOf('service-wrote', 'note', timeline, trace)
   const lines = written.filter(({ data }) => PLACE.test(data.line))
@@ -47,7 +47,8 @@ export function failuresIn({ timeline, trace, attempts }: Scene): Failure[] {
     )
     return { ...act, error: data.error, how: 'throws', source: data.source, place: placeIn(logged?.data.line ?? '') }
   })
-  // NestJS gives kafkajs a plain object, some time after the exception, and may never read a stack.
+  // NestJS passes kafkajs a plain object some time after the exception, and may never read the exception's stack. Such
+  // failures are reconstructed from the log.
   const unseen = lines.flatMap(({ data, ...act }, nth): Failure[] => {
     const isBefore = (one: Act): boolean => one.index < act.index && isSameProcess(one, act)
     const since = lines.findLast((one, at) => at < nth && isSameProcess(one, act))?.index ?? -1
@@ -74,7 +75,7 @@ export function failuresIn({ timeline, trace, attempts }: Scene): Failure[] {
       source: null,
       place: undefined,
     }))
-  // Where no exception can be seen, as in other languages, the log is the only sign of one.
+  // Where exceptions cannot be observed, as in languages other than JavaScript, the log is the only evidence.
   const logged = loggedErrors({ timeline, trace })
     .filter(one => !one.isOfClient && ![...thrown, ...unseen].some(other => isSameProcess(one, other)))
     .map((one): Failure => ({ ...one, how: 'logs', source: one.event.source, place: undefined }))

@@ -1,4 +1,4 @@
-/** Causes whose evidence the finding already has, because the trial needed it for its verdict. */
+/** Detects the causes whose evidence is already in the finding, because the verdict depended on it. */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { duration } from '../../src/base/words.ts'
@@ -39,7 +39,7 @@ export const beganAtEnd: Detector = scene => {
   const { finding, timeline, trace, reads, nameOf } = scene
   const { id, topic, partition, offset, beganAt } = serviceEvidence(finding)
   const name = `${topic}-${partition}`
-  // The verdict knows only of consumers that have asked for their offsets.
+  // The checker reports `skipped-by-new-group` only for consumers that asked for their committed offsets.
   if (finding.anomaly === 'never-handled' && typeof id === 'number' && typeof offset === 'number')
     return lateStart({ id, partition: name, offset }, scene)
   if (finding.anomaly !== 'skipped-by-new-group' || beganAt === undefined) return []
@@ -60,7 +60,7 @@ export const beganAtEnd: Detector = scene => {
 export const oldTimestamp: Detector = scene => {
   const { finding, timeline } = scene
   const { id, expired } = serviceEvidence(finding)
-  // A short retention also removes records that were new.
+  // A timestamp from within the run is not too old. Such a record expired because the retention is short.
   if (expired === undefined || expired.timestamp >= EPOCH_MS) return []
   const text =
     `The service wrote to ${expired.partition} with timestamps up to ${new Date(expired.timestamp).toISOString()}. ` +

@@ -13,11 +13,11 @@ interface Subscription {
   readonly group: string
   readonly topics: readonly string[]
   readonly hosts: ReadonlySet<string>
-  /** That of its first process. */
+  /** The first time that a process joined the group. */
   readonly join: Fact<'service-joins'>
 }
 
-/** A regular expression in source code with a word in it. Group: its pattern. */
+/** Matches a regular expression literal that contains a word, and captures its pattern. */
 const PATTERNS = /(?<=[=(,[:]\s*)\/((?=[^/\n]*[a-z]{3})(?:[^/\\\n]|\\.)+)\/[a-z]*(?=\s*[,;)\]}]|\s*$)/gim
 
 export const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
@@ -42,7 +42,7 @@ const isUnread = (topic: string, all: readonly Subscription[], { reads }: Scene)
   all.every(({ topics }) => !topics.includes(topic)) &&
   reads.every(({ data }) => data.partitions.every(span => span.topic !== topic))
 
-/** For partitions of which the service has never fetched the next record. */
+/** @param unread the partitions whose next record the service has never fetched */
 export function differingSubscriptions(unread: readonly string[], scene: Scene): FoundCause[] {
   const joins = factsOf('service-joins', 'call', scene.timeline, scene.trace)
   for (const [group, own] of groupBy(joins, ({ data }) => data.groupId)) {
@@ -60,7 +60,7 @@ export function differingSubscriptions(unread: readonly string[], scene: Scene):
   return []
 }
 
-/** The last of these joins is decisive. */
+/** Returns a step for each join, and marks the last one as the decisive step. */
 const joinSteps = (joins: readonly Fact<'service-joins'>[], { nameOf }: Scene): StoryStep[] =>
   joins.map(({ index, event, data: { groupId, topics = [] } }) => {
     const text = `${nameOf(event.host)} joins group ${groupId}${topics.length > 0 ? ` for ${listed(topics)}` : ''}.`
@@ -68,7 +68,7 @@ const joinSteps = (joins: readonly Fact<'service-joins'>[], { nameOf }: Scene): 
     return { ...stepAt({ code: 'cause' }, text, index, event), ...(isLast && { isDecisive: true }) }
   })
 
-/** For a topic of `feeds`, of which the definition says that the services read it. */
+/** Explains why no consumer reads a topic that the service's definition lists in `feeds`. */
 export function unreadFeed(topic: string, scene: Scene): FoundCause | undefined {
   const all = subscriptions(scene)
   const working = all.filter(({ topics }) => topics.length > 0)
@@ -86,7 +86,10 @@ export function unreadFeed(topic: string, scene: Scene): FoundCause | undefined 
   return { cause: causeOf('topic-not-subscribed', text, { topic, subscribed: read }), steps }
 }
 
-/** A lost record that one service has written to a topic for another. An output that nobody reads looks the same. */
+/**
+ * Detects a record that one service wrote to a topic for another service, which never subscribed to it. A final output
+ * topic has no consumers either, so a matching subscription pattern is required as evidence.
+ */
 export const unreadResult: Detector = scene => {
   const { told, finding, timeline } = scene
   if (told === undefined || finding.anomaly !== 'never-handled') return []
@@ -100,7 +103,10 @@ export const unreadResult: Detector = scene => {
   return []
 }
 
-/** Clients match patterns themselves, so only the code shows one: it fits this topic and one that the group reads. */
+/**
+ * Returns whether the source code has a pattern that matches both this topic and one that the group reads. Clients
+ * resolve subscription patterns themselves, so their requests do not show them.
+ */
 function matches(topic: string, { topics, hosts }: Subscription, { timeline, textOf }: Scene): boolean {
   const sources = timeline.events.flatMap(({ host, source }) => (hosts.has(host) && source !== null ? [source] : []))
   const files = new Set(sources.map(source => source.replace(/:\d+$/, '')))
@@ -110,7 +116,7 @@ function matches(topic: string, { topics, hosts }: Subscription, { timeline, tex
         const pattern = new RegExp(text!)
         return pattern.test(topic) && topics.some(other => pattern.test(other))
       } catch {
-        // It was a division.
+        // The slashes were division operators, not a regular expression.
         return false
       }
     }),

@@ -1,4 +1,7 @@
-/** Why a row differs from the row of the serial run. Its reads and writes decide, whether or not they have an id. */
+/**
+ * Explains why a row differs from the reference run, which processes the same input serially and without faults. The
+ * evidence is the row's reads and writes, with or without record ids. A "writer" is an input that changes the row.
+ */
 import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { type StateEvidence, WRONG_STATE } from '../../checkers/sinks.ts'
 import { type Attempt, attemptText, hasSucceeded } from '../story/attempts.ts'
@@ -77,7 +80,7 @@ const usedFallback: WriterDetector = (writer, row, scene) => {
   }
 }
 
-/** Pairs of writes that may be the same work for one writer. */
+/** Returns the pairs of writes that may have applied the same input twice. */
 function repetitions(writer: WritingStep, { evidence, accesses, writers }: RowCase): (readonly [Work, Work])[] {
   const changes = accesses.filter(mayHaveChanged)
   const isRepeated = (first: Work, second: Work): boolean => {
@@ -86,14 +89,14 @@ function repetitions(writer: WritingStep, { evidence, accesses, writers }: RowCa
     // Setting the same value again changes nothing.
     if (isEqual && setsActualValue(second, evidence)) return false
     if (writerOf(first) === writer && writerOf(second) === writer) return true
-    // Equal writes may belong to two writers, unless there are too many for that.
+    // Identical writes may belong to different inputs, unless there are more writes than inputs.
     return isEqual && changes.filter(({ work }) => work === first.work).length > writers.length
   }
   const own = changes.filter(one => mayBeOf(one, writer))
   const pairs = own.flatMap((second, at) =>
     own.slice(0, at).flatMap(first => (isRepeated(first, second) ? [[first, second] as const] : [])),
   )
-  // A write without a response has had its effect only if the confirmed ones cannot explain the surplus.
+  // Assume that a write without a response took effect only if the confirmed writes cannot explain the surplus.
   const isExplained = ({ work }: Work): boolean =>
     changes.filter(one => one.work === work && one.effect === 'done').length > writers.length
   return pairs.filter(pair => pair.every(({ effect }) => effect === 'done') || !isExplained(pair[0]))
@@ -105,7 +108,7 @@ const appliedTwice: WriterDetector = (writer, row, scene) => {
   for (const [first, second] of repetitions(writer, row)) {
     const [delivery, again] = [deliveryOf(first, writer), deliveryOf(second, writer)]
     const isRetry = delivery === again
-    // After a confirmed commit, something else has set the consumer back.
+    // After a confirmed commit, something else must have rewound the consumer.
     if (isRetry ? first.effect === 'done' : commitOf(delivery, scene)?.isConfirmed === true) continue
     const name =
       writerOf(first) === writer || writerOf(second) === writer ? writer.name : `the batch with ${writer.name}`
@@ -128,13 +131,13 @@ const appliedTwice: WriterDetector = (writer, row, scene) => {
   return undefined
 }
 
-/** One try wrote the row and was interrupted. The last one met the row, and left out a write that others get. */
+/** Detects an interrupted attempt that left a partial row, so that the last attempt found it and skipped a write. */
 const leftUnfinished: WriterDetector = (writer, { evidence, accesses, ofSink, deliveries }, scene) => {
   const last = deliveries.findLast(one => one.writer === writer)
   if (evidence.difference !== 'changed' || last?.record === undefined) return undefined
   const done = new Set(accesses.filter(one => mayBeOf(one, writer) && mayHaveChanged(one)).map(({ step }) => step))
   const isLacking = (one: Work): boolean => one.isWrite && isInSink(one.place, evidence.place) && !done.has(one.step)
-  // If the record gets no further write elsewhere either, the first try was complete, and its value is wrong.
+  // If no further write is normally made, the first attempt was complete, and simply wrote a wrong value.
   const usual = scene.difference?.comparison.workFor(writer.id, true) ?? ofSink
   const isComparable = usual !== ofSink || ofSink.length > accesses.length
   if (isComparable && !usual.some(isLacking)) return undefined
@@ -144,7 +147,9 @@ const leftUnfinished: WriterDetector = (writer, { evidence, accesses, ofSink, de
   return metMark(skipped, isLacking, scene)
 }
 
-/** A write to the row is lost for the same reasons as a whole record, so `lostWork` gets it with the writer's id. */
+/**
+ * A write to a row is lost for the same reasons as a whole record, so this tags it with the input's id for `lostWork`.
+ */
 const lostWrite: WriterDetector = (writer, row, scene) => {
   const [{ id, name }, record] = [writer, recordOf(writer, row)]
   const { place, difference, drift } = row.evidence
@@ -157,7 +162,7 @@ const lostWrite: WriterDetector = (writer, row, scene) => {
       write.isInterrupted &&
       !writes.some(({ work, isInterrupted }) => work === write.work && !isInterrupted),
   )
-  // If no statement names the row, any writer may have written it, as through a trigger.
+  // If no statement names the row, any input may have changed it indirectly, for example through a trigger.
   const isSkipped =
     writes.length === 0 && (row.accesses.some(mayHaveChanged) ? drift === 'deficit' : difference === 'missing')
   if (failed.length === 0 && !isSkipped) return undefined
