@@ -1,6 +1,6 @@
 /**
- * Adds records to a plan, and moves its records in time. A user's values may take the id for a version, so the ids of
- * each key still rise in the log.
+ * Adds records to a plan, and changes when its records are sent. A user's record values may use the record id as a
+ * version number, so the ids of each key must still increase along the log.
  */
 import { below, draw32 } from '../../base/random.ts'
 import type { Micros } from '../../base/time.ts'
@@ -12,14 +12,17 @@ import type { Plan } from '../plan.ts'
 import { KEYS } from '../service/feeding.ts'
 import { freshId } from './fresh-ids.ts'
 
-/** A key may depend on the id, so a search for a key skips ids. Samples may contain numbers far above the ids. */
+/**
+ * A record's key may depend on its id, so the search for a particular key skips ids. The search is limited so that ids
+ * stay below the other numbers that a user's sample records may contain.
+ */
 const MAX_SKIPPED_IDS = 8_000
 const MAX_ATTEMPTS = 60
 
 const byTime = (a: PlanOperation, b: PlanOperation): number => a.at - b.at || a.id - b.id
 
 export class AddedRecords {
-  /** The single records of the plan in their order, without the ones that wait for a late topic. */
+  /** The plan's standalone input records in order of time, except those whose topic is created during the run. */
   readonly given: readonly SendOperation[]
   private readonly plan: Plan
   private readonly input: ServiceFacts['input']
@@ -43,7 +46,7 @@ export class AddedRecords {
     return this.like({ ...model, key: KEYS[below(draw32(this.plan.rootKey, 'added key', this.nextId), KEYS.length)]! })
   }
 
-  /** Undefined: the feed does not repeat that key. */
+  /** Returns a new record with the key of `model`, or undefined if the input does not repeat that key. */
   withKeyOf(model: SendOperation): SendOperation | undefined {
     const key = this.keyOf(model)
     return this.search(
@@ -52,24 +55,24 @@ export class AddedRecords {
     )
   }
 
-  /** Its key leads to the partition, as in production. If no such key is found, the record goes elsewhere. */
+  /** Returns a new record whose key hashes to `partition`. If no such key is found, it goes to another partition. */
   inPartition(model: SendOperation, partition: number): SendOperation {
     const next = (): SendOperation => this.placed(this.withAnyKey({ ...model, partition: null }), partition)
     return this.search(next, send => this.partitionOf(send) === partition) ?? next()
   }
 
-  /** A record without a key may go to any partition. */
+  /** Assigns the record to `partition`, unless it already has a key or a partition. */
   placed(send: SendOperation, partition: number): SendOperation {
     return this.partitionOf(send) === undefined ? { ...send, partition } : send
   }
 
-  /** The topic and the key that the record really has. Undefined: it has no key. */
+  /** Returns the topic and the key with which the record is actually sent, or undefined if it has no key. */
   keyOf(send: SendOperation): string | undefined {
     const key = this.input.keyOf(send)
     return key === null ? undefined : `${send.topic} ${key.join()}`
   }
 
-  /** Undefined: the producer chooses. */
+  /** Returns undefined if the producer chooses the partition. */
   partitionOf(send: SendOperation): number | undefined {
     const key = this.input.keyOf(send)
     return send.partition ?? (key === null ? undefined : partitionForKey(key, this.partitionsOf(send)))

@@ -1,4 +1,4 @@
-/** All conditions. */
+/** Lists all conditions: ordinary situations in production that must not change the result of a service. */
 import type { ConditionName } from '../../config/conditions.ts'
 import { abortedRecords } from './catalogue/aborted-records.ts'
 import { addedPartitions } from './catalogue/added-partitions.ts'

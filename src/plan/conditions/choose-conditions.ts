@@ -5,10 +5,13 @@ import { rootOf } from '../seed-random.ts'
 import { conditionNamed } from './catalogue.ts'
 import { CHEAP, CROWDING } from './combinations.ts'
 
-/** Percentages of the trials: without any condition, and of the others with one condition of each sort. */
+/**
+ * `none` is the percentage of trials without conditions. In the remaining trials, each condition is enabled with the
+ * percentage of its category.
+ */
 const PERCENT = { none: 25, crowding: 50, cheap: 20, other: 10 }
 
-/** An experiment of the sweep gets only conditions that cost little. */
+/** Only random trials can get expensive conditions. The systematic experiments of a sweep get only `CHEAP` ones. */
 export function chooseConditions(required: Conditions, seed: string, trial: 'experiment' | 'random'): Conditions {
   const { rootKey } = rootOf(seed)
   const isChosen = (name: string, percent: number) => below(draw32(rootKey, 'condition', name), 100) < percent

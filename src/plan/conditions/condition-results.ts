@@ -3,13 +3,13 @@ import type { ConditionName, Conditions, StatedConditions } from '../../config/c
 import type { NeededClocks } from '../../config/wrong-clocks.ts'
 
 export interface ConditionRun {
-  /** Of a run that has failed: only the conditions that its violation needs. */
+  /** For a failed run, these are only the conditions that are needed to reproduce the violation. */
   readonly conditions: Conditions
   readonly variant?: string
   readonly isValid: boolean
 }
 
-/** A violation that needs more than the definition states. It changes neither the verdict nor the exit code. */
+/** A violation under conditions beyond those in the service definition. It affects neither verdict nor exit code. */
 export interface Risk {
   /** The smallest values that were seen to fail. */
   readonly conditions: Conditions
@@ -21,7 +21,7 @@ export interface Risk {
   readonly cause?: string
   /** The faults that it also needs, in a few words such as `kill before OffsetCommit`. */
   readonly faults?: string
-  /** With the user's labels of the hosts. Absent: no run has shown that it needs a wrong clock. */
+  /** The skewed clocks that the violation needs, under the user's host labels. Absent if none is known to matter. */
   readonly wrongClocks?: NeededClocks
   readonly token: string | null
   /** The shell command that reproduces it. */
@@ -30,19 +30,19 @@ export interface Risk {
   readonly report: string | null
 }
 
-/** Of one trial, or of a whole sweep of real processes. */
+/** The results of one trial, or of a whole sweep of real processes. */
 export interface ConditionResults {
   readonly stated?: StatedConditions
-  /** Also the runs that looked for the smallest value. Runs without a verdict are left out. */
+  /** Includes the runs that searched for the smallest failing value, but not runs without a verdict. */
   readonly runs: readonly ConditionRun[]
   readonly risks: readonly Risk[]
-  /** Why the runtime or the service cannot meet a condition. */
+  /** Why a condition cannot be applied to this runtime or service. */
   readonly notTried?: { readonly [Name in ConditionName]?: string }
   /** Why a condition that has run was not tried with a value that exceeds a limit of the service. */
   readonly notTriedFurther?: { readonly [Name in ConditionName]?: string }
   /** Why a run beyond the bounds has neither passed nor shown a risk. The name is a released JSON key. */
   readonly undecided?: { readonly [Name in ConditionName]?: string }
-  /** By the name of each variant that the service rejects without faults: the reason. */
+  /** Maps each input variant that the service rejects even without faults to the reason. */
   readonly droppedVariants?: { readonly [name: string]: string }
   /** The variants for which a sweep of real processes had no time or no room. */
   readonly untriedVariants?: readonly string[]

@@ -6,7 +6,7 @@ import type { ConditionResults, Risk } from './condition-results.ts'
 
 export interface ConditionTotals extends Omit<ConditionResults, 'runs'> {
   readonly largestPassed: Conditions
-  /** By condition: all that the violation with its smallest value needs. */
+  /** For each condition, all the conditions of the violation in which it had its smallest value. */
   readonly smallestFailed: { readonly [Name in ConditionName]?: Conditions }
   /** The input variants that have run. */
   readonly variants: readonly string[]
@@ -62,7 +62,7 @@ function bySize(a: Conditions, b: Conditions): number {
   return namesOf(a).length - namesOf(b).length || product(a) - product(b)
 }
 
-/** One risk for each anomaly and set of conditions. One that needs no fault is more likely to happen. */
+/** Keeps one risk per anomaly and set of conditions. A risk without faults is preferred, since it is more likely. */
 function smallestRisks(risks: readonly Risk[]): Risk[] {
   const keyOf = ({ conditions, variant, anomaly }: Risk): string => `${namesOf(conditions)} ${variant} ${anomaly}`
   const sorted = risks.toSorted(

@@ -1,10 +1,13 @@
-/** A condition is one definition: its values, its words, the runtimes that can do it, and what it does to a plan. */
+/**
+ * A condition is an ordinary situation in production, such as a backlog, that must not change the result of a service.
+ * Its definition gives its range of values, its description, the runtimes that support it, and its effect on a plan.
+ */
 import type { ConditionName, Conditions, ServiceFacts } from '../../config/conditions.ts'
 import type { InjectionPoint, SurveyedPoints } from '../../config/injection-point.ts'
 import type { Plan } from '../plan.ts'
 import type { Unit } from './units.ts'
 
-/** `client`: a library under `trial client`. */
+/** `entry` is a simulated service, `command` a real process, and `client` a library tested by `trial client`. */
 export type ConditionRuntime = 'entry' | 'command' | 'client'
 
 /** What a run without faults has shown. Only a simulated service has the counts and the load. */
@@ -17,37 +20,37 @@ export interface ConditionBaseline extends Pick<SurveyedPoints, 'load'> {
 export interface Condition {
   readonly name: ConditionName
   /**
-   * `always`: every service must survive it. `bounded`: up to the bound that its definition states. `policy`: only if
-   * its definition switches it on.
+   * Every service must tolerate an `always` condition. It must tolerate a `bounded` one up to the bound in its
+   * definition, and a `policy` one only if its definition enables it.
    */
   readonly kind: 'always' | 'bounded' | 'policy'
   readonly runtimes: readonly ConditionRuntime[]
-  /** Absent: the condition is on or off. */
+  /** The range of values. A condition without a scale is either on or off. */
   readonly scale?: Scale
   /** It would mask these conditions or multiply their cost, so no planned run has it together with one of them. */
   readonly hides?: readonly ConditionName[]
   /** A clause that follows "when", such as `calls take 120 ms`. */
   describe(amount: string): string
-  /** Why the service cannot meet the condition, such as `it has no database`. */
+  /** Explains why the condition does not apply to the service, such as `it has no database`. */
   whyNot?(service: ServiceFacts): string | undefined
   /**
-   * Adds operations, faults and time to a plan just before it runs. Reference runs get these operations, but no
-   * conditions, so an effect that they must not have reads `CONDITIONS` while the trial runs.
+   * Adds operations, faults and time to a plan just before it runs. The fault-free reference runs also get these
+   * operations. An effect that must not reach them is therefore implemented by reading `CONDITIONS` at run time.
    */
   apply?(plan: Plan, value: number, service: ServiceFacts): Plan
 }
 
 interface Scale {
   readonly unit: Unit
-  /** Shrinking goes no lower. */
+  /** The smallest value that shrinking tries. */
   readonly least: number
   /** The largest value that trials choose by themselves. */
   readonly most: number
   /** Replaces `most` where the baseline shows which value exceeds a limit of the service. */
   mostFor?(baseline: ConditionBaseline, beside?: Conditions): number
-  /** Replaces both for a runtime that has no virtual time. */
+  /** Replaces `most` and `mostFor` for the runtimes that run in real time. */
   readonly inRealTime?: { readonly command?: number; readonly client?: number }
-  /** The largest bound that a definition may state. Absent: `most`. */
+  /** The largest bound that a service definition may state. It defaults to `most`. */
   readonly limit?: number
   /** The bound that `trial init` writes. */
   readonly suggested?: number

@@ -9,6 +9,6 @@ function describe([name, value]: readonly [ConditionName, number]): string {
   return condition.describe(condition.scale ? amountText(condition.scale.unit, value) : '')
 }
 
-/** Follows "when": `calls take 120 ms and 300 records wait`. */
+/** Returns a clause that can follow "when", such as `calls take 120 ms and 300 records wait`. */
 export const describeConditions = (conditions: Conditions | undefined): string =>
   listed(conditionEntries(conditions).map(describe))

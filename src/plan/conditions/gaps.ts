@@ -21,7 +21,7 @@ export const HIDDEN_BY_RESTART: readonly ConditionName[] = [
   'lateTopics',
 ]
 
-/** When this share of the input has been sent. At least one step comes later, unless all are sent at once. */
+/** Returns the time by which this fraction of the input is sent. A step follows it, unless all are simultaneous. */
 export function timeOfShare({ operations }: Plan, share: number): Micros {
   const times = [...new Set(operations.filter(isInputOperation).map(({ at }) => at))].sort((a, b) => a - b)
   return times[Math.floor(share * (times.length - 1))] ?? 0
@@ -44,7 +44,7 @@ export const withFault = (plan: Plan, fault: Omit<Fault, 'id'>): Plan => ({
   faults: [...plan.faults, { ...fault, id: freshId(plan.faults) }],
 })
 
-/** Adds faults whose events count from the time `at`. */
+/** Adds faults whose triggers start counting events at the time `at`. */
 export function withFaultsFrom(
   plan: Plan,
   at: Micros,
@@ -80,7 +80,10 @@ export const withServerSettings = (plan: Plan, settings: Partial<ServerConfig>):
 export const withoutCleanup = (plan: Plan): Plan =>
   withServerSettings(plan, { pausedCleanup: plan.cluster.server.pausedCleanup ?? ['delete', 'compact'] })
 
-/** Brokers take the age of a producer from timestamps. If they forgot a feeder, its retries would be duplicates. */
+/**
+ * Extends the expiration of producer ids and transactional ids. Brokers compute a producer's age from record
+ * timestamps, and if they expired a producer of the input, its retries would create duplicates.
+ */
 export function keepingProducers(plan: Plan, longerMs: Millis): Plan {
   const { producerIdExpirationMs, transactionalIdExpirationMs } = plan.cluster.server
   return withServerSettings(plan, {
@@ -98,8 +101,8 @@ export const outageOf = (ms: Millis): FaultAction => ({
 })
 
 /**
- * Makes room for an outage of Kafka. Records wait until the brokers lead again, as they do at a producer that retries.
- * Callers know nothing of the outage, so the next third of the requests is spread over it.
+ * Delays the input during an outage of Kafka. Records wait until the partitions have leaders again, as they would in a
+ * retrying producer. HTTP callers are unaware of the outage, so a third of the remaining requests is sent during it.
  */
 export function withOutageGap(plan: Plan, fromUs: Micros, outageUs: Micros): Plan {
   const { brokerSessionTimeoutMs, brokerHeartbeatIntervalMs } = plan.cluster.server

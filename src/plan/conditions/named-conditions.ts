@@ -39,7 +39,7 @@ function entryOf(word: string): readonly [ConditionName, number] {
   throw new TrialError('usage', `the condition ${name} takes a value from ${range}, not '${text}'`, EXAMPLE)
 }
 
-/** As the value of `--conditions`. */
+/** Formats the conditions as a value of `--conditions`. */
 export function conditionsText(conditions: Conditions): string {
   const words = conditionEntries(conditions).map(([name, value]) => {
     const { scale } = conditionNamed(name)
@@ -54,7 +54,7 @@ const SUBJECTS: Readonly<Record<ConditionRuntime, string>> = {
   client: 'client libraries',
 }
 
-/** @returns undefined if both the runtime and the service can meet the condition */
+/** @returns undefined if the condition applies to both the runtime and the service */
 export function whyNotTried(condition: Condition, runtime: ConditionRuntime, facts?: ServiceFacts): string | undefined {
   if (!condition.runtimes.includes(runtime)) return `${SUBJECTS[runtime]} do not get it`
   return facts && condition.whyNot?.(facts)

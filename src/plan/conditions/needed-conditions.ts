@@ -22,7 +22,7 @@ export const ROUND_VALUES: Readonly<Record<Unit, readonly number[]>> = {
   ],
 }
 
-/** The variant, or each part of a mixed input, and each condition, one by one. */
+/** Splits the input variant and the conditions into parts that can be tested separately. */
 export const partsOf = ({ conditions, variant }: ConditionsAndVariant): readonly ConditionsAndVariant[] => [
   ...(variant === undefined ? [] : alone(variant).map(one => ({ variant: one }))),
   ...conditionEntries(conditions).map(([name, value]) => ({ conditions: { [name]: value } })),
@@ -44,7 +44,7 @@ export const joinParts = (parts: readonly ConditionsAndVariant[]): ConditionsAnd
     {},
   )
 
-/** Removes all that the violation does not need. Most violations need nothing, which takes one run. */
+/** Removes the parts without which the violation still occurs. Most violations need none, so that is tried first. */
 export async function neededParts(failing: ConditionsAndVariant, fails: Fails): Promise<ConditionsAndVariant> {
   const parts = partsOf(failing)
   if (parts.length === 0 || (await fails({}))) return {}

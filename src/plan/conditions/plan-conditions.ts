@@ -23,19 +23,19 @@ import { limitOf, whyNotTried } from './named-conditions.ts'
 import { slowBatchProbe } from './slow-batch-probe.ts'
 
 export interface Capabilities {
-  /** The catalogue has the conditions and the values of each runtime. */
+  /** Selects the conditions and values that the catalogue defines for this runtime. */
   readonly runtime: ConditionRuntime
   /** A run with conditions gets no other faults than these. */
   readonly faults: readonly ExperimentFault[]
-  /** Why the runtime cannot give a condition to this particular subject. */
+  /** Explains why the runtime cannot apply a condition to this particular service or library. */
   whyNot?(name: ConditionName): string | undefined
 }
 
 export interface ConditionCase {
   readonly conditions: Conditions
-  /** Each is a trial of a simulated service. Real processes get all of them in one run. */
+  /** A simulated service runs one trial for each experiment. Real processes get all experiments in one run. */
   readonly experiments: readonly Experiment[]
-  /** Another probe has these conditions, and reports what they show by themselves. */
+  /** The conditions of the control run. Anomalies that they cause alone are reported by another probe. */
   readonly control?: Conditions
   /** A further probe has these conditions if the service passes this one, and writes its records in batches. */
   readonly ifBatching?: Conditions
@@ -45,17 +45,17 @@ export interface ConditionPlan {
   readonly notTried: { readonly [Name in ConditionName]?: string }
   /** Each condition that the subject must survive, at its bound. */
   readonly required: Conditions
-  /** The runs for the input that the definition asks for. A simulated service has that input in every trial. */
+  /** The runs for the input that the definition asks for. A simulated service gets that input in every trial. */
   readonly ofInput: readonly ConditionCase[]
-  /** The subject must pass these. */
+  /** The runs within the stated bounds, which must pass. */
   readonly withinBounds: readonly ConditionCase[]
-  /** These look for risks. */
+  /** Probes are runs beyond the stated bounds. A violation there is reported as a risk, not as a failure. */
   readonly probes: readonly ConditionCase[]
-  /** Why a probe is left out although the subject could meet its condition. */
+  /** Why a condition is not probed although it applies. */
   readonly unprobed?: { readonly [Name in ConditionName]?: string }
   /** A probe that may need an input variant, since only records with the same key have an order to keep. */
   readonly forOrder?: ConditionCase
-  /** With these conditions, an input variant shows its races and its redeliveries. */
+  /** The conditions under which input variants run, to expose races and redeliveries. */
   readonly forVariant?: ConditionCase
 }
 
@@ -63,14 +63,14 @@ type Names = readonly ConditionName[]
 type Cases = Omit<ConditionPlan, 'notTried' | 'required'>
 
 interface Planning extends Capabilities, ConditionBaseline {
-  /** The subject can meet them, and its definition does not switch them off. */
+  /** The conditions that apply and that the service definition does not disable. */
   readonly possible: Names
-  /** It is 0 if the subject need not survive the condition. */
+  /** Returns the largest value that must be tolerated, or 0 if the condition is not required. */
   bound(name: ConditionName): number
   most(name: ConditionName, beside?: Conditions): number
 }
 
-/** A violation in a larger group takes too many runs to separate. */
+/** With more conditions in one run, it would take too many runs to find the one that causes a violation. */
 const MAX_TOGETHER = 5
 /** After each of these faults, a service may lose or repeat the rest of its batch. */
 const IN_BATCH: readonly ExperimentFault[] = ['kill', 'deploy', 'cut', 'pause']
@@ -108,10 +108,10 @@ function inVirtualTime({ restarts }: ServiceFacts, { points, faults, possible, b
     faults.includes(fault) ? planSweep(points, { faults: [fault], seed: '' }).firstTier.slice(0, 1) : []
   const experiments = [[], ...(restarts ? first(faults.includes('kill') ? 'kill' : 'deploy') : [])]
   const probeOf = (conditions: Conditions): ConditionCase => {
-    // The smaller backlog that comes with slow calls meets a restart at a fraction of the cost.
+    // Restarts are tested much more cheaply with the smaller backlog that is combined with `latency`.
     if ('backlog' in conditions && !('latency' in conditions))
       return { conditions, experiments: [[]], ifBatching: { backlog: BEYOND_BATCH_LIMITS } }
-    // A shutdown that drops the rest of its batch needs a deploy.
+    // Only a deploy exposes a graceful shutdown that drops the rest of its batch.
     return { conditions, experiments: [...experiments, ...('fullBatches' in conditions ? first('deploy') : [])] }
   }
   // `ordered` only switches a check on, so it needs no run at its bound.
@@ -152,7 +152,7 @@ function inRealTime(service: ServiceFacts, planning: Planning): Cases {
     const conditions = { ...own, ...onlyConditions(FOR_ORDER, name => 'ordered' in own && possible.includes(name)) }
     const inBatch = SHARED_RUNS[0]!.some(name => name in own) ? IN_BATCH.flatMap(atFirstWrite) : []
     if (inBatch.length > 0) return { conditions, experiments: inBatch }
-    // Each experiment would repeat the outage, and `startWithoutKafka` is its restart.
+    // Outages get no restart experiment: it would repeat the outage, and `startWithoutKafka` already tests a start.
     return { conditions, experiments: [[], ...(OUTAGES.some(name => name in own) ? [] : restart)] }
   }
   const sharedRuns = [...SHARED_RUNS, ...LATER_RUNS]
@@ -168,7 +168,7 @@ function inRealTime(service: ServiceFacts, planning: Planning): Cases {
   const slow = { backlog: most('backlog'), latency: Math.max(latency, most('latency')) }
   const outlasts = latency > 0 && (slow.latency > bound('latency') || slow.backlog > bound('backlog'))
   const probed = except(open, [...NEED_METADATA, ...(outlasts ? SLOW : [])])
-  // Conditions that the service has not met at all come first.
+  // Conditions that no required run has tested come first.
   const rank = (names: Names): number => (LATER_RUNS.flat().includes(names[0]!) ? 2 : Number(names.every(met)))
   const others = inRuns(probed).toSorted((a, b) => rank(a) - rank(b))
   return {

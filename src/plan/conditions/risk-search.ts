@@ -21,16 +21,16 @@ export type RiskProbe = ConditionCase & Pick<ConditionsAndVariant, 'variant'>
 
 export interface ProbeRun {
   readonly choice: TrialChoice
-  /** Another number gives other input and other timing. */
+  /** Selects the random input and timing of the run. */
   readonly draw: number
 }
 
 export interface ProbeVerdict {
-  /** The worst comes first. */
+  /** The most severe anomaly comes first. */
   readonly anomalies: readonly string[]
   /** Why a run without anomalies has not passed. */
   readonly reason?: string
-  /** The values that these conditions really had. */
+  /** The actual values of the conditions that ran with less than their planned value. */
   readonly reduced?: Conditions
   readonly writesBatches?: boolean
 }
@@ -39,11 +39,11 @@ export interface ProbeVerdict {
 interface RealTime {
   /** Whether the budget allows a run with these conditions. */
   mayRun(conditions: Conditions | undefined): boolean
-  /** Repeats and shrinks the last run. @returns what its violation needs; undefined if that does not come back */
+  /** Repeats and shrinks the last run. @returns what the violation needs, or undefined if it does not recur */
   confirm(): Promise<TrialChoice | undefined>
 }
 
-/** So many further runs look whether a fault shows the anomaly by itself at another moment. */
+/** The number of extra control runs that check whether the fault alone causes the anomaly with other timing. */
 const OTHER_DRAWS = 2
 
 type Parts = readonly ConditionsAndVariant[]
@@ -86,7 +86,7 @@ export class RiskSearch {
       await this.survivors(partsOf({ conditions: probe.ifBatching }))
   }
 
-  /** Both halves of a group that does not pass run by themselves, so that one risk hides no other. */
+  /** Returns the parts that pass. A failing group is split and both halves run, so that one risk hides no other. */
   private async survivors(parts: Parts): Promise<Parts> {
     const all = joinParts(parts)
     if (!this.isBeyond(joinParts(withoutParts(parts, this.control)))) return parts
@@ -142,7 +142,7 @@ export class RiskSearch {
     const needed = await neededParts(all, fails)
     if (await fails(this.atBounds(needed))) return needed
     const { conditions = {} } = needed
-    // This condition hands partitions over by deploys, which may do the harm by themselves.
+    // `clockSkew` moves partitions by means of deploys, which may cause the anomaly even without skew.
     if ('clockSkew' in conditions && (await fails({ ...needed, conditions: { ...conditions, clockSkew: 1 } }))) {
       this.unknownReasons.clockSkew = `its deploys lead to ${anomaly} even if the clocks differ by only 1 ms`
       return needed

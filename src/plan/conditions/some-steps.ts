@@ -1,4 +1,4 @@
-/** What the conditions share that change some steps of the input, or let an operator act. */
+/** Helpers for the conditions that change some of the input records or requests, or that need an admin client. */
 import { draw32 } from '../../base/random.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import { brokersOf } from '../../config/cluster.ts'
@@ -10,10 +10,13 @@ import { withChanged } from './added-records.ts'
 
 const ONE_IN = 4
 const MOST = 12
-/** Other steps come between a step and its repeat in this time. */
+/** The delay of a late repeat, which lets other input arrive between the original and the repeat. */
 const LATER_US = msToUs(2_000)
 
-/** A quarter of the steps, and at least one. Their rank does not depend on the other steps, which shrinking removes. */
+/**
+ * Picks a quarter of the steps, rounded up and at most `MOST`. A step's rank depends only on the seed and its id, so
+ * the ranking is stable when shrinking removes other steps.
+ */
 export function someOf<T extends PlanOperation>(steps: readonly T[], { rootKey }: Plan, purpose: string): readonly T[] {
   const rank = ({ id }: T): number => draw32(rootKey, purpose, id)
   return steps.toSorted((a, b) => rank(a) - rank(b)).slice(0, Math.min(MOST, Math.ceil(steps.length / ONE_IN)))
@@ -51,6 +54,6 @@ export const whyNoFeeds = ({ feeds }: ServiceFacts): string | undefined =>
 export const whyNoTransactions = (service: ServiceFacts): string | undefined =>
   service.lacksTransactions === true ? 'the settings of its `cluster` allow no transactions' : whyNoFeeds(service)
 
-/** Such a service has no place to remember its input, so the readers of its topics must recognize a repeat. */
+/** A service that only forwards records has no state to deduplicate with, so downstream consumers must do that. */
 export const whyRepeatsPass = ({ onlyForwards, conditions }: ServiceFacts, name: ConditionName): string | undefined =>
   onlyForwards === true && !(name in conditions.bounds) ? 'it has no database, and only writes to topics' : undefined

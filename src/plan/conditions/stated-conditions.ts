@@ -23,7 +23,7 @@ function readValue({ name, kind, scale }: Condition, given: unknown, refuse: Ref
   return refuse(what, `false, or a bound from ${writtenAmount(unit, 1)} to ${writtenAmount(unit, limit)}`)
 }
 
-/** A violation that needs a larger value is only a risk. A condition that the service need not survive is absent. */
+/** Returns the largest value of each condition that the service must tolerate. Optional conditions are omitted. */
 export function boundsOf(stated: StatedConditions): Conditions {
   const values = CATALOGUE.map(({ name, kind }) => [name, stated[name] ?? kind === 'always'] as const)
   return Object.fromEntries(

@@ -7,7 +7,7 @@ export interface ConditionsAndVariant {
   readonly variant?: string | undefined
 }
 
-/** Replaces both. A field without content is left out, so that such a plan equals a released one. */
+/** Replaces both fields. Empty fields are omitted, so that a plan without them equals one of an earlier release. */
 export function withConditions<T extends ConditionsAndVariant>(
   { conditions: _, variant: __, ...others }: T,
   { conditions, variant }: ConditionsAndVariant,

@@ -1,7 +1,7 @@
 /**
- * The chains of faults that are aimed at the work of a service, one entry for each class of mistake. A typical plan
- * draws a few of those that apply, by weight (typical-faults.ts), so a new entry shares the faults of a plan and does
- * not add to them.
+ * Lists the fault sequences (chains) that target a service while it processes input, with one entry (`Aim`) for each
+ * class of bug. typical-faults.ts picks a few applicable entries by weight, so adding an entry does not increase the
+ * number of faults in a plan.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import type { WorkloadDraft } from '../../config/workload.ts'
@@ -11,21 +11,21 @@ import { databaseOutage, killedAtAnyTime } from './plain-kills.ts'
 import { requestKills, takesRequests } from './request-kills.ts'
 
 export interface AimBounds extends ServiceBounds {
-  /** What the workload says of its service. */
+  /** The workload's description of the service. */
   readonly draft: WorkloadDraft
 }
 
 interface Aim {
-  /** Among the aims that apply to a plan, and that have the same `kills`. */
+  /** The weight relative to the other applicable entries with the same value of `kills`. */
   readonly weight: number
   /**
-   * True: its chains kill a process, after which the group may stand still for a session timeout. Plans draw from
-   * both sorts, and let the faults that kill nothing meet the service first.
+   * Whether the faults kill a process, which may block the consumer group for a session timeout. Plans use entries of
+   * both kinds, and put the faults that kill nothing first.
    */
   readonly kills: boolean
-  /** Can the service of this plan make the mistake? Absent: any service can. */
+  /** Whether the service could have this class of bug. By default, every service could. */
   readonly applies?: (bounds: AimBounds) => boolean
-  /** Chains with a fault of a family that the user has left out are drawn again, or dropped. */
+  /** A chain that contains a fault family which the user has excluded is generated again, or dropped. */
   readonly chains: (bounds: AimBounds) => Arbitrary<readonly Chain[]>
 }
 
@@ -42,7 +42,7 @@ const AIMS: readonly Aim[] = [
   { weight: 16, kills: true, applies: takesRequests, chains: requestKills },
 ]
 
-/** The chains of one aim of this sort; none if no such aim applies. */
+/** Generates the chains of one applicable entry with this value of `kills`, or none if there is no such entry. */
 export function chainsOfAnAim(bounds: AimBounds, kills: boolean): Arbitrary<readonly Chain[]> {
   const aims = AIMS.filter(aim => aim.kills === kills && (aim.applies?.(bounds) ?? true))
   if (aims.length === 0) return fc.constant([])

@@ -1,6 +1,7 @@
 /**
- * Deploys, aimed at the work of a service. Code that shuts a service down is only tested if SIGTERM comes while a record
- * is in work, between its side effect and its commit, or while work is pending that is committed or responded to.
+ * Generates deploys that interrupt a service while it processes input. Shutdown code is only tested if SIGTERM arrives
+ * while a record is being processed, between its side effect and its offset commit, or while work that was already
+ * committed or acknowledged is still pending.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import { type Micros, msToUs } from '../../base/time.ts'
@@ -14,7 +15,7 @@ import { RESPONDED } from './request-kills.ts'
 
 type Step = Chain[number]
 
-/** More instances would make a plan longer, but not a mistake more likely. */
+/** Replacing more instances than this would lengthen a plan without making it more likely to find a bug. */
 const MAX_TURNS = 3
 /** Time for an instance to end and for its group to rebalance, after which the next step comes. */
 const STEP_US = msToUs(12_000)
@@ -29,7 +30,7 @@ export interface DeployBounds {
   readonly faultRate: FaultRate
 }
 
-/** One deploy or change of scale; at a low rate of one instance only, and at a high rate two, one after the other. */
+/** Generates a deploy or a scaling. A low fault rate replaces one instance, and a high rate gives two in sequence. */
 export function deployChain(bounds: DeployBounds): Arbitrary<Chain> {
   if (bounds.faultRate === 'low') return ofOneInstance(bounds)
   const programs = bounds.draft.programs ?? []
@@ -40,7 +41,7 @@ export function deployChain(bounds: DeployBounds): Arbitrary<Chain> {
   return bounds.faultRate === 'high' ? fc.tuple(one, one).map(([first, next]) => followedBy(first, next)) : one
 }
 
-/** By how much the fault phase must be longer, so that all steps come. The last one goes on after its end. */
+/** Returns the extra time that the fault phase needs for all steps to start. The last step may outlast the phase. */
 export const timeForSteps = (steps: Chain): Micros => Math.max(0, steps.length - 1) * STEP_US
 
 /** The machines that these faults start. */
@@ -55,7 +56,7 @@ function followedBy(first: Chain, next: Chain): Chain {
   return [...first, ...next.map(later)]
 }
 
-/** Of the instance that is at work, whichever program it runs. */
+/** Replaces the instance that is processing input, whichever program it runs. */
 function ofOneInstance({ draft }: DeployBounds): Arbitrary<Chain> {
   const atWork = momentOf(draft, undefined).map(when => ({ when, target: SENDER }))
   const afterRow = fc.record({
@@ -72,7 +73,7 @@ function ofOneInstance({ draft }: DeployBounds): Arbitrary<Chain> {
 
 function ofProgram({ hosts, spares }: ProgramDraft, { draft, chaosUs }: DeployBounds) {
   const turns = fc.shuffledSubarray([...hosts], { minLength: hosts.length }).map(all => all.slice(0, MAX_TURNS))
-  // An instance may be without partitions, and a program may not use Kafka at all.
+  // The trigger needs a timeout, because an instance may own no partitions, or may not use Kafka at all.
   const atWork = (host: string, within: Micros): Arbitrary<Occurrence> =>
     momentOf(draft, host).map(when => ({ ...when, within }))
   const first = (host: string): Arbitrary<Occurrence> => atWork(host, Math.floor(0.8 * chaosUs))
@@ -115,18 +116,18 @@ const deployOf = (target: Target, gapUs: Micros): FaultAction => ({ kind: 'deplo
 const afterStep = (since: number, delay: Arbitrary<Micros>): Arbitrary<Occurrence> =>
   delay.map(after => ({ on: { kind: 'fault' }, nth: 1, after, since }))
 
-/** While the successor joins its group, or works on what has piled up. */
+/** Triggers while the new instance joins its group or catches up with its backlog. */
 const afterStartOf = (host: string, since: number): Arbitrary<Occurrence> =>
   micros(100, 6_000).map(after => ({ on: { kind: 'process-started', host }, nth: 1, after, since }))
 
-/** An event that the instance reports itself. @param host undefined: any instance */
+/** Generates a trigger on an action of the instance at `host`, or of any instance if `host` is undefined. */
 function momentOf({ services = [], written = [], called = [], hasSqlite }: WorkloadDraft, host: string | undefined) {
   const moment = (weight: number, event: Arbitrary<TriggerEvent>, after: Arbitrary<Micros>) => ({
     weight,
     arbitrary: fc.record({ on: event.map(on => (host === undefined ? on : { ...on, host })), nth: EARLY, after }),
   })
   const of = (event: TriggerEvent): Arbitrary<TriggerEvent> => fc.constant(event)
-  // Feeders send records too, so this event must name an instance.
+  // The producers of the input also send Produce requests, so the trigger must name an instance.
   const sends = fc
     .constantFrom(...services)
     .map((one): TriggerEvent => ({ kind: 'request-sent', apiKey: ApiKey.Produce, host: one }))

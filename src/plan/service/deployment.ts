@@ -1,7 +1,7 @@
 /**
- * Decides whether the services of a plan have run before. Most have: their groups have committed offsets. A first
- * deployment loses records in ways that a service in operation cannot, so only a few plans with faults are one.
- * Also adds the machines on which the faults of a plan start more instances.
+ * Decides whether the services of a plan have run before, so that their groups already have committed offsets. A first
+ * deployment can lose records in ways that an established service cannot, so only a few plans test one. This file also
+ * adds the machines on which scale-up faults start more instances.
  */
 import fc from 'fast-check'
 import type { ProgramDraft } from '../../config/workload.ts'
@@ -10,7 +10,7 @@ import type { PlanBasis } from '../plan-basis.ts'
 import { drawOne, rootOf } from '../seed-random.ts'
 import { sparesOf } from './deploy-chains.ts'
 
-/** Percentage of the plans with faults. */
+/** The percentage of the plans with faults that test a first deployment. */
 const FIRST_DEPLOYMENTS = 15
 
 export const isFirstDeployment = (seed: string): boolean =>

@@ -1,7 +1,7 @@
 /**
- * Errors of a service's dependencies. A plan does not know whether the service calls other hosts or uses SQLite, so it
- * has a fault for each dependency that is possible. Each waits for an operation of its sort, and costs nothing if there
- * is none.
+ * Generates errors in the dependencies of a service. It is not known in advance whether the service calls other hosts
+ * or uses SQLite, so a plan has a fault for each possible dependency. A fault waits for a matching operation, and costs
+ * nothing if none occurs.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import { micros } from '../../nemesis/draw-action.ts'
@@ -20,7 +20,7 @@ const POSTGRES: readonly Choice[] = [
   [1, 'terminated', 'commit'],
   [1, 'connection-lost', 'commit'],
 ]
-/** Few services meet these, so they come beside another error. */
+/** These errors affect few services, so they are injected in addition to another error. */
 const POSTGRES_RARE: readonly Choice[] = [
   [2, 'serialization-failure', 'isolated-write'],
   [1, 'too-many-connections', 'connect'],
@@ -57,9 +57,9 @@ const COMMITS: readonly Choice[] = [
   [1, 'UNKNOWN_SERVER_ERROR', 'offset-commit'],
 ]
 
-/** Mostly early: after a kill the group may stand still for the rest of the fault phase. */
+/** Most errors occur early, because a kill may block the consumer group for the rest of the fault phase. */
 const NTH = fc.oneof({ weight: 3, arbitrary: fc.integer({ min: 1, max: 4 }) }, fc.integer({ min: 5, max: 12 }))
-/** Once; for a moment; or for longer than a few retries with backoff. */
+/** An error occurs once, lasts briefly, or outlasts a few retries with backoff. */
 const DURATION = fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, micros(200, 2_000), micros(3_000, 15_000))
 
 /** Longer than the retries of kafkajs. */
@@ -83,21 +83,21 @@ export function failingDependencies({
     { weight: 4, arbitrary: errorOf('broker-error', BROKERS) },
     errorOf('broker-error', [[1, 'NOT_ENOUGH_REPLICAS', 'produce-all']], NTH, BEYOND_RETRIES),
   )
-  // All services commit, and most end at such an error, which costs a start.
+  // Commit errors are rare, because every service commits, and most exit on such an error and must be restarted.
   const commits = sometimes(8, errorOf('broker-error', COMMITS))
   return fc
     .tuple(...statements, calls, sometimes(2, sends), commits)
     .map(chains => chains.filter(chain => chain.length > 0))
 }
 
-/** Later than usual timeouts of clients, and often than the session. */
+/** Delays a response beyond the usual HTTP client timeouts, and often beyond the consumer's session timeout. */
 function lateResponse(): Arbitrary<Chain> {
   return fc
     .tuple(errorOf('http-error', [[1, 'late', 'call']], NTH, ONCE), micros(2_000, 45_000))
     .map(([chain, delayUs]) => chain.map(step => ({ ...step, action: { ...step.action, delayUs } })))
 }
 
-/** Twice: otherwise another instance takes over from one that waits for ever, and hides the stall. */
+/** Leaves two calls without a response. After only one, another instance would take over and hide the stall. */
 function noResponse(): Arbitrary<Chain> {
   const call = (nths: Arbitrary<number>) => errorOf('http-error', [[1, 'no-response', 'call']], nths, ONCE)
   return fc

@@ -1,6 +1,7 @@
 /**
- * Gives the records of a service's plan the shape of real traffic: bursts with a repeated key, a backlog, and on
- * request broken values and topics that appear later. It has a random stream of its own, so no fault depends on it.
+ * Makes the input of a service resemble real traffic, with bursts on one key, a backlog and, if the definition asks for
+ * them, malformed values and topics that are created late. It uses a separate random stream, so it does not affect
+ * which faults are generated.
  */
 import fc, { type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../base/time.ts'
@@ -15,18 +16,21 @@ import { isEntityStep, isSingleSend, type SendOperation as Send } from '../../co
 
 /** Percentage of the plans that have a backlog although the definition asks for none. */
 const BACKLOGS = 20
-/** The other records come one by one, so that faults still find commits to wait for. */
+/** The fraction of the records in the backlog. The rest arrive one by one, so that their commits trigger faults. */
 const BACKLOG_SHARE = 0.75
-/** A slow handler that gets on with its backlog must not seem stuck. */
+/** The extra recovery time for each record of a backlog, so that a slow handler is not reported as stuck. */
 export const BACKLOG_RECORD_US = msToUs(3_000)
-/** Kafka's `metadata.max.age.ms` is five minutes, and services get four fifths of a plan's time for recovery. */
+/**
+ * The extra recovery time in which a client discovers a new topic or partition. A service gets four fifths of the
+ * recovery time, and that must exceed the five minutes of `metadata.max.age.ms`.
+ */
 export const DISCOVERY_US = msToUs(400_000)
-/** From the creation of a topic until every broker knows it. */
+/** The time from the creation of a topic until every broker has its metadata. */
 const CREATION_US = msToUs(300)
 const RECORDS_PER_BURST = 12
 const HOT_KEYS = 3
 export const KEYS = Array.from({ length: 21 }, (_, n) => `k${n}`)
-/** No other record has them, because a service may rightly delete what it has stored under the key of a tombstone. */
+/** Only tombstones use these keys, because a correct service may delete what it has stored under such a key. */
 const DELETED_KEYS = Array.from({ length: 200 }, (_, n) => `k${KEYS.length + n}`)
 
 /** @param pickKey chooses the key of a tombstone */
@@ -36,7 +40,7 @@ export const brokenCopy = (good: Send, broken: BrokenKind, pickKey: (keys: reado
   broken,
 })
 
-/** The steps of entities keep their ids, keys and order. */
+/** Reshapes only standalone records. The steps of a multi-step entity keep their ids, keys and order. */
 export function withFeeding(drawn: Plan, { seed, options, shape, isTypical, draft: { feeding } }: PlanBasis): Plan {
   const given = drawn.operations.filter(isSingleSend)
   if (feeding === undefined || (given.length === 0 && !drawn.operations.some(isEntityStep))) return drawn
@@ -46,7 +50,7 @@ export function withFeeding(drawn: Plan, { seed, options, shape, isTypical, draf
     feeding.lateTopics.includes(topic.name)
       ? {
           ...topic,
-          // A client that names the topic may create it first, with the broker's default.
+          // A client may auto-create the topic first, with the broker's `num.partitions`.
           partitions: drawn.cluster.server.numPartitions,
           createdAt: feeder.between(0.5 * shape.chaosUs, 0.8 * shape.chaosUs),
         }
@@ -91,7 +95,7 @@ class Feeder {
     return all[this.between(0, all.length - 1)]!
   }
 
-  /** Those of the keys that go to the same partition as the record. */
+  /** Returns the keys that hash to the same partition as the record, or all keys if none does. */
   private beside({ topic, key }: Send, keys: readonly string[]): readonly string[] {
     const { partitions } = this.plan.topics.find(({ name }) => name === topic)!
     const partitionOf = (one: string): number => partitionForKey(encodeUtf8(one), partitions)
@@ -129,7 +133,7 @@ class Feeder {
     return all
   }
 
-  /** Each stands between two good records of a batch, which it must neither block nor take with it. */
+  /** Inserts each broken record between two valid records of a batch, which must be neither blocked nor dropped. */
   withBroken(sends: readonly Send[]): readonly Send[] {
     const { broken } = this.feeding
     const candidates = sends.filter(({ topic }) => (broken[topic]?.length ?? 0) > 0)

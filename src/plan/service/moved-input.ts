@@ -1,8 +1,11 @@
-/** Gives the records of a reference run other positions, which shows the values that a service takes from them. */
+/**
+ * Moves the input of a fault-free reference run to other offsets or partitions. This reveals which output values a
+ * service derives from the position of a record.
+ */
 import type { InputMove, TopicSpec } from '../../config/workload.ts'
 import type { Plan } from '../plan.ts'
 
-/** The logs only begin later. With gaps, the reference run would repeat a mistake that gaps are to show. */
+/** Raises the log start offsets but adds no gaps, or a bug with offset gaps would affect the reference run too. */
 export function withMovedInput(plan: Plan, move: InputMove | undefined): Plan {
   if (move === undefined) return plan
   const fed = new Set(plan.operations.flatMap(one => (one.f === 'send' ? one.topic : [])))

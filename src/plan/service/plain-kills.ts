@@ -1,10 +1,10 @@
-/** Kills that need no particular step of a service: at its start, at any time, and of its database. */
+/** Generates simple crashes: of a service just after its start or at a random time, and of its database. */
 import fc, { type Arbitrary } from 'fast-check'
 import { micros } from '../../nemesis/draw-action.ts'
 import type { TriggerEvent } from '../../nemesis/trigger.ts'
 import { type Chain, SENDER, type ServiceBounds } from '../scenarios/services.ts'
 
-/** The group has no offset to come back to. */
+/** Kills an instance just after its first assignment, when the group has no committed offset to resume from. */
 export function killedBeforeFirstCommit(): Arbitrary<Chain> {
   const on: TriggerEvent = { kind: 'client-rebalance', change: 'assigned' }
   return fc
@@ -26,7 +26,7 @@ export function databaseOutage(host: string): Arbitrary<Chain> {
     ])
 }
 
-/** Also hits a service that commits rarely, or never. */
+/** Kills an instance at a random time, which also tests a service that rarely or never commits offsets. */
 export function killedAtAnyTime({ services, chaosUs }: ServiceBounds): Arbitrary<Chain> {
   return fc
     .record({

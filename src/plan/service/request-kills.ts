@@ -1,7 +1,7 @@
 /**
- * Kills in the windows in which a service that takes requests loses work: it has responded and not written yet, or it
- * has written to one of its database and Kafka and not to the other. What a killed process has sent still arrives, so
- * most chains first hold its writes, and then take the power.
+ * Kills a service that handles HTTP requests when it is most likely to lose work: after it has responded but before it
+ * has written, or between its writes to the database and to Kafka. Data that a killed process has sent is still
+ * delivered, so some fault sequences first block its writes in the network and then cut the power of its machine.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import { micros } from '../../nemesis/draw-action.ts'
@@ -14,7 +14,7 @@ import type { AimBounds } from './aims.ts'
 /** A service has responded to a request of the trial with a 2xx. `SENDER` is that instance. */
 export const RESPONDED: TriggerEvent = { kind: 'service-responded', phase: 'accepted' }
 const REQUESTED: TriggerEvent = { kind: 'service-requested' }
-/** Many clients connect at their first send, and the window is widest then. */
+/** Early requests are preferred: many clients connect on their first send, so that write is pending the longest. */
 const EARLY = fc.constantFrom(1, 1, 2, 3, 5, 8)
 const DOWN = micros(1, 500)
 
@@ -48,7 +48,10 @@ function killed(on: TriggerEvent, target: Target): Arbitrary<Chain> {
     ])
 }
 
-/** The machine loses power after its next response, or without one if it waits for the write as it should. */
+/**
+ * Blocks the writes of an instance, and cuts its power after its next response. A correct service does not respond
+ * before the write completes, so it loses power after a timeout instead.
+ */
 function heldWrite(on: TriggerEvent, store: Target): Arbitrary<Chain> {
   return fc
     .record({ nth: EARLY, heldUs: micros(800, 2_500), after: micros(5, 30), durationUs: DOWN })

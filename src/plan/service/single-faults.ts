@@ -1,4 +1,4 @@
-/** The single faults that may replace all faults of a service's plan, once only a little input is left. */
+/** Proposes single faults with which shrinking tries to replace all faults of a plan, once little input is left. */
 import { isInputOperation } from '../../config/input.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type { Fault, Target, TriggerEvent } from '../../nemesis/fault.ts'
@@ -7,7 +7,7 @@ import { RECEIVER, SENDER } from '../scenarios/services.ts'
 
 const MAX_OCCURRENCES = 4
 
-/** The plan's kill, a microsecond after each of the first writes. A plan without a kill gets none. */
+/** Returns copies of the plan's last kill, one just after each of the first writes, or none if it has no kill. */
 export function singleFaults({ faults, operations, topics }: Plan): readonly Fault[] {
   const kill = faults.findLast(({ action, isMoment }) => action.kind === 'crash' && isMoment !== true)
   const runs = operations.filter(operation => operation.f === 'run')

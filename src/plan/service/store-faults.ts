@@ -1,9 +1,9 @@
-/** Faults that only services with a store get. */
+/** Generates faults for services that use a data store such as Redis. */
 import fc, { type Arbitrary } from 'fast-check'
 import { micros } from '../../nemesis/draw-action.ts'
 import { type Chain, RECEIVER } from '../scenarios/services.ts'
 
-/** A service has just got a lock that expires, and is paused until another has had the time to take over its work. */
+/** Pauses an instance that has just acquired an expiring lock, for long enough that another one can take over. */
 export function pauseInLock(): Arbitrary<readonly Chain[]> {
   return fc
     .record({ nth: fc.integer({ min: 1, max: 6 }), durationUs: micros(31_000, 36_000) })

@@ -1,7 +1,7 @@
 /**
- * The cluster that a service gets by default: three brokers and a controller with a safe configuration. Plans that
- * test Kafka itself shorten all its intervals, so that most of their events are idle traffic between servers. Here
- * only failures are detected faster than in production, so that a failover fits into the fault phase.
+ * Defines the default ("typical") cluster for testing a service: three brokers and a controller with a safe
+ * configuration. Plans that test Kafka itself shorten all intervals, so most of their events are idle traffic between
+ * servers. This cluster only detects failures faster than production, so that a failover fits into the fault phase.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import { type ClusterConfig, controllersOf, DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
@@ -10,12 +10,12 @@ import { type GenerateOptions, hasClusterFamilies } from '../generate-options.ts
 import type { Plan } from '../plan.ts'
 import type { Swarm } from '../swarm.ts'
 
-/** Families of which a typical plan has all that matters to a client. */
+/** For these fault families, the typical cluster covers every effect that a client can observe. */
 const TYPICAL_FAMILIES: readonly FaultFamily[] = ['partition', 'network', 'crash', ...SERVICE_FAMILIES]
-/** What the search that learns may add to a typical plan. */
+/** The kinds of fault that the coverage-guided search may add to a plan with the typical cluster. */
 const TYPICAL_KINDS: readonly FaultKind[] = ['partition', 'clog', 'break', 'half-open', 'crash', 'pause', 'restart']
 
-/** Stands in the `swarm` of its plans. */
+/** This label in `Plan.swarm` marks the plans that use the typical cluster. */
 export const TYPICAL_CLUSTER = 'typical cluster'
 
 export const isTypicalPlan = ({ swarm }: Pick<Plan, 'swarm'>): boolean => swarm.includes(TYPICAL_CLUSTER)
@@ -88,17 +88,17 @@ const TYPICAL_SETTINGS: Partial<ServerConfig> = {
   replicaFetchWaitMaxMs: 2_000,
   replicaLagTimeMaxMs: 10_000,
   replicaHighWatermarkCheckpointIntervalMs: 30_000,
-  // Not 0: campaigns see by these records that a trial does not hang.
+  // No-op metadata records stay enabled, because a campaign uses them to tell that a trial is not hanging.
   metadataMaxIdleIntervalMs: 20_000,
   brokerHeartbeatIntervalMs: 1_000,
   groupConsumerSessionTimeoutMs: 10_000,
   groupConsumerHeartbeatIntervalMs: 2_000,
-  // Groups are not known when the plan is generated. With one partition a fault still finds their coordinator.
+  // Group ids are unknown when the plan is generated. With one partition, a fault can still target the coordinator.
   offsetsTopicNumPartitions: 1,
   transactionStateLogNumPartitions: 1,
 }
 
-/** The servers of an ensemble ping each other twice in a tick. */
+/** ZooKeeper servers ping each other twice per tick, so a long tick reduces idle traffic. */
 const TYPICAL_TICKS = { tickTimeMs: 1_000, syncLimit: 2, initLimit: 5 }
 
 export function typicalCluster(scaled: ClusterConfig): ClusterConfig {

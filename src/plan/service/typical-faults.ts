@@ -1,9 +1,11 @@
 /**
- * The faults of a typical plan. Most plans have kills between a write and its commit (window-kills.ts), and chains of
- * faults that are aimed at the work of a service (aims.ts). In some a deploy (deploy-chains.ts) takes the place of the
- * aimed kills. Many also have what a client sees of a cluster in operation: a broker restarts or fails, a leader or the
- * coordinator moves, connections are cut or fall silent. These wait for a request of the service too, because a fault
- * that meets an idle service tests nothing.
+ * Generates the faults for a service on the default cluster. Most plans kill the service between a write and its offset
+ * commit (window-kills.ts), and have fault sequences that target a class of bug (aims.ts). Some have a deploy
+ * (deploy-chains.ts) instead of the targeted kills.
+ *
+ * Many plans add routine cluster faults: a broker restarts or fails, a leader or the coordinator moves, or connections
+ * are reset or left half-open. Requests of the service trigger these too, because an idle service would not notice
+ * them.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../base/time.ts'
@@ -31,29 +33,29 @@ import { killedAtAnyTime, killedBeforeFirstCommit } from './plain-kills.ts'
 import { pauseInLock, storePowerLoss } from './store-faults.ts'
 import { windowKills } from './window-kills.ts'
 
-/** Numbers of aimed chains, and of faults beside them. */
+/** For each fault rate, the number of targeted fault sequences and the possible numbers of routine faults. */
 const COUNTS: { readonly [R in FaultRate]: { readonly aimed: number; readonly beside: readonly number[] } } = {
   low: { aimed: 1, beside: [0] },
   normal: { aimed: 1, beside: [0, 1, 1, 2] },
   high: { aimed: 2, beside: [2, 3, 4] },
 }
 /**
- * A group waits 30 s for a member that was killed. In a phase that is so much longer, faults also hit the records that
- * are delivered again, and a service that starts slowly.
+ * A group waits 30 s for a killed member. If the fault phase is extended by this time, faults also affect redelivered
+ * records, and services that start slowly.
  */
 const BEYOND_SESSION_US = msToUs(36_000)
-/** Percentage of the plans with an aim that kills nothing, such as errors of the service's dependencies. */
+/** The percentage of plans with targeted faults that kill no process, such as errors of dependencies. */
 const ERROR_SHARE = 75
 /** Percentage of the plans in which a store that does not sync each write loses power. */
 const POWER_LOSS_SHARE = 40
 /** Percentage of the plans with Redis in which a service is paused if it takes a lock. */
 const LOCK_PAUSE_SHARE = 25
-/** `--faults` may allow none of the chains. */
+/** Limits the attempts to generate an allowed fault sequence, because `--faults` may exclude all of them. */
 const MAX_DRAWS = 20
 
 export interface TypicalFaults {
   readonly faults: readonly Fault[]
-  /** Those that are not part of an aimed chain. */
+  /** The routine faults among `faults`, which belong to no targeted sequence. */
   readonly beside: readonly Fault[]
   /** Additional length of the fault phase. */
   readonly longerUs: Micros
@@ -79,7 +81,7 @@ export function drawTypicalFaults(basis: PlanBasis, random: Random): TypicalFaul
   const paused = drawOne(pauseBeyondSession(bounds), random)
   const [pause] = paused
   if (pause?.action.kind === 'pause' && isAllowed(paused) && !bounds.isChaosFixed) {
-    // Other faults might end the process that is paused. The kills cannot: they hit one that sends a request.
+    // Other faults might end the paused process. These kills cannot, since they target the sender of a request.
     const faults = [...numberChains([paused], 0), ...numberChains(windows, 1).map(after(0))]
     return { faults: faults.map(alsoInTransactions), beside: [], longerUs: pause.action.durationUs }
   }
@@ -104,7 +106,7 @@ export function drawTypicalFaults(basis: PlanBasis, random: Random): TypicalFaul
   const beside = Array.from({ length: count }, () => allowed(fc.tuple(operationalFault(bounds, [...fed])))).flat()
   const drawn = numberChains([...first, ...beside], 0).map(fault => drawOne(withPowerLoss(fault, bounds), random))
   const isLong = drawOne(fc.boolean(), random) || isFirst || isPausedInLock
-  // A kill would hide what a deploy loses. So kills wait for the deploy, in a phase with the time for both.
+  // A kill would mask a loss that the deploy causes, so kills follow the deploy, and only in a long fault phase.
   const kills = numberChains(isDeployed && !isLong ? [] : windows, drawn.length)
   const faults = [...drawn, ...(isDeployed ? kills.map(after(deploy.length - 1)) : kills)].map(alsoInTransactions)
   const longerUs = Math.max(isLong ? BEYOND_SESSION_US : 0, timeForSteps(deploy))
@@ -131,20 +133,20 @@ function boundsOf({ options, shape, draft }: PlanBasis): AimBounds {
   }
 }
 
-/** A fault that follows no other one waits for the fault with this id. */
+/** Makes an event-triggered fault wait for the fault with the id `since`, unless it already waits for another. */
 const after =
   (since: number) =>
   (fault: Fault): Fault =>
     'at' in fault.when ? fault : { ...fault, when: { since, ...fault.when } }
 
-/** A service with transactions commits its offsets by another request. */
+/** Makes a trigger on OffsetCommit also match TxnOffsetCommit, which transactional services send instead. */
 function alsoInTransactions(fault: Fault): Fault {
   const { when } = fault
   if ('at' in when || when.on.apiKey !== ApiKey.OffsetCommit) return fault
   return { ...fault, when: { ...when, on: { ...when.on, orApiKey: ApiKey.TxnOffsetCommit } } }
 }
 
-/** `RECEIVER` of a write is the leader of its partition, and of a commit the coordinator. */
+/** Generates a routine fault. `RECEIVER` is the partition leader for a write, and the coordinator for a commit. */
 function operationalFault(bounds: ServiceBounds, fed: readonly string[]): Arbitrary<Chain> {
   const inRole = (role: 'leader' | 'isr-follower', topics: readonly string[]): Arbitrary<Target> =>
     fc.record({ role: fc.constant(role), topic: fc.constantFrom(...topics), partition: fc.constant(0), pick })
@@ -168,8 +170,8 @@ function operationalFault(bounds: ServiceBounds, fed: readonly string[]): Arbitr
 }
 
 /**
- * One in four kills is a power loss: what waits at a blocked path is lost, and nobody sees a connection close. Where
- * services keep data on their machines, three in four are.
+ * Turns one in four kills into a power loss, which discards blocked messages and closes no connections. If the service
+ * keeps local data in SQLite, three in four kills become a power loss.
  */
 function withPowerLoss(fault: Fault, { database, hasSqlite }: ServiceBounds): Arbitrary<Fault> {
   const { action } = fault

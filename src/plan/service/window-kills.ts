@@ -1,7 +1,7 @@
 /**
- * Kills in the two windows in which a service loses or repeats work: its offset is committed and its write is not, or
- * the other way round. A plan does not know in which order a service takes these steps, so it has a kill for each.
- * Both come at early commits: after any kill the group may stand still for the rest of the fault phase.
+ * Kills a service when it can lose or repeat work: its offset is committed but its write is not, or the reverse. The
+ * order of these two steps is not known in advance, so a plan has a kill for each case. Both occur at early commits,
+ * because any kill may block the consumer group for the rest of the fault phase.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import type { Micros } from '../../base/time.ts'
@@ -15,13 +15,13 @@ import { type Chain, RECEIVER, SENDER, type ServiceBounds } from '../scenarios/s
 const COMMIT: TriggerEvent = { kind: 'request-sent', apiKey: ApiKey.OffsetCommit }
 const EARLY = fc.integer({ min: 1, max: 3 })
 const DOWN = micros(1, 500)
-/** Time for a request to reach the other end, or the path at which it is held. */
+/** The time that a request needs to reach its destination, or the blocked link that holds it. */
 const IN_FLIGHT = micros(5, 30)
-/** More instances would make a plan longer, but not a loss more likely. */
+/** Targeting more instances than this would lengthen a plan without making a loss more likely. */
 const MAX_WRITERS = 2
 
 export function windowKills(bounds: ServiceBounds): Arbitrary<readonly Chain[]> {
-  // Each kill costs a start of the service, and other chains already kill it at the commits of a database.
+  // This kill is rarer with a database: restarts are expensive, and other faults already kill at its commits.
   const repeats = bounds.database === undefined ? fc.constant(true) : fc.constantFrom(true, false, false)
   return fc
     .tuple(commitWithoutWrite(bounds), writeWithoutCommit(), repeats)
@@ -30,17 +30,17 @@ export function windowKills(bounds: ServiceBounds): Arbitrary<readonly Chain[]> 
 
 function commitWithoutWrite(bounds: ServiceBounds): Arbitrary<readonly Chain[]> {
   const { services, database, hasSqlite, writesRecords } = bounds
-  // Feeders send records too, so the trigger must name an instance, and any of them may be without partitions.
+  // The input producers also send Produce, so a trigger names an instance. Any one instance may own no partitions.
   const behindSends = fc
     .shuffledSubarray([...services], { minLength: Math.min(services.length, MAX_WRITERS) })
     .chain(hosts => fc.tuple(...hosts.slice(0, MAX_WRITERS).map(host => lostWrite(produceOf(host), RECEIVER))))
   return fc.oneof(
-    // What a killed process has sent still arrives.
+    // The offset commit still reaches the broker after its sender is killed.
     { weight: 1, arbitrary: fc.tuple(killed(COMMIT, false)) },
-    // Services often forget to wait for a send, and seldom for a statement.
+    // Services often forget to await a send, but seldom a database statement.
     ...(writesRecords === false ? [] : [{ weight: 5, arbitrary: behindSends }]),
     ...(database === undefined ? [] : [{ weight: 1, arbitrary: fc.tuple(lostWrite(COMMIT, { host: database })) }]),
-    // The power loss takes what is not synced.
+    // A power loss discards the data that SQLite has not synced.
     ...(hasSqlite === true ? [{ weight: 5, arbitrary: fc.tuple(killed({ kind: 'client-committed' }, true)) }] : []),
   )
 }
@@ -55,7 +55,10 @@ function killed(on: TriggerEvent, machine: boolean): Arbitrary<Chain> {
     ])
 }
 
-/** The machine loses power while its writes are held, if possible after more commits: none may be ahead of them. */
+/**
+ * Blocks the writes of an instance and cuts its power, if possible after more offset commits. A correct service commits
+ * no offset whose write is still blocked.
+ */
 function lostWrite(on: TriggerEvent, store: Target): Arbitrary<Chain> {
   return fc
     .record({ nth: EARLY, heldUs: micros(800, 2_500), commits: EARLY, after: IN_FLIGHT, downUs: DOWN })
@@ -81,7 +84,7 @@ function writeWithoutCommit(): Arbitrary<Chain> {
     ])
 }
 
-/** Of the sender of a clog, so that what waits there is lost. */
+/** Cuts the power of the machine whose link the previous fault has blocked, so the blocked messages are lost. */
 function powerLoss(durationUs: Micros): FaultAction {
   return { kind: 'crash', machine: true, target: { role: 'struck', pick: 0 }, durationUs }
 }

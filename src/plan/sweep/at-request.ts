@@ -4,7 +4,7 @@ import type { Experiment } from './experiment.ts'
 import type { ExperimentFault } from './fault-catalogue.ts'
 import { planSweep } from './plan-sweep.ts'
 
-/** The request of an injection point, without its side and its feed, so that it outlasts a change of the feeds. */
+/** Strips `before`, `after` and the input topic from an injection point, so the name survives a change of topics. */
 export const requestOf = (point: string): string => point.replace(/^(?:before|after) | for \S+$/g, '')
 
 /** @param request such as `postgres INSERT awards`, or `postgres INSERT awards for purchases` for only one feed */
@@ -15,6 +15,6 @@ export function experimentsAt(
 ): readonly Experiment[] {
   const isAt = (point: string): boolean =>
     requestOf(point) === request || point === `before ${request}` || point === `after ${request}`
-  // The seed chooses only pairs of faults.
+  // The seed only affects pairs of faults, which are not used here.
   return planSweep(points, { faults, seed: '' }).singles.filter(([aimed]) => isAt(aimed!.point))
 }

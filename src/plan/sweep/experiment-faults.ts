@@ -1,4 +1,4 @@
-/** The faults of a plan that make up one fault of the catalogue in virtual time. */
+/** Translates each fault of fault-catalogue.ts into the sequence of nemesis faults that simulates it. */
 import { type Micros, type Millis, msToUs } from '../../base/time.ts'
 import { fitsPoint, type InjectionPoint } from '../../config/injection-point.ts'
 import type { ActionOf, FaultAction, Occurrence, Target } from '../../nemesis/fault.ts'
@@ -11,7 +11,7 @@ import { refusalOf } from './refusals.ts'
 const TIMER_HOLD_US = msToUs(7_000)
 const MOMENT_US = msToUs(1)
 const RESTART_US = msToUs(50)
-/** The controller has elected the new leaders by then, and the brokers know them. */
+/** The time in which the controller elects new leaders and the brokers learn of them. */
 const ELECTION_US = msToUs(300)
 const BEYOND_TIMEOUT_US = msToUs(1_000)
 /** Longer than the retries of kafkajs. */
@@ -21,7 +21,7 @@ const DELAY_MS = 35_000
 
 /** The times that depend on the timeouts of the clients and brokers. */
 export interface FaultTimes {
-  /** The rest of the process goes on for this time while a message is held. The request must not time out. */
+  /** How long a message is held back while its process keeps running. It must be below the request timeout. */
   readonly holdUs: Micros
   /** Longer than the session of a broker, so that a follower becomes the leader. */
   readonly brokerDownUs: Micros
@@ -29,7 +29,7 @@ export interface FaultTimes {
   readonly takeOverUs: Micros
 }
 
-/** For the defaults of client libraries, on a typical cluster. */
+/** These times suit the default settings of client libraries on the default cluster for services. */
 export const SERVICE_TIMES: FaultTimes = {
   holdUs: msToUs(1_000),
   brokerDownUs: msToUs(6_000),
@@ -39,12 +39,12 @@ export const SERVICE_TIMES: FaultTimes = {
 export interface FaultSetting extends FaultTimes {
   /** The machines of all instances. */
   readonly instances: readonly string[]
-  /** Of all points in the baseline, each with and without its feed. */
+  /** The names of all injection points of the fault-free baseline, each with and without its input topic. */
   readonly pointNames: readonly string[]
   readonly sessionMs: Millis
   readonly replicaLagMs: Millis
   readonly commitsByTimer: boolean
-  /** As the user has set it. */
+  /** The duration of a `refuse` or `delay` fault, if it differs from the default. */
   readonly outageMs: Millis | undefined
 }
 
@@ -64,7 +64,7 @@ function atPoint({ point, nth, pointNames }: Aim, name = point.name): Occurrence
 
 const atRequest = (aim: Aim): Occurrence => atPoint(aim, aim.point.name.replace(/^after/, 'before'))
 
-/** What happens to the response of a call is decided when the call is made. */
+/** Triggers on the request, because the outcome of an HTTP call is decided when the call is made. */
 function callError(aim: Aim, error: ActionOf<'http-error'>['error'], delayUs?: Micros): Chain {
   const action = { kind: 'http-error', target: SENDER, operation: 'call', error, once: true } as const
   return [{ when: atRequest(aim), action: { ...action, ...(delayUs && { delayUs }), durationUs: 0 } }]
@@ -76,7 +76,7 @@ function delay(aim: Aim, durationUs: Micros): Chain {
   return [{ when: atPoint(aim), action: { kind: 'delay-message', target: SENDER, durationUs } }]
 }
 
-/** Keeps the message back until a fault that fires at it has taken effect. A call is on its way for some time anyway. */
+/** Holds a message until the fault that it triggers has taken effect. An HTTP call has enough latency already. */
 const forAMoment = (aim: Aim): Chain => (isCall(aim) ? [] : delay(aim, MOMENT_US))
 
 function drop(aim: Aim): Chain {
@@ -84,7 +84,7 @@ function drop(aim: Aim): Chain {
   return [{ when: atPoint(aim), action: { kind: 'drop-message', target: SENDER } }]
 }
 
-/** The second fault waits for the first, so both move together when a pin or shrinking moves the first. */
+/** Injects a fault while a message is held. It is timed relative to the hold, so it follows if the hold is moved. */
 function whileHeld(aim: Aim, held: Chain, after: Micros, actionFor: (instance: Target) => FaultAction): Chain {
   if (held.length === 0) return [{ when: atPoint(aim), action: actionFor(SENDER) }]
   const when = { on: { kind: 'fault' }, nth: 1, after, since: 0 } as const
@@ -102,9 +102,9 @@ const brokerOf = ({ leaderOf }: Aim): Target => (leaderOf ? { role: 'leader', ..
 
 const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
   kill(aim) {
-    // A process that is killed after its fetch has got the records.
+    // A fetch response is not held, so that the process receives the records before it is killed.
     if (!isBefore(aim)) return whileHeld(aim, aim.point.kind === 'fetch' ? [] : forAMoment(aim), 0, killOf)
-    // A commit by a timer, or by code that does not wait, passes a record whose write is still on its way.
+    // While the write is held, an auto-commit or code that does not await the write can commit the record's offset.
     const heldUs = aim.point.kind !== 'write' ? 0 : aim.commitsByTimer ? TIMER_HOLD_US : aim.holdUs
     return whileHeld(aim, isCall(aim) ? callError(aim, 'no-response') : delay(aim, heldUs + MOMENT_US), heldUs, killOf)
   },
@@ -126,14 +126,14 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
     const crash = { when: atPoint(aim), action: killOf(brokerOf(aim), aim.brokerDownUs) }
     if (aim.leaderOf !== undefined) return [...forAMoment(aim), crash]
     if (aim.point.acks !== 1 || isBefore(aim)) return [...drop(aim), crash]
-    // Followers fetch within a millisecond, so otherwise no crash would show what acks=1 risks.
+    // Followers fetch within a millisecond, so replication must be stalled for a crash to lose an acks=1 write.
     const stall = { kind: 'stall-replication', target: RECEIVER, durationUs: aim.brokerDownUs } as const
     return [{ when: atRequest(aim), action: stall }, crash]
   },
 
   refuse(aim) {
     const { point, instances, outageMs = REFUSAL_MS } = aim
-    // The errors of brokers and of hosts outside are injected at their clients, and any instance may get the record.
+    // Kafka and HTTP errors are injected on the client side, in every instance, since any may get the record.
     const isOfClients = point.protocol === 'kafka' || point.protocol === 'http'
     const targets = isOfClients ? instances.map(host => ({ host })) : [point.protocol === 'sqlite' ? SENDER : RECEIVER]
     return targets.map(target => ({ when: atPoint(aim), action: refusalOf(point, target, msToUs(outageMs)) }))

@@ -5,21 +5,21 @@ export interface AimedFault {
   readonly fault: ExperimentFault
   /** The name of an `InjectionPoint`. */
   readonly point: string
-  /** Only in a scenario: the occurrence of the point, counted over all instances. */
+  /** Which occurrence of the point triggers the fault, counted over all instances. Only scenarios set this. */
   readonly nth?: number
-  /** Only in a scenario: the fault hits the leader of this partition, and not the broker of the message. */
+  /** Targets the leader of this partition instead of the broker of the message. Only scenarios set this. */
   readonly leaderOf?: { readonly topic: string; readonly partition: number }
   /** A pause or a delay ends when another client reaches this injection point. */
   readonly until?: string
 }
 
-/** It may have no fault. Of two faults, the second waits until the first has been injected. */
+/** The faults of an experiment, possibly none. Each fault waits until the previous one has been injected. */
 export type Experiment = readonly AimedFault[]
 
 const stepText = ({ fault, point, until }: AimedFault): string =>
   `${fault} ${point}${until === undefined ? '' : ` until ${until}`}`
 
-/** Such as `kill before OffsetCommit`. */
+/** Describes an experiment, for example as `kill before OffsetCommit`. */
 export const experimentText = (experiment: Experiment): string =>
   experiment.length === 0 ? 'no fault' : experiment.map(stepText).join(', then ')
 

@@ -1,10 +1,13 @@
-/** The faults of a sweep, each with the injection points at which it can show something that no other point would. */
+/**
+ * Lists the faults that a sweep injects systematically. Each fault selects the injection points (the instants before a
+ * request or its response arrives) at which it can reveal something that it would not reveal elsewhere.
+ */
 import type { FaultFamily } from '../../nemesis/faults/define-fault.ts'
 import { type InjectionPoint, inProgram } from '../../config/injection-point.ts'
 
-/** The faults of the releases. A sweep that its time limit ends has a verdict once each of them was injected. */
+/** A sweep that reaches its time limit still has a verdict if each of these faults has been injected. */
 export const BASIC_FAULTS = ['kill', 'cut', 'pause', 'deploy', 'crash'] as const
-/** In the order in which they take turns. Tokens and reporters hold these names. */
+/** A sweep cycles through the faults in this order. The names are stored in replay tokens and reports. */
 export const EXPERIMENT_FAULTS = [...BASIC_FAULTS, 'refuse', 'delay', 'stall-replication', 'move-leader'] as const
 export type ExperimentFault = (typeof EXPERIMENT_FAULTS)[number]
 
@@ -25,11 +28,11 @@ type Points = readonly InjectionPoint[]
 interface FaultEntry {
   /** The family of simulated faults whose name in `--faults` also selects this fault. */
   readonly family?: FaultFamily
-  /** It goes on until the service gives up, or a stated time has passed. */
+  /** The fault continues until the service gives up or a set time has passed. */
   readonly isLasting?: true
-  /** Before the first write of a database transaction, it shows something that it does not show at the COMMIT. */
+  /** The fault has a different effect before the first write of a database transaction than at its COMMIT. */
   readonly isForFirstWrite?: true
-  /** Chooses among the points of a record, in the order of their experiments. */
+  /** Selects among the injection points in the processing of a record, and orders them. */
   ofRecord(points: Points): Points
   /** Chooses among the requests with which a process starts and joins its group. */
   ofStart?(point: InjectionPoint): boolean
@@ -39,7 +42,7 @@ const isBefore = ({ name }: InjectionPoint): boolean => name.startsWith('before'
 const isAfter = (point: InjectionPoint): boolean => !isBefore(point)
 const isProduce = ({ protocol, kind }: InjectionPoint): boolean => protocol === 'kafka' && kind === 'write'
 const isAtBroker = (point: InjectionPoint): boolean => point.kind === 'commit' || isProduce(point)
-/** An error that lasts also hits the second request of the same kind. */
+/** Repeated requests have ` #` in their names. A lasting error that begins at the first also affects them. */
 const isFirstOfItsKind = ({ name }: InjectionPoint): boolean => !name.includes(' #')
 /** The code after a second call or statement may treat an error differently, and is not reached if the first fails. */
 const hasOwnHandler = (point: InjectionPoint): boolean => isFirstOfItsKind(point) || point.kind !== 'commit'
@@ -49,23 +52,23 @@ const isAt = ({ name, program }: InjectionPoint, phase: string, apis: readonly s
 /** Their responses tell a consumer where it begins to read. */
 const POSITION_APIS = ['OffsetFetch', 'ListOffsets']
 const ASSIGNMENT_APIS = ['SyncGroup', 'ConsumerGroupHeartbeat']
-/** A broker keeps something of these, so a lost request and a lost response differ. */
+/** These requests change state on the broker, so losing the request differs from losing the response. */
 const CHANGING_APIS = [...ASSIGNMENT_APIS, 'JoinGroup', 'InitProducerId', 'AddPartitionsToTxn', 'AddOffsetsToTxn']
 
 /**
- * A process that stops after a response has done as much as one that stops before its next request, so it is only
- * stopped there. A lost response is another matter, so connections are cut on both sides of a request.
+ * Stopping a process after a response is equivalent to stopping it before its next request, so only the latter is
+ * tested. A lost response differs from a lost request, so connections are cut both before and after a request.
  */
 export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
-  // From the last request backwards, where one half of the work is done and the other is not.
+  // Kills start at the last request and go backwards, since partly completed work is most likely there.
   kill: { ofRecord: all => all.filter((one, at) => isBefore(one) || at === 0).reverse() },
   cut: {
     family: 'network',
     ofRecord: all => all.filter(({ protocol }) => protocol !== 'sqlite' && protocol !== 'database'),
     ofStart: point => isAfter(point) || isAt(point, 'before', CHANGING_APIS),
   },
-  // After its fetch, a paused instance has records that it will work on although another instance has taken over.
-  // Before its first write it holds no lock that would keep the other instance waiting.
+  // An instance that is paused after a fetch later processes records that another instance has taken over. If it is
+  // paused before its first write, it holds no lock that would block the other instance.
   pause: { isForFirstWrite: true, ofRecord: all => all.filter(one => isBefore(one) || one.kind === 'fetch') },
   deploy: { family: 'deploy', ofRecord: all => all.filter(one => isBefore(one) && one.kind !== 'commit') },
   crash: {
@@ -80,9 +83,10 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
   refuse: {
     family: 'dependency',
     isLasting: true,
-    // That write often claims the record, and a service may take any error there for a duplicate.
+    // The first write often marks the record as seen, and a service may mistake any error there for a duplicate.
     isForFirstWrite: true,
-    // A producer with acks=0 gets no response, and so no error. A program fails by the faults at its own points.
+    // A producer with acks=0 gets no response, and so no error. Calls between the programs under test are skipped,
+    // because the called program gets faults at its own injection points.
     ofRecord: all =>
       all.filter(one => isBefore(one) && hasOwnHandler(one) && one.acks !== 0 && !isEndTxn(one) && !one.isInternal),
     ofStart: point => isAt(point, 'before', ['FindCoordinator']),
@@ -90,9 +94,9 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
   delay: {
     family: 'network',
     isLasting: true,
-    // A late response of a database is a slow statement, and a pause shows what that does.
+    // Database responses are not delayed, because a pause already shows the effect of a slow statement.
     ofRecord: all => [
-      // The instance lags behind the log, and still answers reads.
+      // A delayed fetch makes the instance's materialized view lag behind the log while it still serves reads.
       ...all.filter(one => one.buildsView),
       ...all.filter(one => isAfter(one) && isFirstOfItsKind(one) && (one.protocol === 'http' || isAtBroker(one))),
     ],
@@ -110,8 +114,8 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
   },
 }
 
-/** In `--faults` of a simulated service, the released name `crash` also selects kills and pauses. */
+/** Returns the family that selects a fault in `--faults` of a simulated service. `crash` includes kill and pause. */
 export const simulatedFamilyOf = (fault: ExperimentFault): FaultFamily => FAULT_CATALOGUE[fault].family ?? 'crash'
 
-/** No error is injected into it. A leader move makes its coordinator refuse it. */
+/** `refuse` skips EndTxn, because `move-leader` already makes the coordinator reject that request. */
 const isEndTxn = ({ name }: InjectionPoint): boolean => name.startsWith('before EndTxn')

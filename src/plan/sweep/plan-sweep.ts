@@ -1,4 +1,4 @@
-/** Which faults a sweep injects at which injection points, and in which order. */
+/** Plans a sweep: a series of experiments that inject each fault before or after each relevant request of a service. */
 import { inTurns } from '../../base/in-turns.ts'
 import { below, draw32 } from '../../base/random.ts'
 import { rootOf } from '../seed-random.ts'
@@ -7,22 +7,25 @@ import { EXPERIMENT_FAULTS, type ExperimentFault, FAULT_CATALOGUE } from './faul
 import { type InjectionPoint, isOfStart } from '../../config/injection-point.ts'
 
 const PAIRS = 3
-/** Generated records differ, so a fault that one of them survives may harm another. */
+/** With generated input, brief faults are tried this many times, because their effect may depend on the record. */
 const INPUTS_PER_FAULT = 3
 
 export interface SweepRequest {
   readonly faults: readonly ExperimentFault[]
   readonly seed: string
   readonly hasGeneratedInput?: boolean
-  /** Absent: the whole sweep. A larger number is filled with pairs of faults. */
+  /** The number of experiments, by default that of the whole sweep. Any extra ones inject pairs of faults. */
   readonly length?: number | undefined
 }
 
 export interface SweepPlan {
   readonly experiments: readonly Experiment[]
-  /** Those at writes, commits and the fetches of a view, which come first. A transaction counts as one write. */
+  /**
+   * The experiments that run first: those at writes, at commits and at fetches that build a materialized view. A
+   * database transaction counts as one write.
+   */
   readonly firstTier: readonly Experiment[]
-  /** Each single fault of the whole sweep, whatever its length. */
+  /** All single-fault experiments of the whole sweep, regardless of `length`. */
   readonly singles: readonly Experiment[]
 }
 
@@ -35,7 +38,7 @@ export function planSweep(points: readonly InjectionPoint[], request: SweepReque
     tier(fault => recordPointsFor(fault, points).filter(point => tierOf(fault, point) === wanted), more)
   const firstTier = ofTier('writes', faults.includes('pause') ? pausesUntil(points) : [])
   const ofRecords = [...firstTier, ...LATER_TIERS.flatMap(later => ofTier(later))]
-  // These experiments kill the service first, which a user who leaves out that fault does not want.
+  // Experiments on startup must kill the service first, so they are skipped if the user has excluded `kill`.
   const startPoints = faults.includes('kill') ? points.filter(isOfStart) : []
   const ofStart = tier(fault => startPoints.filter(one => FAULT_CATALOGUE[fault].ofStart?.(one) === true))
   const singles = [...ofRecords, ...ofStart]
@@ -50,7 +53,7 @@ export function planSweep(points: readonly InjectionPoint[], request: SweepReque
   return { experiments: Array.from({ length }, (_, at) => whole[at] ?? pair(at)), firstTier, singles }
 }
 
-/** A paused client returns while another one takes over its work. */
+/** Returns the experiments in which a paused client resumes while another one is taking over its work. */
 const pausesUntil = (points: readonly InjectionPoint[]): readonly Experiment[] =>
   inTurns(
     points.map(({ name, untils = [] }) => untils.map((until): Experiment => [{ fault: 'pause', point: name, until }])),
@@ -71,11 +74,11 @@ export const recordPointsFor = (fault: ExperimentFault, points: readonly Injecti
   FAULT_CATALOGUE[fault].ofRecord(points.filter(point => !isOfStart(point)))
 
 /**
- * The kinds of fault take turns, so that a sweep which is cut short has tried each. Leader moves come last, because
- * they leave all leaders on one broker, whose crash would then hit the coordinator too.
+ * Interleaves the kinds of fault, so that a sweep that ends early has tried each kind. Leader moves come last, because
+ * they leave all leaders on one broker, whose crash would then affect the coordinator too.
  *
- * Several programs have so many points that the first program would wait long for its kills, which show a dual write.
- * So all their kills follow the first turn.
+ * A system of several programs has so many injection points that some kills, which expose dual writes, would run very
+ * late. All its kills therefore run right after the first experiment of each kind.
  */
 function inTurn(byFault: readonly (readonly Experiment[])[], points: readonly InjectionPoint[]): readonly Experiment[] {
   const isSystem = points.some(({ program }) => program !== undefined)
@@ -110,7 +113,7 @@ function overPrograms(ordered: readonly Experiment[], programOf: (one: Experimen
   })
 }
 
-/** The first fault comes before the work on the record is done, so that the second finds it at work again. */
+/** Picks two faults. The first interrupts the processing of a record, so that the second hits its redelivery. */
 function drawPair(singles: readonly Experiment[], seed: string, index: number): Experiment {
   const { rootKey } = rootOf(seed)
   const all = singles.flat()

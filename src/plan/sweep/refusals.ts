@@ -1,4 +1,4 @@
-/** The error with which a database, a host or a broker keeps refusing a request. The real server could give each. */
+/** Chooses the error with which a database, HTTP host or broker refuses requests. Real servers return each of them. */
 import type { ActionOf } from '../../nemesis/fault.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Target } from '../../nemesis/target.ts'
@@ -22,7 +22,7 @@ export function refusalOf(step: InjectionPoint, target: Target, durationUs: Micr
   }
 }
 
-/** Each error comes at once. One that comes after a timeout would leave time for only a few retries. */
+/** All these errors are immediate. An error after a timeout would leave time for only a few retries. */
 function choiceFor({ protocol, kind, endsTransaction }: InjectionPoint): Choice {
   switch (protocol) {
     case 'http':

@@ -1,4 +1,4 @@
-/** The plan of a user's workload or service whose only faults are those of one experiment or scenario. */
+/** Builds the plan in which a user's workload or service gets only the faults of one experiment or scenario. */
 import { below, draw32 } from '../../base/random.ts'
 import { type Micros, type Millis, msToUs } from '../../base/time.ts'
 import { type InjectionPoint, isOfStart, type SurveyedPoints } from '../../config/injection-point.ts'
@@ -14,15 +14,21 @@ import { chainOf, type FaultSetting, killOf, SERVICE_TIMES } from './experiment-
 import { pointOfName } from './scenario.ts'
 import { workloadTimes } from './workload-times.ts'
 
-/** How long a fault waits for its injection point. A service may start slowly, or wait for the session of a member. */
+/** How long a fault waits for its injection point. A service may start slowly, or wait for a session to expire. */
 const WAIT_US = msToUs(40_000)
-/** Without a classic group: the usual lease of a lock, and more than the session of the newer protocol. */
+/** Used if there is no classic group. It is a usual lock lease, and exceeds our KIP-848 session timeout. */
 const DEFAULT_SESSION_MS = 30_000
-/** Early occurrences need little input to reproduce. The first alone would always find cold connections. */
+/**
+ * A fault occurs at one of the first occurrences of its injection point, so that little input reproduces it. Using only
+ * the very first would never test established connections.
+ */
 const MAX_NTH = 3
 const OCCURRENCES_PER_NTH = 8
 
-/** The rest of the input, and at least its last record, comes after the faults, and shows whether the service has recovered. */
+/**
+ * Input after this fraction of the fault phase, including the last record, is delayed until the faults have ended. It
+ * shows whether the service has recovered.
+ */
 const EARLY_SHARE = 0.8
 /** A group needs this time to give a member that has come back its partitions. */
 const SETTLING_US = msToUs(8_000)
@@ -43,8 +49,8 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   })
   const [first] = scenario
   const restarts = isService && scenario.length === 1 && first!.nth === undefined && isOfStart(pointOf(first!))
-  // A second instance would hide that the one which a fault has hit at its start does not recover.
-  // It would also take over the backlog of an instance that is too slow for its session.
+  // These cases run with one instance. A second one would hide that the first does not recover from a fault during
+  // startup, or would take over the backlog when the first exceeds its session timeout.
   const isSlow = scenario.length === 0 && calm.conditions?.backlog !== undefined
   const plan = restarts || isSlow ? withOneInstance(calm) : calm
   const sessionMs = points.find(({ name }) => name === 'before JoinGroup')?.timeoutMs
@@ -77,10 +83,10 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   const lateUs = Math.ceil(EARLY_SHARE * plan.timing.chaosUs)
   const input = plan.operations.filter(({ f }) => f !== 'run').toSorted((a, b) => a.at - b.at)
   const last = input.length > MAX_NTH ? input.at(-1) : undefined
-  // The mixed input ends with a step of each lasting entity, which is to find the group settled.
+  // The mixed input variant ends with one step of each long-lived entity, which must arrive after the rebalance.
   const settlingUs = isMixed(plan.variant ?? '') && scenario.length > 0 ? SETTLING_US + expiryUs(scenario, around) : 0
   const isLast = (one: PlanOperation): boolean => one === last || (settlingUs > 0 && one.at === last?.at)
-  // Requests that all fail at the start of an outage are retried in their order, so none would overtake another.
+  // Requests are spread over the outage. If all failed at its start, their retries would never be reordered.
   const isSpread = (one: PlanOperation): boolean => settlingUs > 0 && first!.fault === 'refuse' && one.f === 'request'
   const spreadUs = input.some(isSpread) ? lastingUs : 0
   const spread = (one: PlanOperation): PlanOperation =>
@@ -115,7 +121,10 @@ export function atFirstOccurrence([first, ...rest]: Experiment, { faults: [fault
 const expiryUs = (scenario: Experiment, { sessionMs }: FaultSetting): Micros =>
   scenario.some(({ fault }) => fault === 'kill') ? msToUs(sessionMs) : 0
 
-/** An entity ends at a refused request, so an outage could leave no step to send unless one entity begins after it. */
+/**
+ * Returns the steps of the last entity, which are sent after an outage. An entity sends nothing more once one of its
+ * requests is refused, so otherwise no input might remain.
+ */
 function lastEntityOf(input: readonly PlanOperation[]): readonly PlanOperation[] {
   const entities = inputGroups(input).filter(steps => steps.length > 1 && steps[0]!.f === 'request')
   return entities.length > 1 ? entities.at(-1)! : []
@@ -128,7 +137,7 @@ const after =
   (fault: Fault): Fault =>
     since === undefined || 'at' in fault.when ? fault : { ...fault, when: { since, ...fault.when } }
 
-/** One outage may be a fault on each instance. */
+/** Detects simultaneous faults, so that an outage that has one fault for each instance is counted only once. */
 const startsWith = (fault: Fault, other: Fault | undefined): boolean =>
   fault.action.kind === other?.action.kind && JSON.stringify(fault.when) === JSON.stringify(other.when)
 

@@ -136,7 +136,8 @@ const isRefusable = ({ name, kind }: InjectionPoint): boolean =>
   kind === 'start' ? name === 'before FindCoordinator' : kind !== 'fetch' && !name.startsWith('before EndTxn')
 
 /**
- * What its name says about a point. The baseline knows more, but some requests come only after a fault.
+ * Infers an injection point from its name alone. The fault-free baseline has more detail, but it lacks the requests
+ * that are only sent after a fault.
  * @throws TrialError('usage')
  */
 export function pointOfName(name: string): InjectionPoint {

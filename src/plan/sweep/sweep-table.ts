@@ -15,7 +15,7 @@ export interface SweepTable {
   readonly faults: readonly string[]
   /** A cell is undefined if the sweep has no such experiment. */
   readonly rows: readonly { readonly point: string; readonly cells: readonly (SweepCell | undefined)[] }[]
-  /** About pairs of faults, and about what has ended the sweep early. */
+  /** Notes on pairs of faults, on runs without faults, and on why the sweep ended early. */
   readonly notes: readonly string[]
 }
 

@@ -3,10 +3,13 @@ import type { GenerateOptions } from '../generate-options.ts'
 import { allowsTypical } from '../service/typical-cluster.ts'
 import { EXPERIMENT_FAULTS, type ExperimentFault, simulatedFamilyOf, WORKLOAD_FAULTS } from './fault-catalogue.ts'
 
-/** The first of so many trials is random, so that a short campaign has both kinds. */
+/** The first of every three trials is random, so that even a short campaign has both kinds. */
 export const RANDOM_EVERY = 3
 
-/** Whoever asks for another cluster, rate or length of the faults wants random trials. */
+/**
+ * Returns the faults of the sweep. A user who changes the cluster, the fault rate or the length of the fault phase
+ * wants random trials, so only explicitly named faults are swept then.
+ */
 export function sweptFaults(
   options: GenerateOptions,
   workload?: { readonly isService?: boolean },
@@ -30,6 +33,6 @@ export function positionAt(turn: number, options: GenerateOptions): number | und
   return turn % RANDOM_EVERY === 0 ? undefined : turn - Math.ceil(turn / RANDOM_EVERY)
 }
 
-/** The number of trials of a workload after which so many experiments have begun. */
+/** Returns how many trials of a workload it takes to start this number of experiments. */
 export const turnsFor = (experiments: number, options: GenerateOptions): number =>
   hasRandomTrials(options) ? experiments + Math.ceil(experiments / (RANDOM_EVERY - 1)) : experiments

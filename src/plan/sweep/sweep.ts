@@ -1,41 +1,41 @@
-/** What reporters say about the sweep of a service. The names of the fields are released JSON. */
+/** The results of a sweep (the systematic fault experiments on a service). The field names are public JSON keys. */
 import type { Conditions } from '../../config/conditions.ts'
 
 export interface TriedExperiment {
-  /** Such as `kill before OffsetCommit`. */
+  /** The description of the experiment, such as `kill before OffsetCommit`. */
   readonly round: string
   readonly faults: number
-  /** False: one of its injection points never came. */
+  /** False if one of its injection points was never reached. */
   readonly isInjected: boolean
   readonly verdict: 'valid' | 'invalid' | 'unknown'
   readonly seconds: number
-  /** Of its failure. */
+  /** The anomaly that was found, if the experiment failed. */
   readonly anomaly?: string
-  /** Only of a simulated service: the seed of its trial. */
+  /** The seed of the trial. It is set only for a simulated service. */
   readonly seed?: string
-  /** Only of real processes: the conditions of its run. */
+  /** The conditions of the run. They are set only for real processes. */
   readonly conditions?: Conditions
 }
 
 /** What the experiments of one service have covered. */
 export interface Sweep {
-  /** The injection points of a record, in their order. */
+  /** The injection points in the processing of a record, in order. */
   readonly moments: readonly string[]
   /** Number of experiments that were to run. */
   readonly planned: number
-  /** Without the experiments that only repeat a failure. */
+  /** The experiments that ran, except those that only repeated a failure to confirm it. */
   readonly tried: readonly TriedExperiment[]
   /** Every planned experiment has been tried. */
   readonly isComplete: boolean
   /** The single faults of the whole sweep that did not run, as in `TriedExperiment`. */
   readonly untried?: readonly string[]
-  /** Only of several real programs: those at whose injection points no fault was injected. */
+  /** When several real programs are tested, those at whose injection points no fault was injected. */
   readonly programsWithoutFaults?: readonly string[]
-  /** Only in a shard of real processes: the single faults that all shards together must try, by its baseline. */
+  /** In a sharded sweep of real processes, the faults that this shard's baseline requires some shard to try. */
   readonly requiredOfShards?: readonly string[]
   /** What has ended the sweep early: a limit, its failures, an interrupt, or runs without a verdict. */
   readonly cutShort?: 'time' | 'rounds' | 'seeds' | 'shard' | 'failures' | 'interrupt' | 'unknown'
-  /** A stall that is no failure, since it has no evidence or never came back. */
+  /** A stall that does not count as a failure, because there is no evidence for it or it did not recur. */
   readonly stall?: { readonly round: string; readonly token: string; readonly report: string | null }
   /** Absent in the results of earlier releases. */
   readonly network?: NetworkReport
@@ -48,7 +48,7 @@ export interface RefusedConnection {
   readonly host: string
   /** Absent if only the lookup of the name was seen. */
   readonly port?: number
-  /** As in `ports` of a definition. Absent if it is none that a trial has, or is not known. */
+  /** The protocol, named as in `ports` of a service definition. Absent if it is unsupported or unknown. */
   readonly protocol?: string
 }
 

@@ -4,7 +4,7 @@ import { DEFAULT_CONSUMER_CONFIG } from '../../config/client.ts'
 import type { Plan } from '../plan.ts'
 import type { FaultSetting, FaultTimes } from './experiment-faults.ts'
 
-/** Also long enough for a short lease that the clients keep in their database. */
+/** The time for another client to take over. It also covers a short lease that the clients keep in a database. */
 const TAKE_OVER_US = msToUs(4_000)
 const STEP_US = msToUs(10_000)
 

@@ -11,7 +11,7 @@ export const abortedRecords: Condition = {
   describe: () => 'upstream aborts a transaction',
   whyNot: whyNoTransactions,
   apply(plan) {
-    // The later steps of an entity may rely on the earlier ones.
+    // Only the last step of an entity is aborted, because later steps may depend on earlier ones.
     const last = inputGroups(plan.operations).map(steps => steps.at(-1)!)
     // A trial without any committed record would prove nothing.
     const sends = last

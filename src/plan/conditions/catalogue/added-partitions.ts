@@ -1,6 +1,7 @@
 /**
- * An operator adds a partition to each feed, so that feeds with equal numbers of partitions stay equal. The last
- * records arrive there after a pause, because no consumer could keep the order of a key that moves while it is in work.
+ * An operator adds one partition to every input topic, so co-partitioned topics stay co-partitioned. The last records
+ * go to the new partitions after a pause, because no consumer can preserve the order of a key that moves to another
+ * partition while its earlier records are still being processed.
  */
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { inputGroups } from '../../../config/input.ts'
@@ -12,7 +13,7 @@ import type { Condition } from '../condition.ts'
 import { freshId } from '../fresh-ids.ts'
 import { endOfInput, together, whyNoFeeds, withOperator } from '../some-steps.ts'
 
-/** A group has formed by then, even if all input came at the start. */
+/** This pause lets the consumer group form, even if all input was sent at the start. */
 const PAUSE_US = msToUs(6_000)
 const CREATION_US = msToUs(500)
 const MOVED = 3

@@ -1,4 +1,6 @@
-/** Records wait when the service starts. Most lie in one partition, because the limits of a batch apply to that. */
+/**
+ * The service starts with a backlog of records. Most are in one partition, because batch limits apply per partition.
+ */
 import { draw32 } from '../../../base/random.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Conditions, ServiceFacts } from '../../../config/conditions.ts'
@@ -9,18 +11,21 @@ import { AddedRecords, allAt, isEarly, withChanged } from '../added-records.ts'
 import type { Condition, ConditionBaseline } from '../condition.ts'
 import { freshId } from '../fresh-ids.ts'
 
-/** One in so many added records goes to any partition of any feed. */
+/** Every tenth added record may go to any partition of any input topic. */
 const SPREAD = 10
-/** So many records come after the backlog, and show whether the service has caught up. */
+/** The number of records that are sent after the backlog, to show whether the service has caught up. */
 const LATE_RECORDS = 3
-/** A trial waits longer by itself while records make progress, and a stall would use up all time that it is given. */
+/**
+ * Only this many records get the full extra recovery time. A trial already keeps waiting while the service makes
+ * progress, and a stalled service would use up any time that it is given.
+ */
 const SLOW_RECORDS = 30
 const RECORD_US = msToUs(100)
-/** The processor time of a probe grows with its records, and with the requests that each of them causes. */
+/** Limits the CPU time of a run, which grows with the number of records and the requests that each one causes. */
 const MAX_MESSAGES = 1_000
-/** A reference run also fetches and commits each record by itself. */
+/** The fault-free reference run adds one fetch and one offset commit for each record. */
 const OWN_MESSAGES = 2
-/** The first records of a backlog are the plan's own, which lie in all partitions. */
+/** Allows for the plan's original records, which begin the backlog and are spread over all partitions. */
 const SPREAD_RECORDS = 40
 export const BEYOND_LIMIT = 1.3
 /** More than 1,000 of these records lie in one partition. Many APIs limit a batch to 500 or 1,000 items. */
@@ -43,7 +48,7 @@ export const backlog: Condition = {
   },
 }
 
-/** Enough for one batch to outlast the session or to fill a fetch, as far as a campaign can afford that. */
+/** Returns a backlog with which one batch exceeds the session timeout or fills a fetch, within `MAX_MESSAGES`. */
 function mostFor({ points, load }: ConditionBaseline, { latency = 0 }: Conditions = {}): number {
   if (load === undefined) return backlog.scale!.suggested!
   const requests = points.filter(({ name, kind }) => name.startsWith('before') && (kind === 'read' || kind === 'write'))
@@ -70,7 +75,7 @@ function withRecords(records: AddedRecords, count: number): Plan {
   return records.planWith(all.map((send, nth) => ({ ...send, at: nth < count ? 0 : given.at(nth - all.length)!.at })))
 }
 
-/** A request cannot wait in a log. */
+/** Only Kafka records can form a backlog; HTTP requests cannot. */
 const areRecords = (steps: readonly InputOperation[]): boolean =>
   steps.length > 0 && steps.every(({ f }) => f === 'send')
 

@@ -1,4 +1,4 @@
-/** The input has tombstones and broken values. Each stands between two good records, which it must not harm. */
+/** Adds tombstones and malformed values to the input, each between two valid records that must still be processed. */
 import { isSingleSend } from '../../../config/input.ts'
 import { brokenCopy } from '../../service/feeding.ts'
 import { AddedRecords, allAt } from '../added-records.ts'
@@ -11,7 +11,7 @@ export const brokenRecords: Condition = {
   describe: () => 'a record is broken',
   whyNot: ({ input }) => (input.samples().flat().some(isSingleSend) ? undefined : 'no feed has records of its own'),
   apply(plan, _, service) {
-    // The field `brokenRecords` of the definition has put its kinds into every plan.
+    // If the service definition sets `brokenRecords`, every plan already contains such records.
     if (Object.values(service.feeding.broken).some(kinds => kinds.length > 0)) return plan
     const records = new AddedRecords(plan, service)
     const { given } = records
@@ -22,7 +22,7 @@ export const brokenRecords: Condition = {
       const kinds = service.input.brokenKinds(model)
       return [first, ...kinds.flatMap(kind => [{ ...brokenCopy(good(), kind, keys => keys[0]!), partition }, good()])]
     })
-    // They have the highest ids, so they come last.
+    // The added records have the highest ids, so they are sent last.
     return records.planWith(allAt(added, given.at(-1)?.at ?? 0))
   },
 }

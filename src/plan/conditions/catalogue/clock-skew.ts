@@ -1,6 +1,7 @@
 /**
- * The wall clocks of some instances, producers and databases are ahead. None is behind, because trials begin at
- * midnight. Near the end of the input, a deploy hands keys from a clock that is ahead to one that is not.
+ * Sets the wall clocks of some instances, producers and databases ahead. No clock is set back, because trials begin at
+ * midnight. Near the end of the input, a deploy moves the partitions from an instance whose clock is ahead to one whose
+ * clock is correct.
  */
 import { below, draw32 } from '../../../base/random.ts'
 import { type Millis, msToUs } from '../../../base/time.ts'
@@ -17,7 +18,7 @@ import {
 } from '../gaps.ts'
 import { HOUR, MINUTE } from '../units.ts'
 
-/** Only records of so short a time are sent together, so that the pauses of other conditions stay. */
+/** Only the records within this interval are sent together, which preserves the pauses that other conditions add. */
 const GATHERED_US = msToUs(2_000)
 /** Where it has no partition on a broker, kafkajs needs up to 5 s to leave, and then up to 10 s to join again. */
 const TAKE_OVER_US = msToUs(16_000)
@@ -38,8 +39,8 @@ export const clockSkew: Condition = {
 }
 
 /**
- * The other instances leave, so the first one has all partitions. It gets records of several keys, and is replaced.
- * Few records come after that, because they would repair a wrong state.
+ * Stops all instances but the first, which then owns all partitions, receives records of several keys, and is replaced.
+ * Few records follow the replacement, because they would overwrite an incorrect state.
  */
 function withHandover(plan: Plan): Plan {
   const at = timeOfShare(plan, 0.85)
@@ -55,7 +56,7 @@ function withHandover(plan: Plan): Plan {
   return plan.conditions?.idleTime === undefined ? withServerSettings(deployed, BUSY) : deployed
 }
 
-/** @param starts how often the client has started before. The successor of an instance runs on another node. */
+/** @param starts how often the client has started before. A replacement runs on another node, with another clock. */
 export function skewOf(plan: Plan, host: string, starts: number): Millis {
   const ms = plan.conditions?.clockSkew
   if (ms === undefined || plan.skewedHosts?.includes(host) === false) return 0

@@ -1,6 +1,7 @@
 /**
- * All instances crash before a commit and stay down, and the input continues shortly before their return. Offsets and
- * keys expire because the clocks jump. Records are deleted by src/service/workload/expire-input.ts.
+ * All instances crash before an offset commit and stay down. The input resumes shortly before they restart. The clocks
+ * jump forward, so committed offsets and keys with a time to live expire. Expired records are deleted by
+ * src/service/workload/expire-input.ts.
  */
 import { msToUs } from '../../../base/time.ts'
 import { SESSIONS_END_US } from '../../../nemesis/faults/downtime.ts'
@@ -21,7 +22,7 @@ import {
 } from '../gaps.ts'
 import { DAY, SECOND } from '../units.ts'
 
-/** The clocks skip the rest of a longer downtime. */
+/** At most this much downtime is simulated. The clocks jump over the remainder. */
 const SIMULATED_MS = 65 * SECOND
 const BEFORE_RETURN_US = msToUs(2_000)
 const BEFORE_COMMIT = { on: { kind: 'injection-point', name: 'before OffsetCommit' }, nth: 1, after: 0 } as const
@@ -48,9 +49,9 @@ export const downtime: Condition = {
   },
 }
 
-/** A result may rightly depend on the date, so a reference run with the times of a trial needs its jump too. */
+/** Copies the clock jump of a trial to its fault-free reference run, as a correct result may depend on the date. */
 export function withJumpOf(trial: Plan, reference: Plan): Plan {
-  // The first such fault is the moment from which the downtime waits for a commit.
+  // The first `downtime` fault only marks the time from which the actual fault waits for a commit.
   const { when, action } = trial.faults.find(fault => fault.action.kind === 'downtime') ?? {}
   if (action?.kind !== 'downtime' || action.skippedMs === 0 || when === undefined || !('at' in when)) return reference
   return [...reference.cluster.servers, ...reference.clients].reduce(

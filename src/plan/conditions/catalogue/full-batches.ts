@@ -1,6 +1,6 @@
 /**
- * Several records arrive in several partitions at the same instant. A fault then hits a batch that has more records
- * to come, and instances race.
+ * Several records arrive in several partitions at the same instant. A fault can then occur in the middle of a batch,
+ * and instances of the service race with each other.
  */
 import { inputGroups, isSingleSend, type SendOperation } from '../../../config/input.ts'
 import type { Plan } from '../../plan.ts'
@@ -9,9 +9,12 @@ import type { Condition } from '../condition.ts'
 
 /** Enough for each of the usual two instances to get a batch. */
 const FULL_PARTITIONS = 3
-/** They keep their times: a fault may wait for a third fetch, and later records show that the service has recovered. */
+/** The last records are not batched: a fault may wait for a third fetch, and they show that the service recovers. */
 const LATE_RECORDS = 3
-/** By this share of the records, all instances have joined their group, and the faults are not over. */
+/**
+ * The second set of batches is sent after this fraction of the records. By then all instances have joined their group,
+ * and faults are still being injected.
+ */
 const SECOND_ROUND = 0.6
 
 export const fullBatches: Condition = {
@@ -46,7 +49,7 @@ function inBatches({ faults }: Plan, records: AddedRecords, size: number): reado
     }
     return round
   }
-  // A plan that shrinking has made small gets only one round.
+  // A plan that has been shrunk to a few records gets only one set of batches.
   const starts = given.length > 2 * size ? [0, Math.floor(SECOND_ROUND * given.length)] : [0]
   const batched = starts.flatMap(start => allAt(nextRound(), given[start]!.at))
   while (left.length < Math.min(LATE_RECORDS, given.length - 1)) left.push(records.withAnyKey(given.at(-1)!))

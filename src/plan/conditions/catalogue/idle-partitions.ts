@@ -6,7 +6,7 @@ import { AddedRecords, withChanged } from '../added-records.ts'
 import type { Condition } from '../condition.ts'
 import { endOfInput, together, whyNoFeeds } from '../some-steps.ts'
 
-/** Longer than clients let a fetch wait. The faults of the plan, and so its restarts, come before it ends. */
+/** This exceeds the fetch wait of clients. The plan's faults, and the restarts they cause, occur before it ends. */
 const IDLE_US = msToUs(6_000)
 
 export const idlePartitions: Condition = {
@@ -31,7 +31,7 @@ export const idlePartitions: Condition = {
     const hasBacklog = plan.conditions?.backlog !== undefined || service.feeding.backlog > 0
     const mayBeEmpty = partitions > 1 && !hasBacklog && own.every(({ broken }) => broken === undefined)
     const isEmpty = mayBeEmpty && draw32(plan.rootKey, 'empty partition') % 2 === 0
-    // The faults of a plan need records, which a single partition must provide.
+    // Faults are triggered by the processing of records, so a topic with one partition delays only its last record.
     const early = isEmpty ? 0 : partitions > 1 ? Math.min(1, own.length - 1) : own.length - 1
     const ids = new Set(own.slice(early).flatMap(({ id, at }) => (hasBacklog && at === 0 ? [] : id)))
     const pinned = withChanged(plan, placed)
@@ -41,7 +41,7 @@ export const idlePartitions: Condition = {
   },
 }
 
-/** The later steps of an entity may rely on the earlier ones. */
+/** Returns the steps from the first one in `ids` onwards, because an entity's later steps may depend on it. */
 export function fromFirst(steps: readonly InputOperation[], ids: ReadonlySet<number>): readonly InputOperation[] {
   const first = steps.findIndex(({ id }) => ids.has(id))
   return first < 0 ? [] : steps.slice(first)

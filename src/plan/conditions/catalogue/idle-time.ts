@@ -1,6 +1,7 @@
 /**
- * The input pauses while the service runs, and brokers close idle connections. No clock can jump here, because timers
- * of the service may renew leases and tokens. So a pause of days is shortened, and brokers forget producers sooner.
+ * The input pauses while the service runs, and brokers close idle connections. The clocks cannot jump over the pause,
+ * because the service may renew leases and tokens on a timer. A pause of days is therefore shortened, and so are the
+ * expiration times of producer ids and transactional ids.
  */
 import { type Millis, msToUs } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
@@ -28,10 +29,10 @@ export const idleTime: Condition = {
   apply(plan, ms, { restarts }) {
     const [fromUs, pauseUs] = [timeOfShare(plan, 0.4) + 1, msToUs(Math.min(ms, LONGEST_PAUSE_MS))]
     const paused = withGap(plan, fromUs, pauseUs)
-    // Faults wait for work, so none would come in the pause. A plan with such a crash also gets a restart there.
+    // A crash that is triggered by activity cannot occur while the service is idle, so a restart ends the pause.
     const hasRestart = restarts && plan.faults.some(({ when, action }) => action.kind === 'crash' && 'on' in when)
     const restarted = hasRestart ? withDeployAt(paused, fromUs + pauseUs) : paused
-    // These conditions need brokers that remember the feeders.
+    // With these conditions, the brokers must not expire the producers of the input.
     const hasOldTimes = (plan.conditions?.downtime ?? plan.conditions?.recordAge) !== undefined
     return withServerSettings(withoutCleanup(restarted), expiringWithin(hasOldTimes ? 0 : ms, plan.cluster.server))
   },

@@ -1,4 +1,4 @@
-/** All servers crash when the service has just got a record, and the input continues after their return. */
+/** All Kafka servers crash just after the service has received a record. The input resumes when they are back. */
 import { msToUs } from '../../../base/time.ts'
 import type { Condition } from '../condition.ts'
 import {

@@ -1,4 +1,4 @@
-/** One of the feeds is created while the service runs. */
+/** One of the input topics is created while the service runs. */
 import { below, draw32 } from '../../../base/random.ts'
 import { msToUs } from '../../../base/time.ts'
 import { inputGroups } from '../../../config/input.ts'
@@ -7,7 +7,7 @@ import { withChanged } from '../added-records.ts'
 import type { Condition } from '../condition.ts'
 import { endOfInput, whyNoFeeds } from '../some-steps.ts'
 
-/** A group has formed by then. */
+/** The consumer group has formed by this time. */
 const CREATED_AT = msToUs(5_000)
 
 export const lateTopics: Condition = {
@@ -28,7 +28,7 @@ export const lateTopics: Condition = {
     const { cluster, topics, timing } = plan
     return {
       ...withChanged(plan, moved),
-      // A client that names the topic may create it first, and must get the partitions that the service expects.
+      // A client may auto-create the topic first, so `num.partitions` must be what the service expects.
       cluster: { ...cluster, server: { ...cluster.server, numPartitions: late.partitions } },
       topics: topics.map(topic => (topic === late ? { ...topic, createdAt: CREATED_AT } : topic)),
       timing: { ...timing, chaosUs: Math.max(timing.chaosUs, endUs), settleUs: timing.settleUs + DISCOVERY_US },

@@ -1,8 +1,11 @@
-/** Hosts outside and database servers respond slowly. `addedLatency` delays their responses. */
+/** External hosts and database servers respond slowly. `addedLatency` delays their responses. */
 import type { Condition } from '../condition.ts'
 import { SECOND } from '../units.ts'
 
-/** A trial ends soon after the first write of its last record. With slower calls, the other writes would miss that. */
+/**
+ * A trial normally ends soon after the first write for its last record. Above this latency it must wait longer, or it
+ * would miss the remaining writes.
+ */
 const PROMPT_MS = 200
 
 export const latency: Condition = {

@@ -9,7 +9,7 @@ export const offsetGaps: Condition = {
   runtimes: ['entry', 'command', 'client'],
   describe: () => 'offsets have gaps',
   whyNot: whyNoFeeds,
-  // A record without a key needs a partition, so that its fillers get into the same batch.
+  // Keyless records get a fixed partition, so that the filler records that create the gaps share their batch.
   apply(plan, _value, service) {
     const records = new AddedRecords(plan, service)
     return withChanged(

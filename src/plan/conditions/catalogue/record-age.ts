@@ -1,6 +1,6 @@
 /**
- * Some events are old when they are sent. Retention removes only whole segments, so the input begins with a run of old
- * events, as in a backfill. Later ones stand between new events.
+ * Some records have old timestamps when they are sent. Retention deletes only whole segments, so the input begins with
+ * consecutive old records, as in a backfill. After that, old and new records are interleaved.
  */
 import { below, draw32 } from '../../../base/random.ts'
 import type { Millis } from '../../../base/time.ts'
@@ -37,10 +37,10 @@ export const recordAge: Condition = {
   },
 }
 
-/** Lets retention remove old records soon, except from the feeds. */
+/** Makes retention delete old records promptly, except in the input topics. */
 export function keepingOldInput(given: Plan, ageMs: Millis, feeds: readonly string[]): Plan {
   const plan = keepingProducers(given, ageMs)
-  // After the jump of the clocks, retention would remove all records.
+  // `downtime` moves the clocks forward, after which retention would delete all records.
   if (plan.conditions?.downtime !== undefined) return plan
   const isKept = ({ name, configs }: TopicSpec): boolean =>
     feeds.includes(name) || Number(configs['retention.ms']) < LONGEST_TRIAL_MS

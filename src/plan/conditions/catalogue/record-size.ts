@@ -9,7 +9,7 @@ const LEAST = 1_000
 /** Together the large records exceed the default of `max.message.bytes`, unless that takes too many. */
 const TOTAL_BYTES = 1_200_000
 const MAX_RECORDS = 12
-/** For the key, the headers and the header of the batch. */
+/** The space that is reserved for the key, the record headers and the batch header. */
 const OVERHEAD_BYTES = 2_000
 
 export const recordSize: Condition = {
@@ -17,7 +17,7 @@ export const recordSize: Condition = {
   kind: 'bounded',
   runtimes: ['entry', 'command'],
   scale: { unit: 'bytes', least: LEAST, most: 900_000, limit: 1_000_000 },
-  // A fetch that is full of large records has few others.
+  // Large records fill a fetch, so it would not return the many records that a backlog is meant to test.
   hides: ['backlog'],
   describe: amount => `a record has ${amount}`,
   whyNot: ({ input }) =>
@@ -40,7 +40,7 @@ export const recordSize: Condition = {
   },
 }
 
-/** Production cannot have a larger value, because its producer or its broker would refuse it. */
+/** Returns the largest value that the producer and the broker accept. No larger one can occur in production. */
 function acceptedBytes({ topics, clients, cluster: { server } }: Plan, send: SendOperation): number {
   const configs = topics.find(({ name }) => name === send.topic)?.configs ?? {}
   const client = clients.find(({ host }) => host === send.client)

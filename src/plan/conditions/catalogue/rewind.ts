@@ -6,7 +6,7 @@ export const rewind: Condition = {
   name: 'rewind',
   kind: 'policy',
   runtimes: ['entry', 'command'],
-  // The second reading makes up for records that the first one has lost.
+  // Consuming the input again would mask any loss of records in the first pass.
   hides: [
     'addedPartitions',
     'lateTopics',

@@ -17,7 +17,7 @@ export const startWithoutDatabase: Condition = {
   apply(plan, ms, { databases, restarts }) {
     if (!restarts || databases.length === 0) return plan
     const host = databases[below(draw32(plan.rootKey, 'database-at-start'), databases.length)]!
-    // The server has loaded its tables and seeds after a microsecond, and no client has reached it yet.
+    // After one microsecond, the database has loaded its schema and initial data, and no client has connected yet.
     return withFault(withGap(plan, 0, msToUs(ms)), { when: { at: 1 }, action: killOf({ host }, msToUs(ms)) })
   },
 }
