@@ -19,7 +19,7 @@ interface RuntimeCapability {
   readonly text: string
   /** What the other runtime does instead. */
   readonly instead: string
-  /** Fields of a definition that need it, each with a hint for a user of the other runtime. */
+  /** Paths of the fields of a definition that need it, each with a hint for a user of the other runtime. */
   readonly fields?: Readonly<Record<string, string>>
   /** Settings of a campaign that need it for each workload. */
   readonly settings?: readonly string[]
@@ -36,7 +36,11 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
     runtime: 'entry',
     text: 'virtual time: a trial takes about a second',
     instead: 'real time: an experiment takes seconds',
-    fields: { limits: 'the times of a real process depend on the load of the machine' },
+    fields: {
+      'limits.waitMs': 'the times of a real process depend on the load of the machine; leave it out',
+      'limits.crashes': 'the load of the machine can crash a real process, so crashes are not counted; leave it out',
+      'limits.lastingRefusals': 'only a simulated trial counts the refusals after its recovery; leave it out',
+    },
   },
   {
     id: 'deterministic',

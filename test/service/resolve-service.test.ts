@@ -36,3 +36,11 @@ it.each<object>([{ strict: 'yes' }, { strict: false, sinks: {} }, { check() {}, 
     expect(() => defineService({ ...BASE, ...fields })).toThrow(expect.objectContaining({ code: 'config' }))
   },
 )
+
+it.each(['waitMs', 'crashes', 'lastingRefusals'])('a `command` takes limits on damage, but refuses %s', name => {
+  const real = { name: 'shop', command: [process.execPath], feeds: BASE.feeds }
+  expect(defineService({ ...real, limits: { deadLetters: 0, copies: 3 } }).name).toBe('shop')
+  expect(() => defineService({ ...real, limits: { deadLetters: 0, [name]: 1 } })).toThrow(
+    expect.objectContaining({ code: 'config', message: expect.stringContaining(`limits.${name}`) }),
+  )
+})

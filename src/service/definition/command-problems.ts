@@ -11,6 +11,9 @@ import { checkFields } from './unknown-fields.ts'
 const MIN_WAIT_MS = 1_000
 const MAX_WAIT_MS = 900_000
 
+const valueAt = (object: object, path: string): unknown =>
+  path.split('.').reduce<unknown>((value, name) => Reflect.get(Object(value), name), object)
+
 export function checkCommands(definition: ServiceDefinition, refuse: Refuse): void {
   checkIsolation(definition, refuse)
   const programs = [definition, ...Object.values(definition.services ?? {})]
@@ -18,7 +21,7 @@ export function checkCommands(definition: ServiceDefinition, refuse: Refuse): vo
   for (const program of programs) {
     if (runtime === 'command') checkCommand(program, refuse)
     for (const [field, hint] of refusedFields(runtime))
-      if (Reflect.get(program, field) !== undefined) refuse(`has both \`${runtime}\` and \`${field}\``, hint)
+      if (valueAt(program, field) !== undefined) refuse(`has both \`${runtime}\` and \`${field}\``, hint)
     const { ready } = program
     if (ready !== undefined && !(ready instanceof RegExp) && (typeof ready !== 'string' || ready === ''))
       refuse(`has ready: ${shown(ready)}`, "a text or a pattern that a line of its output has, such as 'Started'")
