@@ -48,6 +48,8 @@ export type StateEvidence = Partial<RowWriter> & {
 
 /** Further evidence that any built-in finding about a service may have. */
 export type BaselineEvidence = {
+  /** The service has committed offsets without faults, but none in this trial. */
+  readonly onlyBaselineCommits?: boolean
   /** The entry of `sinks` that would accept the finding. Empty: none is offered, because it would hide a loss. */
   readonly accept?: string
   /** The errors of writes that also occur without faults. `code` is the database's own, or an HTTP status. */

@@ -99,7 +99,7 @@ export const MISTAKES = {
     fix: "Commit the record's offset plus one: a committed offset is the next record to read.",
   },
   'never-commits': {
-    evidence: 'A record was delivered again, and no process asked to commit an offset in the whole run.',
+    evidence: 'A record was delivered again, and no process committed an offset, in the trial or without faults.',
     fix:
       'Commit the offset after the work, or switch automatic commits on. ' +
       'If your code commits only when an interval or a threshold is reached, check that one is set.',

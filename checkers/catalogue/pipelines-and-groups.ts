@@ -339,8 +339,8 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     title: 'Service never commits, and begins anew at each start',
     checker: 'defineService',
     definition:
-      'No process asked to commit an offset, and records that were long done were handled again from the first on. ' +
-      "`allowed: ['handled-twice']` does not accept this.",
+      'No process committed an offset, neither in the trial nor without faults, and records that were long done were ' +
+      "handled again from the first on. `allowed: ['handled-twice']` does not accept this.",
     forbiddenBy: ['read-stays'],
     promise: 'After a restart a service repeats only the records that were in work.',
     example: ['call  ok, offsets 0 to 7', 'the process restarts', 'call  ok, offsets 0 to 7'],

@@ -107,7 +107,8 @@ function deliveredAgain(
     const text = `${nameOf(commit.event.host)} ${asks}.`
     steps.push(stepAt(commitFact(commit, told.record), text, commit.index, commit.event))
   }
-  if (factsOf('service-commits', 'call', timeline, trace).length === 0) {
+  const { onlyBaselineCommits = false } = serviceEvidence(scene.finding)
+  if (!onlyBaselineCommits && factsOf('service-commits', 'call', timeline, trace).length === 0) {
     const text = `No process ever asked to commit an offset, so ${nameOf(again.event.host)} read ${told.name} again.`
     return { cause: causeOf('never-commits', text, recordFields(told)), steps }
   }

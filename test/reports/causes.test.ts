@@ -135,7 +135,8 @@ describe('a repeated record', LONG, () => {
   })
 
   it('is blamed on a service that never commits', NIGHTLY, async () => {
-    expect((await run('never-commits', [afterAll])).causes).toMatchObject([{ code: 'never-commits' }])
+    const never = service({ env: { HANDLER: 'never-commits' } })
+    expect((await run('any', [afterAll], never)).causes).toMatchObject([{ code: 'never-commits' }])
   })
 
   it(
@@ -144,13 +145,21 @@ describe('a repeated record', LONG, () => {
     async () => {
       const allowing = service({ allowed: ['handled-twice'] })
       const kill = { when: { at: 12_000_000 }, action: KILL }
-      expect(await run('never-commits', [kill], allowing)).toMatchObject({
+      const never = service({ allowed: ['handled-twice'], env: { HANDLER: 'never-commits' } })
+      expect(await run('any', [kill], never)).toMatchObject({
         anomaly: 'never-commits',
         causes: [{ code: 'never-commits' }],
       })
       expect((await checked(['right', 'right', 'never-commits'], [kill], allowing)).verdict).toBe('valid')
     },
   )
+
+  it('is not `never-commits` if the baseline has a commit', async () => {
+    // The records of the baseline have other keys, so the service commits them.
+    const kills = [{ when: { at: 12_000_000 }, action: KILL }]
+    expect((await checked('never-commits', kills, service({ allowed: ['handled-twice'] }))).verdict).toBe('valid')
+    expect((await run('never-commits', kills)).causes).toMatchObject([{ code: 'not-idempotent' }])
+  })
 
   it('is blamed on a handler that is slower than the session, but not if a pause made it so', NIGHTLY, async () => {
     // As long as one of its fetchers has no records, kafkajs sends heartbeats.

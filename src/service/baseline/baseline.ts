@@ -17,6 +17,8 @@ import { groupBy } from '../../base/group-by.ts'
 
 export interface ServiceBaseline extends KnownSinks {
   readonly gotInput: boolean
+  /** The service commits offsets when there is no fault. Absent in recordings of earlier releases. */
+  readonly hasCommits?: boolean
   readonly required: readonly RequiredSink[]
   /** The intermediate topics that are required. Absent in recordings of earlier releases. */
   readonly requiredTopics?: readonly RequiredSink[]
@@ -64,6 +66,7 @@ export function learnBaseline(
     used,
     endpoints,
     gotInput: baseline.gotInput,
+    hasCommits: runs.some(run => run.hasCommits),
     required,
     requiredTopics: requiredTopics([...bySource.values()].flat()).filter(
       ({ group, sink }) => isCheckable(sink) && !required.some(one => one.group === group && one.sink === sink),

@@ -107,6 +107,8 @@ export interface RunObservation {
   readonly subscribedTopics?: readonly string[]
   readonly expiredSegments?: readonly ExpiredSegment[]
   readonly gotInput: boolean
+  /** A consumer group of the services has committed an offset. */
+  readonly hasCommits?: boolean
   /** The most bytes that a fetch has asked for from one partition. */
   readonly fetchBytes?: number | undefined
   readonly hasConditions?: boolean

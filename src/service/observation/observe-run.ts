@@ -30,6 +30,7 @@ export function observeRun(definition: ResolvedService, run: EndedRun): RunObser
   const { history, outside, isDrained } = run
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const { neverRead = [], wasRebalancing = false, readTopics = new Set<string>(), reads = 0 } = traffic ?? {}
+  const groupIds = traffic?.groupIds ?? []
   const isStuck = !isDrained || neverRead.length > 0 || activity.failedPrograms.length > 0 || wasRebalancing
   const { backlog, fullBatches, keyBursts } = CONDITIONS.in(outside)
   const intervals = STEP_INTERVALS.in(outside)
@@ -47,6 +48,7 @@ export function observeRun(definition: ResolvedService, run: EndedRun): RunObser
     subscribedTopics: OPERATIONS.in(outside).subscribedTopics,
     expiredSegments: EXPIRED_SEGMENTS.in(outside),
     gotInput: reads > 0,
+    hasCommits: groupIds.length > 0,
     fetchBytes: traffic?.settings.fetchBytes,
     hasConditions: Object.keys(CONDITIONS.in(outside)).length > 0,
     hasAddedBatches: (backlog ?? fullBatches ?? keyBursts) !== undefined,

@@ -39,6 +39,16 @@ export interface DefaultVerdict {
   readonly risks: readonly AllowedDamage[]
 }
 
+/** Adds to a finding what the search for its cause must know about the baseline. */
+function withBaselineEvidence({ errors, hasCommits }: ServiceComparison['baseline'], run: RunObservation) {
+  const added = {
+    ...(errors.length > 0 && { baselineErrors: errors }),
+    ...(hasCommits === true && run.hasCommits === false && { onlyBaselineCommits: true }),
+  }
+  return (finding: UserFinding): UserFinding =>
+    Object.keys(added).length === 0 ? finding : { ...finding, evidence: { ...serviceEvidence(finding), ...added } }
+}
+
 /** `waitsForLateWork` is false in plans of the first releases. */
 export function defaultVerdict(
   definition: ResolvedService,
@@ -53,10 +63,6 @@ export function defaultVerdict(
   const checksState = definition.severities.wrongState === 'failure'
   const skipped = allSkipped(checked)
   const found = isDefault ? [...idFindings(checked), ...(state && checksState ? stateFindings(state, sinks) : [])] : []
-  const withErrors = (finding: UserFinding): UserFinding =>
-    baseline.errors.length === 0
-      ? finding
-      : { ...finding, evidence: { ...serviceEvidence(finding), baselineErrors: baseline.errors } }
   // The first finding names the failure of the trial.
   found.sort((a, b) => Number(a.anomaly === NEW_GROUP) - Number(b.anomaly === NEW_GROUP))
   const broken = whyBroken(checked)
@@ -78,7 +84,7 @@ export function defaultVerdict(
   const isStuck = state?.unknown?.code === 'reference-failed'
   const hasValues = checksState && state?.hasComparedValues === true
   return {
-    findings: skipped.length > 0 ? skipped : [...found.map(withErrors), ...damage.findings],
+    findings: skipped.length > 0 ? skipped : [...found.map(withBaselineEvidence(baseline, run)), ...damage.findings],
     risks: damage.risks,
     acceptedRepeats: isDefault ? repeatFindings(checked, true) : [],
     isAllSkipped: skipped.length > 0,

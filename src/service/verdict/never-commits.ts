@@ -5,6 +5,7 @@
  */
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../base/partition-name.ts'
+import type { ServiceBaseline } from '../baseline/baseline.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { type StoreName, storesOf } from '../definition/stores.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
@@ -15,8 +16,10 @@ export function findNeverCommits(
   findings: readonly UserFinding[],
   { rereads: { keepsOffsets, rewinds }, shapes }: Pick<ServiceTraffic, 'rereads' | 'shapes'>,
   { postgres, sqlite, ...stores }: Pick<ResolvedService, 'postgres' | 'sqlite' | StoreName>,
+  baseline: ServiceBaseline,
 ): readonly UserFinding[] {
-  if (keepsOffsets) return []
+  // A fault can stop a correct service before its first commit, so the trial alone is no proof.
+  if (keepsOffsets || baseline.hasCommits === true) return []
   for (const [partition, { passed, passedLongAgo }] of rewinds) {
     // A service may keep its offsets in its database, and have been stopped before it stored the first one.
     const end = postgres === undefined && sqlite === undefined && storesOf(stores).length === 0 ? passed : passedLongAgo

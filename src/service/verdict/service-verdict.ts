@@ -101,7 +101,7 @@ function checkService(
     ...order.findings,
     ...limits.findings,
     // The first finding names the failure of the trial.
-    ...findNeverCommits([...allowed, ...verdict.acceptedRepeats], traffic, definition),
+    ...findNeverCommits([...allowed, ...verdict.acceptedRepeats], traffic, definition, baseline),
     ...findOffByOne([...verdict.findings, ...verdict.acceptedRepeats], traffic.ownOffsets),
     ...verdict.findings,
   ]

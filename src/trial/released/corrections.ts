@@ -173,7 +173,13 @@ const CORRECTIONS: Corrections = {
     },
   ],
   efab4926: [],
-  '80e967c2': [],
+  '80e967c2': [
+    {
+      anomaly: 'never-commits',
+      concernsExperiments: true,
+      rule: 'a service that commits without faults is not reported as one that never commits',
+    },
+  ],
 }
 
 /**

@@ -122,7 +122,7 @@ async function consume() {
     autoCommit: false,
     eachMessage: async ({ topic, partition, message: { key, value, offset } }) => {
       const commit = (step = 1) => consumer.commitOffsets([{ topic, partition, offset: `${Number(offset) + step}` }])
-      await (HANDLERS[key] ?? HANDLERS.right)(value, commit, { topic, partition, offset })
+      await (HANDLERS[process.env.HANDLER ?? key] ?? HANDLERS.right)(value, commit, { topic, partition, offset })
     },
   })
 }
