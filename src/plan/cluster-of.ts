@@ -1,6 +1,6 @@
 /**
- * The servers of a plan and their configuration. All timeouts are Kafka's, scaled down, so that seconds are enough for
- * what otherwise takes minutes.
+ * Builds the servers of a plan and their configuration. Kafka's timeouts are scaled down, so that a few seconds of a
+ * trial cover what would otherwise take minutes.
  */
 import {
   brokersOf,
@@ -22,7 +22,7 @@ export interface Replication {
   readonly followerReads: boolean
 }
 
-/** A timeout in a plan with these features; `ms`: its value in a plan of scale 100. */
+/** Scales a timeout by the plan's `scale`, which is a percentage. */
 export function scaledMs({ scale }: Swarm, ms: number): number {
   return Math.round((ms * scale) / 100)
 }
@@ -36,7 +36,7 @@ export function clusterOf(features: Swarm, replication: Replication, share: Part
   return inZooKeeperMode({ clusterId, servers, server: { ...server, share: {} } }, features.controllers, zookeeper)
 }
 
-/** The same brokers as Kafka 3.9 runs them, with an ensemble of `size` servers in place of the controllers. */
+/** Converts a cluster to Kafka 3.9's ZooKeeper mode. An ensemble of `size` servers replaces the controllers. */
 export function inZooKeeperMode(
   cluster: ClusterConfig,
   size: number,
@@ -58,8 +58,9 @@ export function inZooKeeperMode(
 }
 
 /**
- * A session lasts as long as one with KRaft, and well beyond `syncLimit` ticks, so that the clients of a server that is
- * cut off can reach another. A request of the controller outlasts a session.
+ * The session timeout equals the broker session timeout under KRaft. It is well above `syncLimit` ticks, so that the
+ * clients of an isolated ZooKeeper server can reconnect to another in time. The controller's socket timeout is longer
+ * than the session timeout.
  */
 export function scaledZooKeeper(scaled: (ms: number) => number): Partial<ZooKeeperSettings> {
   return {
@@ -125,7 +126,7 @@ function serverConfigOf(features: Swarm, replication: Replication): ServerConfig
   }
 }
 
-/** Few partitions, so that groups and transactions share them; timeouts in the proportions of Kafka's. */
+/** The internal topics have few partitions, so that groups and transactional ids share their coordinators. */
 function coordinatorSettings(scaled: (ms: number) => number, brokers: number): Partial<ServerConfig> {
   return {
     offsetsTopicNumPartitions: 2,

@@ -1,4 +1,4 @@
-/** Partitions of the coordinators' internal topics that hold the transactional ids and groups of a plan. */
+/** Finds the partitions of the internal topics that store the transactional ids and the groups of a plan. */
 import { partitionForId } from '../base/java-hash.ts'
 import type { ServerConfig } from '../config/cluster.ts'
 import type { WorkloadDraft } from '../config/workload.ts'

@@ -26,7 +26,7 @@ export function checkDraft(workload: string, { topics }: WorkloadDraft, brokers:
     )
 }
 
-/** Why a cluster with so many brokers cannot create the topic. */
+/** Explains why a cluster with this number of brokers cannot create the topic. Returns undefined if it can. */
 export function topicProblem(
   { name, partitions, replicationFactor, configs }: TopicSpec,
   brokers: number,
@@ -43,7 +43,7 @@ export function topicProblem(
     .find(found => found !== undefined)
 }
 
-/** Why brokers with these ids cannot have the replica lists that a topic gives. */
+/** Explains why the topic's replica assignment is invalid for these broker ids. Returns undefined if it is valid. */
 export function replicasProblem(topic: TopicSpec, brokers: readonly number[]): string | undefined {
   const { name, partitions, replicationFactor, replicas } = topic
   if (replicas === undefined) return undefined

@@ -9,8 +9,8 @@ export interface ExplicitChoice {
 }
 
 /**
- * A plan in which the kernel replays these choices instead of drawing them. `latency`: `constant` also gives all
- * messages, and all fsyncs, the same latency.
+ * Returns a plan in which the simulator replays these choices instead of generating them. If `latency` is `constant`,
+ * network and fsync latencies are made constant too.
  */
 export function withExplicitChoices(plan: Plan, fired: readonly ExplicitChoice[], latency: 'constant' | 'drawn'): Plan {
   return {

@@ -1,4 +1,4 @@
-/** Options that a user may fix before plans are drawn. Together with the seed they decide a plan. */
+/** The options of plan generation. Together with the seed, they determine a plan. */
 import { TrialError } from '../base/trial-error.ts'
 import type { MetadataMode } from '../config/cluster.ts'
 import type { Conditions } from '../config/conditions.ts'
@@ -13,20 +13,20 @@ import { type ExperimentFault, WORKLOAD_FAULTS } from './sweep/fault-catalogue.t
 export const FAULT_RATES = ['low', 'normal', 'high'] as const
 export type FaultRate = (typeof FAULT_RATES)[number]
 
-/** Settings that a profile fixes; all others are drawn. */
+/** The settings that a profile fixes. All other settings are random. */
 export interface PinnedConfig extends PinnedClientConfig {
   readonly minInsyncReplicas?: number
   readonly replicationFactor?: number
   readonly uncleanLeaderElection?: boolean
-  /** Fault families; absent: the user's choice. */
+  /** The fault families. By default, the user's choice applies. */
   readonly families?: readonly FaultFamily[]
   readonly machineCrashes?: boolean
-  /** True: one to four machines have wall clocks that are minutes off. */
+  /** If true, the wall clocks of one to four machines are off by minutes. */
   readonly clockSkewMinutes?: boolean
   readonly transactionVersion?: 1 | 2
 }
 
-/** Named settings: each row of `trial guarantees` draws its plans with one of them. */
+/** Named configurations. Each row of `trial guarantees` generates its plans with one of them. */
 export const PROFILES = {
   any: {},
   'acks-0': { acks: 0, idempotence: false },
@@ -118,7 +118,7 @@ export const PROFILES = {
 export type ProfileName = keyof typeof PROFILES
 export const PROFILE_NAMES = Object.keys(PROFILES) as readonly ProfileName[]
 
-/** The outlines of faults in small plans (small-plans.ts). */
+/** The names of the fixed fault sequences in small-plans.ts. */
 export type SmallPlan =
   | 'no-faults'
   | 'isolated-leader'
@@ -187,9 +187,9 @@ export interface GenerateOptions {
    * @default 0
    */
   readonly brokers: number
-  /** Generates only small plans with these faults; absent: plans of every size. */
+  /** If set, only small plans with this fault sequence are generated. */
   readonly small?: SmallPlan
-  /** True: no timeout is shorter, beside the session of a broker, than with Kafka's defaults. */
+  /** If true, no timeout is scaled down from Kafka's default by a larger factor than the broker session timeout. */
   readonly inProportion?: boolean
   /**
    * True: services get the clusters, configurations and faults that test Kafka itself, instead of a typical cluster.
@@ -202,7 +202,7 @@ export interface GenerateOptions {
    * @default 'kraft'
    */
   readonly metadata?: MetadataMode
-  /** Faults that the sweep of a user's code has beside those of `families`. */
+  /** Faults that the sweep of a user's code injects in addition to those of `families`. */
   readonly experiments?: readonly ExperimentFault[]
   /** The only faults of each trial of a user's workload or service. */
   readonly scenario?: Experiment
@@ -217,7 +217,7 @@ export type TrialChoice = Pick<GenerateOptions, 'scenario' | 'conditions' | 'var
 
 export const ALL_FAMILIES = Object.keys(FAULT_FAMILIES) as readonly FaultFamily[]
 
-/** True if no family of the cluster is left out. Lists from before the families of services are still complete. */
+/** Whether all cluster fault families are listed. Service families are ignored, because older lists lack them. */
 export const hasClusterFamilies = (families: readonly FaultFamily[]): boolean =>
   CLUSTER_FAMILIES.every(family => families.includes(family))
 

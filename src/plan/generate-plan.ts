@@ -1,9 +1,9 @@
 /**
- * Draws a plan from a seed. As in swarm testing, each plan leaves out a random subset of features and faults, so that
- * rare combinations get plans of their own.
+ * Generates a plan from a seed. As in swarm testing, each plan omits a random subset of features and faults, so that
+ * some plans concentrate on rare combinations.
  *
- * All parts but those with a random stream of their own draw from one stream, in a fixed order: a change of that order
- * changes what every seed draws.
+ * Unless a part of the plan has its own random stream, it takes values from one shared stream in a fixed order.
+ * Changing that order changes the plan of every seed.
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../base/time.ts'
@@ -31,7 +31,7 @@ import { drawTypicalFaults } from './service/typical-faults.ts'
 import { swarmWords } from './swarm.ts'
 
 /**
- * Draws the plan of a seed.
+ * Generates the plan of a seed.
  * @throws TrialError('config') when the options contradict each other.
  */
 export function generatePlan(seed: string, options: GenerateOptions, workload: WorkloadGenerator): Plan {
@@ -43,7 +43,7 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
   const nemesis = workload.definition?.nemesis === undefined ? undefined : nemesisPlanFor(options.families)
   if (nemesis === undefined) return drawWithFaults(seed, options, workload)
   checkFamilies(options, workload)
-  // A nemesis takes the place of the random faults.
+  // The user's nemesis function replaces the random faults.
   const { plan, schedule } = drawWithFaults(seed, { ...options, families: [] }, workload)
   const swarm = [...plan.swarm.filter(word => word !== 'no faults' && word !== 'aimed faults'), 'nemesis']
   return { plan: { ...plan, nemesis, swarm }, schedule }
@@ -55,7 +55,7 @@ function drawWithFaults(seed: string, options: GenerateOptions, given: WorkloadG
   const basis = drawBasis(seed, options, workload, random)
   const { features, cluster, draft, isTypical } = basis
   const { schedule, scenarios } = isTypical ? typicalFaultsOf(basis, random) : allFaultsOf(basis, random)
-  /** Faults aimed at services have taken the place of the whole schedule. */
+  /** A scenario may have replaced all faults of the general schedule with its own. */
   const isReplaced = schedule.faults.length > 0 && !schedule.faults.some(fault => scenarios.faults.includes(fault))
   const isPlain = isTypical || options.small !== undefined
   const buggify = isPlain ? [] : [...new Set([...drawBuggify(schedule.isAimed, random), ...scenarios.buggify])]
@@ -123,7 +123,7 @@ function allFaultsOf(basis: PlanBasis, random: Random): DrawnFaults {
   return { schedule, scenarios: generateScenarios(basis, schedule, clocksFail(schedule)) }
 }
 
-/** Only the bounds of the general schedule are used: a search draws its variations from them. */
+/** The general schedule is generated only for its bounds, within which `--search learning` varies the plan. */
 function typicalFaultsOf(basis: PlanBasis, random: Random): DrawnFaults {
   const { faults, beside, longerUs } = drawTypicalFaults(basis, random)
   const { clients, operations } = basis.draft
@@ -136,7 +136,7 @@ function typicalFaultsOf(basis: PlanBasis, random: Random): DrawnFaults {
 const clocksFail = ({ faults }: Pick<Plan, 'faults'>): boolean =>
   faults.some(({ action }) => action.kind.startsWith('clock-'))
 
-/** Half of the plans with aimed faults (`Schedule.isAimed`) force rare choices, and a third of all others. */
+/** Enables buggify sites in half of the plans with targeted faults (`Schedule.isAimed`), and a third of the rest. */
 function drawBuggify(isAimed: boolean, random: Random): readonly BuggifySite[] {
   const sites = BUGGIFY_SITES.filter(({ isDrawnApart }) => isDrawnApart !== true).map(({ id }) => id as BuggifySite)
   return drawOne(
@@ -148,7 +148,7 @@ function drawBuggify(isAimed: boolean, random: Random): readonly BuggifySite[] {
   )
 }
 
-/** Latencies, the order of tasks, and the random choices of the kernel. */
+/** Returns the simulator's settings: latencies, task interleaving, and the rates of random network and disk events. */
 function simulationOf(
   { features, shape }: PlanBasis,
   network: LatencyModel['kind'],
@@ -181,7 +181,7 @@ function timingOf({ workload, options, cluster, shape, draft }: PlanBasis, scena
     startUs: 0,
     chaosUs: shape.chaosUs + scenarios.longerUs,
     settleUs: (settleMs + (draft.settleMs ?? 0) + scenarios.settleMs) * US_PER_MS,
-    // A length that the user has asked for is kept.
+    // The fault phase never ends early if the user has set its length.
     ...(savingsOf(workload).endsWhenIdle && options.chaosMs === 0 ? { endsWhenIdle: true } : {}),
   }
 }

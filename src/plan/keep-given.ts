@@ -1,6 +1,6 @@
 /**
- * Puts the settings of a user's definition back into a generated plan. It runs after all scenarios, so that a scenario
- * which varies a setting of topics or clients need not know whether it was given.
+ * Restores the settings that a user's definition specifies (the "given" settings) in a generated plan. This runs after
+ * all scenarios, so a scenario can vary a topic or client setting without checking whether the user has set it.
  */
 import { type GivenSettings, isGivenFor } from '../config/given-settings.ts'
 import { resolveTopicConfig, TOPIC_CONFIGS } from '../config/topic.ts'
@@ -10,11 +10,11 @@ import type { Plan } from './plan.ts'
 
 export function keepGiven(generated: Plan, given: GivenSettings | undefined): Plan {
   if (given === undefined) return generated
-  // Settings of a group were generated to fit each other, so they are all restored if one of them is given.
+  // Related settings are varied together, so the whole variation is undone if the user has set any of them.
   const varied = withUsual(generated, setting =>
     Object.keys(givenBeside(setting, given) ?? {}).some(name => groupOfSetting({ name }) === groupOfSetting(setting)),
   )
-  // The usual value of a server's setting is a generated one, and the plan has the given one already.
+  // Undoing a variation restores generated values, which must not overwrite the user's server settings.
   const server = { ...varied.cluster.server, ...pick(generated.cluster.server, Object.keys(given.server ?? {})) }
   const plan = { ...varied, cluster: { ...varied.cluster, server } }
   return {
@@ -29,13 +29,13 @@ export function keepGiven(generated: Plan, given: GivenSettings | undefined): Pl
 const pick = (from: object, names: readonly string[]): object =>
   Object.fromEntries(Object.entries(from).filter(([name]) => names.includes(name)))
 
-/** The given settings of the client, or the part of the servers' configuration, that has this setting. */
+/** Returns the user's settings for the client, or the section of the server config, that this setting belongs to. */
 function givenBeside({ of, part }: UnusualSetting, { server, clients }: GivenSettings): object | undefined {
   if (of !== 'server') return clients?.[of]
   return part === 'share' || part === 'zookeeper' ? server?.[part] : server
 }
 
-/** A topic's setting wins over the brokers' default, so a generated one is removed if it would hide a given default. */
+/** Topic configs override broker defaults, so a generated one is removed if it would override the user's default. */
 function topicAsGiven(topic: TopicSpec, { cluster }: Plan, given: GivenSettings): TopicSpec {
   const defaults = resolveTopicConfig(cluster.server, new Map())
   const kept = Object.entries(topic.configs).filter(

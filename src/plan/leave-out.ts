@@ -34,7 +34,7 @@ export function leaveOut(plan: Plan, means: Means): Plan {
   }
 }
 
-/** Omits the faults that need other capabilities, and those that count events from an omitted fault. */
+/** Omits the faults that the backend cannot inject, and the faults that are timed relative to them. */
 export function withinCapabilities(plan: Plan, capabilities: readonly Capability[]): Plan {
   const fits = ({ action }: Fault): boolean => definitionOf(action.kind).needs.every(one => capabilities.includes(one))
   const omitted = new Set(plan.faults.filter(fault => fault.isMoment !== true && !fits(fault)))

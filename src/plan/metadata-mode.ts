@@ -1,4 +1,4 @@
-/** Which metadata mode the options ask for, and what they may not ask for in it. */
+/** Determines the metadata mode (KRaft or ZooKeeper), and rejects the options that this mode does not support. */
 import { TrialError } from '../base/trial-error.ts'
 import type { MetadataMode } from '../config/cluster.ts'
 import { DEFECTS } from '../config/defects.ts'
@@ -14,7 +14,7 @@ export function metadataOf({ metadata, defects }: Pick<Asked, 'metadata' | 'defe
   return metadata ?? (isImplied ? 'zookeeper' : 'kraft')
 }
 
-/** @throws TrialError('config') for the first thing that was asked for by name, and that the mode does not have */
+/** @throws TrialError('config') for the first requested defect, fix, workload or feature that the mode lacks */
 export function checkMetadata(options: Asked, workloads: readonly (InModes & { readonly name: string })[]): void {
   const mode = metadataOf(options)
   const { families, profile } = options
@@ -42,6 +42,6 @@ export function checkMetadata(options: Asked, workloads: readonly (InModes & { r
   )
 }
 
-/** What Kafka 3.9 lacks, whatever the configuration: TV2 (KIP-890) and the group protocol of KIP-848. */
+/** ZooKeeper mode follows Kafka 3.9, so it has neither transaction version 2 (KIP-890) nor KIP-848 groups. */
 export const pinnedIn = (mode: MetadataMode, pinned: PinnedConfig): PinnedConfig =>
   mode === 'kraft' ? pinned : { ...pinned, transactionVersion: 1, groupProtocol: 'classic' }

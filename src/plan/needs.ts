@@ -1,4 +1,4 @@
-/** What a shrunk plan needs beside its faults: settings other than Kafka's defaults, and an administrator. */
+/** Lists what a shrunk failure requires apart from its faults: non-default settings and admin operations. */
 import { changedSettingsOf, hiddenSettingsOf } from '../config/plan-settings.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
 import type { NeededSetting, Needs } from '../config/needs.ts'
@@ -17,7 +17,7 @@ const OF_ADMINISTRATOR: ReadonlySet<PlanOperation['f']> = new Set([
   'elect-leader',
 ])
 
-/** For a plan that was changed after shrinking. */
+/** Removes the results of shrinking the settings, which no longer hold once the plan is changed. */
 export const withoutNeeds = ({ needs: _, ...plan }: Plan): Plan => plan
 
 /** @returns undefined if shrinking has not tested the settings of this plan for this anomaly */
@@ -44,7 +44,7 @@ export function needsOf(plan: Plan, anomaly: string): Needs | undefined {
   }
 }
 
-/** From the descriptions of Kafka's settings: the first should be at least the second. */
+/** Kafka's configuration reference advises that the setting `name` be at least as large as the setting `least`. */
 const ADVICE = [
   { name: 'producer.id.expiration.ms', least: 'delivery.timeout.ms', ms: DEFAULT_PRODUCER_CONFIG.deliveryTimeoutMs },
 ] as const

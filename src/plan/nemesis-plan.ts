@@ -8,13 +8,13 @@ import { CLUSTER_FAMILIES, type FaultFamily } from '../nemesis/fault.ts'
 export interface NemesisPlan {
   /** Faults of other families are skipped. */
   readonly families: readonly FaultFamily[]
-  /** The length of a millisecond of `sleep`. It grows when a plan is stretched for real brokers. */
+  /** The actual duration of one millisecond of the nemesis's `sleep`. It is longer on real brokers. */
   readonly millisecondUs: Micros
-  /** The ids of the only faults that are injected; absent: all. Shrinking removes ids from this list. */
+  /** If set, only the faults with these ids are injected. Shrinking removes ids from this list. */
   readonly only?: readonly number[]
 }
 
-/** The function's faults are numbered from here in the order of its calls, above the ids of `Plan.faults`. */
+/** The faults of the nemesis function are numbered in call order from this id, above those of `Plan.faults`. */
 export const FIRST_NEMESIS_ID = 10_000
 
 export const isOfNemesis = ({ id }: { readonly id: number }): boolean => id >= FIRST_NEMESIS_ID

@@ -54,7 +54,7 @@ export const featuresOnCluster = (features: Swarm, { servers, server }: GivenClu
   elr: server.eligibleLeaderReplicasEnable === true,
 })
 
-/** The times stay those of the generated cluster. */
+/** Applies the user's servers and settings, but keeps the timeouts of the generated cluster. */
 export function onGivenCluster(generated: ClusterConfig, given: GivenCluster | undefined): ClusterConfig {
   if (given === undefined) return generated
   return { ...generated, servers: given.servers, server: { ...generated.server, ...given.server } }

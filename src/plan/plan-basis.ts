@@ -1,4 +1,4 @@
-/** The part of a plan that is drawn before its faults: features, cluster, and the work of the clients. */
+/** Generates the part of a plan that comes before its faults: its features, cluster, clients and operations. */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
@@ -41,22 +41,22 @@ export interface PlanBasis {
   readonly pinned: PinnedConfig
   /** Settings of the user's definition. They win over the profile's settings. */
   readonly given: GivenSettings
-  /** What is drawn first: the size of the plan, and which features it has. */
+  /** The size and the enabled features of the plan. They are generated first. */
   readonly features: Swarm
-  /** The plan of a service on a typical cluster (service/typical-cluster.ts). */
+  /** Whether the plan tests a service on the default cluster for services (service/typical-cluster.ts). */
   readonly isTypical: boolean
   readonly cluster: ClusterConfig
-  /** The name of a built-in workload, by which scenarios choose. Empty for a user's, which may have the same name. */
+  /** The name of a built-in workload, on which scenarios depend. Empty for a user's workload, as names may clash. */
   readonly workload: string
-  /** What the workload knows of the plan when it draws its topics, clients and operations. */
+  /** The parameters from which the workload generates its topics, clients and operations. */
   readonly shape: WorkloadShape
-  /** The topics, clients and operations that the workload has drawn. */
+  /** The topics, clients and operations that the workload has generated. */
   readonly draft: WorkloadDraft
   /** The partitions in which coordinators keep the state of these clients. */
   readonly coordinators: Coordinators
 }
 
-/** @throws TrialError('config') when the options contradict each other, or the workload draws what Kafka rejects */
+/** @throws TrialError('config') when the options contradict each other, or the workload has an invalid topic */
 export function drawBasis(
   seed: string,
   asked: GenerateOptions,

@@ -1,7 +1,7 @@
 /**
- * A plan: all data that decides a trial, as plain JSON. Drawn from a seed (`generate-plan.ts`), reduced by deleting
- * elements (`shrink.ts`), named by a token (`token.ts`) or saved as a `.trial.json` file. It replays without its
- * seed.
+ * A plan holds all data that determines a trial, as plain JSON. It is generated from a seed (`generate-plan.ts`),
+ * reduced by deleting elements (`shrink.ts`), and encoded as a token (`token.ts`) or saved as a `.trial.json` file.
+ * Replaying it does not require its seed.
  */
 import type { RootKey } from '../base/random.ts'
 import type { Micros } from '../base/time.ts'
@@ -25,9 +25,7 @@ export interface LatencyModel {
   readonly maxUs: Micros
 }
 
-/**
- * Probabilities of the random choices of the kernel; `explicit` replays a list instead. See `ChoiceModel` in src/sim.
- */
+/** The probabilities of the simulator's random events, or an `explicit` list of them. See `ChoiceModel` in src/sim. */
 type PlanChoices =
   | {
       readonly mode: 'drawn'
@@ -45,20 +43,18 @@ export interface PlanTiming {
   /** Length of the phase with faults; at its end everything heals. */
   readonly chaosUs: Micros
   /**
-   * Time for the recovery after the faults and for the drain, which then reads everything. The drain has at least half
-   * of it, even after a late recovery. Derived from the configured timeouts.
+   * The time allowed for recovery after the faults and for the drain (the final read of all partitions). The drain gets
+   * at least half of it, even after a late recovery. It is derived from the configured timeouts.
    */
   readonly settleUs: Micros
   /**
-   * True: the phase with faults ends before `chaosUs` once all operations have come due, no fault lasts or waits for a
-   * time, and the cluster is healthy.
+   * If true, the fault phase ends before `chaosUs` once all operations are due, no fault is active or scheduled for a
+   * later time, and the cluster is healthy.
    */
   readonly endsWhenIdle?: boolean
-  /** With `endsWhenIdle`: the phase then goes on for this time, for clients whose work needs no operations. */
+  /** Delays the early end of `endsWhenIdle`, for clients that keep working without planned operations. */
   readonly idleUs?: Micros
-  /**
-   * True: clients start as on a cluster in operation, where the internal topics exist and all brokers know all topics.
-   */
+  /** If true, clients start only after the internal topics exist and all brokers know all topics. */
   readonly warmsUp?: boolean
 }
 
@@ -75,8 +71,8 @@ export interface Plan {
   readonly seed: string
   readonly rootKey: RootKey
   /**
-   * Another number gives other latencies, and other values of everything that is drawn while the plan runs; absent: 0.
-   * Shrinking tries several numbers.
+   * Reseeds the latencies and all other values that are generated while the plan runs. The default is 0, and shrinking
+   * tries several others.
    */
   readonly redraw?: number
   readonly cluster: ClusterConfig
@@ -86,13 +82,13 @@ export interface Plan {
   readonly faults: readonly Fault[]
   /** Present if the `nemesis` of the user's workload runs. */
   readonly nemesis?: NemesisPlan
-  /** Only of a service. */
+  /** The conditions, such as a backlog, under which a service is tested. */
   readonly conditions?: Conditions
   /** The plan has the operations and faults that its conditions add; see `applyConditions`. */
   readonly isApplied?: true
   /** The name of a service's input variant; absent: its input as the definition gives it. */
   readonly variant?: string
-  /** A service that has refused its last steps gets new ones, which are generated from `rootKey`. */
+  /** If set, a service that refused its last input gets more, generated from `rootKey`, to check its recovery. */
   readonly checksRecovery?: true
   /** The final reads of an API also cover the older items that its writes have created. */
   readonly readsItems?: true
@@ -115,13 +111,13 @@ export interface Plan {
   readonly unusual?: readonly UnusualSetting[]
   /** What shrinking has found out about the settings. It has no effect on a run. Absent: they were not tested. */
   readonly needs?: {
-    /** The needs hold only for this anomaly. */
+    /** The anomaly for which the settings were tested. */
     readonly anomaly: string
-    /** Kafka's names of those with whose default the run does not show the anomaly. */
+    /** The Kafka names of the settings whose reset to the default makes the anomaly disappear. */
     readonly settings: readonly string[]
     /** No plan was found that also fails with Kafka's default timeouts. */
     readonly hasShortTimeouts?: true
-    /** A setting may only have shifted the timing of the plan, or the run without it has decided nothing. */
+    /** The list is uncertain: a setting may only affect the timing, or the run without it had no verdict. */
     readonly isFragile?: true
     /** Not all operations and faults were tested. */
     readonly mayBeSmaller?: true
@@ -129,8 +125,8 @@ export interface Plan {
   /** Shrinking has limited the condition `clockSkew` to these hosts. Absent: the condition chooses them. */
   readonly skewedHosts?: readonly string[]
   /**
-   * Shrinking has seen this anomaly in the run with this event digest, and has seen the plan pass with right clocks.
-   * It has no effect on a run.
+   * Records that the run with this event digest showed this anomaly, and that the plan passed with correct clocks.
+   * Shrinking sets it, and it has no effect on a run.
    */
   readonly needsWrongClock?: { readonly anomaly: string; readonly digest: string }
   /** Do connections carry messages as objects, or as bytes in Kafka's wire format? */
@@ -139,6 +135,6 @@ export interface Plan {
   readonly beyondBudget: boolean
   /** What real clients sent to the cluster. Only in plans that `trial serve` has recorded. */
   readonly served?: ServedSession
-  /** Enabled features of the plan in words; printed with it. */
+  /** The enabled features of the plan, as labels for display. */
   readonly swarm: readonly string[]
 }

@@ -7,8 +7,8 @@ import { zookeeperSettings } from '../config/zookeeper.ts'
 import type { Plan } from './plan.ts'
 
 /**
- * Two elections of the ensemble, after which every session has its full time again; the expiry of the controller's
- * session; and the timeout of a request that its queue has dropped.
+ * Bounds a controller failover in ZooKeeper mode. It adds two ensemble elections (each resets all session timers), the
+ * expiry of the controller's session, and the timeout of a request that the controller's queue has dropped.
  */
 function zookeeperFailoverMs(server: ServerConfig): number {
   const { tickTimeMs, initLimit, syncLimit, maxNotificationIntervalMs, sessionTimeoutMs, controllerSocketTimeoutMs } =
@@ -31,7 +31,7 @@ export function settleBoundMs(server: ServerConfig, deliveryTimeoutMs: number, r
   return 5_000 + election + registration + replication + deliveryTimeoutMs + 4 * requestTimeoutMs
 }
 
-/** Adds the time by which the timeouts of a plan have grown. Without it the cluster would seem to make no progress. */
+/** Extends the recovery time by as much as the timeouts have grown. Otherwise the cluster would seem to be stuck. */
 export function withLongRecovery(plan: Plan, before: Plan): Plan {
   const longerUs = msToUs(Math.max(0, timeoutsMsOf(plan) - timeoutsMsOf(before)))
   return { ...plan, timing: { ...plan.timing, settleUs: before.timing.settleUs + longerUs } }
@@ -39,7 +39,7 @@ export function withLongRecovery(plan: Plan, before: Plan): Plan {
 
 type ClientTime = keyof typeof DEFAULT_PRODUCER_CONFIG | keyof typeof DEFAULT_CONSUMER_CONFIG
 
-/** Sessions, polls and transactions of stopped clients expire one after another, and a successor may meet them too. */
+/** The session, poll and transaction timeouts of a stopped client may expire in turn, and again for its successor. */
 function timeoutsMsOf({ cluster: { server }, clients }: Plan): Millis {
   const configs = clients.flatMap<Partial<Record<ClientTime, unknown>>>(client =>
     client.kind === 'app' ? [client.config, client.producer, client.consumer] : [client.config],

@@ -1,6 +1,6 @@
 /**
- * Where the plans of a workload save processor time. This is decided for each workload, by the detections per processor
- * second that `npm run detect` measures. Workloads and services of users save nothing.
+ * Options that make the plans of a built-in workload cheaper to run. They are chosen for each workload by the defects
+ * found per CPU second, which `npm run detect` measures. They do not apply to users' workloads and services.
  */
 import type { ServerConfig } from '../config/cluster.ts'
 import { eventsOf, type Fault } from '../nemesis/fault.ts'
@@ -8,7 +8,7 @@ import { eventsOf, type Fault } from '../nemesis/fault.ts'
 export interface Savings {
   /** Percentage of single-partition plans (swarm.ts). */
   readonly closeUps: number
-  /** The controller writes its empty record less often in plans that do not need it. */
+  /** Whether the controller writes no-op metadata records less often in the plans that do not need them. */
   readonly hasFewEmptyRecords: boolean
   /** See `PlanTiming.endsWhenIdle`. Only for clients that do no work beyond the operations of the plan. */
   readonly endsWhenIdle: boolean
@@ -23,12 +23,13 @@ export function savingsOf(workload: string): Savings {
   return BY_WORKLOAD.get(workload) ?? NONE
 }
 
-/** Ten times Kafka's default. Every server writes, syncs and fetches each empty record. */
+/** This is ten times Kafka's default, because every server must fetch, write and sync each no-op record. */
 export const FEW_EMPTY_RECORDS = { metadataMaxIdleIntervalMs: 5_000 } satisfies Partial<ServerConfig>
 
 /**
- * Empty records matter where voters can disagree about the end of the metadata log, where the log must grow for
- * snapshots, and where a fault waits for an append to it. `added`: the settings of the plan's scenarios.
+ * No-op records matter if voters can disagree about the end of the metadata log, if the log must grow to trigger
+ * snapshots, or if a fault waits for an append to it.
+ * @param added the settings that the plan's scenarios have added
  */
 export function needsEmptyRecords(voters: number, added: Partial<ServerConfig>, faults: readonly Fault[]): boolean {
   return (

@@ -1,4 +1,4 @@
-/** Seeds of trials, and single values of arbitraries. */
+/** Derives the seeds of trials, and samples single values from fast-check arbitraries. */
 import type { Arbitrary, Random } from 'fast-check'
 import seedrandom from 'seedrandom'
 import { mix } from '../base/random.ts'

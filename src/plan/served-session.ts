@@ -1,22 +1,22 @@
 /**
- * What came from outside into a cluster that `trial serve` ran: the bytes of real clients, and faults injected on
- * request. A plan that contains it runs again without sockets, and gives the same digests.
+ * The recording of all external input to a cluster that `trial serve` ran: the bytes from real clients, and the faults
+ * that were injected on request. A plan with a recording replays without sockets, and gives the same digests.
  */
 import type { Micros, Millis } from '../base/time.ts'
 import { check, type ValueCheck, isCount, isListOf, isText, isWholeNumber } from '../base/value-checks.ts'
 import { type Fault, type FaultAction, isAction, isFault } from '../nemesis/fault.ts'
 
-/** `at`: virtual time since the cluster began to serve. `connection`: its number, from 1 on. */
+/** `at` is the virtual time since the cluster began to serve. Connections are numbered from 1. */
 export type SessionInput =
   | readonly [at: Micros, what: 'open', connection: number, broker: string]
-  /** `bytes`: in base64. */
+  /** The bytes are encoded in base64. */
   | readonly [at: Micros, what: 'data', connection: number, bytes: string]
   | readonly [at: Micros, what: 'close', connection: number]
   /** A request to the control port for a fault, which fires at once. */
   | readonly [at: Micros, what: 'fault', action: FaultAction]
-  /** Faults that were drawn for the next part of the session. Their times count from now. */
+  /** The faults that were generated for the next part of the run. Their times are relative to `at`. */
   | readonly [at: Micros, what: 'faults', faults: readonly Fault[]]
-  /** Ends the faults that last now, on one host or on all. */
+  /** Ends the active faults, on one host or on all. */
   | readonly [at: Micros, what: 'heal', host?: string]
   /** The wall clocks of all machines step forward, to the real time. */
   | readonly [at: Micros, what: 'clock', stepMs: Millis]
@@ -24,7 +24,7 @@ export type SessionInput =
   | readonly [at: Micros, what: 'service', host: string, event: unknown]
   /** The sessions and transactions of the dead or paused processes of this machine time out now. */
   | readonly [at: Micros, what: 'expire', host: string]
-  /** The last input, at the end of the session. */
+  /** Marks the end of the recording. */
   | readonly [at: Micros, what: 'end']
 
 /**
@@ -41,14 +41,14 @@ export const RECORDING_FORMAT = 6
 export interface ServedSession {
   /** The format of `inputs`, whether they are in the plan or in a file beside it. Absent: 1. */
   readonly format?: number
-  /** Wall clock of all machines at virtual time 0: real clients refuse to work with a cluster of another year. */
+  /** The wall clock time at virtual time 0. Real clients do not work with a cluster whose date is far off. */
   readonly epochMs: Millis
   /**
-   * The time that the migrations and seeds of a service see. All sessions of one run share it, so that their databases
-   * begin with the same rows. Absent: the start of a simulated trial.
+   * The time that a service's database migrations and seed scripts see. All recordings of one `trial run` share it, so
+   * that their databases begin with the same rows. It defaults to the start time of a simulated trial.
    */
   readonly migratedAtMs?: Millis
-  /** In the order of their times. A long session is read from its file, part by part. */
+  /** The inputs in order of time. A long recording is streamed from its file. */
   readonly inputs: Iterable<SessionInput>
 }
 
@@ -74,7 +74,7 @@ const REST: { readonly [W in SessionInput[1]]: readonly ValueCheck<unknown>[] } 
   end: [],
 }
 
-/** Checks sessions from files. */
+/** Validates an input of a recording that was read from a file. */
 export const isSessionInput = check<SessionInput>(
   'a time and what came from outside, as `trial serve` records it',
   value => {

@@ -1,7 +1,7 @@
 /**
- * Small plans, in which `trial guarantees` searches for witnesses: three brokers and one controller, a few operations,
- * constant latencies, and at most three faults of one outline. An outline says which faults follow each other. Their
- * times and lengths, the settings of the clients and the operations are random.
+ * Generates the small plans in which `trial guarantees` searches for counterexamples. Each has three brokers, one
+ * controller, a few operations, constant latencies, and a fixed sequence (an outline) of at most three faults. The
+ * times and durations of the faults, the client settings and the operations are random.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import { US_PER_MS } from '../base/time.ts'
@@ -15,14 +15,14 @@ import { SCENARIOS } from './scenarios/index.ts'
 import type { Scenario, ScenarioBounds } from './scenarios/scenario.ts'
 import { drawOne } from './seed-random.ts'
 
-/** How long applications work on the records of a poll: a fault can fire in the work only if it takes time. */
+/** How long applications process the records of a poll. A fault can interrupt this only if it takes time. */
 const WORK_MS = 40
 /** Eight days: one more than Kafka's default retention. */
 const PAST_RETENTION_MS = 8 * 24 * 3_600_000
 
 type Step = readonly [when: Arbitrary<Trigger>, action: Arbitrary<FaultAction>]
 
-/** The parts of which outlines are made. All faults aim at the first partition. */
+/** Returns the triggers and actions from which the sequences are built. They target the first partition. */
 function partsOf({ topics, clients, chaosUs, maxOutageUs }: ScenarioBounds) {
   const focus = { topic: topics[0]!.name, partition: 0 }
   const outageMs = maxOutageUs / US_PER_MS
@@ -32,7 +32,7 @@ function partsOf({ topics, clients, chaosUs, maxOutageUs }: ScenarioBounds) {
     target,
     firstClient: { host: clients[0]!.host },
     early: micros(0, chaosUs / US_PER_MS / 4).map((at): Trigger => ({ at })),
-    /** Up to `toMs` after one of the first two such events; `since`: counted from this fault on. */
+    /** Triggers up to `toMs` after the first or second such event, counting from the fault `since` if it is set. */
     on: (
       on: TriggerEvent,
       toMs: number,
@@ -44,7 +44,7 @@ function partsOf({ topics, clients, chaosUs, maxOutageUs }: ScenarioBounds) {
         after: micros(fromMs, toMs),
         ...(since === undefined ? {} : { since: fc.constant(since) }),
       }),
-    /** `long`: until the controller has fenced a broker that it does not hear, or longer. */
+    /** A `long` fault lasts at least until the controller has fenced an unreachable broker. */
     short: micros(5, outageMs / 4),
     long: micros(Math.ceil(outageMs * 0.6), outageMs * 1.2),
     throughout: fc.constant(chaosUs),
@@ -130,7 +130,7 @@ const OUTLINES: Readonly<Record<SmallPlan, Scenario['draw']>> = {
   ]),
 }
 
-/** These draw the protocols of transactions and groups. */
+/** These scenarios choose the transaction version and the group protocol. */
 const SETTINGS = SCENARIOS.filter(({ stream }) => stream === 'transactions' || stream === 'groups')
 
 /** The scenarios that a small plan has in the place of all others. */

@@ -1,13 +1,13 @@
 /** Multiplies the times of a plan, so that it fits longer timeouts. */
 import { type Micros, US_PER_MS } from '../base/time.ts'
 
-/** Longer times mean "never". */
+/** Longer times stand for "never", and are left unchanged. */
 const MAX_STRETCHED_MS = 3_600_000
 
-/** Plans name their times by unit, but for the moments of operations and faults. */
+/** Time fields are recognized by their unit suffix. The trigger times and delays listed here have no suffix. */
 const IN_MS = /Ms$|\.ms$/
 const IN_US = /Us$|^(?:at|after|within|createdAt)$|^(?:delay|late|interleave):/
-/** Spans below this race with a message or with a piece of work, and not with a timeout. */
+/** Shorter intervals are not stretched, because they race with a message or with processing, not with a timeout. */
 const RACE_US = 100_000
 
 /** Multiplies all times in a part of a plan. */
@@ -16,7 +16,7 @@ export const stretched = <T>(part: T, factor: number): T => mapTimes(part, us =>
 /** Gives the factor for the next gap between two operations or faults, or for the next span, such as an outage. */
 export type FactorOf = (what: 'gap' | 'span') => number
 
-/** Multiplies the long spans and gaps in a part of a plan. @returns also a time by which all of them have passed */
+/** Multiplies the long durations and intervals in a part of a plan. All of them have passed by `endUs`. */
 export function withLongerGaps<T>(part: T, factorOf: FactorOf): { readonly part: T; readonly endUs: Micros } {
   const longer = (us: Micros, what: 'gap' | 'span'): Micros => (us < RACE_US ? us : us * factorOf(what))
   const moments = new Set([0])
@@ -31,7 +31,7 @@ export function withLongerGaps<T>(part: T, factorOf: FactorOf): { readonly part:
   const changed = mapTimes(part, (us, name) => {
     if (name === 'at') return moved.get(us)!
     const span = longer(us, 'span')
-    // Times in milliseconds are settings and steps of clocks, for which nothing waits.
+    // Times in milliseconds are settings or clock steps, which do not lengthen the run.
     if (!IN_MS.test(name)) endUs += span
     return span
   })

@@ -1,7 +1,6 @@
 /**
- * Varies a drawn plan, for the learning search. A variation changes only the general schedule
- * of faults and the latencies, and draws from the same bounds as the plan itself: so a varied plan keeps to the options
- * of its campaign.
+ * Mutates a generated plan for `--search learning`. A variation changes only the general fault schedule and the
+ * latencies. It uses the same bounds as the original plan, so it still respects the options of the campaign.
  */
 import type { Random } from 'fast-check'
 import type { Micros } from '../base/time.ts'
@@ -17,21 +16,21 @@ import type { Plan } from './plan.ts'
 import type { WorkloadGenerator } from './plan-basis.ts'
 import { drawOne, rootOf } from './seed-random.ts'
 
-/** `dice` decides everything that the variation draws. */
+/** `dice` is the random seed of the variation. */
 export type Variation =
   /** The same faults and operations with other latencies. */
   | { readonly kind: 'redraw'; readonly dice: number }
-  /** The same cluster, operations and special faults (scenario.ts), with a new schedule and other latencies. */
+  /** The same cluster, operations and scenario faults, with a new general schedule and other latencies. */
   | { readonly kind: 'reschedule'; readonly dice: number }
   | Branch
 
-/** The run stays as it was until a moment. From then on a new chain of faults replaces those that have not fired. */
+/** Keeps the run unchanged until `atUs`, and replaces the faults that have not fired by then with a new sequence. */
 interface Branch {
   readonly kind: 'branch'
   readonly dice: number
-  /** From the beginning of the fault phase. */
+  /** The time since the start of the fault phase. */
   readonly atUs: Micros
-  /** The server at which something rare has happened at that moment, as its index among the servers; -1: none. */
+  /** The index of the server on which a rare event occurred at that time, or -1 if there is none. */
   readonly server: number
   /** Ids of the faults that have fired by then. */
   readonly struck: readonly number[]
@@ -45,7 +44,7 @@ export const isVariation = isShapedBy<Variation>(({ kind }) =>
   }),
 )
 
-/** The seed of a drawn plan, and what was varied since, in order. */
+/** The seed of a generated plan, and the variations that were applied to it, in order. */
 export interface Descent {
   readonly seed: string
   readonly variations: readonly Variation[]
@@ -53,7 +52,7 @@ export interface Descent {
 
 interface Varied {
   readonly plan: Plan
-  /** Ids of the faults that may be varied. Others depend on each other, or on settings that were drawn with them. */
+  /** The ids of the faults that may be varied. The others depend on each other, or on particular settings. */
   readonly free: ReadonlySet<number>
 }
 
@@ -65,7 +64,7 @@ export function variedPlan(
   workload: WorkloadGenerator,
 ): Plan {
   const { plan, schedule } = drawPlan(descent.seed, options, workload)
-  // Settings of the servers depend on whether the plan has faults of clocks.
+  // Clock faults are not varied, because some server settings depend on whether the plan has any.
   const kinds = schedule.bounds.kinds.filter(kind => !FAULT_FAMILIES.clock.includes(kind))
   const bounds = { ...schedule.bounds, kinds }
   const isFree = (fault: Fault): boolean =>
@@ -86,7 +85,7 @@ function vary(parent: Varied, variation: Variation, bounds: FaultBounds): Varied
 const MAX_REDRAW = 1_000_000
 
 function reschedule(parent: Varied, bounds: FaultBounds, random: Random): Varied {
-  // The faults that stay may include one that stops a server permanently, and the others must suffice.
+  // A remaining fault may already stop one server permanently, so the new faults must not stop another.
   return replaced(parent, [], drawOne(faultSchedule({ ...bounds, expendable: [] }), random))
 }
 
@@ -99,7 +98,7 @@ function branch(parent: Varied, moment: Branch, bounds: FaultBounds, random: Ran
   return replaced(parent, moment.struck, drafts.slice(0, room))
 }
 
-/** Replaces the free faults, except those with an id in `staying`. `since` of a draft is an index of `drafts`. */
+/** Replaces the faults in `free`, except those in `staying`. In a draft, `since` is an index into `drafts`. */
 function replaced({ plan, free }: Varied, staying: readonly number[], drafts: readonly FaultDraft[]): Varied {
   const kept = withPredecessors(plan.faults, ({ id }) => !free.has(id) || staying.includes(id))
   const firstId = Math.max(-1, ...plan.faults.map(({ id }) => id)) + 1
@@ -108,7 +107,7 @@ function replaced({ plan, free }: Varied, staying: readonly number[], drafts: re
   return { plan: { ...plan, faults: [...kept, ...added] }, free: new Set(stillFree) }
 }
 
-/** The chosen faults, and those from whose time they count. A skipped fault sets its successors off, too. */
+/** Returns the chosen faults and all that they wait for, since even a skipped fault triggers its successors. */
 export function withPredecessors(faults: readonly Fault[], isChosen: (fault: Fault) => boolean): readonly Fault[] {
   const ids = new Set(faults.filter(isChosen).map(({ id }) => id))
   for (const { id, when } of faults.toReversed())

@@ -1,4 +1,4 @@
-/** Finds and changes the clocks that a plan makes wrong, by its clock faults and by the condition `clockSkew`. */
+/** Finds and changes the clocks that a plan skews, through clock faults or the condition `clockSkew`. */
 import type { WrongClock } from '../config/wrong-clocks.ts'
 import type { Fault } from '../nemesis/fault.ts'
 import type { FiredFault } from '../nemesis/injected-faults.ts'
@@ -7,7 +7,7 @@ import type { Plan } from './plan.ts'
 
 export interface PlannedClock {
   readonly clock: WrongClock
-  /** The id of its fault. Absent: the condition makes it wrong. */
+  /** The id of the fault that skews the clock. It is absent if the condition `clockSkew` does. */
   readonly fault?: number
 }
 
@@ -33,16 +33,16 @@ export function wrongClocksOf(plan: Plan, fired: readonly FiredFault[]): Planned
   return [...ofCondition, ...ofFaults].filter(({ clock }) => amountOf(clock) !== 0)
 }
 
-/** In milliseconds, or in ppm for a drift. */
+/** Returns the offset in milliseconds, or the drift in parts per million. */
 export const amountOf = (clock: WrongClock): number => ('aheadMs' in clock ? clock.aheadMs : clock.driftPpm)
 
-/** All hosts of the condition have the same skew, so they change together. */
+/** Sets the skew of a clock. All hosts that `clockSkew` affects share one value, so they change together. */
 export function withSkew(plan: Plan, { fault }: PlannedClock, amount: number): Plan {
   if (fault === undefined) return { ...plan, conditions: { ...plan.conditions, clockSkew: amount } }
   return { ...plan, faults: plan.faults.map(one => (one.id === fault ? withAmount(one, amount) : one)) }
 }
 
-/** The time of a fault stays, because other faults may count from it. */
+/** Removes the skew of a clock. Its fault keeps its trigger, because other faults may be timed relative to it. */
 export function withoutClock(plan: Plan, { clock, fault }: PlannedClock): Plan {
   if (fault === undefined) return { ...plan, skewedHosts: skewedHostsOf(plan).filter(host => host !== clock.host) }
   return { ...plan, faults: plan.faults.map(one => (one.id === fault ? { ...one, isMoment: true } : one)) }

@@ -1,13 +1,13 @@
-/** The general ways in which a violated state inside the cluster comes to harm clients, each as a few faults. */
+/** Short fault sequences that try to make an invariant violation inside the cluster visible to clients. */
 import { type Micros, US_PER_MS } from '../../base/time.ts'
 import { brokersOf, controllersOf, ensembleOf } from '../../config/cluster.ts'
 import type { Fault, FaultAction, Occurrence, Target } from '../../nemesis/fault.ts'
 import type { PartitionShape } from '../../nemesis/partition-shapes.ts'
 import type { Plan } from '../plan.ts'
 
-/** Where and when a monitor has seen a violation. */
+/** Where and when an invariant monitor has detected a violation. */
 export interface Lead {
-  /** From the beginning of the fault phase. */
+  /** The time since the start of the fault phase. */
   readonly atUs: Micros
   /** The server with the bad state. */
   readonly host: string
@@ -25,7 +25,7 @@ interface Course {
   readonly forUs: Micros
 }
 
-/** `plan` has only the faults that have fired before the violation. Undefined: it does not fit this plan. */
+/** `plan` has only the faults that fired before the violation. Returns undefined if the sequence does not apply. */
 type Follow = (lead: Lead, plan: Plan) => Course | undefined
 
 const DOWN_US = 20 * US_PER_MS
@@ -52,7 +52,7 @@ const kill = (host: string, durationUs: Micros): FaultAction => ({
 })
 const KILL_ALL: FaultAction = { kind: 'outage', scope: 'all', pick: 0, machine: false, durationUs: DOWN_US }
 
-/** The same course, this much later. */
+/** Delays a fault sequence by `byUs`. */
 function later(byUs: Micros, { steps, forUs }: Course): Course {
   return {
     steps: steps.map(step => (typeof step.when === 'number' ? { ...step, when: step.when + byUs } : step)),
@@ -63,7 +63,7 @@ function later(byUs: Micros, { steps, forUs }: Course): Course {
 /** No further fault disturbs the violated state, and clients go on writing. */
 const carryOn: Follow = (_lead, plan) => ({ steps: [], forUs: sessionUs(plan) })
 
-/** The other brokers lose their sessions, and the broker cannot fetch from them meanwhile: only it can be elected. */
+/** Makes this broker the only one that can be elected: the others lose their sessions, and it cannot catch up. */
 const leaveAlone: Follow = ({ host }, plan) => {
   if (!isBroker(host, plan) || isCombined(plan)) return undefined
   const forUs = 2 * sessionUs(plan)
@@ -85,8 +85,8 @@ const handOver: Follow = ({ host }, plan) => {
 }
 
 /**
- * The other brokers are killed. They restart at once, for the quorum may need them, but cannot lead until they have
- * registered again.
+ * Kills the other brokers. They restart at once, because the controller quorum may need them, but they cannot lead
+ * until they have registered again.
  */
 const killOthers: Follow = ({ host }, plan) => {
   if (!isBroker(host, plan)) return undefined
@@ -94,7 +94,7 @@ const killOthers: Follow = ({ host }, plan) => {
   return { steps, forUs: 2 * sessionUs(plan) }
 }
 
-/** Two leaders of the quorum, or of the ensemble, are cut off in a row, so that each voter is likely to get its turn. */
+/** Isolates two successive leaders of the KRaft quorum or ZooKeeper ensemble, so each voter is likely to lead. */
 const changeController: Follow = (_lead, plan) => {
   if (controllersOf(plan.cluster).length + ensembleOf(plan.cluster).length < 3) return undefined
   const stepUs = sessionUs(plan)
@@ -118,14 +118,14 @@ const depose: Follow = ({ host }, plan) => {
   return { steps: [{ when: 0, action: cutOff('one', { host }, forUs) }], forUs }
 }
 
-/** The broker never returns, although the cluster counts on it. */
+/** Stops the broker permanently, although the cluster may still rely on its replicas. */
 const keepAway: Follow = ({ host }, plan) => {
   if (!isBroker(host, plan) || !mayLoseBroker(plan)) return undefined
   const permanently = { action: kill(host, 0), permanent: true }
   return {
     steps: [
       { when: 0, ...permanently },
-      // For a broker that is down already.
+      // If the broker is already down, this kills it when it restarts.
       { when: { on: { kind: 'process-started', host }, nth: 1, after: 0 }, ...permanently },
     ],
     forUs: 3 * sessionUs(plan),
@@ -138,7 +138,7 @@ const keepAwayAndKillRest: Follow = (lead, plan) => {
   return away && { ...away, steps: [...away.steps, { when: DOWN_US, action: KILL_ALL }] }
 }
 
-/** The broker is killed, and returns when the rest of the cluster has settled: only to register and die permanently. */
+/** Kills the broker. It restarts when the cluster has settled, registers, and is then stopped permanently. */
 const keepAwayAfterRegistration: Follow = ({ host }, plan) => {
   if (!isBroker(host, plan) || !mayLoseBroker(plan)) return undefined
   const awayUs = 3 * sessionUs(plan)
@@ -152,7 +152,7 @@ const keepAwayAfterRegistration: Follow = ({ host }, plan) => {
   }
 }
 
-/** Do the other servers suffice? The conditions are those of departure.ts. */
+/** Whether the cluster stays available if it loses a broker for good. departure.ts applies the same rules. */
 function mayLoseBroker(plan: Plan): boolean {
   const { topics, faults, cluster } = plan
   const minIsr = ({ configs }: Plan['topics'][number]): number =>

@@ -1,7 +1,7 @@
 /**
- * A follow-up: a plan that runs like an earlier plan until a monitor has seen a violation, and from then on has only
- * faults that turn the violated state into harm for clients (consequences.ts). No added fault loses data or changes a
- * setting, so a follow-up owes at least what the earlier plan owes.
+ * Builds a follow-up plan, which repeats an earlier plan until a monitor has detected an invariant violation, and then
+ * has only faults that try to make the violation visible to clients (consequences.ts). No added fault loses data or
+ * changes a setting, so all guarantees of the earlier plan are still required.
  */
 import { type Micros, US_PER_MS } from '../../base/time.ts'
 import type { PlanOperation } from '../../config/workload.ts'
@@ -14,17 +14,17 @@ import { type Consequence, CONSEQUENCES, type Lead, type FollowUpStep } from './
 /** What the options of a campaign allow. */
 export interface FollowUpBounds {
   readonly families: readonly FaultFamily[]
-  /** True: the fault phase keeps its length (`--sim-time`). */
+  /** If true, the fault phase must not be extended, because the user has set `--sim-time`. */
   readonly isTimeFixed: boolean
 }
 
-/** A plan with the faults that have fired in its run: id, and time from the beginning of the fault phase. */
+/** A plan and the faults that fired in its run, each with its id and its time since the start of the fault phase. */
 export interface Past {
   readonly plan: Plan
   readonly struck: readonly (readonly [id: number, atUs: Micros])[]
 }
 
-/** Clients write this many times more while the added faults last. */
+/** The number of extra client writes during the added faults. */
 const WRITES = 8
 /** The fault phase lasts this much longer than the last added fault, so that clients go on after it. */
 const AFTERMATH_US = 300 * US_PER_MS
@@ -57,7 +57,7 @@ export function followUpPlan(
   }
 }
 
-/** The faults that have fired until this moment. They end when they did, although the fault phase may get longer. */
+/** Returns the faults that fired by `atUs`. They keep their end times, even if the fault phase is extended. */
 function faultsUntil({ plan, struck }: Past, atUs: Micros): readonly Fault[] {
   const times = new Map(struck.filter(([, time]) => time <= atUs))
   return withPredecessors(plan.faults, ({ id }) => times.has(id)).map(fault => {
@@ -72,11 +72,11 @@ function faultsUntil({ plan, struck }: Past, atUs: Micros): readonly Fault[] {
 }
 
 function faultOf({ when, ...step }: FollowUpStep, id: number, atUs: Micros): Fault {
-  // A timer for the moment itself would fire before the event that the monitor has seen.
+  // Without the extra microsecond, the fault would fire before the event that the monitor has detected.
   return { ...step, id, when: typeof when === 'number' ? { at: atUs + 1 + when } : { ...when, since: id - 1 } }
 }
 
-/** Repeats the last write of the plan, to the partition of the lead if that is of the same topic. */
+/** Adds copies of the plan's last write, if possible to the partition in which the violation occurred. */
 function withMoreWrites(operations: readonly PlanOperation[], lead: Lead, forUs: Micros): readonly PlanOperation[] {
   const writes = operations.filter(({ f }) => f === 'send' || f === 'transact' || f === 'transfer')
   const isOfTopic = (write: PlanOperation): boolean => write.f === 'send' && write.topic === lead.partition?.topic
@@ -87,7 +87,7 @@ function withMoreWrites(operations: readonly PlanOperation[], lead: Lead, forUs:
   const mayAim = writes.some(write => write.f === 'send' && write.partition === lead.partition?.partition)
   const all = [...operations]
   for (let nth = 0; nth < WRITES; nth++) {
-    // Close together at first, because a violated state may last only for a few messages.
+    // The first writes are close together, because the invalid state may last for only a few messages.
     const at = lead.atUs + 1 + Math.floor(forUs * (nth / (WRITES - 1)) ** 2)
     const next = all.findIndex(other => other.client === last.client && other.at > at)
     all.splice(next < 0 ? all.length : next, 0, {

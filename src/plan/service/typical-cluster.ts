@@ -12,7 +12,7 @@ import type { Swarm } from '../swarm.ts'
 
 /** For these fault families, the typical cluster covers every effect that a client can observe. */
 const TYPICAL_FAMILIES: readonly FaultFamily[] = ['partition', 'network', 'crash', ...SERVICE_FAMILIES]
-/** The kinds of fault that the coverage-guided search may add to a plan with the typical cluster. */
+/** The kinds of fault that `--search learning` may add to a plan with the typical cluster. */
 const TYPICAL_KINDS: readonly FaultKind[] = ['partition', 'clog', 'break', 'half-open', 'crash', 'pause', 'restart']
 
 /** This label in `Plan.swarm` marks the plans that use the typical cluster. */

@@ -1,11 +1,11 @@
 /**
- * The elements that shrinking can remove from a plan, in a fixed order: client operations, faults, explicit choices
- * (random events that the plan lists), buggify sites (rare but legal behaviour that the trial forces), unusual
- * settings, servers, partitions, moments, halves. A shrunk plan is the original with a subset of its elements.
+ * Lists the elements that shrinking can remove from a plan, in a fixed order: client operations, faults, explicit
+ * choices (random events that the plan lists), buggify sites (rare but legal behaviour that the trial forces), unusual
+ * settings, servers and partitions. A shrunk plan is the original with a subset of its elements.
  *
- * The moment of a fault is the time at which it is due, from which other faults count. Its half is the same fault with
- * half the duration. Both can be kept without the whole fault. Beside the whole fault they have no effect.
- * A hold that aims a fault (src/nemesis/holds.ts) is part of that fault's element.
+ * The list ends with two weaker forms of faults, which can replace the whole fault and have no effect while it remains.
+ * A `moment` keeps only the fault's trigger, because other faults may be timed relative to it. A half (`isHalf`) lasts
+ * half as long. A message delay that only positions a fault (src/nemesis/holds.ts) belongs to that fault's element.
  */
 import type { BuggifySite } from '../../config/buggify.ts'
 import type { ServerConfig, ServerSpec } from '../../config/cluster.ts'
@@ -28,7 +28,7 @@ export type Element =
   | { readonly kind: 'partition'; readonly topic: string; readonly partition: number }
   | { readonly kind: 'moment'; readonly id: number }
 
-/** An entity is one element, named by its first step. Maps the ids of all later steps to the id of that step. */
+/** Maps the id of each later step of an entity to that of its first step, because an entity is removed as a whole. */
 const firstStepsOf = ({ operations }: Plan): ReadonlyMap<number, number> =>
   new Map(inputGroups(operations).flatMap(([first, ...later]) => later.map(({ id }) => [id, first!.id] as const)))
 
@@ -62,8 +62,8 @@ export function elementsOf(plan: Plan): readonly Element[] {
 }
 
 /**
- * Does the element have an effect in this plan? False for the half and the moment of a fault that is still whole; true
- * if the plan was already reduced to that half or moment.
+ * Whether the element has an effect in this plan. The half and the `moment` of a fault have one only if the fault has
+ * already been reduced to that form.
  */
 export function isByItself(plan: Plan, element: Element): boolean {
   if (element.kind !== 'moment' && !(element.kind === 'fault' && element.isHalf === true)) return true
@@ -117,7 +117,7 @@ export function keepElements(whole: Plan, elements: readonly Element[], kept: re
   }
 }
 
-/** Nobody runs an ensemble of two or four servers, so its last server goes, too. */
+/** Removes one more ZooKeeper server if an even number is left, because real ensembles have an odd size. */
 function withOddEnsemble(servers: readonly ServerSpec[]): readonly ServerSpec[] {
   const ensemble = servers.filter(({ roles }) => roles.includes('zookeeper'))
   return ensemble.length % 2 === 1 ? servers : servers.filter(server => server !== ensemble.at(-1))

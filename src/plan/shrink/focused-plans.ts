@@ -1,18 +1,18 @@
-/** The first candidates of shrinking, which have only the input that a finding names and the faults that fired. */
+/** Builds the first shrink candidates, with only the input that the anomaly involves and the faults that fired. */
 import { inputGroups } from '../../config/input.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import type { Plan } from '../plan.ts'
 import { type Element, elementsOf, isByItself, keepElements } from './elements.ts'
 
 interface Focus {
-  /** Ids of records and requests. A step stands for its whole entity. */
+  /** The ids of the records and requests to keep. Keeping one step of an entity keeps all its steps. */
   readonly operations: readonly number[]
   readonly firedFaults: readonly number[]
-  /** Faults that were due, but had no effect. Other faults may count from their time. */
+  /** The faults that were triggered but had no effect. Other faults may be timed relative to them. */
   readonly skippedFaults: readonly number[]
 }
 
-/** The likelier plan comes first. There is none unless the focus leaves out some of the input and keeps some. */
+/** Returns the most promising candidate first, and none if the focus keeps all of the input or none of it. */
 export function focusedPlans(plan: Plan, { operations, firedFaults, skippedFaults }: Focus): Plan[] {
   const groups = inputGroups(plan.operations)
   const others = groups.filter(group => !group.some(({ id }) => operations.includes(id)))
@@ -26,7 +26,7 @@ export function focusedPlans(plan: Plan, { operations, firedFaults, skippedFault
   const elements = elementsOf(plan)
   const focused = keepElements(plan, elements, elements.map(isKept))
   if (focused === undefined) return []
-  // With one record, a fault would wait in vain for the third commit.
+  // With less input, a later occurrence of a trigger, such as the third commit, may never be reached.
   const faults = focused.faults.map(atFirstOccurrence)
   return faults.every(fault => focused.faults.includes(fault)) ? [focused] : [{ ...focused, faults }, focused]
 }

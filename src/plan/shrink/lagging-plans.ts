@@ -1,6 +1,6 @@
 /**
- * A stale read often needs a race, or several faults that only happen to delay a consumer. These candidates of
- * shrinking make the same calls one after another, while one instance lags behind the log.
+ * Builds shrink candidates for a stale read. The original failure often involves a race, or several faults that happen
+ * to delay a consumer. A candidate makes the same calls sequentially, while one instance lags behind the log.
  */
 import { msToUs } from '../../base/time.ts'
 import { ApiKey } from '../../kafka/protocol/api-keys.ts'

@@ -11,28 +11,29 @@ import { withLongRecovery } from '../recovery-time.ts'
 import { evenlySlower, redrawn, slowerPlans } from './slower-plans.ts'
 
 /**
- * `allowed`: the run shows the anomaly too, but its settings allow it. `spared`: the anomaly is gone, but so is a fault
- * that it needs, which says nothing about the setting.
+ * The outcome of a run with changed settings. `allowed` means that the anomaly still occurs, but the new settings
+ * permit it. `spared` means that it is gone because a required fault did not fire, which says nothing about the
+ * setting.
  */
 export type SettingsOutcome = 'same' | 'allowed' | 'gone' | 'spared' | 'unknown'
 
 export interface SettingsOptions {
   /** @returns undefined when no further run may be made */
   readonly outcomeOf: (candidate: Plan) => Promise<SettingsOutcome | undefined>
-  /** These are tested, but never replaced. */
+  /** The settings that the user has specified. They are tested, but never replaced. */
   readonly given: GivenSettings | undefined
-  /** A user's code has timers of its own, which do not grow with the plan. */
+  /** True for a user's code, whose timers cannot be scaled with the plan. */
   readonly hasOwnTimers: boolean
 }
 
 const FEW_TRIES = 2
-/** Shrinking has tried none of these. */
+/** Values of `Plan.redraw` that the earlier phases of shrinking have not tried. */
 const OTHER_DRAWS = [1_001, 1_002, 1_003, 1_004]
 
-/** No plan saves time by a larger factor. A time that is shorter still, such as an expiry, is there for its own sake. */
+/** The largest factor by which a timeout is shortened just to save time. A shorter value is itself under test. */
 const MAX_SCALE = 2_000
 
-/** It is only lowered to let groups have short sessions. */
+/** This setting is lowered only to permit short session timeouts, so it is restored together with them. */
 const LEAST_SESSION = 'group.min.session.timeout.ms'
 
 const isScaled = ({ name, isShortened, value, standard }: PlanSetting): boolean =>
@@ -41,14 +42,14 @@ const isScaled = ({ name, isShortened, value, standard }: PlanSetting): boolean 
 export class ShrinkingSettings {
   /** The plan with the fewest changed settings that still fails. */
   plan: Plan
-  /** A run was refused, so settings may be left that the failure does not need. */
+  /** True if no further run was allowed, so the plan may still have settings that the failure does not need. */
   isCutShort = false
   private readonly options: SettingsOptions
-  /** Some shortened timeouts are left, of which it is not known which are needed. */
+  /** True if shortened timeouts remain, and it is unknown which of them the failure needs. */
   private keepsTimeouts = false
-  /** As in `Plan`. */
+  /** See `isFragile` in `Plan.needs`. */
   private isFragile = false
-  /** By plan, so that no run is repeated. */
+  /** Caches the outcome of each candidate plan. */
   private readonly outcomes = new Map<string, SettingsOutcome>()
 
   constructor(plan: Plan, options: SettingsOptions) {
@@ -58,7 +59,7 @@ export class ShrinkingSettings {
 
   async shrink(): Promise<void> {
     const { hasOwnTimers } = this.options
-    // The servers of a user's trial seldom matter, and each of its runs is slow.
+    // Server settings seldom matter to a failure of a user's code, and its runs are slow, so first try to reset all.
     if (hasOwnTimers && (await this.reset(this.namesWhere(() => true)))) return
     await this.resetInHalves(this.namesWhere(one => !isScaled(one)))
     this.keepsTimeouts = !(await this.restoreTimeouts(FEW_TRIES)) && (hasOwnTimers || !(await this.searchTimings()))
@@ -72,7 +73,7 @@ export class ShrinkingSettings {
     this.isFragile = draws.length === 0
   }
 
-  /** Other draws of the latencies with which the plan fails too. */
+  /** Returns values of `Plan.redraw`, and thus other latencies, with which the plan still fails. */
   private async failingDraws(): Promise<number[]> {
     const draws: number[] = []
     for (const redraw of OTHER_DRAWS)
@@ -81,13 +82,13 @@ export class ShrinkingSettings {
     return draws
   }
 
-  /** Without random events, draws differ only in the placement of replicas and in the jitter of retries. */
+  /** One is enough without random events, since only the replica placement and the retry jitter then vary. */
   private wantedDraws(): number {
     const { latency, choices } = this.plan
     return latency.kind === 'constant' && choices.mode === 'explicit' && choices.fired.length === 0 ? 1 : 2
   }
 
-  /** A plan that fails with only one timing is lost by any change but one that slows everything down alike. */
+  /** If a failure depends on one exact timing, only a uniform slowdown of the whole plan can preserve it. */
   private async searchTimings(): Promise<boolean> {
     const isRobust = (await this.failingDraws()).length > 0
     return (isRobust && (await this.restoreTimeouts(Infinity))) || this.restoreSomeTimeouts()
@@ -95,7 +96,7 @@ export class ShrinkingSettings {
 
   /** Tests each setting that is left. @returns undefined if not all could be tested */
   async needs(): Promise<Omit<NonNullable<Plan['needs']>, 'anomaly'> | undefined> {
-    // A setting may become free when another one is reset, as idempotence does with acks=all.
+    // Resetting one setting may allow another to be reset. For example, acks=all allows idempotence.
     for (let before: Plan | undefined; before !== this.plan;) {
       before = this.plan
       for (const name of this.namesWhere(this.isTested)) await this.reset([name])
@@ -107,7 +108,7 @@ export class ShrinkingSettings {
       if (outcome === 'same') settings.push(...(await this.neededBehind(name, left)))
       if (outcome !== 'gone' && outcome !== 'unknown') continue
       settings.push(name)
-      // The other timings of a user's code were not tried.
+      // A user's code was not run with other timings, so the setting may only have shifted the timing.
       const isDoubtful = this.options.hasOwnTimers && !left.some(one => one.name === name && one.isGiven)
       this.isFragile ||= isDoubtful || outcome === 'unknown'
     }
@@ -120,7 +121,7 @@ export class ShrinkingSettings {
     }
   }
 
-  /** A given setting stays in the plan although the failure does not need it, and may hide one that it does need. */
+  /** Finds required settings that are masked by a user's setting, which stays in the plan even if it is not needed. */
   private async neededBehind(name: string, known: readonly PlanSetting[]): Promise<string[]> {
     const freed = withDefaults(this.plan, [name])
     const names = changedSettingsOf(freed, this.options.given)
@@ -132,7 +133,7 @@ export class ShrinkingSettings {
     return needed
   }
 
-  /** In a plan that is timed for short timeouts, each of them would seem to be needed. */
+  /** Remaining short timeouts are not tested: the faults are timed for them, so each would appear to be needed. */
   private readonly isTested = (setting: PlanSetting): boolean =>
     !this.keepsTimeouts || !isScaled(setting) || setting.isGiven
 
@@ -146,7 +147,7 @@ export class ShrinkingSettings {
     return true
   }
 
-  /** Settings of one name stay or go together. */
+  /** Settings with the same name, for example on several clients, are reset together. */
   private namesWhere(isWanted: (setting: PlanSetting) => boolean): string[] {
     return [...groupBy(changedSettingsOf(this.plan, this.options.given), ({ name }) => name)]
       .filter(([, same]) => isWanted(same[0]!) && !same.some(({ isGiven }) => isGiven))

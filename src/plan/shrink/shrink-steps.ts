@@ -11,7 +11,7 @@ const FEW_FAULTS = 3
 const SOME_FAULTS = 16
 /** A plan with this few operations is short enough. */
 const FEW_OPERATIONS = 10
-/** Most executions for one removal of operations. */
+/** The maximum number of executions for one call of `removeOperations`. */
 const OPERATION_DRAWS = 60
 
 /** Removes elements of these classes until every remaining element is needed. */
@@ -52,7 +52,7 @@ async function removeChunks(
   return hasRemoved
 }
 
-/** Removes a fault, but keeps its moment: the time from which other faults count (see elements.ts). */
+/** Removes the effect of a fault but keeps its trigger, relative to which other faults are timed. */
 export async function keepOnlyMoment(shrinking: ShrinkingPlan): Promise<boolean> {
   for (const index of faultsLeft(shrinking)) {
     const moment = partOf(shrinking, index, ({ kind }) => kind === 'moment')
@@ -67,7 +67,7 @@ export async function halveOneFault(shrinking: ShrinkingPlan): Promise<boolean> 
   if (executionLimit(shrinking, shrinking.options.budget) === 0) return false
   for (const index of faults) {
     const half = partOf(shrinking, index, element => element.kind === 'fault' && element.isHalf === true)
-    // A fault that was halved before is its own half.
+    // A fault that has already been halved is not halved again.
     if (half === undefined || half === index) continue
     for (const other of faults)
       if (other !== index && (await shrinking.remove([index, other], { restored: [half] }))) return true
@@ -97,7 +97,7 @@ export async function exchangeFaults(shrinking: ShrinkingPlan): Promise<boolean>
   return false
 }
 
-/** Draws new latencies: a coincidence that needed many faults may need fewer in another draw. */
+/** Tries other random latencies, under which the same race may need fewer faults. */
 export async function redrawForFewerFaults(shrinking: ShrinkingPlan): Promise<boolean> {
   // The other half of the budget is for operations.
   const limit = executionLimit(shrinking, shrinking.options.budget / 2)
@@ -110,9 +110,7 @@ export async function redrawForFewerFaults(shrinking: ShrinkingPlan): Promise<bo
   return false
 }
 
-/**
- * Removes up to half of the operations. Operations often matter only by their timing, so it also draws new latencies.
- */
+/** Removes up to half of the operations. They often matter only for the timing, so other latencies are tried too. */
 export async function removeOperations(shrinking: ShrinkingPlan): Promise<boolean> {
   const operations = shrinking.removable(['operation'])
   if (operations.length <= FEW_OPERATIONS) return false
@@ -128,7 +126,7 @@ export async function removeOperations(shrinking: ShrinkingPlan): Promise<boolea
 
 const faultsLeft = (shrinking: ShrinkingPlan): number[] => shrinking.left('fault', 'choice')
 
-/** Index of the half or the moment of a fault; undefined when the element is no fault, or has no such part. */
+/** Returns the index of a weaker form of a fault (see elements.ts), or undefined if the element has no such form. */
 function partOf({ elements }: ShrinkingPlan, fault: number, isPart: (element: Element) => boolean): number | undefined {
   const whole = elements[fault]!
   if (whole.kind !== 'fault') return undefined
@@ -137,9 +135,9 @@ function partOf({ elements }: ShrinkingPlan, fault: number, isPart: (element: El
 }
 
 /**
- * Limit of executions for removing one more fault or choice: 0 if they are few enough, and with more than
- * `SOME_FAULTS`, which have too many pairs. Otherwise `most`; with only one too many, also at most twice the executions
- * so far.
+ * Returns the execution limit for removing one more fault or choice, which is normally `most`. It is 0 if few enough
+ * are left, or if there are too many to try all pairs. If only one more need be removed, it is at most twice the
+ * executions so far.
  */
 function executionLimit(shrinking: ShrinkingPlan, most: number): number {
   const { length } = faultsLeft(shrinking)

@@ -28,7 +28,7 @@ export async function shrinkValues(failing: FailingInput, input: WorkloadInput):
 export const hasChangedArbitraries = (operations: readonly PlanOperation[], input: WorkloadInput): boolean =>
   inputGroups(operations).some(group => group[0]!.input !== undefined && regenerated(group, input) === undefined)
 
-/** Undefined also if the arbitrary has changed since the plan was stored. Its shrinker then cannot take the value. */
+/** Regenerates the stored values for their shrinker. Returns undefined if the arbitrary now generates others. */
 function regenerated(group: Group, input: WorkloadInput): Shrinkable<Group> | undefined {
   const stored = group[0]!.input
   if (stored === undefined) return undefined

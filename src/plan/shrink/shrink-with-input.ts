@@ -15,7 +15,7 @@ import { DISTURBANCES, shrink, type Shrunk } from './shrink.ts'
 import { type FailingInput, shrinkValues } from './shrink-values.ts'
 import type { ShrinkOptions } from './shrinking-plan.ts'
 
-/** Faults, and then the number of records, shrink until this part of the budget is used. Values need the rest. */
+/** The fractions of the budget at which the removal of faults and of records stops. The rest is for values. */
 const SHARE_OF_FAULTS = 0.2
 const SHARE_OF_REMOVAL = 0.6
 const MAX_EARLIER = 3
@@ -86,7 +86,7 @@ class FailingPlan implements FailingInput {
     return false
   }
 
-  /** Several faults often only hit a window that a single fault can hit when little input is left. */
+  /** Once little input is left, one well-placed fault can often replace several. */
   async trySingleFault(): Promise<boolean> {
     const { plan } = this
     if (withoutHolds(plan.faults).length < 2) return false
@@ -105,7 +105,7 @@ class FailingPlan implements FailingInput {
   }
 }
 
-/** The faults with fewer occurrences to wait for, after the removal of so many operations. */
+/** Returns variants of the faults that trigger at earlier occurrences, to make up for the removed operations. */
 function earlier(faults: readonly Fault[], removed: number): readonly (readonly Fault[])[] {
   const most = Math.max(1, ...faults.map(({ when }) => ('nth' in when ? when.nth : 1))) - 1
   // An operation may cause one occurrence, several, or none.

@@ -1,17 +1,16 @@
 /**
- * Shrinks a plan by delta debugging (Zeller's ddmin) over its elements. It removes whole groups first (every choice,
- * the faults of a kind, the operations of a client), then halves and quarters, then single elements, until every
- * remaining element is needed.
+ * Shrinks a plan by delta debugging (Zeller's ddmin) over its elements. It removes whole groups first (all random
+ * events, the faults of a kind, the operations of a client), then halves and quarters, then single elements, until
+ * every remaining element is needed.
  *
- * The result may be a local minimum, where every fault matters only by its timing. While several faults are left,
+ * The result may be a local minimum, in which faults matter only for the timing. While several faults are left,
  * shrinking therefore also halves the duration of a fault to remove another, restores a removed fault to remove two
- * others, and draws new latencies under which another fault can go. It may also remove the effect of a fault and keep
- * only its `moment`, the time for which later faults wait. New latencies are drawn before operations are removed: with
- * many operations the anomaly appears in far more draws.
+ * others, and tries other random latencies. It may also remove the effect of a fault and keep only its trigger
+ * (`moment`), for which later faults wait. Other latencies are tried before operations are removed, because the anomaly
+ * is far more likely to recur with many operations.
  *
- * Two deviations from textbook ddmin: groups are tried in the order in which they are most often removable, and every
- * execution counts against a budget. When the budget is used up, the result is the smallest failing plan so far, with
- * `cutShort` set.
+ * Unlike textbook ddmin, it tries the groups that are most often removable first, and every execution counts against a
+ * budget. When the budget is used up, the result is the smallest failing plan so far, with `cutShort` set.
  */
 import { describeElement } from './describe-element.ts'
 import type { Element } from './elements.ts'
@@ -35,7 +34,7 @@ export interface RemainingElement {
 
 export interface Shrunk {
   readonly plan: Plan
-  /** By element of the original plan (`elementsOf`): true if the smaller plan still has it. */
+  /** For each element of the original plan (`elementsOf`), whether the smaller plan still has it. */
   readonly kept: readonly boolean[]
   readonly executions: number
   /** True if the budget ended, or shrinking was interrupted, while more elements might have been removable. */

@@ -10,13 +10,13 @@ export interface ShrinkOptions {
   readonly budget: number
   /** True when this candidate still shows the same anomaly under the same guarantee. */
   readonly fails: (candidate: Plan) => boolean | Promise<boolean>
-  /** Additional executions of the last call of `fails`; absent: none. */
+  /** Returns how many extra executions the last call of `fails` has used. */
   readonly extraExecutions?: () => number
-  /** Called before each execution. True: stop with the smallest plan so far. */
+  /** Called before each execution. If it returns true, shrinking stops with the smallest plan so far. */
   readonly isInterrupted?: () => boolean
-  /** So few faults are not worth a search for a way out of a local minimum; absent: 3. */
+  /** With at most this many faults left, shrinking accepts a local minimum. The default is 3. */
   readonly fewFaults?: number
-  /** True for elements that must stay; absent: none. */
+  /** Returns true for the elements that must not be removed. */
   readonly keeps?: (element: Element) => boolean
   /** Called after each removal, with the number of elements left and of executions so far. */
   readonly progress?: (kept: number, executions: number) => void
@@ -31,9 +31,9 @@ export class ShrinkingPlan {
   executions = 0
   /** True if the budget ended, or shrinking was interrupted, while more elements might have been removable. */
   isCutShort = false
-  /** The next draw of latencies to try. */
+  /** The next value of `Plan.redraw`, which seeds the latencies, to try. */
   nextDraw: number
-  /** The draw of latencies under which the plan fails. */
+  /** The value of `Plan.redraw` with which the plan fails. */
   private draw: number
   /** Number of elements of the smallest failing plan. */
   private size: number
@@ -45,7 +45,7 @@ export class ShrinkingPlan {
     this.original = plan
     this.options = options
     this.elements = elementsOf(plan)
-    // A whole fault begins without its half and its moment (elements.ts). Either may replace the whole fault later.
+    // The weaker forms of a fault (see elements.ts) start out excluded. Either may replace the fault later.
     this.kept = this.elements.map(element => isByItself(plan, element))
     this.isRemovable = this.elements.map(element => options.keeps?.(element) !== true)
     this.size = this.elements.length
@@ -82,8 +82,8 @@ export class ShrinkingPlan {
   }
 
   /**
-   * Removes elements if the plan fails without them. `restored`: elements to bring back in exchange; `draw`: the draw
-   * of latencies to use from then on.
+   * Removes elements if the plan still fails without them. `restored` lists elements to bring back in exchange, and
+   * `draw` is the value of `Plan.redraw` to use from then on.
    * @returns true when they were removed
    */
   async remove(

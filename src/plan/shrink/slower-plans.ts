@@ -1,6 +1,6 @@
 /**
- * The plans in which a failure is tried with Kafka's own timeouts. No single factor fits all of them: a fault may have
- * to outlast the session of a broker, or also a request, which Kafka lets wait much longer.
+ * Builds slower versions of a failing plan, to reproduce it with Kafka's default timeouts. Several factors are tried,
+ * because a fault may have to outlast the broker session timeout, or the much longer request timeout.
  */
 import { below, draw32 } from '../../base/random.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
@@ -16,14 +16,14 @@ const TRIGGER_US = msToUs(10_000)
 const MAX_FACTOR = 100
 /** A longer run would cost too much, and so would its report. */
 const MAX_CHAOS_US = msToUs(1_200_000)
-/** For timeouts that are left when those of sessions and requests have their defaults. */
+/** The largest factor that is tried when the session and request timeouts already have their defaults. */
 const MAX_LAST_FACTOR = 5
-/** So many plans have a factor of their own for each gap and span. */
+/** The number of candidates in which each interval and each duration gets its own random factor. */
 const MIXED_PLANS = 12
 const SESSIONS = ['zookeeper.session.timeout.ms', 'broker.session.timeout.ms']
 const REQUESTS = ['request.timeout.ms', 'replica.lag.time.max.ms']
 
-/** The cheapest and likeliest come first. */
+/** Returns the cheapest and most promising candidates first. */
 export function slowerPlans(failing: Plan, given: GivenSettings | undefined): Plan[] {
   const plan = withLossesEverywhere(failing)
   const factors = factorsOf(plan)
@@ -42,7 +42,7 @@ export function slowerPlans(failing: Plan, given: GivenSettings | undefined): Pl
   ].filter(({ timing }) => timing.chaosUs <= MAX_CHAOS_US)
 }
 
-/** In these the network and the disks are slower too, which keeps the races of the plan as they are. */
+/** Returns candidates whose network and disks are slowed down by the same factor, which preserves the races. */
 export function evenlySlower(plan: Plan, given: GivenSettings | undefined): Plan[] {
   const { operations, faults, choices, latency, fsync, timing } = plan
   return factorsOf(plan).map(factor => ({
@@ -62,7 +62,7 @@ function factorsOf(plan: Plan): number[] {
   return [...new Set((usual.length > 0 ? usual : last).map(Math.ceil))].sort((a, b) => a - b)
 }
 
-/** With other timeouts another broker may lead, and a power failure must then take the same writes from that one. */
+/** Copies each loss of unsynced writes to all brokers, because another broker may lead under other timeouts. */
 function withLossesEverywhere(plan: Plan): Plan {
   const { choices, cluster } = plan
   if (choices.mode !== 'explicit') return plan
@@ -75,7 +75,7 @@ function withLossesEverywhere(plan: Plan): Plan {
   return { ...plan, choices: { ...choices, fired: [...new Map(fired.map(one => [one.key, one])).values()] } }
 }
 
-/** The shortened times grow up to their defaults. */
+/** Multiplies the shortened timeouts by `factor`, up to their defaults. */
 function slowerBy(plan: Plan, given: GivenSettings | undefined, factor: number, chaosUs: Micros): Plan {
   const grown = ({ value, standard, isShortened, isGiven }: PlanSetting): unknown =>
     isShortened && !isGiven ? Math.min(Number(standard), factor * Number(value)) : value

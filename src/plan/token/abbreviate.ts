@@ -1,14 +1,14 @@
 /**
- * Shortens objects with many settings: what remains is the number of a typical object and the differences from it.
- * `typical-settings.ts` lists the typical objects and is part of the token format.
+ * Compresses an object with many settings into the index of a similar template and the differences from it.
+ * `typical-settings.ts` lists the templates, and is part of the token format.
  */
 import { TYPICAL_SETTINGS } from './typical-settings.ts'
 
 type Settings = { readonly [name: string]: unknown }
 
-/** Field with the number of the typical object. No field of a plan has this name. */
+/** The key for the index of the template. No field of a plan has this name. */
 const TYPICAL = '='
-/** Field with the names that only the typical object has. */
+/** The key for the fields of the template that the object lacks. */
 const WITHOUT = '-'
 /** Smaller objects are short already. */
 const LEAST_NAMES = 6
@@ -34,7 +34,7 @@ export function abbreviate(value: unknown, isWhole: (settings: Settings) => bool
   return shortest
 }
 
-/** Names of the typical object are given by their index. */
+/** A field that the template also has is identified by its position in the template. */
 function differences(settings: Settings, typical: Settings, index: number): Settings {
   const names = Object.keys(typical)
   const without = names.flatMap((name, at) => (Object.hasOwn(settings, name) ? [] : [at]))
@@ -44,7 +44,7 @@ function differences(settings: Settings, typical: Settings, index: number): Sett
   return { [TYPICAL]: index, ...(without.length === 0 ? {} : { [WITHOUT]: without }), ...Object.fromEntries(different) }
 }
 
-/** The reverse of `abbreviate`; names that the typical object lacks come last. */
+/** Reverses `abbreviate`. Fields that the template lacks come last. */
 export function expand(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(expand)
   if (!isObject(value)) return value

@@ -18,7 +18,7 @@ const load = createRequire(import.meta.url)
 let loaded: typeof Pako | undefined
 const pako = (): typeof Pako => (loaded ??= load('pako') as typeof Pako)
 
-/** Deflated data can be a thousand times shorter than its content. */
+/** Limits the unpacked size, because deflated data can expand a thousandfold. */
 export const MAX_UNPACKED_BYTES = 40_000_000
 
 /** The numbers of these fields go into the list. */
@@ -33,7 +33,7 @@ const LISTED: ReadonlySet<string> = new Set(
  * are sorted by them.
  */
 const RISING: ReadonlySet<string> = new Set(['at', 'id'])
-/** Timeouts are drawn as these many milliseconds times the scale of the plan, in percent. */
+/** Generated timeouts are one of these values in milliseconds, times the plan's scale in percent. */
 const SCALED = [
   1100, 900, 700, 150, 300, 1500, 200, 1200, 1000, 250, 500, 80, 400, 3000, 120, 3300, 2800, 8400, 1400,
 ] as const
@@ -44,7 +44,7 @@ const CONSTANT: ReadonlySet<number> = new Set([
 
 const LISTED_MARK = '#'
 const SCALED_MARK = '~'
-/** Stands before a text of the plan that begins like a mark. */
+/** Escapes a string of the plan that begins like a placeholder. */
 const TEXT_MARK = "'"
 
 type Mutable = { [key: string]: unknown }
@@ -109,7 +109,7 @@ class Unmarker {
   }
 }
 
-/** Numbers in base 128, the lowest bit for the sign. */
+/** Encodes the numbers as zigzag varints. */
 function bytesOf(numbers: readonly number[]): Uint8Array {
   const bytes: number[] = []
   for (const number of numbers) {
@@ -144,7 +144,7 @@ const hasListed = (value: unknown): boolean => JSON.stringify(value).includes(`"
 /** The scale of a plan in percent, from a timeout that is 200 ms at scale 100. */
 const scaleOf = (plan: Pick<Plan, 'cluster'>): number => Math.round(plan.cluster.server.quorumElectionTimeoutMs / 2)
 
-/** Without `swarm`, which describes how the plan was drawn and has no effect. */
+/** Omits `swarm`, which only describes how the plan was generated. */
 export function packPlan({ swarm: _, format, ...plan }: Plan): Uint8Array {
   if (format !== PLAN_FORMAT) throw new TrialError('internal', `tokens hold plans of format ${PLAN_FORMAT} only`)
   const scale = scaleOf(plan)

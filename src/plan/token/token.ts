@@ -1,6 +1,7 @@
 /**
- * Tokens of format t5: one word of letters and digits that holds a whole plan and the digests of its run. A double
- * click selects it, and neither generator nor defaults of a later version change what it means.
+ * Encodes and decodes replay tokens of format t5. A token holds a whole plan and the digests of its run, so its meaning
+ * does not depend on the generator or the defaults of a later version. It has only letters and digits, so that a double
+ * click selects it.
  */
 import { mix, mixString } from '../../base/random.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -11,7 +12,7 @@ const PREFIX = 't5'
 const LETTERS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
 const BASE = BigInt(LETTERS.length)
 const CHECK_LETTERS = 4
-/** Four bytes of digests, two of the build, two of the anomaly. */
+/** The header has four bytes for the digests, two for the build and two for the anomaly. */
 const HEAD_BYTES = 8
 /** Limits the time for reading a token. Only a plan with about 750 kB of incompressible input is longer. */
 const MAX_LETTERS = 1_000_000
@@ -20,17 +21,17 @@ const LETTERS_AT_ONCE = 64
 
 export interface TokenContent {
   readonly plan: Plan
-  /** Low bits of the digests of the run (20 and 12), and of the build that made the token (16). */
+  /** The low 20, 12 and 16 bits of the digests of the events, the history, and the build that made the token. */
   readonly eventBits: number
   readonly historyBits: number
   readonly buildBits: number
-  /** 12 bits that name the reported anomaly, with `VIOLATION_BIT` if it was a violation; 0: any violation. */
+  /** A 12-bit hash of the reported anomaly, plus `VIOLATION_BIT` if it was a violation. 0 matches any violation. */
   readonly witnessBits: number
 }
 
 export const VIOLATION_BIT = 0x1000
 
-/** Names an anomaly by 12 bits, the same as in tokens of format t3. Never 0, which stands for none. */
+/** Hashes an anomaly to 12 bits, as token format t3 does. The result is never 0, which means no anomaly. */
 export function witnessBitsOf(anomaly: string): number {
   let hash = 3
   for (let i = 0; i < anomaly.length; i++) hash = mix(hash, anomaly.charCodeAt(i))
@@ -41,7 +42,7 @@ export const encodeToken = (content: TokenContent): string => tokenOfBytes(packC
 
 /** @returns undefined if the plan is larger than `decodeToken` accepts */
 export function encodeTokenWithinLimits(content: TokenContent): string | undefined {
-  // Marks can make the packed text longer than the JSON.
+  // Placeholders can make the packed text longer than the JSON.
   if (Buffer.byteLength(JSON.stringify(content.plan)) > MAX_UNPACKED_BYTES / 2) return undefined
   const bytes = packContent(content)
   return letterCountOf(bytes) > MAX_LETTERS ? undefined : tokenOfBytes(bytes)
