@@ -1,4 +1,7 @@
-/** Tells that the partition of a record was added to its topic later: consumers learn of it only after a while. */
+/**
+ * Adds a story step if the record's partition was added after its topic was created, because consumers discover new
+ * partitions only after a delay.
+ */
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import type { PartitionOffset } from './find-subject.ts'

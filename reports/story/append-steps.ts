@@ -1,4 +1,4 @@
-/** Tells which leader first had a record in its log. */
+/** Builds the story step in which a leader first appends the record to its log. */
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import { appendStep, isRepeated, leaderAppends, producerText } from './leader-appends.ts'

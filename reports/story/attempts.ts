@@ -1,4 +1,4 @@
-/** The sends, statements and calls of services in one form: when each began, and whether and how it ended. */
+/** Lists a service's Kafka sends, database statements and HTTP calls in one form, each with its start and outcome. */
 import { partitionName } from '../../src/base/partition-name.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
 import { sendRequest } from '../../src/sim-api/observations/service.ts'
@@ -12,38 +12,38 @@ export interface Attempt extends Act {
   readonly kind: 'send' | 'statement' | 'call'
   /** What follows the kind in a sentence: `to bills`, `POST https://example.com/bills`, or the statement. */
   readonly detail: string
-  /** Equal for attempts that do the same work for different records. */
+  /** The topic, table or endpoint. It is the same for attempts that do the same work for different records. */
   readonly place: string
-  /** Tells apart the kinds of access to one sink: a statement without its values. */
+  /** Distinguishes the kinds of access to one sink. For a statement, it is the text without its values. */
   readonly work: string
   /** The statement, the URL with the body, or each record of a send. */
   readonly contents: readonly string[]
   readonly query?: Query
   readonly isWrite: boolean
-  /** Of the records that it carries. */
+  /** The record ids that occur in its contents. */
   readonly ids: readonly string[]
-  /** Undefined: there was no response. */
+  /** The response, if there was one. */
   readonly end: Pick<Act, 'index' | 'event'> | undefined
-  /** What a successful response says, such as the first rows. */
+  /** The content of a successful response, such as the first rows. */
   readonly result: string | undefined
-  /** Only of a call. */
+  /** The request headers. Only HTTP calls have them. */
   readonly headers?: readonly string[]
-  /** Undefined: it has succeeded, or had no response. */
+  /** The error, or undefined if the attempt succeeded or got no response. */
   readonly error: string | undefined
-  /** The error shows that it had no effect. */
+  /** Whether the error proves that the attempt had no effect. */
   readonly isRefused: boolean
-  /** A fault of a dependency has hit it. */
+  /** Whether an injected fault of a database or an HTTP endpoint hit the attempt. */
   readonly isInjected: boolean
 }
 
 const LONGEST = 120
 
-/** `send to bills` */
+/** Returns a phrase such as `send to bills`. */
 export const attemptText = ({ kind, detail }: Attempt): string => `${kind} ${detail}`
 
 export const hasSucceeded = ({ end, error }: Attempt): boolean => end !== undefined && error === undefined
 
-/** In the order of time. */
+/** Returns all attempts in chronological order. */
 export const attemptsIn = (timeline: Timeline, trace: ColumnarTrace): Attempt[] =>
   [...sendsIn(timeline, trace), ...statementsIn(timeline, trace), ...callsIn(timeline, trace)].sort(
     (a, b) => a.index - b.index,
@@ -106,7 +106,7 @@ function statementsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
   })
 }
 
-/** A write in a transaction has its response only when the transaction ends, and fails with the transaction. */
+/** Gives a statement the outcome of its transaction, because a write succeeds or fails only with that transaction. */
 export function withTransactionEnd(attempt: Attempt, queries: readonly Query[]): Attempt {
   if (attempt.query?.end?.data.isOpen !== true || attempt.error !== undefined) return attempt
   const rest = restOfTransaction(attempt.query, queries)
@@ -120,15 +120,15 @@ export function withTransactionEnd(attempt: Attempt, queries: readonly Query[]):
   }
 }
 
-/** A transaction that writes on after an error has recovered from it. */
+/** An error is not fatal if a later write in the same transaction succeeds. */
 const isFatal = (failed: Query, transaction: readonly Query[]): boolean =>
   !transaction.some(({ index, data, end }) => index > failed.index && isChange(data) && end?.data.error === null)
 
-/** The host of a call responds at once, unless a fault has hit the call. */
+/** Lists the HTTP calls. A stubbed endpoint responds immediately, unless a fault hits the call. */
 export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
   const hits = factsOf('dependency-failed', 'failed', timeline, trace).filter(({ data }) => data.operation === 'call')
   const calls = factsOf('service-called', 'call', timeline, trace)
-  // A program of the trial may take long, and a call to it is observed again with its response.
+  // A call to another program of the trial takes time, so it is traced twice: when it starts and when it returns.
   const pending = factsOf('service-awaits-call', 'call', timeline, trace).filter(
     one => !calls.some(call => call.index > one.index && call.data.url === one.data.url && isSameProcess(call, one)),
   )

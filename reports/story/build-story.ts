@@ -1,6 +1,6 @@
 /**
- * Builds the story of a failure. The steps of the checker are the story. Where it gives none, or leaves gaps, events of
- * the run are added while there is room. `story-rules.ts` then adds what no story may lack.
+ * Builds the story of a failure, which is the short list of events that explain it. It starts from the checker's steps,
+ * and fills the gaps with events of the run while there is room. `story-rules.ts` then adds the required steps.
  */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
@@ -41,22 +41,22 @@ export interface StoryInput {
   readonly timeline: Timeline
   readonly trace: ColumnarTrace
   readonly history: readonly Operation[]
-  /** The workload belongs to this package, and has no check of a user. */
+  /** Whether the workload is built in, and so has no check written by a user. */
   readonly isShipped?: boolean
   /** The evidence of the causes that the report names. */
   readonly ofCauses?: readonly StoryStep[]
   /** The first of these causes. */
   readonly cause?: Cause | undefined
-  /** The plan is shrunk or is a scenario, so the failure is taken to need each of its faults. */
+  /** Whether the plan is shrunk or is a scenario. The failure is then assumed to need each of its faults. */
   readonly isMinimal?: boolean
-  /** What the trial has sent to a user's code. */
+  /** The records and requests that the trial sent to the user's code. */
   readonly inputs?: readonly SentInput[]
 }
 
 const MAX_STEPS = 7
 const MAX_WAITS = 4
 const OF_FATE: ReadonlySet<StoryStep['code']> = new Set(['appended', 'output-written'])
-/** What happened this long before the first step may have led to it. */
+/** Events up to this long before the first step may have led to it. */
 const BEFORE_US = 1_500_000
 
 export function buildStory(input: StoryInput): StoryStep[] {
@@ -65,14 +65,14 @@ export function buildStory(input: StoryInput): StoryStep[] {
   const isOfUser = isUsersFinding(finding, input)
   const run = { ...input, finding, isOfUser, nameOf: namesOf(plan), programs: programsOf(plan) }
   const story = completed(draftOf(run), run)
-  // Only for the clients of a workload: the causes of a service already tell of the rebalances that matter.
+  // Add handovers only for a workload's clients. For a service, the causes already include the relevant rebalances.
   if (!isOfUser || finding.anomaly === 'no-progress' || story.some(({ isOfKafka }) => isOfKafka)) return story
   if (!timeline.events.some(({ code }) => code === 'call-begun')) return story
   const handovers = handoverSteps(story, { ...run, ...spanOf(story, timeline) })
   return completed([...story, ...handovers.filter(isNews(story.filter(({ code }) => code !== 'event')))], run)
 }
 
-/** The steps that are told besides those of the causes. */
+/** Returns the steps that the story has in addition to the evidence of the causes. */
 function draftOf(run: StoryRun): StoryStep[] {
   const { finding, timeline, isOfUser, ofCauses = [], cause } = run
   const calls = callSteps(finding, run)
@@ -84,16 +84,16 @@ function draftOf(run: StoryRun): StoryStep[] {
   if (ofCauses.length > 0 && (isStuck || stateEvidenceOf(finding) || cause?.code === 'first-difference')) return waits
   const steps = ownSteps(run)
   if (!ofCauses.some(({ isOfKafka }) => isOfKafka)) return [...steps.filter(isNews(waits)), ...waits]
-  // The causes tell of the sends. Of all else that the user's code did, only its input and its results matter.
+  // The causes already cover the sends, so keep only the input and the results of the user's code.
   return steps.filter(
     ({ code, event }) => OF_CONTEXT.has(code) && timeline.events[event ?? -1]?.code !== 'service-sent',
   )
 }
 
-/** The whole explanation of one of a workload's `checkers`, and what happened to the clients before its last step. */
+/** Returns the full explanation from one of a workload's `checkers`, with the client events before its last step. */
 function storyOfOperations(finding: Finding, input: StoryInput): StoryStep[] {
   const given = checkerSteps({ ...finding, steps: finding.steps.filter(({ time }) => time === undefined) }, input)
-  // Recording is no event of the timeline. An event at the same time belongs to another call, on another line.
+  // Recorded operations have no timeline event. An event at the same time belongs to another call and source line.
   const explained = given.map((step): StoryStep => ({ ...step, event: null, source: null, staysWithNext: true }))
   const end = explained.some(({ time }) => time !== null) ? Math.max(...timesOf(explained)) : Infinity
   const steps = finding.steps.filter(({ time }) => time !== undefined && time < end)
@@ -101,7 +101,7 @@ function storyOfOperations(finding: Finding, input: StoryInput): StoryStep[] {
   const room = Math.max(0, MAX_STORY - explained.length - faults.length)
   const events = checkerSteps({ ...finding, steps }, input).filter(isNews(faults))
   const added = events.slice(Math.max(0, events.length - room)).map(step => ({ ...step, isAdded: true }))
-  // An operation is decisive, even if something happens to its client at the same time.
+  // The decisive step must be an operation, even if a client event has the same time.
   const run = { ...input, isOfUser: false }
   return withDecisiveStep(inOrder([...withDecisiveStep(explained, run), ...added, ...faults]), run)
 }
@@ -173,7 +173,7 @@ function ownSteps(input: StoryRun): StoryStep[] {
   return inOrder(withFatesOfSends([...steps, ...added], timeline, trace))
 }
 
-/** The time in which events may explain the steps. What happens once the harm is final explains nothing. */
+/** Returns the period in which events may explain the steps. It ends at the decisive step, if there is one. */
 function spanOf(steps: readonly StoryStep[], { end }: Timeline): { from: number; to: number } {
   const times = timesOf(steps)
   if (times.length === 0) return { from: 0, to: end }
@@ -181,7 +181,7 @@ function spanOf(steps: readonly StoryStep[], { end }: Timeline): { from: number;
   return { from: Math.min(...times) - BEFORE_US, to }
 }
 
-/** Where the checker tells of the same event, its step stays. */
+/** Merges two lists of steps. If both describe the same event, the checker's step is kept. */
 function merged(given: readonly StoryStep[], added: readonly StoryStep[]): StoryStep[] {
   const decisive = added.find(({ isDecisive }) => isDecisive)?.event ?? -1
   const same = given.find(({ event }) => event === decisive)
@@ -191,22 +191,23 @@ function merged(given: readonly StoryStep[], added: readonly StoryStep[]): Story
   ]
 }
 
-/** A known issue may show itself again after the failure. Then it is not the cause. */
+/** Drops occurrences of a known issue that come after the failure, because they cannot have caused it. */
 function withoutLateCauses(steps: readonly StoryStep[]): StoryStep[] {
   const end = Math.max(...timesOf(steps.filter(({ isAdded }) => !isAdded)))
   const inTime = steps.filter(({ isAdded, time }) => !isAdded || time === null || time <= end)
   return inTime.some(({ isAdded }) => isAdded) ? inTime : [...steps]
 }
 
-/** Whether a step only names partitions without the record. */
+/** Returns whether a step is only about partitions other than the record's. */
 function isOfOthers(about: readonly string[], partition: string | null, { partitions }: Timeline): boolean {
   const named = partition === null ? [] : about.filter(name => partitions[name] !== undefined)
   return named.length > 0 && !named.includes(partition!)
 }
 
 /**
- * Leaves out a step of the checker, "never gets ...", about the replica that copied the log too late to get the removed
- * record: it names the first gap in this copy, which need not be the record. `removedRecordSteps` names the record.
+ * Drops the checker's "never gets ..." step for the replica that copied the log too late to get the removed record.
+ * That step names the first gap in the replica's log, which may be another record. `removedRecordSteps` names the right
+ * one.
  */
 function withoutGap(
   given: readonly StoryStep[],
@@ -220,7 +221,7 @@ function withoutGap(
   )
 }
 
-/** What happened to clients says why a consumer moved. The steps of the record only say to which offset. */
+/** Prefers the checker's step for the same event, because it also says why the consumer's position changed. */
 const withReasons = (steps: readonly RankedStep[], given: readonly StoryStep[]): RankedStep[] =>
   steps.map(({ step, worth }) => ({
     step: given.find(({ event }) => event !== null && event === step.event) ?? step,
@@ -229,15 +230,15 @@ const withReasons = (steps: readonly RankedStep[], given: readonly StoryStep[]):
 
 const timesOf = (steps: readonly StoryStep[]): number[] => steps.flatMap(({ time }) => (time === null ? [] : [time]))
 
-/** `client-4 (billing)`, as in the steps of findings. */
+/** Returns a function that names a host as findings do, such as `client-4 (billing)`. */
 export function namesOf(plan: Plan): (host: string) => string {
   const programs = programsOf(plan)
   return host => withProgram(host, programs.get(host))
 }
 
 /**
- * What happened to clients after the first event of the record or row is worth more than what happened before. Both
- * compete with the steps of user-steps.ts, which are worth 3 to 9.
+ * The priorities of client events after and before the first event of the record or row. They compete with the steps of
+ * user-steps.ts for room in the story.
  */
 const CLIENT_WORTH = 7
 const CLIENT_BEFORE_WORTH = 2

@@ -1,4 +1,7 @@
-/** Tells a violation in the calls of an API: who called what, which instance responded, and how far it had read. */
+/**
+ * Builds the story of a consistency violation in a service's API. Each step shows a call, the instance that responded,
+ * and how far that instance had read the log.
+ */
 import { type ApiCall, callsIn } from '../../checkers/consistency/calls.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { callEvidenceOf } from '../../checkers/evidence/evidence.ts'
@@ -21,19 +24,19 @@ export interface LogPosition {
   readonly position: number
   /** The offset after the last record that a consumer could fetch. */
   readonly end: number
-  /** The process fetches more of the partition later, or a fault ends it first. */
+  /** Whether the process later fetches more of the partition, or is killed before it can. */
   readonly goesOn: boolean
 }
 
 const LONGEST = 120
 const MAX_POSITIONS = 2
-/** Of a key with more calls, the story has only those that the finding names. */
+/** If a key has more calls than this, the story shows only those that the finding names. */
 const FEW_CALLS = 6
 
 export const responseTo = (id: number, { timeline, trace }: Run): Fact<'service-responded'> | undefined =>
   factsOf('service-responded', 'call', timeline, trace).find(({ data }) => data.id === id)
 
-/** The offset after the last record below the high watermark. Markers do not count, because nobody fetches them. */
+/** Returns the offset after the last data record below the high watermark. Transaction markers do not count. */
 export function endAt(partition: string, time: number, { partitions }: Timeline): number {
   const replicas = Object.values(partitions[partition]?.replicas ?? {})
   const ends = replicas.flatMap(({ highWatermark, batches }) => {
@@ -43,7 +46,10 @@ export function endAt(partition: string, time: number, { partitions }: Timeline)
   return Math.max(0, ...ends)
 }
 
-/** The response to a real process is held after it was observed. A process that has got it fetches again. */
+/**
+ * Returns whether a fault was still holding back a traced fetch response from a real process. A process that had
+ * received the response would have fetched again.
+ */
 function isHeld({ event: { host, time } }: Act, { event: response }: Act, timeline: Timeline): boolean {
   const isBetween = (at: number): boolean => at >= time && at <= response.time
   return (
@@ -53,7 +59,7 @@ function isHeld({ event: { host, time } }: Act, { event: response }: Act, timeli
   )
 }
 
-/** For each partition from which this process fetches records at any time. */
+/** Returns the process's position in each partition from which it ever fetches records. */
 export function positionsAt(response: Fact<'service-responded'>, { timeline, trace }: Run): readonly LogPosition[] {
   const positions = new Map<string, LogPosition>()
   for (const poll of factsOf('client-polled', 'polled', timeline, trace).filter(one => isSameProcess(one, response)))
@@ -71,7 +77,7 @@ export function positionsAt(response: Fact<'service-responded'>, { timeline, tra
   return [...positions.values()].map(one => ({ ...one, goesOn: one.goesOn || isKilled }))
 }
 
-/** Such as `position 3 of 5 in settings-0`. Of many partitions it names those in which the process lags most. */
+/** Returns a phrase such as `position 3 of 5 in settings-0`, for the partitions in which the process lags most. */
 export function positionText(id: number, run: Run): string | undefined {
   const response = responseTo(id, run)
   if (response === undefined) return undefined
@@ -84,7 +90,7 @@ export const callerName = ({ caller }: ApiCall): string => (caller === 0 ? 'fina
 
 const shown = (value: Json): string => shownWithin(JSON.stringify(masked(value)), LONGEST)
 
-/** Undefined if the finding is about something else. */
+/** Returns undefined if the finding is not about API calls. */
 export function callSteps(finding: Finding, run: FindingRun): StoryStep[] | undefined {
   const evidence = callEvidenceOf(finding)
   if (evidence === undefined) return undefined

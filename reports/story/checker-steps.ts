@@ -1,4 +1,4 @@
-/** The steps of a finding, each with its time, its event in the timeline and its operation in the history. */
+/** Turns a checker's explanation into story steps, and links each to its timeline event and its history operation. */
 import type { ExplanationStep, Finding } from '../../checkers/contract.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -24,7 +24,8 @@ export function checkerSteps(finding: Finding | undefined, run: FindingRun): Sto
     const time = step.time ?? done?.time ?? null
     const host = step.event?.host ?? done?.node
     const event = time === null ? null : eventOf(step, { time, host, names: about ?? names }, run)
-    // The history also has the holds that aim faults, which the timeline does not count as faults.
+    // The history also lists the delays that only serve to time another fault. The timeline does not count them as
+    // faults.
     if (step.fact?.code === 'fault' && event !== null && timeline.events[event]!.kind !== 'fault') return []
     const source = done?.['source'] ?? (event === null ? null : timeline.events[event]!.source)
     return {

@@ -1,4 +1,4 @@
-/** Tells which commits of offsets went past a record, and which went back before it. */
+/** Builds story steps for the offset commits that moved a group past a record, or rewound the group to it. */
 import type { GroupTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../src/trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
@@ -6,19 +6,17 @@ import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
-/** Whether the step tells of a commit that went back before the record. */
+/** Returns whether the step is a commit that rewound the group to the record or before it. */
 export const goesBack = ({ code }: StoryStep): boolean => code === 'committed-back'
 
-/** Ranks the steps of `commitSteps`. `isWritten`: the story also has the write of the row of the record. */
+/** Assigns priorities to commit steps. `isWritten` says that the story also shows the write of the record's row. */
 export function rankCommits(steps: readonly StoryStep[], isWritten: boolean): RankedStep[] {
-  // To go back is no ordinary commit, and the reason why the record is handled again.
+  // A rewinding commit ranks highest, because it is the reason why the record is processed again.
   const ordinary = isWritten && !steps.some(goesBack) ? 3 : 8
   return steps.map(step => ({ step, worth: goesBack(step) ? 9 : ordinary }))
 }
 
-/**
- * For each group: the first commit that went past the record, and the first later one that went back to it or before.
- */
+/** Returns each group's first commit past the record, and the first later commit that rewound to it or before it. */
 export function commitSteps(
   { name }: StorySubject,
   { partition, offset }: PartitionOffset,
@@ -57,7 +55,7 @@ export function commitSteps(
   })
 }
 
-/** Host of the member that has the partition at this time; undefined: it is the committer, or there is none. */
+/** Returns the host of the member that owns the partition at this time, unless that is the committer. */
 function otherOwner(
   members: GroupTimeline['members'],
   partition: string,
@@ -71,8 +69,8 @@ function otherOwner(
 }
 
 /**
- * The line of the user's code that called for the commit, and whether the process had ended when the commit took
- * effect. No line did if the consumer commits automatically.
+ * Returns the line of the user's code that requested the commit, and whether the process had ended when the commit took
+ * effect. An auto-commit has no line.
  */
 function committingCall(
   { events }: Timeline,

@@ -1,6 +1,6 @@
 /**
- * Finds where a run and its reference run part. It compares the writes that each made for the same record, and goes
- * back from a write that differs to the last result before it that differs too.
+ * Finds where a run diverges from its reference run, which has the same input and no faults. It compares the writes for
+ * each record, and traces a differing write back to the last differing result that the service received.
  */
 import { groupBy } from '../../src/base/group-by.ts'
 import type { WriterDelivery, WritingStep } from './deliveries.ts'
@@ -8,34 +8,34 @@ import { placesWritten, touchesSink } from './row-match.ts'
 import { isControl, valuesIn } from './service-queries.ts'
 import { mayHaveChanged, type Work, type WorkLog } from './work-log.ts'
 
-/** Two runs with the same input. What differs between them, such as a UUID, is not compared. */
+/** Two reference runs with the same input. Values that differ even between them, such as UUIDs, are not compared. */
 export type ReferenceLogs = readonly [WorkLog, WorkLog]
 
 export interface WriteDifference {
-  /** Whether the run has a write more than the reference run, one with other values, one less, or a late one. */
+  /** Whether the write is extra, has other values, is missing or comes late, compared with the reference run. */
   readonly kind: 'surplus' | 'changed' | 'missing' | 'late'
   readonly writer: WritingStep
   readonly delivery: WriterDelivery | undefined
-  /** If it is missing, the write of the reference run. */
+  /** The write that differs. A missing write is taken from the reference run. */
   readonly write: Work
   /** For a changed write, the reference run's write. For a surplus write, the earlier write that it repeats. */
   readonly counterpart: Work | undefined
-  /** The index of the event by which the run has this difference. */
+  /** The index of the event at which the difference appears. */
   readonly index: number
 }
 
 /** A result that differs, and has led to a difference in the writes. */
 export interface ResultDifference {
   readonly work: Work
-  /** The same work in the reference run. Undefined: the work has failed, and the reference run has no such work. */
+  /** The same operation in the reference run. It is undefined for a failed operation that only this run has. */
   readonly usual: Work | undefined
-  /** A write that only one of the two has seen. `own` is undefined if the run does not have it at all. */
+  /** A write that was visible to the read in only one of the runs. `own` is undefined if this run never made it. */
   readonly other:
     | { readonly own: Work | undefined; readonly usual: Work | undefined; readonly isSeen: boolean }
     | undefined
 }
 
-/** Work that so many records share tells nothing about any of them. */
+/** An operation without ids is not attributed to any record if more records than this are being processed. */
 const MAX_BATCH = 20
 
 const kindOf = ({ change }: Work): string => change
@@ -52,18 +52,18 @@ function differs(own: string, usual: string, other: string | undefined): boolean
 const idsOf = ({ during, ids }: Work): readonly string[] =>
   during.length > 0 ? during.map(({ writer }) => writer.id) : ids
 
-/** False: it may also be the work of another record of the batch. */
+/** Returns false if the operation could also belong to another record of the batch. */
 const isSurelyOf = (work: Work, id: string): boolean => idsOf(work).length === 1 || work.ids.includes(id)
 
 export class RunComparison {
   readonly reference: WorkLog
   private readonly own: WorkLog
   private readonly inLargeBatches = new Set<WritingStep>()
-  /** For the run and both reference runs, the work by the id of its record. */
+  /** The operations by record id, first for this run and then for each reference run. */
   private readonly byId: readonly ReadonlyMap<string, readonly Work[]>[]
 
   constructor(own: WorkLog, references: ReferenceLogs) {
-    // What also runs while a service has no record, such as the query of a timer, only seems to belong to one.
+    // An operation that also runs while the service is idle, such as a timer's query, belongs to no record.
     const idle = new Set(references[0].works.flatMap(one => (idsOf(one).length === 0 ? one.step : [])))
     const isOfRecord = ({ query, step, ids }: Work) =>
       !(query && isControl(query.data)) && (ids.length > 0 || !idle.has(step))
@@ -79,19 +79,19 @@ export class RunComparison {
     })
   }
 
-  /** What the run, or else the first reference run, did for a record. */
+  /** Returns the operations for a record in this run or, with `isReference`, in the first reference run. */
   workFor(id: string, isReference = false): readonly Work[] {
     return this.byId[Number(isReference)]!.get(id) ?? []
   }
 
-  /** In the order of time. */
+  /** Returns the differences in chronological order. */
   differences(): WriteDifference[] {
     return [...groupBy(this.own.deliveries, ({ writer }) => writer)]
       .flatMap(([writer, deliveries]) => this.differencesOf(writer, deliveries))
       .sort((a, b) => a.index - b.index)
   }
 
-  /** Undefined: all results of the delivery were as in the reference run. */
+  /** Finds the result that led to a differing write. Returns undefined if all results match the reference run. */
   reasonFor({ kind, writer: { id }, delivery, index, write }: WriteDifference): ResultDifference | undefined {
     const all = this.workFor(id).filter(({ during }) => during.includes(delivery!))
     const isRetried = (one: Work): boolean =>
@@ -105,16 +105,16 @@ export class RunComparison {
         ? { work, usual }
         : []
     })
-    // The result that has ended the work is the last one before the place of the missing write.
+    // A skipped write is best explained by the last differing result before the point where it should have been made.
     const guard = found.findLast(({ usual }) => kind === 'missing' && (usual?.index ?? 0) < write.index)
-    // An INSERT that meets its row on the way is usually harmless, so a read explains more.
+    // An INSERT that finds its row already present is usually harmless, so prefer a read or an error.
     const last = guard ?? found.findLast(({ work }) => !work.isWrite || work.error !== undefined) ?? found.at(-1)
     return last && { ...last, other: last.usual && this.writeBehind(last.work, last.usual) }
   }
 
   private differencesOf(writer: WritingStep, deliveries: readonly WriterDelivery[]): WriteDifference[] {
     const { id } = writer
-    // The reference run lacks a request that has failed without an effect.
+    // The reference run omits requests that failed without an effect, so they cannot be compared.
     if (!this.byId[1]!.has(id) || this.inLargeBatches.has(writer)) return []
     const [own, first, second] = this.byId.map(log => groupBy((log.get(id) ?? []).filter(mayHaveChanged), kindOf))
     return [...new Set([...own!.keys(), ...first!.keys()])].flatMap((kind): WriteDifference[] => {
@@ -142,7 +142,7 @@ export class RunComparison {
     })
   }
 
-  /** The latest write to what this work reads that was committed before it in only one of the runs. */
+  /** Finds the latest write to the data of this read that was committed before the read in only one of the runs. */
   private writeBehind(read: Work, usualRead: Work): ResultDifference['other'] {
     const values = read.query ? valuesIn(read.query.data) : []
     const writesIn = (log: ReadonlyMap<string, readonly Work[]>): Map<string, Work> =>

@@ -1,17 +1,17 @@
 /**
- * Tells what coordinators of groups did before something happened to a user's client: the committed offsets expired
- * before the client began anew, or a rebalance began before a commit was refused.
+ * Builds story steps for the actions of a group coordinator that explain a client event: offsets that expired before
+ * the client reset its position, or a rebalance that began before its commit was rejected.
  */
 import { rebalanceIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { stepAt, type StoryStep } from './story.ts'
 import type { RankedStep } from './user-steps.ts'
 
-/** Expired offsets are the cause of what follows. A rebalance is one only where the finding is about commits. */
+/** Expired offsets have the higher priority, because a rebalance explains only findings about commits. */
 const EXPIRY_WORTH = 9
 const REBALANCE_WORTH = 5
 
-/** @param given what happened to clients, as `client-events.ts` says it */
+/** @param given the client events from `client-events.ts` */
 export function coordinatorSteps(given: readonly StoryStep[], timeline: Timeline): RankedStep[] {
   const steps = given.flatMap(step => {
     const { event } = step

@@ -1,11 +1,14 @@
-/** Marks the step of a story that its cause names, or else the step at which the harm becomes final. */
+/**
+ * Marks the decisive step of a story: the step that the cause names, or else the step that makes the failure
+ * inevitable.
+ */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 import { isHarness } from './telling-events.ts'
 
-/** What a user's code did or suffered. Reads, commits and lines of the log only surround these. */
+/** The kinds of step that can do the damage. Reads, commits and log lines usually only give context. */
 const HARMS: ReadonlySet<StoryStep['code']> = new Set([
   'cause',
   'overtaken',
@@ -18,7 +21,7 @@ const HARMS: ReadonlySet<StoryStep['code']> = new Set([
   'written',
 ])
 
-/** Until its offset is committed, a record whose work has failed can still come again. */
+/** The commit of an unprocessed record counts too, because the record could have been redelivered until then. */
 const isHarm = (step: StoryStep): boolean => HARMS.has(step.code) || 'leavesUndone' in step
 
 const isRepeat = (step: StoryStep): boolean => 'isRepeat' in step && step.isRepeat === true
@@ -30,7 +33,9 @@ interface Run {
   readonly cause?: Cause | undefined
 }
 
-/** The step at the line of the cause. Real processes and automatic commits have no line, so the offset decides. */
+/**
+ * Finds the step at the cause's source line. Real processes and auto-commits have no line, and are matched by offset.
+ */
 function stepOfCause({ source, evidence }: Cause, steps: readonly StoryStep[]): StoryStep | undefined {
   const { partition, committed } = evidence
   const isCommit = ({ code }: StoryStep): boolean => code === 'committed' || code === 'commit-requested'

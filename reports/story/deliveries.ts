@@ -1,4 +1,4 @@
-/** When the processes of services got each record and request, and until when they had it in work. */
+/** Lists each delivery of a record or HTTP request to a service's process, with the start and end of its processing. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { PartitionOffset } from './find-subject.ts'
@@ -8,29 +8,29 @@ import type { LoggedRun } from './work-log.ts'
 
 export interface WritingStep {
   readonly id: string
-  /** `record 1000017` or `request 1000017` */
+  /** A name such as `record 1000017` or `request 1000017`. */
   readonly name: string
 }
 
-/** The time in which one process had a record or a request in work. */
+/** The period during which one process was handling a record or a request. */
 export interface WriterDelivery {
   readonly writer: WritingStep
-  /** Undefined for a request. */
+  /** The record's partition and offset, or undefined for an HTTP request. */
   readonly record: PartitionOffset | undefined
-  /** Its own id, and the others that it carries. */
+  /** The input's own id, followed by all ids in its contents. */
   readonly ids: readonly string[]
-  /** Equal for the deliveries from one topic to one program. A later program may get a record with the same id. */
+  /** Identifies the topic and the consuming program, because a downstream program may get a record with the same id. */
   readonly route: string
   readonly start: Fact<'client-polled'> | Fact<'service-requested'>
-  /** The index of its commit, its response, or the next delivery to the same process. */
+  /** The index of the event that ends the delivery: its commit, its response, or a redelivery to the same process. */
   readonly until: number
-  /** The delivery before it on the same route. */
+  /** The previous delivery of this id on the same route. */
   readonly previous: WriterDelivery | undefined
 }
 
 type Start = Pick<WriterDelivery, 'record' | 'ids' | 'start'> & { readonly id: string; readonly source: string }
 
-/** In the order of time. */
+/** Returns the deliveries in chronological order. */
 export function deliveriesIn(run: LoggedRun): WriterDelivery[] {
   const { timeline, trace, programs } = run
   const starts = startsIn(run)
@@ -67,7 +67,7 @@ function startsIn({ timeline, trace, inputs = [] }: LoggedRun): Start[] {
         Array.from({ length: lastOffset - firstOffset + 1 }, (_, nth): Start[] => {
           const record = { partition: partitionName(topic, number), offset: firstOffset + nth }
           const carried = idsIn(timeline.partitions[record.partition]?.records[record.offset] ?? '')
-          // Ids grow with time, and a record can refer only to earlier ones.
+          // A record's own id is its largest, because ids increase and a record can refer only to earlier ones.
           const id = sent.get(`${record.partition} ${record.offset}`) ?? carried.toSorted().at(-1)
           return id === undefined ? [] : [{ id, source: topic, record, ids: [id, ...carried], start }]
         }).flat(),

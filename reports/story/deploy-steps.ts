@@ -1,4 +1,4 @@
-/** Tells the signals of a deploy that has ended a process of the story, and what that process left pending. */
+/** Builds story steps for the signals with which a deploy stopped a process, and for the work that it left pending. */
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { exitText } from '../../src/trace/words/deploys.ts'
@@ -9,7 +9,7 @@ import type { RankedStep, UserRun, UserStory } from './user-steps.ts'
 const WORTH = 10
 const GRACE_PERIOD = '`gracePeriodMs` says how long it may take.'
 
-/** `ends (exit code 143)`, if a deploy has ended the process that this event reports as stopped. */
+/** Returns a phrase such as `ends (exit code 143)` if a deploy stopped the process. */
 export function endInDeploy(stop: TimelineEvent, trace: ColumnarTrace, verb?: string): string | undefined {
   for (let row = stop.row; row >= 0; row--) {
     const traced = trace.at(row)
@@ -20,7 +20,7 @@ export function endInDeploy(stop: TimelineEvent, trace: ColumnarTrace, verb?: st
   return undefined
 }
 
-/** Adds the deploys of those processes whose end the story tells, or what they did after SIGTERM. */
+/** Adds the deploy's steps for each process whose exit, or whose activity after SIGTERM, is already in the story. */
 export function withDeploys(story: UserStory, run: UserRun): UserStory {
   const { timeline, trace, nameOf } = run
   const signals = factsOf('service-signalled', 'note', timeline, trace)

@@ -1,4 +1,7 @@
-/** The history of what differs from the reference run: the work for one record, and the other work that it met. */
+/**
+ * Builds story steps for a difference from the reference run, which has the same input and no faults. They show the
+ * operations for one record, and the other operations that interfered with them.
+ */
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { attemptText } from './attempts.ts'
 import type { FirstDifference, DeletedRecord } from './first-difference.ts'
@@ -21,7 +24,7 @@ const stepsFor = (works: readonly (Work | undefined)[], run: ServiceRun): StoryS
 const decisiveSteps = (work: Work | undefined, run: ServiceRun): StoryStep[] =>
   stepsFor([work], run).map(step => ({ ...step, isDecisive: true }))
 
-/** The most telling come first, because a story has room for only some. */
+/** Returns the most important steps first, because a story has limited room. */
 export function differenceSteps(difference: FirstDifference, decisive: Work | undefined, run: ServiceRun): StoryStep[] {
   const { kind, writer, delivery, write, counterpart, reason, overwritten, comparison } = difference
   const { works, deliveries } = workLog(run)
@@ -31,7 +34,7 @@ export function differenceSteps(difference: FirstDifference, decisive: Work | un
     one => isConcurrent && one.step === reason!.work.step && one.during.some(it => other.during.includes(it)),
   )
   const own = comparison.workFor(writer.id)
-  // A value from the memory of a process goes back to its last write of this kind.
+  // If the wrong value came from the process's memory, its previous write of this kind shows where it originated.
   const ownEarlier = works.findLast(
     one =>
       kind === 'changed' &&

@@ -1,4 +1,4 @@
-/** Finds events by their time. They are in order of time. */
+/** Looks up events by time in the timeline, which is sorted chronologically. */
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 
 /** Index of the first event at this time or later. */
@@ -23,7 +23,7 @@ export function eventsAt(events: readonly TimelineEvent[], time: number): number
 interface WantedEvent {
   readonly kind: TimelineEvent['kind']
   readonly partition: string
-  /** Absent: any. */
+  /** If this is absent, any host matches. */
   readonly host?: string
 }
 

@@ -1,6 +1,6 @@
 /**
- * A send() that fails with a timeout may have stored its record all the same. The producer cannot know, but the logs of
- * the run tell: this puts it into the story.
+ * Adds to the story what became of a send() with an indefinite error, such as a timeout. The producer cannot know
+ * whether the record was stored, but the brokers' logs show it.
  */
 import { failedCallText } from '../../src/trace/words/user-calls.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -50,7 +50,7 @@ interface Stored {
   readonly batch: BatchCell
 }
 
-/** Undefined: the event is no failed send(), or no log got its record. */
+/** Returns undefined if the event is not the end of a send(), or if its record was never appended. */
 function storedBy(event: number, { events, partitions }: Timeline, trace: ColumnarTrace): Stored | undefined {
   const { row, host, time } = events[event]!
   const ended = trace.at(row)
@@ -75,7 +75,7 @@ function storedBy(event: number, { events, partitions }: Timeline, trace: Column
   return undefined
 }
 
-/** The record that a send() was given, without quotes. Undefined: the send() was not to this partition. */
+/** Returns the record that was passed to send(), without quotes, or undefined if it was sent elsewhere. */
 export function recordFor(partition: string, given: string): string | undefined {
   const topic = partition.slice(0, partition.lastIndexOf('-'))
   const target = [topic, partition].find(name => given.startsWith(`${name}, `))

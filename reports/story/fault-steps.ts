@@ -1,4 +1,4 @@
-/** The faults that a failure needs, as steps of its story. */
+/** Builds story steps for the faults that contributed to a failure. */
 import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Finding } from '../../checkers/contract.ts'
 import { HELD_WRITE } from '../../src/sim-api/observations/service.ts'
@@ -9,7 +9,7 @@ import { isNews, stepAt, type StoryStep } from './story.ts'
 import { factsOf } from './user-facts.ts'
 import { type BrokenRun, whatBroke } from './what-broke.ts'
 
-/** A plan with so few faults may be a shrunk one that is replayed. */
+/** Up to this many faults are all shown, because the run may be the replay of a shrunk plan. */
 const FEW_FAULTS = 3
 const SOON_US = 1_000_000
 
@@ -30,8 +30,8 @@ export function faultSteps(finding: Finding, run: FaultyRun): StoryStep[] {
 }
 
 /**
- * Of many faults, those come first that made the work in the story fail. The rest are the last ones that led to what
- * broke, or else those that hit a client of the story meanwhile.
+ * Chooses the faults to show. Faults that caused an error in the story have priority. Then come the last faults in the
+ * causal chain of the failure or, if there are none, those that hit a client around one of its steps.
  */
 function neededFaults(finding: Finding, run: FaultyRun): number[] {
   const { timeline, story } = run
@@ -55,14 +55,14 @@ function neededFaults(finding: Finding, run: FaultyRun): number[] {
 }
 
 /**
- * The faults that lasted where a client got an injected error at a step of the story. A fault of a database names
- * no client, and no message of Kafka leads back to it.
+ * Finds the faults that were active when a client got an injected error at a step of the story. They need their own
+ * search, because a database fault names no client, and no Kafka message leads back to it.
  */
 function faultsBehindErrors({ timeline, trace, story }: FaultyRun): number[] {
   const { events, faults } = timeline
   const told = story.flatMap(({ event }) => (event === null || events[event]!.kind === 'fault' ? [] : event))
   const hits = factsOf('dependency-failed', 'failed', timeline, trace).filter(({ index, data }) => {
-    // A step stands at the start of its operation, so the error follows it before the client does anything else.
+    // A step refers to the start of its operation, which is the client's last event before the error.
     const last = lastWhere(events, index, ({ host, kind }) => host === data.client && kind !== 'fault')
     return told.includes(index) || told.includes(last)
   })
@@ -73,13 +73,13 @@ function faultsBehindErrors({ timeline, trace, story }: FaultyRun): number[] {
     .map(fault => beginningOf(events, fault))
 }
 
-/** Whether a step is about a fault that one of the other steps tells. */
+/** Returns whether a step is about a fault that one of the other steps already describes. */
 export function repeatsFault({ event }: StoryStep, others: readonly StoryStep[], timeline: Timeline): boolean {
   const fault = timeline.events[event ?? -1]
   return fault?.code === 'fault' && fault.kind === 'fault' && others.some(step => tellsFault(step, fault, timeline))
 }
 
-/** A step may also tell how the fault stopped the process of a client, or sent it SIGTERM. */
+/** A step also describes a fault if it shows the process stop or the SIGTERM that the fault caused. */
 function tellsFault(step: StoryStep, fault: TimelineEvent, { events }: Timeline): boolean {
   if (step.code === 'fault') return step.id === faultBegunIn(fault)
   const told = events[step.event ?? -1]
@@ -87,8 +87,8 @@ function tellsFault(step: StoryStep, fault: TimelineEvent, { events }: Timeline)
 }
 
 /**
- * Random events, such as a connection that breaks, until a harm was final. If the run has many, only the first of
- * those that hit all of these hosts from this time on.
+ * Returns steps for random events, such as broken connections, up to the time `to`. If the run has many, it keeps only
+ * the first few since `from` that involve all of these hosts.
  */
 export function choiceSteps(hosts: readonly string[], from: number, to: number, { events }: Timeline): StoryStep[] {
   const all = events.flatMap((event, index) => (event.code === 'random-choice' ? [{ event, index }] : []))
@@ -100,7 +100,7 @@ export function choiceSteps(hosts: readonly string[], from: number, to: number, 
     .map(({ event, index }) => stepAt({ code: 'event' }, `Fault: ${event.text}.`, index, event))
 }
 
-/** The write of a real process is held only to aim a kill. Unlike a fault of a plan, the hold hits no host. */
+/** A real process's write is held back only to time a kill. Unlike the faults of a plan, this has no target hosts. */
 const isHeldWrite = (event: TimelineEvent, { faults }: Timeline): boolean =>
   faults.some(({ id, kind, hosts }) => id === faultBegunIn(event) && kind === HELD_WRITE && hosts.length === 0)
 

@@ -1,4 +1,4 @@
-/** Finds what a finding is about: a row of the user's database, and a record. */
+/** Finds the record and the row of the user's database that a finding is about. */
 import type { Finding } from '../../checkers/contract.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
@@ -11,7 +11,7 @@ export interface PartitionOffset {
   readonly offset: number
 }
 
-/** Whether a poll or a fetch has brought the record. */
+/** Returns whether a poll or a fetch returned the record. */
 export const holds = ({ data }: Pick<Fact<'client-polled'>, 'data'>, { partition, offset }: PartitionOffset): boolean =>
   data.partitions.some(
     one =>
@@ -19,18 +19,18 @@ export const holds = ({ data }: Pick<Fact<'client-polled'>, 'data'>, { partition
   )
 
 export interface StorySubject {
-  /** What rows, statements and log lines about the record contain: `17`. */
+  /** The text that identifies the record in rows, statements and log lines, such as `17`. */
   readonly id: string
-  /** Only for sentences: `record 17`, or `the record at offset 4`. */
+  /** The name for use in sentences, such as `record 17` or `the record at offset 4`. */
   readonly name: string
   /** The name already has the partition and the offset. */
   readonly isNamedByOffset?: boolean
-  /** Key of the row; null: the title names none. */
+  /** The key of the row, or null if the finding's title names none. */
   readonly row: string | null
   readonly record: PartitionOffset | null
 }
 
-/** Undefined: the finding is about no row and no record of the run. */
+/** Returns undefined if the finding is not about any row or record of the run. */
 export function findSubject(
   finding: Finding,
   writes: readonly RowWrite[],
@@ -51,19 +51,19 @@ export function findSubject(
 const textAt = ({ partition, offset }: PartitionOffset, { partitions }: Timeline): string =>
   partitions[partition]?.records[offset] ?? ''
 
-/** In "The bank moved 100 cents", the word `cents` may lead to a record, but does not name it. */
+/** In "The bank moved 100 cents", the word `cents` may match a field name in a record, but does not identify it. */
 const isFieldName = ({ id, row, record }: StorySubject, timeline: Timeline): boolean =>
   row === null && record !== null && !/\d/.test(id) && textAt(record, timeline).includes(`"${id}":`)
 
 const FED_ID = /(?<!\d)1\d{6}(?!\d)/
 
-/** Undefined: the record has no id by which its side effects could be found. */
+/** Returns undefined if the record has no id by which its side effects could be found. */
 function fedRecord(record: PartitionOffset, timeline: Timeline): StorySubject | undefined {
   const id = FED_ID.exec(textAt(record, timeline))?.[0]
   return id === undefined ? undefined : { id, name: `record ${id}`, row: null, record }
 }
 
-/** The first name in a user's text that a row or a record has; undefined: there is none. */
+/** Finds the first word of a user's text that identifies a row or a record. */
 function subjectInText(
   given: string,
   { key, offset }: Finding,
@@ -100,11 +100,11 @@ const wordsOf = (title: string): string[] =>
 
 function namesAmong(words: readonly string[], title: string): string[] {
   const ids = [...title.matchAll(ID_IN_JSON)].map(([, id]) => id!)
-  // Ids mostly have digits.
+  // Words with digits come before the others, because most ids contain digits.
   return [...ids, ...words.filter(word => /\d/.test(word)), ...words.filter(word => !/\d/.test(word))]
 }
 
-/** The words of a user's text that may stand in a record, the likeliest first. */
+/** Returns the words of a user's text that may identify a record, with the likeliest first. */
 export function namesInText(given: string, timeline: Timeline): string[] {
   const title = withPlaces(given, timeline)
   return namesAmong(wordsOf(title), title).filter(name => !(/^\d+$/.test(name) && isPlace(name, title)))
@@ -117,7 +117,7 @@ function spellingIn(title: string, name: string): string {
   return title.includes(words) ? words : name
 }
 
-/** `handled/17` and `handled:17` are rows of `17`. */
+/** For example, the rows `handled/17` and `handled:17` both belong to the id `17`. */
 const isRowOf = (key: string, name: string): boolean =>
   key === name || key.endsWith(`/${name}`) || key.endsWith(`:${name}`)
 
@@ -125,10 +125,12 @@ const isRowOf = (key: string, name: string): boolean =>
 const SEPARATORS = /[\s{}[\]",]+/
 const ID_IN_JSON = /"\w*id":\s*"?([^\s",}\]]+)/gi
 
-/** "2 times" and "3 commits were refused" count something, and name nothing. */
+/** Matches counts such as "2 times" and "3 commits were refused", whose numbers are not ids. */
 const COUNT = /\b\d+ (?:times|records|rows)\b|\b\d+ \w+s (?=were\b|are\b|have\b)/g
 
-/** "Alert 4 of alerts-0" names an offset, since an id needs no partition: it becomes "Alert alerts-0/4". */
+/**
+ * Rewrites "Alert 4 of alerts-0" as "Alert alerts-0/4". The number is an offset, since an id would need no partition.
+ */
 const withPlaces = (title: string, { partitions }: Timeline): string =>
   title.replace(/\b(\d+) of ([\w.-]*\w)/g, (words, offset: string, partition: string) =>
     partitions[partition]?.records[Number(offset)] === undefined ? words : `${partition}/${offset}`,
@@ -146,7 +148,7 @@ function isPlace(number: string, title: string): boolean {
 
 const BEFORE_PLACES = /^(?:partitions?|offsets?|from|to|at|of|in|and|or|until|after|before|between|is|was)$/i
 
-/** `0/12` for offset 12 of partition 0, if only one topic has it, or `orders-0/12`. */
+/** Parses `orders-0/12` as a partition and an offset. `0/12` is accepted too, if only one topic has such a record. */
 function placeNamed(name: string, { partitions }: Timeline): PartitionOffset | null {
   const [, place, offset] = /^(?:(.+)[/@:])(\d+)$/.exec(name) ?? []
   if (place === undefined) return null
@@ -159,10 +161,10 @@ function placeNamed(name: string, { partitions }: Timeline): PartitionOffset | n
   return found.length === 1 ? { partition: found[0]![0], offset: Number(offset) } : null
 }
 
-/** `17` of `handled/17`, `order:17` or `17`. */
+/** Extracts `17` from `handled/17`, `order:17` or `17`. */
 const lastPart = (key: string): string => key.slice(Math.max(key.lastIndexOf('/'), key.lastIndexOf(':')) + 1)
 
-/** `order` of "No mail was sent for order 17"; empty: the title begins with the name. */
+/** Returns the word before the name, such as `order` in "No mail was sent for order 17", or an empty string. */
 const nounBefore = (name: string, words: readonly string[]): string =>
   words[words.indexOf(name) - 1]?.toLowerCase() ?? ''
 
@@ -178,7 +180,7 @@ function findRecord(name: string, noun: string, { partitions }: Timeline): Parti
   for (const [partition, { records }] of Object.entries(partitions)) {
     if (partition.startsWith('__')) continue
     const named = noun.length > 2 && partition.startsWith(noun) ? IS_NAMED : 0
-    /** Equal records that follow in this partition are later ones. */
+    /** Offsets ascend, so after the first match no record of this partition can be an earlier one. */
     let isBehind = false
     for (const [offset, text] of Object.entries(records)) {
       const fits = fitOf(text, name)
@@ -204,12 +206,15 @@ function writtenAt({ partition, offset }: PartitionOffset, partitions: Timeline[
 }
 
 const IS_ID = 3
-/** Long numbers are ids wherever they stand. */
+/** A long number counts as an id wherever it occurs in the record. */
 const LONG_ID = /^\d{7,}$/
-/** Added for records of a topic that the title names; more than any fit. */
+/** The bonus for records of a topic that the title names. It exceeds every score of `fitOf`. */
 const IS_NAMED = 10
 
-/** The name is 3: the whole value or an id in it, 2: the key, 1: another part of the text. 0: none of these. */
+/**
+ * Scores how well a name matches a record: 3 for the whole value or an id in it, 2 for the key, 1 for another part of
+ * the text, and 0 for no match.
+ */
 export function fitOf(text: string, name: string): number {
   if (!hasName(text, name)) return 0
   if (LONG_ID.test(name)) return IS_ID
@@ -219,6 +224,6 @@ export function fitOf(text: string, name: string): number {
   const escaped = name.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
   if (new RegExp(`"\\w*id":\\s*"?${escaped}"?\\s*[,}]`, 'i').test(value)) return IS_ID
   if (key === name) return 2
-  // A number may stand for anything.
+  // A short number elsewhere in the record could mean anything.
   return /^\d+$/.test(name) ? 0 : 1
 }

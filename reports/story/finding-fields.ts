@@ -1,6 +1,6 @@
 /**
- * What a finding is about. The findings of this package say it in fields, so their sentences can be reworded freely.
- * A user's `check` need not give more than a title, so only text that the user wrote is searched.
+ * Reads what a finding is about. Built-in findings have structured evidence, so their wording can change freely. A
+ * user's `check` may give only a title, so text is searched only if the user wrote it.
  */
 import { type Cause, losesWork } from '../../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../../checkers/contract.ts'
@@ -27,11 +27,13 @@ export function isBaselineError(finding: Finding, { place, error }: Pick<Attempt
   return baselineErrors.some(known => known.code === code && isInSink(place, known.place))
 }
 
-/** For a finding about a user's code: the title from the user's `check`, or the error with which a service crashed. */
+/**
+ * Returns the text that the user wrote: the title from their `check`, or the error with which their service crashed.
+ */
 export const userText = (finding: Finding): string =>
   finding.isBuiltIn ? (builtInEvidence(finding).crashes?.[0]?.reason ?? '') : finding.title
 
-/** The user's `check` has named the anomaly. Our catalogue may have the same name for something else. */
+/** Returns whether a user's `check` named the anomaly. The same name may mean something else in our catalogue. */
 export const isOwnAnomaly = ({ isUsers, isBuiltIn }: Finding): boolean => isUsers === true && isBuiltIn !== true
 
 /** The ids of the records or requests that a built-in check reports. */

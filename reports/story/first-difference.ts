@@ -1,4 +1,4 @@
-/** Chooses the difference from the reference run that explains a finding, and the steps that show it. */
+/** Chooses which difference from the reference run (same input, no faults) best explains a finding. */
 import { serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { type WriteDifference, type ResultDifference, type ReferenceLogs, RunComparison } from './compare-runs.ts'
 import { findSubject } from './find-subject.ts'
@@ -24,7 +24,7 @@ export function idsInQuestion({ finding, timeline }: ServiceRun): readonly strin
   return writers ?? [findSubject(finding, [], timeline)?.id ?? []].flat()
 }
 
-/** Undefined: for each record in question, the services have written the same as in the reference run. */
+/** Returns undefined if the writes for the finding's records are the same as in the reference run. */
 export function firstDifference(run: ServiceRun, references: ReferenceLogs): FirstDifference | undefined {
   const log = workLog(run)
   const comparison = new RunComparison(log, references)
@@ -42,11 +42,11 @@ export function firstDifference(run: ServiceRun, references: ReferenceLogs): Fir
       ),
   )
   const isInQuestion = (write: Work): boolean => sinks.some(sink => touchesSink(write, sink))
-  // A trigger or a function may write the sink, and then any write may be the one.
+  // If no statement names the sink, a trigger or a function writes it, and any write may be responsible.
   const isNamed = [log, references[0]].some(({ works }) => works.some(one => one.isWrite && isInQuestion(one)))
   const rankOf = (one: WriteDifference): number => {
     const isOwn = ids.includes(one.writer.id)
-    // To repeat a write is mostly harmless, as an upsert or a time stamp shows.
+    // Identical repeats rank lower, because they are usually harmless, as with an upsert.
     const repeat = isEqualRepeat(one) ? 0.5 : 0
     if (onRow.has(one.write) || (isOwn && isInQuestion(one.write))) return (isOwn ? 0 : 1) + repeat
     if (isNamed && one.kind === 'surplus' && one.counterpart !== undefined) return Infinity
@@ -57,11 +57,11 @@ export function firstDifference(run: ServiceRun, references: ReferenceLogs): Fir
     works.filter(one => onRow.has(one) && mayHaveChanged(one)).sort((a, b) => a.settled - b.settled),
   )
   const [ranked] = all.filter(one => rankOf(one) < Infinity).sort((a, b) => rankOf(a) - rankOf(b))
-  // Rows that only add up, such as totals, are the same in any order.
+  // Order matters only if the last write assigned the value. Increments give the same total in any order.
   const isOverwritten = state !== undefined && changes.length > 0 && setsActualValue(changes.at(-1)!, state)
   const first = ranked ?? (isOverwritten ? lateWrite(changes, usual) : undefined)
   if (first === undefined) return undefined
-  // The record may only have read what an earlier difference has left.
+  // This record may merely have read the effect of an earlier extra write, which is then the root cause.
   const seen = comparison.reasonFor(first)?.other
   const root = (seen?.isSeen && all.find(one => one.kind === 'surplus' && one.write === seen.own)) || first
   const since = root.kind === 'surplus' ? (root.counterpart?.index ?? Infinity) : root.kind === 'missing' ? Infinity : 0
@@ -71,7 +71,7 @@ export function firstDifference(run: ServiceRun, references: ReferenceLogs): Fir
   return { ...root, reason: comparison.reasonFor(root), overwritten, comparison }
 }
 
-/** Both runs have the same writes to the row, but not the same last one. */
+/** Detects that both runs made the same writes to the row, but a different one came last. */
 function lateWrite(changes: readonly Work[], usual: readonly Work[]): WriteDifference | undefined {
   const [write, last] = [changes.at(-1), usual.at(-1)]
   const [writer, expected] = [write && writerOf(write), last && writerOf(last)]
@@ -93,7 +93,7 @@ export interface DeletedRecord {
   readonly removal: Work
 }
 
-/** No statement says which rows it has deleted, so the run must show that the row is gone. */
+/** Finds the DELETE that removed a record's row. The trace does not list deleted rows, so this needs other evidence. */
 export function removalOf(id: string, run: ServiceRun, reference: WorkLog | undefined): DeletedRecord | undefined {
   const { works } = workLog(run)
   const { missed = [] } = serviceEvidence(run.finding)
@@ -106,7 +106,7 @@ export function removalOf(id: string, run: ServiceRun, reference: WorkLog | unde
     const later = removals.filter(one => one.place === place && one.index > stored.settled)
     const values = stored.query ? valuesIn(stored.query.data).filter(value => value.length > 1) : []
     const naming = later.find(({ query }) => valuesIn(query!.data).some(value => values.includes(value)))
-    // The query that finds the row in the reference run goes on after the DELETE, and does not find it any more.
+    // The row is gone if the query that finds it in the reference run is repeated after the DELETE and misses it.
     const lookups = works.filter(one => finders.has(one.contents.join()) && touchesSink(one, place))
     const next = later.find(({ settled }) => settled > (lookups.findLast(finds)?.index ?? 0))
     const isGone = lookups.some(({ index }) => index > (next?.settled ?? Infinity))

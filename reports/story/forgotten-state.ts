@@ -1,6 +1,6 @@
 /**
- * Tells which state of the cluster had expired or was deleted before a finding: committed offsets, groups,
- * transactional ids, and producer ids, without which a broker does not recognise a repeated batch.
+ * Builds story steps for cluster state that expired or was deleted before the failure: committed offsets, groups,
+ * transactional ids, and the producer state that a broker needs to detect duplicate batches.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
@@ -13,7 +13,7 @@ const FORGETS_NAMED: ReadonlySet<ObservationKind> = new Set(['offsets-removed', 
 const FORGETS_PRODUCER: ReadonlySet<ObservationKind> = new Set(['producer-expired', 'producer-forgotten'])
 const MAX_STEPS = 2
 
-/** Steps for the last events that forgot such state, up to the last step of the finding. */
+/** Returns steps for the latest such events before the finding's last step. */
 export function forgottenSteps(
   { steps, key, evidence }: Finding,
   isNamed: (name: string) => boolean,
@@ -22,7 +22,7 @@ export function forgottenSteps(
 ): StoryStep[] {
   const until = Math.max(...steps.flatMap(({ time }) => (time === undefined ? [] : [time])))
   const isRepeat = Array.isArray(evidenceOf({ evidence }).offsets)
-  // Only key events count, because `transaction-state` is one only when the transactional id is removed.
+  // Only key events (weight 2) count. A `transaction-state` event has that weight only when the id is removed.
   const isForgotten = ({ weight, row, about }: TimelineEvent): boolean => {
     const traced = weight < 2 ? undefined : trace.at(row)
     if (traced?.type !== 'observation') return false

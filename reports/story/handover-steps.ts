@@ -1,4 +1,6 @@
-/** Tells how work last passed from one client of a workload to another: by a rebalance, and by fencing a producer. */
+/**
+ * Builds story steps for the last rebalance and the last producer fencing that moved work between a workload's clients.
+ */
 import { groupLeftIn } from '../../src/trace/timeline/event-codes.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
@@ -41,7 +43,7 @@ export function handoverSteps(story: readonly StoryStep[], { timeline, trace, na
       return { isOfRecords, steps: [stepAt({ code: 'revoked' }, text, former.index, former.event), assigned] }
     }
     if (former.event.host === taken.event.host) return []
-    // A client that is paused or dead gives nothing up.
+    // A paused or dead client does not revoke its partitions, so look for its removal from the group.
     const removal = events.findLastIndex(
       (event, index) =>
         index < taken.index && groupLeftIn(event) === groupId && event.involved.includes(former.event.host),

@@ -5,6 +5,6 @@ import type { Plan } from '../../src/plan/plan.ts'
 export const programsOf = ({ operations }: Plan): ReadonlyMap<string, string> =>
   new Map(operations.flatMap(one => (one.f === 'run' ? [[one.client, one.script] as const] : [])))
 
-/** `client-4 (billing)`, as in the steps of findings. */
+/** Returns a name such as `client-4 (billing)`, as findings use it. */
 export const withProgram = (host: string, program: string | undefined): string =>
   program === undefined || host.replace(/-\d+$/, '') === program ? host : `${host} (${program})`

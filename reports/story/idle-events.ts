@@ -1,16 +1,13 @@
-/** What a story of a user's own check leaves out although it has room: a reader would take it for a cause. */
+/** Filters irrelevant events out of the story of a user's own check, because a reader would mistake them for causes. */
 import { groupLeftIn, rebalanceIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { goesBack } from './commit-steps.ts'
 import type { StoryStep } from './story.ts'
 import type { RankedStep, UserStory } from './user-steps.ts'
 
-/**
- * @param given what happened to clients, as `client-events.ts` says it
- * @param told what became of the record
- */
+/** Drops the client events (`given`) that add nothing to other events or to the steps about the record (`told`). */
 export function withoutSideEffects(given: readonly StoryStep[], told: readonly RankedStep[]): StoryStep[] {
-  // A record is read again because a commit went back, whichever other commits failed.
+  // If a commit rewound the group, that explains the redelivery, and failed commits do not matter.
   const isSetBack = told.some(({ step }) => goesBack(step))
   const hasLeft = (client: string): boolean => given.some(step => step.code === 'left-group' && step.client === client)
   return given.filter(step =>
@@ -21,7 +18,7 @@ export function withoutSideEffects(given: readonly StoryStep[], told: readonly R
 const movesPartitions = (event: TimelineEvent): boolean =>
   rebalanceIn(event) !== undefined || (event.code === 'member-assigned' && groupLeftIn(event) === undefined)
 
-/** @param steps those that the story has so far */
+/** Returns a test for events that add nothing to the steps that the story already has. */
 export function idleFor(
   { isOfReading }: Pick<UserStory, 'isOfReading'>,
   steps: readonly StoryStep[],
@@ -30,12 +27,12 @@ export function idleFor(
   const times = steps.flatMap(({ time }) => (time === null ? [] : [time]))
   const jumpedAt = steps.findLast(({ code }) => code === 'offset-out-of-range')?.time ?? Infinity
   const hasReset = steps.some(({ code }) => code === 'offset-out-of-range' || code === 'no-committed-offset')
-  /** What brokers make of the batches of producers, and how they replicate them. */
+  /** These broker events concern the appending and replication of batches. */
   const isOfWriting = ({ kind, host, about }: TimelineEvent): boolean =>
     (kind === 'note' || kind === 'watermark' || kind === 'appended') &&
     !host.startsWith('client') &&
     about.some(name => partitions[name] !== undefined)
-  /** Of the commits between two steps of the story, the last one says how far the client had come. */
+  /** Between two steps of the story, only the last commit is needed to show the client's progress. */
   const isOvertaken = (index: number): boolean => {
     const { host, time, about } = events[index]!
     const nextStep = Math.min(...times.filter(one => one > time))

@@ -11,7 +11,7 @@ import type { UserRun } from './user-steps.ts'
 
 /** A record or an HTTP request that the trial has sent to the user's code. */
 export interface SentInput {
-  /** As the user's code knows it. */
+  /** The id as the user's code sees it. */
   readonly id: number
   readonly isRequest: boolean
   /** The trial has sent a tombstone or a malformed value. */
@@ -22,11 +22,11 @@ export interface SentInput {
   readonly time: number
   /** Index of its invocation in the history. */
   readonly operation: number
-  /** Null: a request, or a record whose offset no client has learned. */
+  /** The record's partition and offset. It is null for a request, and if no client learned the offset. */
   readonly place: PartitionOffset | null
 }
 
-/** More records than this make a story that nobody follows. The page lists all. */
+/** A story about more records than this is too hard to follow. The HTML report lists them all. */
 export const MAX_INPUTS = 3
 const LONGEST = 200
 
@@ -37,8 +37,8 @@ export function sentStep({ id, text, host, time, operation }: SentInput, name = 
 }
 
 /**
- * The records or requests that a story follows. A title about a row names none of its writers, and the checker's first
- * one is only a suspect, so the story follows the writers that the cause names.
+ * Returns the ids of the inputs that the story follows. Many inputs may write one row, and the checker can only guess
+ * which is responsible, so the inputs that the cause names are preferred.
  */
 export function followedIds(finding: Finding, cause: Cause | undefined): readonly string[] {
   // The calls of an API have steps of their own, which name them by their callers.
@@ -72,7 +72,7 @@ function namedRecordSteps(
   const isNamed = ({ id, place }: SentInput): boolean =>
     ids.includes(id) || (place !== null && place.partition === record?.partition && place.offset === record.offset)
   const records = inputs.filter(({ isRequest }) => !isRequest)
-  // An input has one place, but a retry may have put it at a second one too.
+  // An input has one known offset, but a retry may have appended it at a second one, so also match by content.
   const textAt = (place: PartitionOffset | null | undefined): string | undefined =>
     place == null ? undefined : timeline.partitions[place.partition]?.records[place.offset]
   const alike = records.filter(({ place }) => textAt(place) !== undefined && textAt(place) === textAt(record))

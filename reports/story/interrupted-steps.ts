@@ -1,4 +1,4 @@
-/** Tells which client died, such as while it handled the records of a poll, and what it had written by then. */
+/** Builds story steps for clients that died, for example while handling a poll's records, and what they had written. */
 import { count } from '../../src/base/words.ts'
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -13,7 +13,7 @@ export interface InterruptedRun {
   readonly nameOf: (host: string) => string
 }
 
-/** @param name of the record: `record 17` */
+/** @param name the record's name, such as `record 17` */
 export function interruptedSteps(
   name: string,
   polls: readonly Fact<'client-polled'>[],
@@ -27,7 +27,7 @@ export function interruptedSteps(
   })
 }
 
-/** Undefined: the client had polled again, so it was done with these records. */
+/** Returns undefined if the client had polled again, and so had finished these records. */
 function interruption(
   name: string,
   { poll, stop }: { readonly poll: TimelineEvent; readonly stop: TimelineEvent },
@@ -66,10 +66,12 @@ function interruption(
   }
 }
 
-/** More crashes than this are no clue to a finding that names neither a record nor a row. */
+/** With more crashes than this, none of them is a useful clue. */
 const MAX_DEATHS = 2
 
-/** For a finding that names neither: how far each crashed client had come, and what it wrote after its next start. */
+/**
+ * Shows what each crashed client wrote before the crash and after its restart, if the finding names no record or row.
+ */
 export function deathSteps({ writes }: UserFacts, { timeline, trace, nameOf }: InterruptedRun): StoryStep[] {
   const deaths = factsOf('process-stopped', 'stopped', timeline, trace).filter(
     ({ event: { host }, data }) => host.startsWith('client') && !isHarness(host) && data.how.endsWith('crash'),

@@ -1,10 +1,10 @@
-/** The key events of a run that are near its story, for the table of the page. */
+/** Selects the important events around the steps of the story, for the table in the HTML report. */
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { KeyEvent } from '../report-model.ts'
 import type { StoryStep } from './story.ts'
 import { isHarness } from './telling-events.ts'
 
-/** Of a run with more key events, those nearest to a step are kept. */
+/** If a run has more key events than this, those closest in time to a step are kept. */
 const MAX_EVENTS = 100
 
 export function keyEvents(

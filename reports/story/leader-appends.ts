@@ -1,4 +1,4 @@
-/** The records that leaders have appended to the topics of users, also those that no log has any more. */
+/** Lists the records that leaders appended to users' topics, including those that are no longer in any log. */
 import { isSameBatch } from '../../src/trace/timeline/same-batch.ts'
 import type { BatchCell, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { eventAt } from './events-at.ts'
@@ -6,17 +6,17 @@ import type { PartitionOffset } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
 
 export interface AppendedRecord extends PartitionOffset {
-  /** The leader. */
+  /** The leader that appended the record. */
   readonly host: string
   readonly batch: BatchCell
-  /** Key and value. */
+  /** The record's key and value. */
   readonly text: string
 }
 
 export const topicOf = ({ partition }: Pick<PartitionOffset, 'partition'>): string =>
   partition.slice(0, partition.lastIndexOf('-'))
 
-/** By time. */
+/** Returns the appends in chronological order. */
 export function leaderAppends({ partitions }: Timeline): AppendedRecord[] {
   const appends: AppendedRecord[] = []
   for (const [partition, { replicas, contents }] of Object.entries(partitions))
@@ -38,7 +38,7 @@ export const replicasWith = ({ partition, batch }: AppendedRecord, { partitions 
 export const isLost = (append: AppendedRecord, timeline: Timeline): boolean =>
   replicasWith(append, timeline).every(({ cell: { gone } }) => gone?.how === 'truncated' || gone?.how === 'lost')
 
-/** Readers of committed records do not get it. */
+/** Returns whether the next transaction marker of the record's producer is an abort. */
 export function isAborted({ partition, batch }: AppendedRecord, { partitions }: Timeline): boolean {
   const markers = Object.values(partitions[partition]!.replicas)
     .flatMap(({ batches }) => batches)
@@ -49,7 +49,7 @@ export function isAborted({ partition, batch }: AppendedRecord, { partitions }: 
 export const sequenceOf = ({ batch, offset }: Pick<AppendedRecord, 'batch' | 'offset'>): number =>
   batch.sequence + offset - batch.firstOffset
 
-/** What a broker recognizes a retry by, in parentheses. Empty for a producer without idempotence. */
+/** Formats the producer id, epoch and sequence by which a broker detects retries. It is empty without idempotence. */
 export const producerText = (copy: Pick<AppendedRecord, 'batch' | 'offset'>): string =>
   copy.batch.producerId < 0
     ? ''
@@ -59,7 +59,7 @@ export const producerText = (copy: Pick<AppendedRecord, 'batch' | 'offset'>): st
 export const isRepeated = (append: AppendedRecord, timeline: Timeline): boolean =>
   leaderAppends(timeline).filter(one => one.text === append.text && topicOf(one) === topicOf(append)).length > 1
 
-/** @param name `record 17`, or `record 17 again` */
+/** @param name a phrase such as `record 17` or `record 17 again` */
 export function appendStep(append: AppendedRecord, name: string, timeline: Timeline) {
   const { partition, offset, host, batch } = append
   const producer = isRepeated(append, timeline) ? producerText(append) : ''
@@ -68,10 +68,7 @@ export function appendStep(append: AppendedRecord, name: string, timeline: Timel
   return { code: 'appended', text, host, time: batch.from, event, ...ADDED } satisfies StoryStep
 }
 
-/**
- * How the last replica that had a lost record came to lack it.
- * @param meaning a sentence that follows
- */
+/** Returns the step in which the last replica loses the record. The sentence `meaning` is appended to its text. */
 export function lastCopyStep(append: AppendedRecord, meaning: string, timeline: Timeline) {
   const { partition, offset } = append
   const { host, cell } = replicasWith(append, timeline)

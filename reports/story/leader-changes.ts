@@ -1,4 +1,4 @@
-/** Steps for changes of leader before a finding: a new leader may have an older log, or older state. */
+/** Builds story steps for leader changes before a failure, because a new leader may have a stale log or stale state. */
 import type { Finding } from '../../checkers/contract.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
@@ -39,10 +39,10 @@ export function leaderChangeSteps({ key }: Finding, told: readonly StoryStep[], 
   return changes.slice(-MAX_CHANGES)
 }
 
-/** Every run ends with reads of everything, long after what they show. */
+/** The final read of all partitions happens long after the failure that it reveals. */
 const isFinalRead = ({ code, host }: StoryStep): boolean => code === 'final-read' || host === 'client-drain'
 
-/** The broker begins to lead a little later than the controller decides it. */
+/** The times may differ a little, because a broker takes over shortly after the controller has elected it. */
 const isSaid = (step: StoryStep, leader: string, at: number): boolean =>
   step.code === 'elected' && step.leader === leader && step.time !== null && Math.abs(step.time - at) < SOON_US
 

@@ -1,16 +1,13 @@
-/** Tells why a client lost its partitions: the coordinator had removed it from its group. */
+/** Builds the story step in which the coordinator removes a client from its group, so that it loses its partitions. */
 import { groupLeftIn } from '../../src/trace/timeline/event-codes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 import type { RankedStep } from './user-steps.ts'
 
-/** As much as what happened to clients, so that both stay. */
+/** This is the same priority as that of client events, so that the story keeps both the removal and the loss. */
 const WORTH = 7
 
-/**
- * @param given what happened to clients, as `client-events.ts` says it
- * @param told what became of the record; what happened later does not concern it
- */
+/** Explains lost partitions among the client events (`given`), up to the last step about the record (`told`). */
 export function lostMembershipSteps(
   given: readonly StoryStep[],
   told: readonly RankedStep[],
@@ -22,7 +19,7 @@ export function lostMembershipSteps(
     .find(({ event, time }) => event !== null && time !== null && time <= end)
   if (loss?.event == null) return []
   const { host } = events[loss.event]!
-  // A client that was too slow has left by itself, which is a step of its own.
+  // A client that polled too slowly left the group by itself, and another step already says so.
   if (given.some(step => step.code === 'left-group' && step.client === host)) return []
   const removal = `removes ${host} from group ${loss.group}`
   const index = events.findLastIndex(

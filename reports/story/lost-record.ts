@@ -11,7 +11,7 @@ import { eventAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 import { lastMemberSteps } from './zookeeper-steps.ts'
 
-/** No steps: the finding names no offset, or every leader had the record. */
+/** Returns no steps if the finding names no offset, or if every leader had the record. */
 export function lostRecordSteps(
   { key, offset, steps }: Pick<Finding, 'key' | 'offset' | 'steps'>,
   timeline: Timeline,
@@ -48,7 +48,9 @@ export function lostRecordSteps(
   ]
 }
 
-/** The election of a successor before a leader appended the batch, if that successor never got it. */
+/**
+ * Finds the election of a new leader before a stale leader appended the batch, if the new leader never got the batch.
+ */
 function earlierElection({ registration, replicas }: PartitionTimeline, batch: BatchCell) {
   const row = registration.findLastIndex(([time]) => time <= batch.from)
   const now = registration[row]?.[1]
@@ -81,8 +83,8 @@ interface Gone extends Elected {
 }
 
 /**
- * The controllers had removed the new leader from the ISR, because it lacked records, and then lost this change. Gives
- * no step if they did not.
+ * Returns steps if the controller had removed the new leader from the ISR, and a truncation of the metadata log then
+ * lost that change.
  */
 function forgottenRemoval(timeline: Timeline, { partition, host, time }: Elected): StoryStep[] {
   const { events, partitions } = timeline

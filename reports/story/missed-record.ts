@@ -1,4 +1,4 @@
-/** Tells why no client of a user got a record: consumers began behind it, or it was deleted before. */
+/** Explains why none of a user's consumers received a record: they started after it, or it was deleted first. */
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../src/trace/timeline/track.ts'
@@ -14,7 +14,7 @@ interface WrittenRecord extends PartitionOffset {
 }
 
 const WORTH = 9
-/** As much as the append, which it follows. */
+/** The step about delayed replication has the same priority as the append that it follows. */
 const HELD_WORTH = 4
 /** A record that became readable sooner than this was replicated as usual. */
 const HELD_US = 300_000
@@ -27,12 +27,12 @@ export function missedSteps(
 ): RankedStep[] {
   const { timeline } = run
   const read = facts.polls.filter(({ event }) => !isHarness(event.host))
-  // Where clients only write, none was to get the record.
+  // If the workload has no consumers, nobody was expected to read the record.
   const reads = ({ host, code, fields }: TimelineEvent): boolean =>
     !isHarness(host) && code === 'call-begun' && (fields.call === 'subscribe' || fields.call === 'assign')
   if (read.length === 0 && facts.resets.length === 0 && !timeline.events.some(reads)) return []
   const reasons = [...deletedSteps(record, run), ...behindSteps(name, record, facts, run)]
-  // Clients in a service fetch by themselves, and may have no poll().
+  // A service's client library fetches by itself, and may have no poll() method.
   const isOfService = read.some(({ data }) => data.isFetched)
   const steps = [
     ...(reasons.length > 0 ? reasons : passedSteps(name, record, read, run)),
@@ -108,7 +108,7 @@ function passedSteps(
   ]
 }
 
-/** Why a consumer that was waiting for the record did not get it: replicas in the ISR were down, and so lacked it. */
+/** Shows that the high watermark stayed below the record for a while, because replicas in the ISR were down. */
 function heldSteps(name: string, { partition, offset, writtenAt }: WrittenRecord, timeline: Timeline): StoryStep[] {
   const { replicas = {}, registration = [] } = timeline.partitions[partition] ?? {}
   const readableAt = Math.min(

@@ -1,4 +1,4 @@
-/** Tells how a record or request was overtaken by a later one of its key: when both arrived and took effect. */
+/** Builds the story of two records or requests with the same key that took effect in the wrong order. */
 import { evidenceFor } from '../../checkers/evidence/evidence.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'

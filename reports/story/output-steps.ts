@@ -1,12 +1,12 @@
 /**
- * Tells the attempts of a pipeline to write an output. Its checker only says when each began. The history also has the
- * client and the end, and an attempt that began first may end last.
+ * Builds story steps for a pipeline's attempts to write an output. The checker reports only when each attempt began.
+ * The history also has its client and its end, which matters because the first attempt may finish last.
  */
 import { inputName } from '../../checkers/collections/exactly-once-checker.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { StoryStep } from './story.ts'
 
-/** @param isDuplicate the second output has done the harm */
+/** @param isDuplicate whether the finding is a duplicate, in which case the second output is the decisive step */
 export function withOutputs(
   steps: readonly StoryStep[],
   history: readonly Operation[],

@@ -1,4 +1,7 @@
-/** For a missing or overtaken result: the reads with which a relay or a timer has found or passed its stored row. */
+/**
+ * Builds story steps for the queries in which an outbox relay or a timer found or skipped a record's row. They help to
+ * explain a missing or reordered side effect.
+ */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { isOfMissingResult, isOfReordering, reportedIds } from './finding-fields.ts'
 import { placesWritten, touchesSink } from './row-match.ts'
@@ -22,7 +25,7 @@ function stepsOfRow(id: string, run: ServiceRun): StoryStep[] {
   const { missed = [], place: reached } = serviceEvidence(run.finding)
   const sinks = isMissing || reached === undefined ? missed : [reached]
   const { works } = workLog(run)
-  // A relay or a timer also runs while no record is in work, and names none in its statement.
+  // A relay or a timer also runs while no record is being processed, and its statement contains no record id.
   const ofTimers = new Set(works.filter(({ during }) => during.length === 0).map(({ step }) => step))
   const polls = works.filter(one => one.ids.length === 0 && one.result !== undefined && ofTimers.has(one.step))
   for (const stored of works) {
@@ -40,7 +43,7 @@ function stepsOfRow(id: string, run: ServiceRun): StoryStep[] {
     const found = reads.find(one => idsFound(one).includes(id))
     if (found !== undefined) return [stored, found].map(one => accessStep(one, run))
     if (!isMissing) continue
-    // The first read that returned other rows, and the first that could have seen this one.
+    // Show the first read that returned other rows, and the first read that could have seen this row.
     const passing = reads.find(one => idsFound(one).length > 0)
     const next = reads.find(one => one.index > stored.settled && one.step === (passing ?? one).step)
     const shown = [...new Set([stored, passing, next])].flatMap(one => (one ? accessStep(one, run) : []))

@@ -19,7 +19,9 @@ export interface Removal {
   readonly text: string
 }
 
-/** In order of time. A replica that got the record again may lose it again. */
+/**
+ * Returns the removals in chronological order. A replica appears twice if it refetched the record and lost it again.
+ */
 export function removalsOf(place: PartitionOffset, timeline: Timeline, trace: ColumnarTrace): Removal[] {
   const { partition, offset } = place
   const inLog = timeline.events.flatMap((event, index): Removal[] => {

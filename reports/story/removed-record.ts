@@ -12,22 +12,24 @@ import type { StoryFact, StoryStep } from './story.ts'
 
 export interface LateReplica {
   readonly host: string
-  /** When it copied what follows the record, without the record. */
+  /** When the replica fetched past the offset of the removed record. */
   readonly copiedAt: number
   /** Index of the event with which it became leader after that. */
   readonly elected: number
-  /** Offset of an older record with the same key that it still had then; null: none. */
+  /** The offset of an older record with the same key that the replica still had then, or null. */
   readonly kept: number | null
 }
 
 export interface RecordRemovals {
   readonly place: PartitionOffset
-  /** In order of time: each replica removes the record for itself. Only removals for the same reason as the first. */
+  /**
+   * Each replica's removal of the record, in chronological order. Only those with the first one's reason are listed.
+   */
   readonly removals: readonly Removal[]
   readonly late: LateReplica | null
 }
 
-/** Undefined: the finding names no record, or neither compaction, retention nor a request removed it. */
+/** Returns undefined unless the finding names a record that compaction, retention or a request removed. */
 export function findRemoved(
   { key, offset }: Finding,
   timeline: Timeline,
@@ -43,7 +45,7 @@ export function findRemoved(
   return { place, removals, late: lateReplica(place, first.time, timeline) }
 }
 
-/** Of the replicas that copied the log only after the removal, and never had the record, the first to become leader. */
+/** Finds the first replica to become leader among those that caught up after the removal and never had the record. */
 function lateReplica(place: PartitionOffset, removedAt: number, timeline: Timeline): LateReplica | null {
   const partition = timeline.partitions[place.partition]!
   const late = Object.keys(partition.replicas).flatMap((host): LateReplica[] => {
@@ -63,7 +65,7 @@ function lateReplica(place: PartitionOffset, removedAt: number, timeline: Timeli
   return late.sort((a, b) => a.elected - b.elected)[0] ?? null
 }
 
-/** Text of the record at an offset; empty: unknown; null: the batch has no record there, or no longer has it. */
+/** Returns the text of the record at an offset, an empty string if it is unknown, or null if the batch lacks it. */
 function textAt({ contents }: PartitionTimeline, batch: BatchCell, offset: number): string | null {
   const { firstOffset, lastOffset, crc } = batch
   if (offset < firstOffset || offset > lastOffset) return null
@@ -71,7 +73,7 @@ function textAt({ contents }: PartitionTimeline, batch: BatchCell, offset: numbe
   return texts === undefined ? '' : (texts[offset - firstOffset] ?? null)
 }
 
-/** Offset of the last record before this one that has its key and that the replica holds; null: none. */
+/** Returns the offset of the replica's latest earlier record with the same key, or null. */
 function olderRecord(partition: PartitionTimeline, host: string, offset: number, time: number): number | null {
   const all = Object.values(partition.replicas).flatMap(({ batches }) => batches)
   const removed = all.map(batch => textAt(partition, batch, offset)).find(text => text !== null && text !== '')

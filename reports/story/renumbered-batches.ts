@@ -10,7 +10,7 @@ import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from './story.ts'
 import { factsOf } from './user-facts.ts'
 
-/** Gives no step when the finding is not about a record at several offsets, or no batch got new numbers. */
+/** Returns no step unless the finding is about a duplicate, and the producer reset its sequence numbers. */
 export function renumberedSteps(
   { key, evidence, steps }: Finding,
   isNamed: (name: string) => boolean,

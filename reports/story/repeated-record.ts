@@ -1,6 +1,5 @@
 /**
- * Tells how the same record came into a topic several times: which client sent it again, and where each further copy is
- * stored.
+ * Builds story steps for a record that is in a topic several times: who sent it again, and where each copy is stored.
  */
 import { stepAt } from './story.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -11,7 +10,7 @@ import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import { topicOf } from './leader-appends.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
-/** With more copies than this, the value is one that all records have. */
+/** More identical records than this suggest a value that all records share, rather than duplicates. */
 const MAX_COPIES = 3
 const WORTH = 8
 const AGAIN = ' again, in a new call: idempotence covers only the retries of the producer itself'

@@ -1,4 +1,4 @@
-/** Tells what became of an HTTP request of the trial: what was written for it, its response, and what came between. */
+/** Builds the story of an HTTP request that the trial sent to a service: its writes, its response, and any failures. */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
@@ -15,12 +15,12 @@ type Request = Fact<'service-requested'>
 
 const MAX_WRITES = 3
 const NO_RECORD = { partition: '', offset: -1 }
-/** A later error is not known to belong to the request, unless it names it. */
+/** An error that is logged within this time after the response probably belongs to the request. */
 const SOON_US = 1_000_000
 
 /**
- * @param wanted id of the request; absent: the one that the finding names
- * @returns undefined if no process got such a request
+ * Follows the request with the id `wanted`, or by default the one that the finding names. Returns undefined if no
+ * process received it.
  */
 export function requestStory(run: UserRun, wanted?: number): UserStory | undefined {
   const { finding, timeline, trace, nameOf } = run
@@ -59,7 +59,7 @@ export function requestStory(run: UserRun, wanted?: number): UserStory | undefin
 const isRepeated = (write: ServiceWrite, all: readonly ServiceWrite[]): boolean =>
   all.some(({ index, work }) => index < write.index && work === write.work)
 
-/** The error that the process logged for the request, or else its end. */
+/** Returns steps for the error that the process logged for the request, and for how the process ended or continued. */
 function lossSteps(request: Request, response: Fact<'service-responded'> | undefined, run: UserRun): RankedStep[] {
   const { finding, timeline, trace, nameOf } = run
   const { id } = request.data
@@ -77,7 +77,7 @@ function lossSteps(request: Request, response: Fact<'service-responded'> | undef
     error && stepAt({ code: 'logged' }, `${name} ${error.event.text.replace(/\.$/, '')}.`, error.index, error.event)
   const end = factsOf('process-stopped', 'stopped', timeline, trace).find(isLater)
   const how = end && (endInDeploy(end.event, trace) ?? howEnded(end.data))
-  // Whether a user's own check misses something is not known.
+  // Only the built-in check is known to report a loss. A user's own check may mean something else.
   const isOfDefaultCheck = finding.isBuiltIn === true && finding.anomaly === 'never-handled'
   const when = response === undefined ? 'before its response' : `after the ${response.data.status}`
   const last =
@@ -92,7 +92,7 @@ function lossSteps(request: Request, response: Fact<'service-responded'> | undef
   return [...(logged ? [{ step: logged, worth: 8 }] : []), ...(last ? [{ step: last, worth: 10 }] : [])]
 }
 
-/** Undefined: every process is shut down at the end of its trial. */
+/** Returns undefined for the ordinary shutdown at the end of the trial. */
 function howEnded({ how, reason }: ObservationOf<'process-stopped'>): string | undefined {
   if (reason === 'shutdown') return undefined
   return { crash: 'is killed', 'machine-crash': 'loses power', shutdown: 'shuts down', halt: `ends (${reason})` }[how]

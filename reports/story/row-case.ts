@@ -1,4 +1,7 @@
-/** The reads and writes of the row that a finding is about, and the records that wrote it in the reference run. */
+/**
+ * Collects the reads and writes of the row that a finding is about, and the inputs that write it in a run without
+ * faults.
+ */
 import type { StateEvidence } from '../../checkers/sinks.ts'
 import type { WriterDelivery, WritingStep } from './deliveries.ts'
 import { attemptsOnRow, touchesSink } from './row-match.ts'
@@ -6,7 +9,7 @@ import type { Work, WorkLog } from './work-log.ts'
 
 export interface RowCase {
   readonly evidence: StateEvidence
-  /** Those that a service has got. */
+  /** The inputs that write this row, as far as the service has received them. */
   readonly writers: readonly WritingStep[]
   readonly deliveries: readonly WriterDelivery[]
   /** The accesses to the row, and to its whole sink, in the order of time. */
@@ -19,7 +22,7 @@ export function rowCase(evidence: StateEvidence, { deliveries: all, works }: Wor
   const isOwn = ({ writer }: WriterDelivery): boolean => ids.includes(writer.id)
   const touching = works.filter(one => touchesSink(one, evidence.place))
   const onRow = new Set(attemptsOnRow(touching, evidence))
-  // Of the records in work, only the writers of this row can be the reason for an access to it.
+  // Among the records being processed, only those that write this row can be the reason for an access to it.
   const ofSink = touching.map(one => ({ ...one, during: onRow.has(one) ? one.during.filter(isOwn) : [] }))
   const routes = new Set(touching.flatMap(({ during }) => during.map(({ route }) => route)))
   const deliveries = all.filter(one => isOwn(one) && (routes.size === 0 || routes.has(one.route)))

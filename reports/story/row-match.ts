@@ -9,10 +9,10 @@ import { idsIn } from './user-facts.ts'
 
 type Cell = readonly [column: string, value: string]
 
-/** Groups: the column and the value of `account = 7` or `"account":"7"`. */
+/** Captures the column and the value in `account = 7` or `"account":"7"`. */
 const EQUALITY = /(\w+)["`]?\s*[=:]\s*['"]?(-?\d+)(?![\w.-])/g
 
-/** The name of an endpoint has `*` for each segment of its path that is data. */
+/** In the name of an HTTP endpoint, `*` matches any one segment of the path. */
 export function isInSink(place: string, sink: string): boolean {
   if (parseSink(sink).kind !== 'call') return isSameSink(place, sink)
   const [segments, wanted] = [place.split('/'), sink.split('/')]
@@ -26,15 +26,15 @@ export const touchesSink = (attempt: Attempt, sink: string): boolean =>
     ? placesWritten(attempt).some(place => isInSink(place, sink))
     : attempt.query !== undefined && readsFrom(attempt.query.data, sink)
 
-/** A database prints 12.5 as `12.50`, and the state has the items of a list in one value. */
+/** A database may print 12.5 as `12.50`, and the compared state joins the items of a list into one value. */
 const hasValue = (text: string, value: string): boolean =>
   value.split(', ').every(item => hasName(text, item) || (/^-?[\d.]+$/.test(item) && hasName(text, `${Number(item)}`)))
 
-/** The write has the wrong value itself, so the service has computed it. An increment has only its amount. */
+/** Returns whether the write contains the wrong value, as an assignment does. An increment contains only its amount. */
 export const setsActualValue = ({ contents }: Attempt, { values }: StateEvidence): boolean =>
   values.some(({ actual }) => actual !== null && contents.some(text => hasValue(text, actual)))
 
-/** A number may also be the amount of another row, so a comparison with its column decides where there is one. */
+/** A bare number could belong to any column, so if the text pairs this column with a value, only that value counts. */
 function hasCell(text: string, [column, value]: Cell): boolean {
   const compared = /^-?\d+$/.test(value) ? [...text.matchAll(EQUALITY)].filter(([, name]) => name === column) : []
   return compared.length > 0 ? compared.some(([, , given]) => given === value) : hasValue(text, value)
@@ -44,10 +44,9 @@ const withCells = <T extends Attempt>(attempts: readonly T[], cells: readonly Ce
   attempts.filter(({ contents }) => contents.some(text => cells.every(cell => hasCell(text, cell))))
 
 /**
- * An INSERT has all values of a row but its defaults, and an UPDATE only its key. So each kind of statement is matched
- * by the values that it has, provided that these select no more than all values do in the most complete kind.
- *
- * @param attempts all that touch the sink
+ * Selects the attempts on one row from all attempts on its sink. An INSERT contains all of the row's values except
+ * defaults, whereas an UPDATE may contain only the key. Each kind of statement is therefore matched by the values that
+ * it contains, provided that they are as selective as those of the most complete kind.
  */
 export function attemptsOnRow<T extends Attempt>(
   attempts: readonly T[],

@@ -1,7 +1,7 @@
 /**
- * Steps for the row of the user's database that a finding is about: the clients that wrote it, and the statements that
- * failed to change it. Reads are steps if they explain the failure: a client decided by a row that another write had
- * changed since (a lost update), or found the row already written when it got a record again.
+ * Builds story steps for the database row that a finding is about: its writes, and the statements that failed to change
+ * it. Reads are included if they explain the failure, because a client acted on a stale value (a lost update), or found
+ * the row already written when a record was redelivered.
  */
 import { accessOf } from '../../src/base/sql/classify.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
@@ -17,14 +17,14 @@ interface RowRun {
 
 type Read = RowRead | StatementRun
 
-/** More writes than this of one row are cut to the first ones and the last. */
+/** If a row has more writes than this, the story shows only some of them. */
 const MAX_WRITES = 3
-/** Of the statements that should have changed the row, but changed none, the story tells at most this many. */
+/** The story shows at most this many statements that should have changed the row but did not. */
 const MAX_IDLE = 2
-/** The story says how long after its poll a client wrote the row only if it took this long: less explains nothing. */
+/** The story mentions the delay between a poll and its write only if it is at least this long. */
 const LATE_US = 300_000
 
-/** @param facts with the polls that may have led to the writes */
+/** @param facts its `polls` must be limited to those that may have led to the writes */
 export function rowSteps(
   subject: StorySubject,
   facts: UserFacts,
@@ -60,7 +60,7 @@ function firstOutdated(
   reads: readonly Read[],
   { events }: Timeline,
 ): { readonly writes: readonly RowWrite[]; readonly reads: readonly Read[] } | undefined {
-  /** What the process that writes has read before. */
+  /** Returns the earlier reads of the process that made this write. */
   const readsBefore = ({ index, event: { host } }: RowWrite): Read[] => {
     const started = events.findLastIndex((event, at) => at < index && event.host === host && event.kind === 'stopped')
     return reads.filter(read => read.event.host === host && read.index > started && read.index < index)
@@ -80,10 +80,7 @@ function firstOutdated(
   return undefined
 }
 
-/**
- * A client that gets a record again may find the row that an earlier attempt has written, and skip the record.
- * Undefined: no client did.
- */
+/** Finds the read in which a client saw the row of an earlier attempt, and so may have skipped a redelivered record. */
 function readOfKnown(
   { row, record }: StorySubject,
   facts: UserFacts,

@@ -1,6 +1,6 @@
 /**
- * Follows the records of a finding through the logs. A checker knows only what clients saw: with acks=0 not even an
- * offset, and of a duplicate not when it was written. The logs show when the harm became final.
+ * Follows a finding's records through the brokers' logs to find when they were lost or duplicated. A checker knows only
+ * what clients saw, which includes neither the offset of an acks=0 send nor the time of a duplicate append.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
@@ -54,13 +54,13 @@ function secondCopy({ evidence }: Finding, appends: readonly Append[]): Append {
   return seen[1] ?? appends.at(-1)!
 }
 
-/** Where the first record of the finding was last appended; undefined: nowhere. */
+/** Returns the partition and offset of the last append of the finding's records, if there was any. */
 export function placeOfSent(finding: Finding, timeline: Timeline): PartitionOffset | undefined {
   const last = appendsOf(finding, timeline).at(-1)
   return last && { partition: last.partition, offset: last.offset }
 }
 
-/** By time. `key` is a topic if the producer chose the partition and never learned which. */
+/** Returns the appends in chronological order. The finding's `key` is a topic if the record's partition is unknown. */
 function appendsOf({ key, evidence, isUsers }: Finding, timeline: Timeline): Append[] {
   const { value, values } = evidenceOf({ evidence })
   const ids = (Array.isArray(values) ? values : [value]).filter(id => typeof id === 'number')
@@ -76,7 +76,7 @@ function lossSteps(finding: Finding, append: Append, timeline: Timeline): StoryS
   const end = lastCopyStep(append, `That was the last copy of record ${append.id}.`, timeline)
   const elections = lostRecordSteps({ key, offset, steps: [{ text: '', time: batch.from }] }, timeline)
   const isEndTold = elections.some(other => isSameEnd(other, end))
-  // A replica that returns after the final read adds nothing: the election has decided.
+  // A truncation after the final read is left out, because the election had already made the loss final.
   const seenAt = finding.steps.find(({ fact }) => fact?.code === 'final-read')?.time ?? Infinity
   const isLate = elections.length > 0 && end.time > seenAt
   const isAcknowledged = finding.steps.some(({ fact }) => fact?.code === 'acknowledged')
@@ -94,7 +94,7 @@ function numberedStep(append: Append, all: readonly Append[], timeline: Timeline
   return appendStep(append, `record ${append.id}${again}`, timeline)
 }
 
-/** No leader has appended the record, and its producer has not learned that. */
+/** Explains a record that was sent with acks=0 and that no leader appended. */
 function unstoredSteps({ anomaly, evidence }: Finding, timeline: Timeline, trace: ColumnarTrace): StoryStep[] {
   const { value: id, producer } = evidenceOf({ evidence })
   if (anomaly !== 'unconfirmed-loss' || typeof id !== 'number' || typeof producer !== 'string') return []

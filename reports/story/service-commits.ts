@@ -1,4 +1,4 @@
-/** Whether an unmodified service committed an offset after a record, and what came of it. */
+/** Finds a service's offset commit past a record, and the outcome of that commit. */
 import { COMMIT_REQUEST } from '../../src/sim-api/observations/service.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
@@ -9,27 +9,27 @@ import type { StoryFact } from './story.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 
 export interface ServiceCommit extends Fact<'service-commits'> {
-  /** Committed for the partition of the record. */
+  /** The offset to commit for the record's partition. */
   readonly offset: number
   readonly isConfirmed: boolean
   /** The coordinator has stored the offset, whether or not the process learned of it. */
   readonly isStored: boolean
-  /** Undefined: there was no error. */
+  /** The error in the response, if any. */
   readonly error: string | undefined
-  /** Its transaction was not committed, as the process learned. */
+  /** Whether the process learned that the commit's transaction had failed or was aborted. */
   readonly isAborted: boolean
-  /** The group may go on behind the record. */
+  /** Whether the commit may have taken effect, so that the group would resume after the record. */
   readonly mayCount: boolean
-  /** How many commits behind the record were refused, from this one on. */
+  /** The number of rejected commits past the record, starting with this one. */
   readonly refusals?: number
-  /** The first commit behind the record that was refused before this one. */
+  /** The first commit past the record that was rejected before this one. */
   readonly refusedBefore?: ServiceCommit
 }
 
 /**
- * The first commit of the process after the read that counted; or else the first that was refused, or the first
- * that may have counted, or the first.
- * @param until the next read of the record by that process: later commits belong to that one
+ * Returns the process's first successful commit past the record after `read`. Failing that, it returns the first that
+ * was rejected, then the first that may have succeeded, and then simply the first. `until` is the event index of the
+ * process's next read of the record, to which later commits belong.
  */
 export function commitAfter(
   read: Fact<'client-polled'>,
@@ -58,7 +58,7 @@ export function commitAfter(
       const error = refusals.find(
         ({ index, data }) => index > commit.index && index < next && data.request === `${COMMIT_REQUEST} ${groupId}`,
       )?.data.error
-      // A client repeats a commit with the same offsets, and the response to that belongs to the repetition.
+      // A client retries a commit with the same offsets, and any response after that belongs to the retry.
       const again = asked.find(({ index, data }) => index > commit.index && offsetOf(data, record) === offset)
       const isOwn = ({ index }: { readonly index: number }): boolean =>
         index > commit.index && index < (again?.index ?? Infinity)
@@ -84,7 +84,7 @@ export function commitAfter(
   return first ?? commits.find(one => one.mayCount) ?? commits[0]
 }
 
-/** @param isUndone the record has no result */
+/** @param isUndone whether the record's side effect is missing */
 export function commitFact(commit: ServiceCommit, { partition }: PartitionOffset, isUndone = false): StoryFact {
   const { data, event, offset, isConfirmed, isStored, error } = commit
   const counts = isConfirmed || (error === undefined && data.transactionalId === null && isStored)
@@ -92,7 +92,7 @@ export function commitFact(commit: ServiceCommit, { partition }: PartitionOffset
   return { code: 'committed', client: event.host, partition, offset, ...(isUndone && { leavesUndone: true }) }
 }
 
-/** @param place what it commits */
+/** @param place a phrase such as `offset 5 of orders-0` */
 export function commitText(
   { data, isConfirmed, isStored, error, isAborted, refusals = 1 }: ServiceCommit,
   place: string,
@@ -107,7 +107,7 @@ export function commitText(
   return `asks to commit ${place} in a transaction, ${isAborted ? 'but it is aborted' : 'and never learns how it ends'}`
 }
 
-/** -1: it is for other partitions. */
+/** Returns -1 if the commit does not include this partition. */
 const offsetOf = (
   { offsets }: Pick<ObservationOf<'service-commits'>, 'offsets'>,
   { partition }: PartitionOffset,

@@ -1,4 +1,4 @@
-/** What failed in a process of a service while it had a record that it then did not write. */
+/** Finds the errors that a service's process got while it handled a record whose write is missing. */
 import type { Finding } from '../../checkers/contract.ts'
 import { provesError } from '../../src/base/log-message.ts'
 import { loggedMessage } from '../../src/trace/words/services.ts'
@@ -30,10 +30,9 @@ export const loggedErrors = ({ timeline, trace }: { readonly timeline: Timeline;
     .map(one => ({ ...one, error: loggedMessage(one.data.line), isOfClient: OF_KAFKA_CLIENT.test(one.data.line) }))
 
 /**
- * The first statement that failed, such as a BEGIN or a lookup. Without a connection there is no statement: then the
- * first error in the log. What carries only the ids of other records belongs to those.
- *
- * @param name of the host
+ * Returns a step for the first statement that failed, such as a BEGIN or a lookup. A failure to connect leaves no
+ * statement, so the first logged error is the fallback. Anything that contains only other records' ids is ignored.
+ * `name` is the name of the host.
  */
 export function failureStep(
   name: string,
@@ -70,8 +69,8 @@ export function failureStep(
 }
 
 /**
- * The last injected error that a process got during a delivery, and the next line that it logged, whatever its words.
- * If a connection is refused, there is no statement, and that line is all that leads to the code that got the error.
+ * Returns steps for the last injected error during a delivery, and for the next line that the process logged. A refused
+ * connection leaves no statement, so that line is the only pointer to the code that got the error.
  */
 export function injectedErrorSteps({ writer, start, until }: WriterDelivery, run: ServiceRun): StoryStep[] {
   const { timeline, trace, nameOf } = run

@@ -1,4 +1,6 @@
-/** What an unmodified service asked of its database for a record: the statements that carry the record's id. */
+/**
+ * Classifies a service's database statements, finds those with a record's id, and determines whether they took effect.
+ */
 import { isSameSink, parseSink, sinkName } from '../../src/base/sink-name.ts'
 import { accessOf, classifyStatement, dialectOf, type SqlAccess } from '../../src/base/sql/classify.ts'
 import { normalizeSql } from '../../src/base/sql/tokens.ts'
@@ -9,20 +11,20 @@ import type { ServiceWrite } from './service-writes.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 
 export interface Query extends Fact<'service-queried'> {
-  /** Undefined: there was no response. */
+  /** The response, if there was one. */
   readonly end: Fact<'service-query-ended'> | undefined
 }
 
 type Loss = Fact<'machine-crash-loss'>
 
 export interface Queries {
-  /** Those of all records. */
+  /** All statements of the run, including those for other records. */
   readonly all: readonly Query[]
   readonly writes: readonly ServiceWrite[]
   readonly reads: readonly ServiceWrite[]
 }
 
-/** Groups: a text or a number in SQL, and in the documents of a MongoDB command. */
+/** These capture string and number literals, in SQL and in the documents of a MongoDB command. */
 const SQL_VALUES = /'((?:[^']|'')*)'|\b(\d[\w.]*)/g
 const DOCUMENT_VALUES = /(?<=[:[]\s*)(?:"((?:[^"\\]|\\.)*)"|(-?\d[\w.]*))/g
 const UNCONFIRMED = 'gets no response to its COMMIT'
@@ -30,7 +32,7 @@ const CHANGED_NONE = /^(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b|^0 rows changed/
 
 type Statement = Query['data']
 
-/** Commands of Redis and MongoDB come with their `place`. */
+/** Returns undefined for Redis and MongoDB commands, which already name their target in `place`. */
 const sqlAccessOf = ({ sql, place, access }: Statement): SqlAccess | undefined =>
   place === undefined ? (access ?? accessOf(sql)) : undefined
 
@@ -44,7 +46,7 @@ export const isInsert = (data: Statement): boolean => verbOf(data) === 'INSERT'
 
 export const isDelete = (data: Statement): boolean => ['DELETE', 'TRUNCATE', 'DEL', 'UNLINK'].includes(verbOf(data))
 
-/** It neither reads nor writes data, as BEGIN, COMMIT and SET of SQL. */
+/** A control statement, such as SQL's BEGIN, COMMIT or SET, neither reads nor writes data. */
 export const isControl = (data: Statement): boolean => !isChange(data) && !isRead(data)
 
 /** Outside a transaction a lock ends with its statement. */
@@ -65,7 +67,7 @@ export function readsFrom(data: Statement, sink: string): boolean {
   return kind === 'key' ? target.startsWith(name.split('*')[0]!) : isSameSink(sinkName('collection', target), sink)
 }
 
-/** Equal for all executions of a statement, whatever their values. */
+/** Returns the statement without its values, so that all its executions have the same text. */
 export function workOf(data: Statement): string {
   const { sql, place } = data
   if (place === undefined) return normalizeSql(sql, dialectOf(sql))
@@ -109,9 +111,9 @@ export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace)
 }
 
 export interface Effect {
-  /** Why the statement had no effect, as the end of a sentence; undefined: it had one. */
+  /** A phrase that says why the statement had no confirmed effect, or undefined if it had one. */
   readonly outcome: string | undefined
-  /** The power failure that took it after its commit. */
+  /** The power failure that lost the write after its commit. */
   readonly loss: Loss | undefined
   /** The statement that would commit it got no response. */
   readonly isUnknown: boolean
@@ -178,7 +180,7 @@ const isSameConnection = (one: Query, other: Query): boolean =>
 export const isCommit = ({ data }: Query): boolean =>
   ['COMMIT', 'RELEASE', 'EXEC', 'COMMITTRANSACTION'].includes(verbOf(data))
 
-/** Why the statement had no effect; undefined: it had one. */
+/** Returns why the statement had no confirmed effect, or undefined if it had one. */
 function outcomeOf({ end }: Query, transaction: readonly Query[]): string | undefined {
   if (end === undefined) return 'gets no response'
   if (end.data.error !== null) return `gets the error ${end.data.error}`
@@ -195,7 +197,7 @@ function outcomeOf({ end }: Query, transaction: readonly Query[]): string | unde
 
 /** True if one of the statements rolls back to a savepoint from before the first of them. */
 function returnsToEarlierSavepoint(queries: readonly Query[]): boolean {
-  // Those that were set since, oldest first. better-sqlite3 gives all the same name.
+  // These are the savepoints set since the first statement, oldest first. better-sqlite3 gives them all the same name.
   const later: string[] = []
   for (const { data, end } of queries) {
     const { verb, savepoint: name } = classifyStatement(data.sql, dialectOf(data.sql))
@@ -209,7 +211,7 @@ function returnsToEarlierSavepoint(queries: readonly Query[]): boolean {
   return false
 }
 
-/** A power failure drops the last operations on a file. It takes a commit if it drops more than came after it. */
+/** A power failure drops the last operations on a file. A commit is lost if more are dropped than followed it. */
 function lossOf(commit: Fact<'service-query-ended'>, all: readonly Query[], losses: readonly Loss[]): Loss | undefined {
   const { host } = commit.event
   const path = commit.data.writes?.path

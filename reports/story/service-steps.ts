@@ -1,6 +1,6 @@
 /**
- * Tells what an unmodified service did with a record: which process read it, what each wrote for it, and which process
- * ended in between. What a service writes belongs to the record if it carries its id.
+ * Builds story steps for what a service did with a record: which processes read it, what each wrote for it, and which
+ * ended in between. A write is attributed to the record if it contains the record's id.
  */
 import { posix } from 'node:path'
 import type { Finding } from '../../checkers/contract.ts'
@@ -32,25 +32,27 @@ export interface ServiceRun {
   /** The name of the program, by host. */
   readonly programs?: ReadonlyMap<string, string>
   readonly inputs?: readonly SentInput[]
-  /** Its processes are real, so no line of their code is known, nor whether one has asked for a commit. */
+  /**
+   * Whether the service ran as real processes. Then source lines are unknown, and auto-commits look like manual ones.
+   */
   readonly isReal?: boolean
 }
 
-/** What the story is about. */
+/** The record that the story follows, with everything that the service did for it. */
 export interface RecordCase {
-  /** `record 1000017` */
+  /** A name such as `record 1000017`. */
   readonly name: string
   readonly id: string
   readonly record: PartitionOffset
-  /** When a process of the service got the record. */
+  /** The fetches that returned the record to a process of the service. */
   readonly reads: readonly Fact<'client-polled'>[]
-  /** Those to the places that the finding is about. */
+  /** The record's writes to the sinks that the finding is about. */
   readonly writes: readonly ServiceWrite[]
-  /** ` to table bills`, if the record has reached other places; else empty. */
+  /** A phrase such as ` to table bills` if the finding names the sinks that lack the record, and otherwise empty. */
   readonly where: string
-  /** Such as the row in a table of processed events, because of which the record is skipped later. */
+  /** The record's writes to other sinks, such as a deduplication row that makes the service skip it later. */
   readonly elsewhere: readonly ServiceWrite[]
-  /** Whether the finding is about this place. */
+  /** Returns whether the finding is about this sink. */
   readonly isInQuestion: (place: string) => boolean
   readonly queries: readonly Query[]
   /** Statements that look for the record. */
@@ -65,7 +67,7 @@ const MAX_LINES = 2
 const MAX_DELIVERIES = 8
 const SOON_US = 1_000_000
 
-/** @param reads when a process of the service got the record */
+/** @param reads the fetches that returned the record to a process of the service */
 export function recordCase(
   { id, name }: StorySubject,
   record: PartitionOffset,
@@ -74,7 +76,7 @@ export function recordCase(
 ): RecordCase {
   const { timeline, trace } = run
   const queries = queriesFor(id, timeline, trace)
-  // What the programs before it have written is in order.
+  // If upstream programs forwarded the record correctly, their writes are not part of the failure.
   const isOwn = ({ event }: ServiceWrite | Query): boolean =>
     !isHandedOn(run.finding) || reads.some(read => read.event.host === event.host)
   const all = [...writesFor(id, record, timeline, trace), ...queries.writes]
@@ -111,7 +113,7 @@ export function serviceSteps(
     ...writeSteps(told, run),
     ...writeSteps({ ...told, writes: elsewhere }, run).map(({ step }) => ({ step, worth: 8 })),
     ...lossSteps(told, run),
-    // What a process found explains why it wrote again.
+    // The result of a lookup explains why the process wrote again.
     ...(writes.length > 1 ? lookups.slice(0, MAX_READS) : []).map(read => ({
       step: stepAt({ code: 'row-read' }, `${run.nameOf(read.event.host)} ${read.text(name, '')}.`, read),
       worth: 8,
@@ -123,7 +125,7 @@ export function serviceSteps(
   return steps.filter(({ step }, at) => steps.findIndex(other => isSameStep(other.step, step)) === at)
 }
 
-/** kafkajs may fetch a record hundreds of times while its handler is at it. The first and the last time tell all. */
+/** kafkajs may refetch a record hundreds of times while it is being handled. The first and last fetch are enough. */
 function withoutRefetches(reads: readonly Fact<'client-polled'>[]): readonly Fact<'client-polled'>[] {
   const kept = [...new Set(reads.map(processOf))].flatMap(process => {
     const own = reads.filter(read => processOf(read) === process)
@@ -132,18 +134,20 @@ function withoutRefetches(reads: readonly Fact<'client-polled'>[]): readonly Fac
   return kept.sort((a, b) => a.index - b.index)
 }
 
-/** The check also finds ids where a story does not look, such as in bytes. Its evidence then names the `copies`. */
+/**
+ * The checker also finds ids that the story cannot see, as in binary data. If it reports `copies`, nothing is missing.
+ */
 export const isMissing = ({ writes }: Case, { finding }: ServiceRun): boolean =>
   writes.every(({ isDone }) => !isDone) && !('copies' in serviceEvidence(finding))
 
 const isSameStep = (one: StoryStep, other: StoryStep): boolean => one.event === other.event && one.text === other.text
 
-/** The default check names the place that has a record twice (`place`), or those that lack it (`missed`). */
+/** The default check names the sink that has a record twice (`place`), or the sinks that lack it (`missed`). */
 function placesInQuestion(all: readonly ServiceWrite[], finding: Finding): Pick<Case, 'isInQuestion' | 'where'> {
   const { place, missed } = serviceEvidence(finding)
   const isAmong = (places: readonly unknown[]) => (other: string) => places.some(one => isSameSink(String(one), other))
   if (Array.isArray(missed)) return { isInQuestion: isAmong(missed), where: ` to ${missed.join(' or ')}` }
-  // Had the key been a result, the record would have a side effect.
+  // A Redis key that was set must be a lock or a marker. If it were a side effect, the record would not count as lost.
   const isClaim = (other: string): boolean =>
     place === undefined &&
     parseSink(other).kind === 'key' &&
@@ -168,7 +172,7 @@ function writeSteps({ name, writes }: Case, { nameOf }: ServiceRun): RankedStep[
   })
 }
 
-/** Power failures that took what SQLite had committed. */
+/** Returns steps for the power failures that lost writes which SQLite had committed. */
 function lossSteps({ name, writes }: Case, { nameOf }: ServiceRun): RankedStep[] {
   return [...new Set(writes.flatMap(({ loss }) => loss ?? []))].map(loss => {
     const text =
@@ -178,13 +182,15 @@ function lossSteps({ name, writes }: Case, { nameOf }: ServiceRun): RankedStep[]
   })
 }
 
-/** A service may write several things for one record, with different lines or to different places. */
+/**
+ * Two writes are the same work only if they also come from the same source line. One record may need several writes.
+ */
 export const isSameWork = (one: ServiceWrite, other: ServiceWrite): boolean =>
   one.work === other.work && one.event.source === other.event.source
 
 /**
- * What the process did next that got the record: what failed, the commit of an offset after the record, and the end of
- * the process if that explains a lost or repeated write.
+ * Returns steps for what happened after a process read the record: its errors, its commit past the record, and its end,
+ * if that explains a lost or repeated write.
  */
 function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): RankedStep[] {
   const { name, id, record, writes, queries } = told
@@ -209,7 +215,7 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
         `${nameOf(host)} ${commitText(one, `offset ${one.offset} of ${record.partition}${how}`, name)}.`,
         one,
       )
-    // A refusal is why the record comes again.
+    // A rejected commit ranks high, because it explains why the record is redelivered.
     const isRefused = commit.error !== undefined
     steps.push({ step: stepOf(commit), worth: isMissing(told, run) || isRefused ? 9 : 5 })
     if (commit.refusedBefore !== undefined) steps.push({ step: stepOf(commit.refusedBefore), worth: 5 })
@@ -240,13 +246,13 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
   ]
 }
 
-/** A process is done with a record when it has committed it and reads on. @param commit index of an event */
+/** Returns the index of the first poll after the event `commit`. By then the process has finished with the record. */
 function endOfHandling(read: Fact<'client-polled'>, commit: number, { timeline: { events } }: ServiceRun): number {
   const next = events.findIndex(({ host, kind }, at) => at > commit && host === read.event.host && kind === 'polled')
   return next < 0 ? Infinity : next
 }
 
-/** `process-stopped` of an event; undefined: it is about something else. */
+/** Returns the event's `process-stopped` observation, or undefined for other events. */
 function endOf({ row }: TimelineEvent, trace: ColumnarTrace): ObservationOf<'process-stopped'> | undefined {
   const traced = trace.at(row)
   return traced.type === 'observation' && traced.event.kind === 'process-stopped' ? traced.event : undefined
@@ -283,7 +289,7 @@ function lineSteps({ id }: Case, { timeline, trace, nameOf }: ServiceRun): Ranke
     }))
 }
 
-/** Nothing was written, and the next reader goes on after the record. */
+/** Returns the closing step, which says that nothing was written, and where the next consumer resumed. */
 function conclusion({ name, record, reads, writes, where }: Case, run: ServiceRun): RankedStep[] {
   const last = reads.at(-1)
   if (last === undefined || writes.length > 0) return []

@@ -1,4 +1,4 @@
-/** What an unmodified service did for a record: the records and HTTP requests that carry its id. */
+/** Finds the output records and HTTP calls of a service that contain the id of an input record. */
 import { partitionName } from '../../src/base/partition-name.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -13,28 +13,28 @@ import { type Fact, factsOf, processOf } from './user-facts.ts'
 export interface ServiceWrite {
   readonly index: number
   readonly event: TimelineEvent
-  /** Where it goes. A write of the same line to the same place is the same work again. */
+  /** Identifies the operation without its values. A write with the same `work` and source line is a repeat. */
   readonly work: string
-  /** As findings name it: `topic bills`, `table bills`, `POST https://example.com/bills/{id}`. */
+  /** The sink as findings name it, such as `topic bills`, `table bills` or `POST https://example.com/bills/{id}`. */
   readonly place: string
-  /** `writes record 17 again: it is stored in bills-0 at offset 7`, after the name of the host. */
+  /** Returns the words after the host's name, such as `writes record 17 again: it is stored in bills-0 at offset 7`. */
   readonly text: (name: string, again: string) => string
-  /** False: it had no effect. */
+  /** Whether the write took effect. */
   readonly isDone: boolean
-  /** The store has responded that there was nothing to change. */
+  /** Whether the database responded that there was nothing to change. */
   readonly isUnchanged?: boolean
-  /** The power failure that took it after its commit. */
+  /** The power failure that lost the write after its commit. */
   readonly loss?: Fact<'machine-crash-loss'> | undefined
 }
 
 interface Send extends Fact<'service-sent'> {
-  /** Partitions to which it sends the id. */
+  /** The partitions to which the request sends a record with the id. */
   readonly places: readonly string[]
-  /** What brokers have confirmed of it. */
+  /** The brokers' acknowledgements of the request. */
   readonly confirmed: readonly Fact<'service-stored'>[]
 }
 
-/** By time. A request that a client repeats until the record is stored is one write. */
+/** Returns the writes in chronological order. Retries that store the record only once count as one write. */
 export function writesFor(
   id: string,
   record: PartitionOffset,
@@ -95,7 +95,7 @@ const FATES: Readonly<Record<Copy['fate'], (place: string) => string>> = {
 
 function storedBy(copy: Copy, all: readonly Copy[], sends: readonly Send[]): ServiceWrite[] {
   const { partition, offset, time, fate } = copy
-  // Brokers may get requests of several processes in another order.
+  // Prefer a match by acknowledgement, because the requests of several processes may arrive out of order.
   const send =
     sends.find(one => hasConfirmed(one, copy)) ??
     sends.findLast(one => one.event.time <= time && one.places.includes(partition))

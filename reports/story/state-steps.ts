@@ -1,4 +1,7 @@
-/** Tells how a row got its state: the deliveries of the records that wrote it, and the writes, with or without ids. */
+/**
+ * Builds story steps that show how a row reached its state: the deliveries of the inputs that wrote it, and their
+ * writes.
+ */
 import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { type Attempt, attemptText } from './attempts.ts'
@@ -16,7 +19,7 @@ import { placesWritten } from './row-match.ts'
 const MAX_ACCESSES = 4
 const LONGEST = 200
 
-/** For a finding without a known cause. A cause brings the steps that show it. */
+/** Builds the story for a finding without a known cause. A known cause supplies its own steps. */
 export function stateStory(run: ServiceRun): UserStory | undefined {
   const { finding, timeline } = run
   const evidence = stateEvidenceOf(finding)
@@ -41,7 +44,9 @@ export function stateStory(run: ServiceRun): UserStory | undefined {
   }
 }
 
-/** What the last writer of a row had last read of it. That may have been long before, and for another record. */
+/**
+ * Shows the latest read of the row by the process that wrote it last. That read may have been for an earlier record.
+ */
 export function lastReadSteps(run: ServiceRun): StoryStep[] {
   const evidence = stateEvidenceOf(run.finding)
   if (evidence?.difference !== 'changed') return []
@@ -51,7 +56,7 @@ export function lastReadSteps(run: ServiceRun): StoryStep[] {
   return read ? [accessStep(read, run)] : []
 }
 
-/** The first and the last delivery of a writer, with what they did to the row. */
+/** Returns steps for the first and last delivery of an input, and for their accesses to the row. */
 export function writerSteps(writer: WritingStep, row: RowCase, run: ServiceRun): StoryStep[] {
   const all = row.deliveries.filter(one => one.writer === writer)
   const accesses = row.accesses.filter(one => mayBeOf(one, writer))
@@ -79,7 +84,7 @@ export function accessStep(access: Work, { nameOf }: ServiceRun): StoryStep {
   return stepAt({ code: isWrite ? 'written' : 'row-read' }, text, index, event)
 }
 
-/** From this step on, others see the write. */
+/** Returns the step for the COMMIT that makes the write visible to others. */
 export function transactionEndSteps({ transaction }: Work, { nameOf }: ServiceRun): StoryStep[] {
   const last = transaction?.queries.at(-1)
   if (last?.end?.data.error !== null || !isCommit(last)) return []
@@ -93,7 +98,7 @@ export function failedStep(attempt: Attempt, { nameOf }: ServiceRun): StoryStep 
   return stepAt({ code: 'query-failed' }, text, index, event)
 }
 
-/** Undefined for a request, and if the process asked for no commit before it got the record again. */
+/** Returns undefined for an HTTP request, and if the process sent no commit before it received the record again. */
 export function commitOf(delivery: WriterDelivery, run: ServiceRun): ServiceCommit | undefined {
   const { writer, route, record, start } = delivery
   const again = workLog(run).deliveries.find(

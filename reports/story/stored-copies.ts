@@ -1,4 +1,4 @@
-/** The records in the logs that carry the id of another record, and what became of each. */
+/** Finds the records in the brokers' logs that contain the id of an input record, and what became of each. */
 import type { BatchCell, PartitionTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { PartitionOffset } from './find-subject.ts'
@@ -8,13 +8,13 @@ export interface Copy extends PartitionOffset {
   /** When a broker first stored it. */
   readonly time: number
   /**
-   * `lost`: no broker has it any more, although nothing was to remove it. `aborted` and `open`: readers of committed
-   * records do not get it, because its transaction was aborted or never ended.
+   * `lost` means that every replica truncated or lost the record. `aborted` and `open` mean that read_committed
+   * consumers do not receive it, because its transaction was aborted or never ended.
    */
   readonly fate: 'stored' | 'lost' | 'aborted' | 'open'
 }
 
-/** All but the record itself. Records that were at the same offset one after the other are several copies. */
+/** Returns the records with this id, except the input itself. Successive records at one offset count separately. */
 export function copiesOf(id: string, record: PartitionOffset, timeline: Timeline): Copy[] {
   const transactional = new Set(
     Object.values(timeline.transactions).flatMap(track => track.map(([, state]) => state?.producerId)),
@@ -41,7 +41,7 @@ interface Found {
 }
 
 function cellsWith(id: string, { replicas, contents }: PartitionTimeline): Found[] {
-  /** Checksum -> positions in the batch. */
+  /** Maps a batch's checksum to the positions of its records that contain the id. */
   const positions = new Map<number, readonly number[]>()
   const found = new Map<string, { readonly offset: number; readonly cells: BatchCell[] }>()
   for (const cell of Object.values(replicas).flatMap(({ batches }) => batches)) {

@@ -1,6 +1,6 @@
 /**
- * The last stage of every story. Whatever its draft has, the story follows the record of its title, has the faults
- * that the failure needs and all steps of its causes, tells nothing twice, and is decided where its cause says.
+ * Completes the draft of a failure's story. It adds the input that the finding names, the contributing faults and the
+ * evidence of the causes. It also removes repeated steps, and marks the decisive step.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import type { StoryInput } from './build-story.ts'
@@ -14,20 +14,20 @@ import { inOrder, isNews, positionsIn, type StoryStep, withoutRepeats } from './
 
 export type StoryRun = StoryInput & ServiceRun & { readonly finding: Finding; readonly isOfUser: boolean }
 
-/** The terminal shows no more steps, unless they prove a cause. */
+/** The terminal shows at most this many steps, unless more are needed to prove a cause. */
 export const MAX_STORY = 12
 export const OF_CONTEXT: ReadonlySet<StoryStep['code']> = new Set(['sent', 'appended', 'polled', 'request', 'written'])
 
 export function completed(draft: readonly StoryStep[], run: StoryRun): StoryStep[] {
   const { finding, timeline, isOfUser, ofCauses = [] } = run
-  // A checker needs its own sentences for its argument. Other steps give way to those of the causes.
+  // The checker's steps are always kept. Other steps are dropped if a cause describes the same event.
   const own = draft.filter(step => !step.isAdded || (isNews(ofCauses)(step) && !repeatsFault(step, ofCauses, timeline)))
   const told = decided(inOrder(withoutRepeats([...own, ...ofCauses])), run)
   const faults = faultSteps(finding, { ...run, story: told })
   const ofSubject = isOfUser
     ? [...namedInputSteps(run, run.cause), ...relaySteps(run), ...(ofCauses.length === 0 ? lastReadSteps(run) : [])]
     : []
-  // The story of a repeated record tells each send by its event.
+  // The story of a duplicate record already has a step for each send.
   const isTold = ({ code, operation }: StoryStep): boolean =>
     code === 'sent' && told.some(step => step.code === code && (step.event !== null || step.operation === operation))
   const lacking = ofSubject.filter(step => isNews(told)(step) && !isTold(step))
@@ -35,14 +35,14 @@ export function completed(draft: readonly StoryStep[], run: StoryRun): StoryStep
   return isOfUser ? shortened(story, [...ofCauses, ...ofSubject]) : story
 }
 
-/** Several causes may each mark a step, and so may the draft. The first cause decides. */
+/** The draft and each cause may mark a different step as decisive. The first cause takes precedence. */
 function decided(story: readonly StoryStep[], run: StoryRun): StoryStep[] {
   const [at] = positionsIn(story, run.ofCauses?.filter(({ isDecisive }) => isDecisive).slice(0, 1) ?? [])
   if (at === undefined) return withDecisiveStep(story, run)
   return story.map(({ isDecisive: _, ...step }, place) => (place === at ? { ...step, isDecisive: true } : step))
 }
 
-/** A story that is too long loses its lines of the log, and then the last steps that only give context. */
+/** Shortens a long story by dropping log lines first, and then the last steps that only give context. */
 function shortened(story: readonly StoryStep[], needed: readonly StoryStep[]): StoryStep[] {
   const kept = positionsIn(story, needed)
   const spare = story.filter(({ isAdded, isDecisive }, at) => isAdded && !isDecisive && !kept.includes(at)).reverse()

@@ -5,10 +5,12 @@
 import type { StepFact } from '../../checkers/contract.ts'
 import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 
-/** The code and the fields of a step. Rules decide by these and by the fields of its event. */
+/**
+ * The structured meaning of a step. Code that inspects a step uses these fields and its event, rather than its text.
+ */
 export type StoryFact =
   | StepFact
-  /** A step of a checker that gives no code, and a step that only repeats its event. */
+  /** `checker` is a checker's step without a code of its own. `event` is a step that only repeats a timeline event. */
   | { readonly code: 'checker' | 'event' }
   | { readonly code: 'elected'; readonly leader: string }
   | {
@@ -16,13 +18,13 @@ export type StoryFact =
       readonly client: string
       readonly partition: string
       readonly offset: number
-      /** The other member that has the partition by then. */
+      /** The member that owns the partition at the time of the commit, if it is not the committer. */
       readonly owner?: string
-      /** The record has no result, and will not come again. */
+      /** The record's side effect is missing, and this commit prevents its redelivery. */
       readonly leavesUndone?: true
     }
   | { readonly code: 'fenced'; readonly client: string; readonly fenced: string }
-  /** `isRepeat`: the story also tells of an earlier poll or send of the record. */
+  /** `isRepeat` means that the story also has an earlier poll or send of the record. */
   | { readonly code: 'polled' | 'sent'; readonly isRepeat?: boolean }
   | {
       readonly code:
@@ -63,50 +65,52 @@ export type StoryFact =
 
 export type StoryStep = StoryFact & {
   readonly text: string
-  /** The host that acts. Absent: the host of the event, or it is not known. */
+  /** The host that acts. If this is absent, it is the event's host, or unknown. */
   readonly host?: string
-  /** Only for a step of a checker: see `ExplanationStep`. */
+  /** Only a checker's steps have this field. See `ExplanationStep`. */
   readonly about?: readonly string[]
-  /** Virtual microseconds; null: the step did not happen at one moment. */
+  /** The virtual time in microseconds, or null if the step has no single time. */
   readonly time: number | null
-  /** Index in the timeline's events; null: none belongs to it. */
+  /** The index of the step's event in the timeline, if it has one. */
   readonly event: number | null
-  /** Index of the operation in the history; null: none. */
+  /** The index of the step's operation in the history, if it has one. */
   readonly operation: number | null
-  /** Line of the user's own code: `billing.ts:48`; null: not in such code. */
+  /** The line of the user's code, such as `billing.ts:48`, or null if the step is outside that code. */
   readonly source: string | null
-  /** True: the step comes from the events of the run. False: the checker that found the failure gave it. */
+  /** Whether the step was added from the run's events, rather than given by the checker. */
   readonly isAdded: boolean
   /** If the step has no time, no added step comes between it and the next step of its checker. */
   readonly staysWithNext?: true
-  /** With this step the harm is final. One step of a story has it, unless none has a time. */
+  /** Marks the step that makes the failure inevitable. Every story has one, unless none of its steps has a time. */
   readonly isDecisive?: true
-  /** It tells how Kafka lost or repeated the record on which a user's code has failed. */
+  /** Marks a step that shows how Kafka lost or duplicated the record on which the user's code failed. */
   readonly isOfKafka?: true
 }
 
-/** @param decisive one of the steps */
+/** Sets `isOfKafka` on all the steps, and `isDecisive` on the given one. */
 export const ofKafka = (steps: readonly StoryStep[], decisive: StoryStep): StoryStep[] =>
   steps.map(step => ({ ...step, isOfKafka: true, ...(step === decisive && { isDecisive: true }) }))
 
-/** A checker needs each of its sentences for its argument, even two about one event. */
+/**
+ * Two differently worded steps of a checker are distinct even if they share an event, because its argument needs both.
+ */
 function isSame(a: StoryStep, b: StoryStep): boolean {
   if (a.time !== b.time) return false
   if (a.text === b.text) return true
-  // No event stands for the commit of offsets in a transaction.
+  // A transactional offset commit has no timeline event, so commits are compared by their fields.
   if ('offset' in a && 'offset' in b && a.partition === b.partition && a.offset === b.offset)
     return a.client === b.client
   return b.isAdded && b.event !== null && a.event === b.event && (a.code === b.code || b.code === 'event')
 }
 
-/** Of steps that tell the same, the first stays, and is decisive if any of them is. */
+/** Keeps the first of each set of equivalent steps, and marks it as decisive if any of them is. */
 export function withoutRepeats(steps: readonly StoryStep[]): StoryStep[] {
   return steps
     .filter((step, at) => !steps.some((other, place) => isSame(other, step) && (place < at || !isSame(step, other))))
     .map(step => (steps.some(one => one.isDecisive && isSame(step, one)) ? { ...step, isDecisive: true } : step))
 }
 
-/** Where a story has these steps, counted from 0. */
+/** Returns the zero-based positions of these steps in the story. */
 export const positionsIn = (story: readonly StoryStep[], steps: readonly StoryStep[]): number[] =>
   story.flatMap((told, at) => (steps.some(step => isSame(told, step)) ? [at] : []))
 
@@ -126,13 +130,13 @@ export const untimed = (fact: StoryFact, text: string): StoryStep => ({
   isAdded: true,
 })
 
-/** Whether none of the given steps tells of the same event. */
+/** Returns a test for steps whose event is not yet described by any of the given steps. */
 export const isNews =
   (given: readonly StoryStep[]) =>
   ({ event }: StoryStep): boolean =>
     event === null || given.every(step => step.event !== event)
 
-/** In order of time, but steps of the checker keep their order. An added step without a time ends the story. */
+/** Sorts steps by time, but keeps the order of the checker's steps. Added steps without a time come last. */
 export function inOrder(steps: readonly StoryStep[]): StoryStep[] {
   let last = Number.NEGATIVE_INFINITY
   const placed = steps.map((step, place) => {

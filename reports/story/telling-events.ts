@@ -1,11 +1,11 @@
-/** Chooses the events of a run that explain most, to fill the gaps that the checker leaves. */
+/** Chooses the most relevant events of a run, to fill the gaps in the checker's explanation. */
 import { placeOf } from '../../src/trace/words/phrases.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { firstEventFrom, isBefore } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 
-/** Events of higher worth are chosen first. Kinds that are absent explain nothing by themselves. */
+/** The priority of each kind of event, where higher comes first. Kinds that are not listed are never chosen. */
 const WORTH: Readonly<Partial<Record<TimelineEvent['kind'], number>>> = {
   'committed-offset': 7,
   note: 6,
@@ -30,11 +30,11 @@ export interface Wanted {
   readonly from: number
   readonly to: number
   readonly count: number
-  /** Partition that the finding concerns; null: any. */
+  /** The partition that the finding concerns, or null if any partition may be relevant. */
   readonly partition: string | null
-  /** Clients with a part in the story: how their group divides its partitions matters, too. */
+  /** The clients that appear in the story. Their rebalances are relevant too. */
   readonly hosts: ReadonlySet<string>
-  /** Whether the finding is about this name, such as a transactional id. Its events are worth more. */
+  /** Returns whether the finding is about this name, such as a transactional id. Events about it rank higher. */
   readonly isNamed: (name: string) => boolean
   readonly nameOf: (host: string) => string
   /** What clients did before this time does not concern the record. */
@@ -67,7 +67,7 @@ export function tellingEvents(timeline: Timeline, wanted: Wanted): StoryStep[] {
   const times = new Set<number>()
   for (const group of groups) {
     if (chosen.length >= wanted.count) break
-    // A fault and what it does happen at the same time: one of them is enough.
+    // A fault and its effect have the same time, and one step is enough for both.
     const { time } = events[group[0]!]!
     if (times.has(time)) continue
     times.add(time)
@@ -80,7 +80,7 @@ export function tellingEvents(timeline: Timeline, wanted: Wanted): StoryStep[] {
 
 const FAILS_LATER_US = 3_000_000
 
-/** A call may fail only after its timeout, when the code has long gone on. Kafka's timeouts are minutes. */
+/** A call may fail only at its timeout, which in Kafka can be minutes after the steps of the story. */
 function isLateFailure(index: number, events: readonly TimelineEvent[], wanted: Wanted): boolean {
   if (!isFailedCall(events[index]!, wanted)) return false
   if (events[index]!.time <= wanted.to + FAILS_LATER_US) return true
@@ -90,8 +90,8 @@ function isLateFailure(index: number, events: readonly TimelineEvent[], wanted: 
 const isFailedCall = ({ kind, host }: TimelineEvent, { hosts }: Wanted): boolean => kind === 'failed' && hosts.has(host)
 
 /**
- * If the event is a call that failed long after it began: index of the event with which it began, so that the story can
- * tell of both. Else -1.
+ * If the event is a call that failed long after it began, returns the index of its start, so that the story can show
+ * both. Otherwise it returns -1.
  */
 function beginningOf(failed: number, events: readonly TimelineEvent[], trace: ColumnarTrace): number {
   const { kind, row, host, time } = events[failed]!
@@ -107,7 +107,7 @@ function beginningOf(failed: number, events: readonly TimelineEvent[], trace: Co
 
 const LATE_US = 300_000
 
-/** Whether the story tells of this commit already: the client and the coordinator each have an event for it. */
+/** Returns whether the story already has this commit, for which the client and the coordinator each have an event. */
 const isCommitTold = ({ code, fields, host }: TimelineEvent, { told }: Wanted): boolean =>
   code === 'client-committed' &&
   told.some(
@@ -117,7 +117,7 @@ const isCommitTold = ({ code, fields, host }: TimelineEvent, { told }: Wanted): 
       fields.offsets.some(one => one.offset === step.offset && placeOf(one) === step.partition),
   )
 
-/** 0: it explains nothing. */
+/** Returns the event's priority, or 0 if it is irrelevant. */
 function worthOf(event: TimelineEvent, wanted: Wanted, { partitions }: Timeline): number {
   const { kind, weight, host, about, time, code, fields, involved } = event
   const worth = WORTH[kind] ?? 0
@@ -130,21 +130,21 @@ function worthOf(event: TimelineEvent, wanted: Wanted, { partitions }: Timeline)
   // A group has many routine commits, which must not displace its key events.
   if (about.some(name => partitions[name] === undefined && wanted.isNamed(name))) return worth + (weight >= 2 ? 3 : 2)
   if (isFailedCall(event, wanted) || (kind === 'stopped' && wanted.hosts.has(host))) return worth + 4
-  // How a group divided its partitions before the story began explains nothing.
+  // Rebalances before the first step of the story are irrelevant.
   const isRebalance = kind === 'group' && wanted.hosts.has(host) && wanted.told.some(step => isNotAfter(step, time))
   if (weight >= 2 || kind === 'retry' || isRebalance) return worth
-  // Compaction and markers are routine, but may be the reason where nothing else is.
+  // Compaction and transaction markers are routine, so they are shown only if nothing better is found.
   return wanted.partition !== null && (kind === 'retention' || kind === 'transaction') ? 1 : 0
 }
 
 const isNotAfter = (step: StoryStep, time: number): boolean => step.time !== null && step.time <= time
 
-/** Events with equal words, such as the retries of a batch, or the deletion of a segment by all replicas. */
+/** Groups events with the same text, such as the retries of a batch, or the deletion of a segment by all replicas. */
 function groupEqual(indices: readonly number[], events: readonly TimelineEvent[]): number[][] {
   const groups = new Map<string, number[]>()
   for (const index of indices) {
     const { host, text, kind, code, fields } = events[index]!
-    // The retries of a batch differ in their number.
+    // The text of a retry includes the attempt number, so retries are compared by their fields.
     const what = code === 'client-retry' ? [placeOf(fields), fields.baseSequence, fields.errorCode].join() : text
     const words = `${kind === 'retention' ? '' : host} ${what}`
     const group = groups.get(words)
@@ -154,7 +154,7 @@ function groupEqual(indices: readonly number[], events: readonly TimelineEvent[]
   return [...groups.values()]
 }
 
-/** Equal events are one step at the time of the first, with their number. */
+/** Turns a group of equal events into one step at the time of the first, with their count or their other hosts. */
 function stepOf(group: readonly number[], events: readonly TimelineEvent[], nameOf: Wanted['nameOf']): StoryStep {
   const event = events[group[0]!]!
   const { time, source } = event

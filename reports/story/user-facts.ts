@@ -1,19 +1,19 @@
-/** What users' own code did in a run: the records it got, and the rows of its database that it read and changed. */
+/** Reads from the trace what a user's code did: the records that it received, and the rows that it read and changed. */
 import type { ObservationKind, ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 
-/** An event with all that its observation says. */
+/** A timeline event, together with the full data that the trace has for it. */
 export interface Fact<K extends ObservationKind> {
   /** Index in the timeline's events. */
   readonly index: number
   readonly event: TimelineEvent
   readonly data: ObservationOf<K>
-  /** How often the process had been started before: numbers of requests and connections begin anew in each. */
+  /** How often the process had been started before. Request and connection numbers restart with each incarnation. */
   readonly incarnation: number
 }
 
-/** The same text for all facts of one process. */
+/** Returns a key that identifies one incarnation of a process. */
 export const processOf = ({ event, incarnation }: Pick<Fact<ObservationKind>, 'event' | 'incarnation'>): string =>
   `${event.host} ${incarnation}`
 
@@ -68,7 +68,7 @@ export function userFacts(timeline: Timeline, trace: ColumnarTrace): UserFacts {
   }
 }
 
-/** @param described the kind that the observation has among the events */
+/** Returns all traced observations of one kind. `described` is the kind of their events in the timeline. */
 export function factsOf<K extends ObservationKind>(
   kind: K,
   described: TimelineEvent['kind'],

@@ -25,7 +25,7 @@ import { stepAt, type StoryStep, untimed } from './story.ts'
 import { isHarness } from './telling-events.ts'
 import { processOf, type UserFacts, userFacts } from './user-facts.ts'
 
-/** A step with its worth: where there is no room for all, those of higher worth stay. */
+/** A step with its priority (`worth`). If a story is too long, the steps with the highest priority are kept. */
 export interface RankedStep {
   readonly step: StoryStep
   readonly worth: number
@@ -35,22 +35,24 @@ export interface UserRun {
   readonly finding: Finding
   readonly timeline: Timeline
   readonly trace: ColumnarTrace
-  /** `client-4 (billing)` for a host on which the script `billing` runs. */
+  /** Returns a name such as `client-4 (billing)` for a host that runs the script `billing`. */
   readonly nameOf: (host: string) => string
   readonly inputs?: readonly SentInput[]
 }
 
 export interface UserStory {
   readonly steps: readonly RankedStep[]
-  /** Partition of the record; null: the finding names none. */
+  /** The record's partition, or null if the finding names none. */
   readonly partition: string | null
   /** Clients that got the record or wrote the row. */
   readonly hosts: ReadonlySet<string>
-  /** Time of the first step: what clients did before does not concern the record. 0 when no client got the record. */
+  /**
+   * The time of the first step, before which client events are irrelevant. It is 0 if no client received the record.
+   */
   readonly since: number
-  /** The record is in the log once, and the steps tell how consumers got or missed it. */
+  /** Whether the story is about how consumers received or missed a record that is in the log exactly once. */
   readonly isOfReading: boolean
-  /** Only for a story of several records, which needs more steps than usual. */
+  /** Raises the limit on steps for a story that follows several records. */
   readonly maxSteps?: number
 }
 
@@ -67,7 +69,7 @@ export function userSteps(run: UserRun): UserStory {
   const { record } = subject
   const appended = record === null ? [] : appendSteps(subject, record, timeline)
   const writtenAt = appended[0]?.time ?? 0
-  // What was polled before is another record, which had the same offset before its topic was created again.
+  // Earlier polls returned another record, which had the same offset before the topic was recreated.
   const facts = { ...all, polls: all.polls.filter(({ event }) => event.time >= writtenAt) }
   const ofRecord = record === null ? facts.polls : pollsOf(record, facts)
   const steps = rowSteps(subject, { ...facts, polls: ofRecord }, run)
@@ -77,7 +79,7 @@ export function userSteps(run: UserRun): UserStory {
     const polls = pollSteps(subject, record, facts, run)
     const got = pollsOf(record, facts)
     const isOfService = got.some(({ data }) => data.isFetched)
-    // The first poll begins the story of a script. That of a service has steps of its own for what the record caused.
+    // The first poll opens a script's story. It ranks lower for a service, which gets more specific steps below.
     steps.push(...polls.map((step, nth) => ({ step, worth: isWritten && (nth > 0 || isOfService) ? 6 : 8 })))
     steps.push(...appended.map(step => ({ step, worth: 4 })))
     if (isOfService) steps.push(...serviceSteps(subject, record, got, run))
@@ -109,8 +111,8 @@ export function userSteps(run: UserRun): UserStory {
 }
 
 /**
- * For a finding whose title names no record: what became of its `records`, or else of each record that shrinking has
- * left. If there are many, only of those that were read more than once.
+ * Builds the story of a finding whose title names no record. It follows the finding's `records`, or else the inputs
+ * that remain after shrinking. If many remain, it follows only those that were read more than once.
  */
 function storyOfInputs(facts: UserFacts, run: UserRun): UserStory {
   const { finding, timeline, inputs = [] } = run
@@ -191,7 +193,7 @@ function pollSteps(
     })
 }
 
-/** The last client that got the record goes on to later records of the partition. */
+/** Returns the step in which the last client that received the record moves on to later offsets. */
 function passedOverSteps(
   { name }: StorySubject,
   record: PartitionOffset,

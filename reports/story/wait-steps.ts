@@ -1,4 +1,6 @@
-/** For a stall: the statement, send or call that each instance waits for, or repeats without end. */
+/**
+ * Builds story steps for a stalled service: the statement, send or call that each instance awaits or keeps repeating.
+ */
 import { count, duration } from '../../src/base/words.ts'
 import { attemptText } from './attempts.ts'
 import { resultOf } from './compare-runs.ts'
@@ -9,7 +11,7 @@ import { type Act, factsOf, isSameProcess } from './user-facts.ts'
 import { mayBeOf, type Work, workLog, writerOf } from './work-log.ts'
 import { failedStep } from './state-steps.ts'
 
-/** Longer than a process takes to stop at the end of the trial. */
+/** A wait counts only if it lasts this long, which is longer than a process takes to stop at the end of the trial. */
 const LONG_US = 20_000_000
 const MANY_TIMES = 5
 
@@ -22,12 +24,12 @@ export function waitSteps(run: ServiceRun): StoryStep[] {
   })
 }
 
-/** A record that was committed in the end has held up nothing. */
+/** A record whose offset was eventually committed did not cause the stall. */
 const isUnfinished = ({ during }: Work): boolean => during.some(({ until }) => until === Infinity)
 
 const isOfControl = ({ query }: Work): boolean => query !== undefined && isControl(query.data)
 
-/** How long the process has lived on after this. */
+/** Returns how long the process kept running after `act`. */
 function timeAfter(act: Act, { timeline, trace }: ServiceRun): number {
   const end = factsOf('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, act))
   return (end?.event.time ?? timeline.end) - act.event.time
@@ -55,7 +57,7 @@ function pendingSteps(works: readonly Work[], run: ServiceRun): StoryStep[] | un
   ]
 }
 
-/** The process has a record, and the trial sees no work for it. */
+/** Describes a process that received a record, but made no statement, send or call for it. */
 function silentSteps(host: string, works: readonly Work[], run: ServiceRun): StoryStep[] | undefined {
   const { start, writer, until } = workLog(run).deliveries.findLast(one => one.start.event.host === host) ?? {}
   if (start === undefined || until !== Infinity || timeAfter(start, run) < LONG_US) return undefined

@@ -1,6 +1,6 @@
 /**
- * Finds the events of a run that broke what a finding reports as broken, such as the truncation of a committed record.
- * `trial why` leads from these events back to the faults.
+ * Finds the events that directly caused a violation, such as the truncation of a committed record. `trial why` traces
+ * these events back to the faults.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
@@ -36,7 +36,7 @@ export function whatBroke(finding: Finding, run: BrokenRun): number[] {
   return [...new Set(all)].sort((a, b) => a - b)
 }
 
-/** Whether the story tells of records that users' own code got. */
+/** Returns whether the story shows a client receiving records. */
 const isOfUserWork = (story: readonly StoryStep[], { events }: Timeline): boolean =>
   story.some(({ event }) => event !== null && events[event]!.code === 'client-polled')
 
@@ -71,8 +71,8 @@ function lostRecord({ key, offset }: Finding, { partitions, events }: Timeline):
 }
 
 /**
- * The last thing that a client did with the record, and the end of its process if that came soon after. If the story
- * contains reads of the user's database, the answer is instead everything that the story tells of the database.
+ * Returns a client's last action on the record, and the end of its process if that followed soon. If the story contains
+ * reads of the user's database, it returns all of the story's database events instead.
  */
 function endOfWork(story: readonly StoryStep[], { events }: Timeline): number[] {
   const ofRow = story.flatMap(({ event }) => (event !== null && events[event]!.kind === 'database' ? [event] : []))
@@ -81,7 +81,7 @@ function endOfWork(story: readonly StoryStep[], { events }: Timeline): number[] 
   const steps = story.filter(
     ({ event }) => event !== null && !isHarness(events[event]!.host) && events[event]!.kind !== 'fault',
   )
-  // What others do after the end of a client only shows what is missing.
+  // Steps after a client's death only reveal the loss. They did not cause it.
   const death = steps.findLastIndex(({ event }) => isClientEnd(events[event!]!))
   const step = death < 0 ? steps.at(-1) : (lastOf(steps.slice(0, death), steps[death]!, events) ?? steps[death])
   if (step?.event == null) return []
@@ -115,7 +115,7 @@ const lastOf = (
 
 const SOON_US = 1_000_000
 
-/** If a record was stored at several offsets: the event that appended its last copy. Otherwise -1. */
+/** Returns the index of the event that appended the last copy of a duplicated record, or -1. */
 function secondAppend({ key, evidence }: Finding, { partitions, events }: Timeline): number {
   const offsets = evidenceOf({ evidence }).offsets
   if (key === undefined || !Array.isArray(offsets) || offsets.length < 2) return -1
@@ -142,7 +142,7 @@ function lastStep(finding: Finding, run: FindingRun): number {
     .sort((a, b) => b.time! - a.time!)
   const event = steps.find(step => step.event !== null)?.event
   if (event != null) return event
-  // Weight 2: a key event.
+  // A weight of 2 marks a key event, as opposed to a routine one.
   return events.findLastIndex(
     ({ time, weight, kind, about, host }) =>
       time <= (steps[0]?.time ?? Infinity) &&

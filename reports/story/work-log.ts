@@ -1,6 +1,6 @@
 /**
- * What the services of a run did for each record or request: every statement, send and call with its transaction, its
- * effect and the deliveries that it may belong to. Stories, causes and the comparison of two runs all read this log.
+ * Builds a log of every statement, send and HTTP call of a service, with its transaction, its effect and the deliveries
+ * that it may belong to. Stories, causes and the comparison of two runs all read this log.
  */
 import { groupBy } from '../../src/base/group-by.ts'
 import { type Attempt, attemptsIn, hasSucceeded, withTransactionEnd } from './attempts.ts'
@@ -21,31 +21,31 @@ interface Transaction {
 }
 
 export interface Work extends Attempt {
-  /** Equal for the same step of the work for different records. */
+  /** A key that is the same whenever this operation is executed, for whichever record. */
   readonly step: string
-  /** Equal for writes of one kind to one place, also if their statements have different numbers of rows. */
+  /** A key that is the same for all writes with one verb to one sink, even if they have different numbers of rows. */
   readonly change: string
-  /** `unknown`: the process has not learned whether a write took effect. */
+  /** `unknown` means that the process never learned whether the write took effect. */
   readonly effect: 'done' | 'none' | 'unknown'
-  /** It, or its transaction, got an error or no response. */
+  /** Whether the operation or its transaction got an error or no response. */
   readonly isInterrupted: boolean
-  /** Why a write is not done, as the end of a sentence. */
+  /** A phrase that says why the effect is not `done`. */
   readonly outcome: string | undefined
-  /** The index of the response that ended its transaction. From then on, at the latest, others see a write. */
+  /** The event index of the response that ended its transaction. A committed write is visible by then at the latest. */
   readonly settled: number
-  /** Undefined: it is in no transaction of a database. */
+  /** The database transaction that it is part of, if any. */
   readonly transaction: Transaction | undefined
-  /** More than one if the process had several records in work, and no id tells them apart. */
+  /** The deliveries that it may belong to. There are several if records overlap and no id distinguishes them. */
   readonly during: readonly WriterDelivery[]
 }
 
 export interface WorkLog {
   readonly deliveries: readonly WriterDelivery[]
-  /** In the order of time. */
+  /** The operations in chronological order. */
   readonly works: readonly Work[]
 }
 
-/** Undefined: the trace does not tell. */
+/** Returns the input for which the operation was made, or undefined if the trace does not show exactly one. */
 export const writerOf = ({ during }: Work): WritingStep | undefined =>
   during.length === 1 ? during[0]!.writer : undefined
 
@@ -55,7 +55,7 @@ export const mayHaveChanged = ({ isWrite, effect }: Work): boolean => isWrite &&
 
 const logs = new WeakMap<LoggedRun['timeline'], WorkLog>()
 
-/** @param isSerial the run has one record in work at a time, although its offsets may be committed late */
+/** @param isSerial whether the run processes one record at a time, even if it commits their offsets later */
 export function workLog(run: LoggedRun, isSerial = false): WorkLog {
   const { timeline, trace } = run
   if (logs.has(timeline)) return logs.get(timeline)!
@@ -84,7 +84,10 @@ export function workLog(run: LoggedRun, isSerial = false): WorkLog {
   return logs.set(timeline, { deliveries, works }).get(timeline)!
 }
 
-/** A record may carry an earlier record's id, as a payment names its order. Work may also outlast its commit. */
+/**
+ * Finds the deliveries for an operation with these ids. A record may contain an earlier record's id, as a payment names
+ * its order, and an operation may still run after its record's offset was committed.
+ */
 function deliveriesWith(
   ids: readonly string[],
   open: readonly WriterDelivery[],
@@ -121,7 +124,7 @@ function effectsIn(queries: readonly Query[], { timeline, trace }: LoggedRun) {
   return (attempt: Attempt, together: readonly Query[]): Pick<Work, 'effect' | 'outcome' | 'settled'> => {
     const { query, kind, isWrite, index, end, error } = attempt
     if (query !== undefined && isWrite) {
-      // Only a power failure makes the other statements matter.
+      // Statements outside the transaction are needed only to work out what a power failure lost.
       const { outcome, loss, isUnknown, last } = effectOf(query, losses.length > 0 ? queries : together, losses)
       const settled = last.end?.index ?? last.index
       if (loss !== undefined) return { effect: 'none', outcome: 'loses it in a power failure', settled }

@@ -1,12 +1,12 @@
 /**
- * In ZooKeeper mode, why a replica that lacks a record was elected: the ISR had shrunk to it, and the last member stays
- * when its session ends.
+ * Explains why a replica that lacks a record was elected in ZooKeeper mode. The ISR had shrunk to that replica, and the
+ * last member stays in the ISR when its session expires.
  */
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 
-/** `time`: of the election. No steps with KRaft, or if the ISR had other members. */
+/** `time` is the time of the election. Returns no steps in KRaft mode, or if the ISR had other members. */
 export function lastMemberSteps(timeline: Timeline, partition: string, host: string, time: number): StoryStep[] {
   const { events, hosts, partitions } = timeline
   if (hosts.every(({ role }) => role !== 'zookeeper')) return []
