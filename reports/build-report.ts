@@ -42,11 +42,11 @@ export interface ReportSize {
 
 export interface ReportInput {
   readonly plan: Plan
-  /** What the report explains; undefined: nothing broke. */
+  /** The finding that the report explains, or undefined if nothing failed. */
   readonly finding: Finding | undefined
-  /** True: the run is valid, and `finding`, if any, is a known issue of Kafka that it showed. */
+  /** Whether the run is valid. In that case `finding`, if present, is a known issue of Kafka. */
   readonly isValid?: boolean
-  /** With `isValid`: why the run is not valid after all, but unknown. */
+  /** If this is set together with `isValid`, the verdict is unknown for this reason. */
   readonly whyUnknown?: string | undefined
   readonly timeline: Timeline
   readonly trace: ColumnarTrace
@@ -71,15 +71,15 @@ export interface ReportInput {
   readonly before: ReportSize
   readonly after: ReportSize
   readonly executions: number
-  /** True: shrinking ended at its budget, so the plan may not be minimal. */
+  /** Whether shrinking ran out of budget, so that the plan may not be minimal. */
   readonly cutShort: boolean
   /** What the shrunk plan still contains. */
   readonly remaining: readonly RemainingElement[]
-  /** Faults that shrinking removed, in words; absent: none. */
+  /** Descriptions of the faults that shrinking removed. */
   readonly removed?: readonly string[]
-  /** The finding of a monitor that has led to this plan; absent: none has. */
+  /** The invariant violation in an earlier trial from which this plan was derived, if any. */
   readonly followed?: Finding
-  /** What a service did badly without any fault, in words. */
+  /** Problems that the service showed even without faults. */
   readonly notes?: readonly string[]
   readonly warnings?: readonly string[]
   readonly sideBySide?: ReportModel['sideBySide']
@@ -130,7 +130,7 @@ function verdictSection(input: ReportInput): VerdictSection {
   const { finding, whyUnknown, counterexample, program, causes = [] } = input
   const accept = finding && acceptingEntry(finding, causes)
   const settings = finding && decidingSettings(needsOf(input.plan, finding.anomaly), causes)
-  // The headline of such a run is its known finding, which does not say why there is no verdict.
+  // If the headline shows a known issue, a note has to say why the verdict is unknown.
   const isUnexplained = input.isValid === true && finding !== undefined && whyUnknown !== undefined
   const notes = [...(isUnexplained ? [`No verdict: ${whyUnknown}`] : []), ...(input.notes ?? [])]
   const clusterNote = finding && clusterNoteOf(finding, input.findings, input.plan)
@@ -177,9 +177,9 @@ function reportStep({ text, time, source, isAdded, isDecisive }: StoryStep): Rep
 }
 
 /**
- * The guarantee of Kafka that the finding breaks. The anomaly's own promise comes first, because its guarantee may only
- * say in which configurations the anomaly is forbidden. For an allowed finding: the guarantee that the configuration
- * lacks. Null if Kafka documents no guarantee, as for the anomalies of a service.
+ * Returns the guarantee of Kafka that the finding breaks, or null if none is documented. The anomaly's own wording is
+ * preferred, because its guarantee may only say which configurations forbid it. For an allowed finding, this returns
+ * the guarantee that the configuration gives up.
  */
 function promiseOf(finding: Finding | undefined): VerdictSection['promise'] {
   if (finding === undefined || callEvidenceOf(finding) !== undefined) return null
@@ -211,7 +211,7 @@ function howSure({ finding, reproduced, digests }: ReportInput): string[] {
   return sentences
 }
 
-/** Counts the other findings that are no failures, by anomaly. */
+/** Counts the run's other allowed and known findings by anomaly. */
 function seenButAllowed({ finding, findings }: ReportInput): VerdictSection['seenButAllowed'] {
   const entries = new Map<string, { count: number; status: 'allowed' | 'known'; note: string }>()
   for (const { anomaly, status, title, known } of findings.filter(other => other !== finding)) {

@@ -1,4 +1,4 @@
-/** The wrong clocks that a failure needs, in a sentence. */
+/** Describes in one sentence the clock skew that a failure needs. */
 import { listed } from '../src/base/words.ts'
 import type { NeededClocks, WrongClock } from '../src/config/wrong-clocks.ts'
 import type { FiredFault } from '../src/nemesis/injected-faults.ts'
@@ -11,7 +11,7 @@ interface ClockedRun {
   readonly faults: readonly FiredFault[]
 }
 
-/** Nothing is claimed for a run other than the one that shrinking has tested, such as one of changed code. */
+/** Returns nothing if this is not the run that shrinking tested, for example because the code has changed since. */
 export function neededClocks(plan: Plan, run: ClockedRun, anomaly: string): { readonly wrongClocks?: NeededClocks } {
   const tested = plan.needsWrongClock
   if (tested?.anomaly !== anomaly || tested.digest !== run.digests.events) return {}
@@ -22,7 +22,7 @@ export function neededClocks(plan: Plan, run: ClockedRun, anomaly: string): { re
   return { wrongClocks: { text, clocks } }
 }
 
-/** Such as `billing-2 is 5 s behind`. */
+/** Returns a phrase such as `billing-2 is 5 s behind`. */
 export const clocksText = (clocks: readonly WrongClock[]): string => listed(clocks.map(clockText))
 
 function clockText(clock: WrongClock): string {

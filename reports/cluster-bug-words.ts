@@ -2,10 +2,10 @@
 import type { Finding } from '../checkers/contract.ts'
 import type { Plan } from '../src/plan/plan.ts'
 
-/** Stands in the place of `FAIL`. */
+/** Reports print this instead of `FAIL`. */
 export const NOT_YOUR_CODE = 'NOT YOUR CODE'
 
-/** For the report of `finding`, if that or another finding of its run is a cluster bug. */
+/** Returns a note for the report if this finding, or another one in the same run, is a cluster bug. */
 export function clusterNoteOf(finding: Finding, findings: readonly Finding[], plan: Plan): string | undefined {
   if (finding.status !== 'bad') return undefined
   if (finding.isClusterBug === true) return `The simulated cluster broke a rule. ${adviceFor(plan)}`

@@ -1,4 +1,4 @@
-/** Takes from the user's files the lines around those that a run names, for code frames. */
+/** Extracts the lines of the user's source code around each location that a run refers to, for the HTML report. */
 import { showInvisible } from '../src/base/plain-text.ts'
 import { masked } from '../src/base/secrets/secrets.ts'
 import { type CodeExcerpts, placeOf } from './page/code-frame.ts'
@@ -13,8 +13,8 @@ const CREDENTIAL =
 const PASSWORD_IN_URL = /(:\/\/[^\s:/@'"`]*:)(?!\$\{)[^\s'"`]+@/g
 
 /**
- * @param sources such as `src/main.ts:26`, the most important first
- * @param read gives the text of a file; undefined: it is not known, or gone
+ * `sources` are locations such as `src/main.ts:26`, with the most important first. `read` returns the text of a file,
+ * or undefined if it is not available.
  */
 export function codeExcerpts(sources: Iterable<string>, read: (file: string) => string | undefined): CodeExcerpts {
   const files = new Map<string, readonly string[]>()
@@ -32,7 +32,7 @@ export function codeExcerpts(sources: Iterable<string>, read: (file: string) => 
   return Object.fromEntries(excerpts)
 }
 
-/** Credentials that stand in the code itself are unknown to `masked`, which has only those of the environment. */
+/** Also hides hard-coded credentials, because `masked` knows only those from the environment. */
 function shownLine(line: string): string {
   const safe = masked(line.slice(0, MAX_LINE * 10))
     .replace(CREDENTIAL, '$1$2***$2')

@@ -1,4 +1,7 @@
-/** The conditions and the input variant of a failure, and how a definition switches them off. */
+/**
+ * Describes the conditions (such as a backlog) and the input variant under which a service failed, and the settings in
+ * its definition that turn them off.
+ */
 import { listed } from '../src/base/words.ts'
 import { conditionEntries } from '../src/config/conditions.ts'
 import { describeVariant, variantOffLine } from '../src/config/variants.ts'
@@ -9,7 +12,7 @@ import type { FailureConditions } from './report-model.ts'
 export function failureConditions(plan: Plan): { readonly when?: FailureConditions } {
   const { conditions = {}, variant, choices, served } = plan
   const entries = conditionEntries(conditions)
-  // A client library has no migrations and no definition, and its sweep names the conditions itself.
+  // A test of a client library has no migrations and no service definition, and reports its conditions elsewhere.
   const isOfLibrary = served !== undefined && served.migratedAtMs === undefined
   if (isOfLibrary || (entries.length === 0 && variant === undefined)) return {}
   const clauses = entries.map(([name, value]) => describeConditions({ [name]: value }))
@@ -18,7 +21,7 @@ export function failureConditions(plan: Plan): { readonly when?: FailureConditio
     ...(variant === undefined ? [] : [variantOffLine(variant)]),
     ...(entries.length === 0 ? [] : [`conditions: { ${entries.map(([name]) => `${name}: false`).join(', ')} }`]),
   ].join(', ')
-  // Only shrinking makes the random choices of a plan explicit.
+  // Only a shrunk plan has explicit random choices, and only shrinking shows that the failure needs the conditions.
   const text =
     choices.mode === 'explicit'
       ? `It happens when ${when}. Only if production never has that: \`${off}\``

@@ -1,4 +1,4 @@
-/** Which faults a failure takes, in a sentence, as far as runs without them were tried. */
+/** Describes which faults a failure needs, based on the runs that were tried without each of them. */
 import type { Variant, WhatIf } from './page/page-data.ts'
 import { matchVariants } from './page/variants.ts'
 import type { ReportModel, StorySection } from './report-model.ts'
@@ -28,7 +28,7 @@ export function faultSentence(
   return `${faults.length === 1 ? 'One fault' : `${faults.length} faults`}: ${texts}. ${needSentence(needs)}${also}`
 }
 
-/** The faults of a report, each with what runs without it showed. Empty: it has none, or is too old to list them. */
+/** Lists a report's faults, and whether each is needed. Reports of older versions may list none. */
 export function faultList({ story, whatIf, firedFaults = [] }: ReportModel): { text: string; need: Need }[] {
   const faults: readonly Remaining[] =
     story.remaining.length > 0
@@ -38,7 +38,7 @@ export function faultList({ story, whatIf, firedFaults = [] }: ReportModel): { t
   return faults.map((fault, index) => ({ text: fault.text, need: needOf(fault, runs[index]) }))
 }
 
-/** The report with its runs without one element, which show what the failure needs. */
+/** Adds the "what if" runs to a report. Each omits one element of the plan, to show whether the failure needs it. */
 export function withWhatIf(model: ReportModel, whatIf: WhatIf): ReportModel {
   const { story, verdict } = model
   const whichFaults =
@@ -72,7 +72,7 @@ const ONE: Readonly<Record<Need, string>> = {
   'not tested': 'Whether it is needed was not tested.',
 }
 
-/** For a plan that was not shrunk, which may have many faults. */
+/** Names only the needed faults, because a plan that was not shrunk may have many others. */
 function neededFaults(variants: readonly Variant[]): string {
   const needed = variants.filter(one => isDecided(one) && !one.isSame && one.kind !== 'operation')
   if (needed.length === 0) return ''

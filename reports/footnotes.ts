@@ -13,19 +13,19 @@ const HARMS = {
 export interface MatrixIssue {
   readonly id: string
   readonly symptom: string
-  /** By what it breaks the claim of the row in its stored trial. Its symptom may be another harm. */
+  /** The ways in which the issue breaks the row's guarantee in its stored trial. They may differ from `symptom`. */
   readonly harms: readonly (keyof typeof HARMS)[]
-  /** Its ticket, or the code of Kafka. */
+  /** A link to the issue's ticket, or to Kafka's source code. */
   readonly link: string
-  /** Undefined: its needs are not known. */
+  /** The kind of configuration that triggers the issue, or undefined if that is not known. */
   readonly kind: KindOfNeeds | undefined
-  /** In words. */
+  /** A description of what triggers the issue. */
   readonly needs: string
-  /** On real Kafka. */
+  /** Whether the issue has been observed on real Kafka. */
   readonly wasSeen: boolean
 }
 
-/** Numbers the footnotes as rows come. Rows with the same issues and harms share one. */
+/** Numbers the footnotes in the order of the rows. Rows with the same issues and effects share a footnote. */
 export class Footnotes {
   readonly all: (readonly MatrixIssue[])[] = []
 
@@ -37,7 +37,7 @@ export class Footnotes {
   }
 }
 
-/** Such as `a loss or a duplicate`. */
+/** Returns a phrase such as `a loss or a duplicate`. */
 export const harmsText = ({ harms }: MatrixIssue): string => harms.map(harm => HARMS[harm]).join(' or ')
 
 export const evidenceText = ({ wasSeen }: MatrixIssue): string =>
@@ -51,7 +51,7 @@ const KINDS: Readonly<Record<KindOfNeeds, string>> = {
   open: 'whose needs are not established',
 }
 
-/** Such as `3 known issues of Kafka can break this: 1 with default settings and 2 with a changed setting`. */
+/** Returns a text such as `2 known issues of Kafka can break this: 2 with a changed setting`. */
 export function footnoteSummary(issues: readonly MatrixIssue[]): string {
   const parts = Object.entries(KINDS).flatMap(([kind, words]) => {
     const { length } = issues.filter(issue => issue.kind === kind)

@@ -1,4 +1,4 @@
-/** What the verdict of a report says if Kafka has lost or repeated the record of a finding about a user's code. */
+/** Words the verdict for a failure of a user's code in which Kafka itself lost or duplicated the record. */
 import type { Cause, CauseCode } from '../checkers/catalogue/mistakes.ts'
 import type { Finding } from '../checkers/contract.ts'
 import { serviceEvidence } from '../checkers/evidence/evidence.ts'
@@ -8,7 +8,7 @@ import type { VerdictSection } from './report-model.ts'
 
 const LOSSES: readonly CauseCode[] = ['acknowledged-unreplicated', 'unclean-election', 'too-few-copies']
 
-/** The default check sees only that a result is missing, and its words suspect the handler. */
+/** Replaces the default check's wording, which blames the handler because the check sees only a missing side effect. */
 export function lossInKafka(
   finding: Finding | undefined,
   causes: readonly Cause[],
@@ -31,8 +31,8 @@ export function lossInKafka(
 }
 
 /**
- * Shrinking tests the settings of the plan, which has none of the clients that a user's code configures. The evidence
- * of a cause has these too.
+ * Lists the settings that a failure depends on. Shrinking tests only the plan's settings, so the client settings in the
+ * user's own code are taken from the evidence of the causes.
  */
 export function decidingSettings(needs: Needs | undefined, causes: readonly Cause[]): VerdictSection['settings'] {
   const seen = causes.flatMap(({ evidence }) => (evidence['setting'] as NeededSetting | undefined) ?? [])
@@ -41,7 +41,7 @@ export function decidingSettings(needs: Needs | undefined, causes: readonly Caus
   if (untested.length === 0) return needs && { text: needsText(needs), needed: needs.settings }
   const texts = untested.map(({ name, value, standard }) => `${name}=${value} (Kafka's default: ${standard})`)
   const text = `comes from ${listed(texts)}`
-  // Beside a setting that the run shows at work, one that may only have shifted the timing would mislead.
+  // Omit inconclusive results of shrinking. Those settings may only have shifted the timing, and would mislead.
   return isTested && needs.settings.length > 0
     ? { text: `${text}, and ${needsText(needs)}`, needed: [...untested, ...needs.settings] }
     : { text, needed: untested }

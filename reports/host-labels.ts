@@ -1,29 +1,29 @@
 /**
- * People read `billing-1` where plans, traces and JSON have `client-3`. Everything is computed with the ids; what is
- * about to be shown passes through `labelled`. Texts of the user, such as records, SQL and lines of the log, may
- * contain `client-3`, too: a report lists these places, and they stay as they are.
+ * Replaces host ids such as `client-3` with readable labels such as `billing-1`. Plans, traces and JSON keep the ids,
+ * and data passes through `labelled` just before it is shown. The user's own records, SQL and log lines may also
+ * contain `client-3`, so a report lists those occurrences, and they are left unchanged.
  */
 import { pageLabels } from './page/page-labels.ts'
 import type { ReportModel } from './report-model.ts'
 
 export interface HostLabels {
-  /** By the id of the host. `program`: its name in sentences such as `client-3 (billing) reads`. */
+  /** The labels by host id. `program` is the name in parentheses in `client-3 (billing) reads`. */
   readonly hosts: { readonly [id: string]: { readonly label: string; readonly program?: string } }
-  /** Where a text of the user has an id: the id with some characters before and after it. */
+  /** The occurrences of host ids in the user's own texts, each with a few characters of context. */
   readonly verbatim: readonly (readonly [before: string, id: string, after: string])[]
 }
 
-/** An id as a word of a sentence. Between quotes, in a path or in an address it is the user's. */
+/** Matches a host id as a word of a sentence. An id in quotes, in a path or in an address is the user's own text. */
 const HOST_ID = /(?<![^\s(])client-(?:\d+|drain|caller)(?=$|[\s)]|[,.:;](?:\s|$)|'s\b)/g
 const CONTEXT = 6
-/** Fields that hold nothing but texts of the user, or commands. */
+/** These fields are never relabelled, because they hold only commands or the user's own texts. */
 const NOT_SENTENCES: ReadonlySet<string> = new Set(
   'code contents counterexample evidence fields hostLabels records reproduce seed source verbatim workload'.split(' '),
 )
 
 /**
- * @param userTexts all that the user's code and its definition brought into the run
- * @param taken names of servers and partitions
+ * Assigns the wanted labels where they are unambiguous. `userTexts` are all texts from the user's code and definition,
+ * and `taken` has the names of servers and partitions.
  */
 export function hostLabels(
   wanted: HostLabels['hosts'],
@@ -42,7 +42,7 @@ export function hostLabels(
   }
   const used = new Set([...taken, ...Object.keys(wanted)])
   const hosts = Object.entries(wanted).flatMap(([id, host]) => {
-    // A topic `billing` has a partition `billing-1`.
+    // Use `billing#1` if `billing-1` is taken, for example by a partition of the topic `billing`.
     const label = used.has(host.label) ? host.label.replace(/-(?=\d+$)/, '#') : host.label
     // Without any context, the user's `client-3` cannot be told from ours.
     if (used.has(label) || verbatim.has(`\n${id}\n`)) return []
@@ -65,7 +65,7 @@ export function labelled<T>(value: T, labels: HostLabels | undefined): T {
   return Object.fromEntries(fields) as T
 }
 
-/** The report as people read it. */
+/** Returns the report with labels in place of host ids. */
 export const withLabels = (model: ReportModel): ReportModel => labelled(model, pageLabels(model.hostLabels))
 
 function labelledText(text: string, { hosts, verbatim }: HostLabels): string {
@@ -86,7 +86,7 @@ function labelledText(text: string, { hosts, verbatim }: HostLabels): string {
   return shown + text.slice(end)
 }
 
-/** Also if the text was cut within `start`. */
+/** Works like `startsWith`, but also accepts a text that was shortened with an ellipsis within `start`. */
 function beginsLike(text: string, start: string): boolean {
   const cut = text.indexOf('…')
   return text.startsWith(start) || (cut >= 0 && start.startsWith(text.slice(0, cut)))

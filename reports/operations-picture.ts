@@ -1,4 +1,4 @@
-/** Chooses the bars of a failure whose operations have no valid order: the operations near it, and the faults. */
+/** Chooses the operations and faults to draw for a consistency violation, such as a non-linearizable history. */
 import { type ApiCall, callsIn, historyOf } from '../checkers/consistency/calls.ts'
 import type { Finding } from '../checkers/contract.ts'
 import { callEvidenceOf, evidenceFor, evidenceOf } from '../checkers/evidence/evidence.ts'
@@ -37,7 +37,7 @@ export function operationsPicture(
   return bars.length === 0 ? undefined : { bars: [...bars, ...faultBars(bars, run)], total: operations.length }
 }
 
-/** The picture of `trial check`, of the operations that the clients of a user's workload have recorded. */
+/** Builds the same picture as `trial check`, from the operations that the clients of a user's workload recorded. */
 function recordedPicture(
   finding: Finding,
   run: FindingRun,
@@ -46,7 +46,7 @@ function recordedPicture(
   // The evidence of a user's own checker may have any fields.
   const own = finding.historyChecker!.isBuiltIn ? finding : { ...finding, evidence: null }
   const cycle = cycleOf(own)
-  // The links of a cycle lead to indices, but the page of a trial is ordered by time.
+  // Drop the links to operations. They use history indices, whereas a trial's report navigates by time.
   const transactions = cycle?.transactions.map(one => ({ ...one, operation: null })) ?? []
   if (cycle !== null) return { bars: [], total: 0, cycle: { ...cycle, transactions } }
   const list = new OperationList(partsIn([own]), { timeOf: ({ index }) => index })
@@ -56,7 +56,7 @@ function recordedPicture(
   return bars.length === 0 ? undefined : { bars: [...bars, ...faultBars(bars, run)], total: operations.length }
 }
 
-/** The history of a trial also has the sends and polls on which its data type is built. */
+/** Keeps the kinds of operation that the finding names, without the sends and polls that implement them. */
 function ofSameKind(finding: Finding, history: readonly Operation[]): readonly Operation[] {
   const { impossible, against = [], prefix } = evidenceOf(finding)
   const indices = [impossible?.index, ...against.map(({ index }) => index), ...(prefix?.end ?? [])]

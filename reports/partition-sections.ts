@@ -25,7 +25,7 @@ export function partitionSections(timeline: Timeline, trace: ColumnarTrace): Par
   })
 }
 
-/** `orders-0 3` -> by which rule the leader of epoch 3 was elected. */
+/** Maps a partition and a leader epoch, such as `orders-0 3`, to the reason for that election. */
 function electionReasons({ events }: Timeline, trace: ColumnarTrace): ReadonlyMap<string, string> {
   const reasons = new Map<string, string>()
   for (const { kind, row } of events) {
@@ -78,8 +78,8 @@ function cellOf({
 const isCut = ({ how }: NonNullable<BatchCell['gone']>): boolean => how === 'truncated' || how === 'lost'
 
 /**
- * Describes the offsets at which two replicas held different batches at the same time, of which neither was truncated.
- * A batch does not differ from its copies because compaction has removed other records from it.
+ * Describes the offsets at which two replicas held different batches at the same time, neither of which was truncated.
+ * Differences that are only due to compaction do not count.
  */
 function divergences(replicas: PartitionTimeline['replicas']): string[] {
   const found: string[] = []

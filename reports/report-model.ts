@@ -23,7 +23,7 @@ export interface ReportStep {
   readonly source?: string
   /** The step comes from the trace, not from the checker. */
   readonly isAdded?: boolean
-  /** With this step the harm is final. Older reports mark none. */
+  /** Marks the step that makes the failure inevitable. Older reports mark none. */
   readonly isDecisive?: true
 }
 
@@ -41,13 +41,13 @@ export interface CounterexampleSection {
   readonly input: readonly string[]
   /** The lines of a failed assertion after its first one, or a row with its expected and actual values. */
   readonly diff: readonly string[]
-  /** Only for a row: one line for each record or request that writes it. */
+  /** For a wrong row, this has one line for each record or request that writes it. */
   readonly writers?: readonly string[]
 }
 
 /** The settings that decide a failure. */
 interface SettingsSection {
-  /** Such as `needs acks=1 (default: all)`. */
+  /** A phrase such as `needs acks=1 (default: all)`. */
   readonly text: string
   /** With any one of these at Kafka's default, the run does not show the anomaly, or Kafka rules out its cause. */
   readonly needed: readonly { readonly name: string; readonly value: string; readonly standard: string }[]
@@ -65,34 +65,34 @@ export interface VerdictSection {
   readonly knownIssue?: string
   /** The known finding is a bug of a client library, not of Kafka. */
   readonly isClientBug?: true
-  /** The default check of a service misses a result that the service had written to Kafka. */
+  /** The side effect that the default check reports as missing was written by the service, and then lost by Kafka. */
   readonly isLostByKafka?: true
-  /** What to do about a cluster bug, or that the run has one beside this finding. */
+  /** Advice on a bug in the simulated cluster, or a note that the run has such a bug in addition to this finding. */
   readonly clusterNote?: string
   readonly whatBroke: string
-  /** The guarantee, or another promise, that the anomaly breaks; null: none is documented, or there is no anomaly. */
+  /** The documented guarantee that the anomaly breaks, or null if there is none. */
   readonly promise: { readonly text: string; readonly link: string } | null
   readonly whatHappened: readonly ReportStep[]
   readonly whyImpossible: string
-  /** Which of several programs is at fault, and the sentence that says why; absent: the run does not show one. */
+  /** Which of several programs is at fault and why, if the run shows it. */
   readonly program?: { readonly name: string; readonly text: string }
-  /** Why the user's code has failed; absent: the run shows no known cause. */
+  /** The causes of the failure, if any were recognized. */
   readonly causes?: readonly Cause[]
-  /** Absent: shrinking has not tested the settings, and no cause names one. */
+  /** This is absent if shrinking did not test the settings, and no cause names one. */
   readonly settings?: SettingsSection
   /** The entry of `sinks` that would accept the failure. */
   readonly accept?: string
   readonly whichFaults: string
   readonly when?: FailureConditions
-  /** Absent: the failure needs no wrong clock, or shrinking has not tested that. */
+  /** The clock skew that the failure needs, if shrinking has shown that it needs any. */
   readonly wrongClocks?: NeededClocks
-  /** Which monitor has led to this plan; absent: none has. */
+  /** How this plan was derived from an earlier trial, if it was. */
   readonly howFound?: string
-  /** Only for failures of users' code. */
+  /** The failing input and its diff. Only failures of a user's code have them. */
   readonly counterexample?: CounterexampleSection
-  /** What a service did badly without any fault; absent: nothing. */
+  /** Remarks, such as problems that a service showed even without faults. */
   readonly notes?: readonly string[]
-  /** What limits the verdict on a service; absent: nothing. */
+  /** Limits of the verdict on a service. */
   readonly warnings?: readonly string[]
   readonly howSure: readonly string[]
   readonly seenButAllowed: readonly {
@@ -122,7 +122,7 @@ export interface ReproduceSection {
   readonly point?: RegressionPoint
 }
 
-/** The options of `runTrials` with which a fault of the sweep has shown the failure again. */
+/** The options of `runTrials` that reproduced the failure by injecting a fault at a named request. */
 export interface RegressionPoint {
   readonly workload: string
   readonly at: string
@@ -151,7 +151,7 @@ export interface StorySection {
   readonly sizes: readonly SizeRow[]
   /** Number of runs that shrinking needed. */
   readonly executions: number
-  /** True: shrinking ended at its budget, so the plan may not be minimal. */
+  /** Whether shrinking ran out of budget, so that the plan may not be minimal. */
   readonly cutShort: boolean
   readonly remaining: readonly {
     readonly text: string
@@ -190,7 +190,7 @@ export interface DiagramSpan {
   readonly text: string
 }
 
-/** Hosts as columns, virtual time downward. */
+/** A sequence diagram, with hosts as columns and virtual time running downward. */
 export interface DiagramSection {
   readonly hosts: readonly { readonly name: string; readonly group: 'broker' | 'controller' | 'zookeeper' | 'client' }[]
   readonly messages: readonly DiagramMessage[]
@@ -209,7 +209,7 @@ export interface LogCell {
   readonly crc: number
   readonly producer: string
   readonly isControl: boolean
-  /** Virtual time at which the batch was truncated; null: never. Truncated batches are drawn crossed out. */
+  /** The virtual time at which the batch was truncated or lost, or null if it never was. */
   readonly truncatedAt: number | null
   readonly appendedAt: number
 }
@@ -248,16 +248,16 @@ export interface OperationRow {
 
 /** The servers of a run on real Kafka. */
 interface RealKafkaSection {
-  /** Empty for a user's running cluster, which has an address instead, and may be of any maker. */
+  /** The version is empty for a user's running cluster, which may be from any vendor, and has an `address` instead. */
   readonly version: string
   readonly address?: string
-  /** The time of day in their logs at virtual time 0. */
+  /** The timestamp in the servers' logs that corresponds to time 0 of the report. */
   readonly startedAt: string
-  /** The last lines of each. */
+  /** The last lines of each server's log. */
   readonly logs: readonly { readonly host: string; readonly lines: readonly string[]; readonly omitted: number }[]
 }
 
-/** The work of one run for some records, in the order of time. */
+/** The statements, sends and calls that one run made for some records, in chronological order. */
 export interface RunColumns {
   /** The title of each delivery. */
   readonly columns: readonly string[]
@@ -278,7 +278,7 @@ export interface OperationsPicture {
   readonly bars: readonly OperationBar[]
   /** The number of operations from which they were chosen. */
   readonly total: number
-  /** Shown instead of the bars. */
+  /** A dependency cycle, which is drawn instead of the bars. */
   readonly cycle?: ReportedCycle
 }
 
@@ -293,11 +293,13 @@ export interface ReportModel {
   readonly keyEvents?: readonly KeyEvent[]
   /** Number of key events that are left out, because they are far from the explanation. */
   readonly keyEventsOmitted?: number
-  /** Absent when no run without an element of the plan was made. */
+  /** The runs that each omit one element of the plan, if any were made. */
   readonly whatIf?: WhatIf
-  /** Only for a user's code, and absent in older reports. The report has ids; renderers show labels (`withLabels`). */
+  /**
+   * The labels that renderers show instead of host ids (`withLabels`). Only newer reports on a user's code have them.
+   */
   readonly hostLabels?: HostLabels
-  /** The user's code around the lines that steps and events name. Absent like `hostLabels`. */
+  /** The user's code around the lines that steps and events refer to. Older reports lack it. */
   readonly code?: CodeExcerpts
   /** The user's own `check` has named the anomaly, so the catalogue says nothing about it. */
   readonly isOwnAnomaly?: true
@@ -305,11 +307,11 @@ export interface ReportModel {
   readonly historyChecker?: { readonly name: string; readonly isBuiltIn: boolean }
   /** The faults that fired, in words. Absent in older reports. */
   readonly firedFaults?: readonly string[]
-  /** Absent: the servers were simulated. */
+  /** This is absent if the servers were simulated. */
   readonly realKafka?: RealKafkaSection
-  /** Only if no order of the operations explains a result. */
+  /** The operations to draw for a consistency violation. */
   readonly picture?: OperationsPicture
-  /** Only if a service has written something else than in the reference run. */
+  /** This is present if a service's writes differ from those of the reference run, which has no faults. */
   readonly sideBySide?: SideBySide
   readonly diagram: DiagramSection
   readonly partitions: readonly PartitionSection[]

@@ -1,4 +1,7 @@
-/** The work for the records of a difference, in the failing run and in the reference run. */
+/**
+ * Builds the table that compares a service's operations for a few records in the failing run and in a run without
+ * faults.
+ */
 import { shownWithin } from '../src/trace/words/phrases.ts'
 import type { RunColumns, SideBySide } from './report-model.ts'
 import { attemptText } from './story/attempts.ts'

@@ -64,7 +64,7 @@ function resultOf({ failure, error, skipped, output }: JunitCase): string {
   return skipped === undefined ? details : `<skipped message="${escapeAttribute(skipped)}"/>${details}`
 }
 
-/** The outcome of the one case of a single run. `text`: its digest for the terminal. */
+/** Returns the JUnit outcome of a single run. `text` is its summary for the terminal. */
 export function outcomeOfRun({ verdict }: ReportModel, text: string): Omit<JunitCase, 'name'> {
   const message = verdict.whatBroke
   if (verdict.isClusterBug === true) return { skipped: `${NOT_YOUR_CODE}: ${message}`, output: text }

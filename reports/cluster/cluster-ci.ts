@@ -1,4 +1,4 @@
-/** The answers about a user's cluster as an outcome for reporters, with Markdown for the summary of a job. */
+/** Converts the results for a user's cluster configuration into test cases and a Markdown summary for CI. */
 import type { Outcome, OutcomeCase } from '../../src/base/outcome.ts'
 import { markdownCode, markdownText } from '../text/markdown.ts'
 import type { ClusterCell, ClusterReport } from './cluster-report.ts'
@@ -20,7 +20,7 @@ import {
 const cellText = ({ records, writes }: ClusterCell): string =>
   `records ${withDetail(recordWords(records))}; writes ${withDetail(writeWords(writes))}`
 
-/** Only a requirement can fail. A cell with a loss is a warning, and one with a stop or no answer is skipped. */
+/** Only a `--require` option can fail. Lost records are warnings, and stopped writes or unknown results are skipped. */
 export function clusterOutcome(report: ClusterReport): Outcome {
   const { rows, required, warnings } = report
   const replayOf = ({ evidence }: ClusterCell): string | undefined => evidence && `trial replay ${evidence.token}`

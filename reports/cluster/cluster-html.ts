@@ -1,4 +1,4 @@
-/** The page of `trial guarantees FILE...`: the verdict, the advice, the topology, and a table of all answers. */
+/** Renders the HTML report of `trial guarantees FILE...`: the verdict, the advice, the topology and all results. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { count } from '../../src/base/words.ts'
 import type { DescribedServer } from '../../src/config/described-cluster.ts'

@@ -1,4 +1,7 @@
-/** The result of `trial guarantees FILE`, as every reporter gets it. The reporter `json` writes it as it is. */
+/**
+ * Defines the result of `trial guarantees FILE`, which the `json` reporter writes unchanged. It is a table with a row
+ * for each simulated failure, and a column for each class of topics. A class is a set of topics with equal settings.
+ */
 import type { MetadataMode } from '../../src/config/cluster.ts'
 import type { ClusterReading, DescribedServer, FailureGroup } from '../../src/config/described-cluster.ts'
 
@@ -9,7 +12,7 @@ interface Unanswered {
   readonly reason: string
 }
 
-/** `partition` is one in the plan that shows the harm. */
+/** How a failure affects a topic's records and writes. `partition` is an affected partition of the simulated topic. */
 export interface TopicAnswer {
   readonly records:
     | Unanswered
@@ -21,19 +24,19 @@ export interface TopicAnswer {
     | { readonly outcome: 'stop'; readonly reason: string; readonly partition: number }
 }
 
-/** The run that shows a loss or a stop. */
+/** The run that demonstrates lost records or stopped writes. */
 export interface CellEvidence {
   readonly token: string
-  /** The path of its HTML report; null: none was written. */
+  /** The path of its HTML report, or null if none was written. */
   readonly report: string | null
-  /** A partition of the user's cluster with the same replicas; null: the files have no replica lists. */
+  /** A partition of the user's cluster with the same replicas, or null if the input files list no replicas. */
   readonly example: string | null
 }
 
 export interface ClusterCell extends TopicAnswer {
-  /** The name of a class. */
+  /** The name of a class of topics. */
   readonly topic: string
-  /** Only of a loss or a stop. If the cell has both, it shows the loss. */
+  /** This is present only for lost records or stopped writes. If both occurred, it demonstrates the loss. */
   readonly evidence?: CellEvidence
 }
 
@@ -41,9 +44,9 @@ export interface ClusterRow {
   readonly kind: string
   readonly group: FailureGroup
   readonly label: string
-  /** The names of the servers at which it was aimed. */
+  /** The names of the servers that the failure targeted. */
   readonly servers: readonly string[]
-  /** Of the run with all classes; null: the failure was not tried. */
+  /** The replay token of the run with all classes, or null if the failure was not tried. */
   readonly token: string | null
   readonly cells: readonly ClusterCell[]
 }
@@ -59,7 +62,7 @@ export interface ReportedClass {
   readonly mostInRack: number | null
 }
 
-/** An answer that a change has made better or worse. */
+/** A result that a configuration change made better or worse. */
 export interface ChangedAnswer {
   readonly kind: string
   readonly label: string
@@ -72,11 +75,11 @@ export interface ClusterAdvice {
   readonly title: string
   /** What to write or run, each with the file in which it belongs. */
   readonly edits: readonly { readonly where: string; readonly lines: readonly string[] }[]
-  /** It was tried on top of the advised changes before it. */
+  /** Whether the change is recommended. It was tested on top of the recommended changes before it. */
   readonly isAdvised: boolean
   readonly fixes: readonly ChangedAnswer[]
   readonly costs: readonly ChangedAnswer[]
-  /** What it needs or costs beyond the answers. */
+  /** A prerequisite or cost of the change that the results do not show. */
   readonly caveat: string | null
 }
 
@@ -99,13 +102,13 @@ export interface ClusterReport {
   readonly warnings: readonly string[]
   /** How long the longest failure lasts. */
   readonly failureMs: number
-  /** The most that a run had. */
+  /** The largest numbers of brokers and partitions that any run simulated. */
   readonly reduced: { readonly brokers: number; readonly partitions: number }
   readonly classes: readonly ReportedClass[]
   readonly rows: readonly ClusterRow[]
-  /** Only of a running cluster whose producers are not known. `rows` then has the answers for `acks=all`. */
+  /** The results for `acks=1`, if the producers of a running cluster are unknown. `rows` is then for `acks=all`. */
   readonly rowsWithAcks1?: readonly ClusterRow[]
-  /** Null: no changes were tried. */
+  /** The changes that were tested, or null if none were tried. */
   readonly advice: readonly ClusterAdvice[] | null
   readonly required: readonly RequiredResult[]
   readonly page: string | null

@@ -1,4 +1,4 @@
-/** Sums up the answers about a user's cluster: which topics a single failure harms, and which several failures do. */
+/** Summarizes which topics of a user's cluster lose records or stop accepting writes, under one failure or several. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { listed } from '../../src/base/words.ts'
 import { isSingleFailure } from '../../src/config/described-cluster.ts'
@@ -18,7 +18,7 @@ interface Answer {
 }
 
 interface VerdictLine extends Required<AnswerWords> {
-  /** The names of the classes that the line is about. */
+  /** The names of the topic classes (sets of topics with equal settings) that the line is about. */
   readonly topics: readonly string[]
 }
 
@@ -52,7 +52,7 @@ function partsOf(report: Answered): VerdictPart[] {
     ),
   )
   const single = answers.filter(({ row }) => isSingleFailure(row.group))
-  // Every cluster stops in some combinations of failures, so these stops count only if the user asks about them.
+  // Some combination of failures makes any cluster unavailable, so report that only if `--require` asks about it.
   const counts = ({ row, about }: Answer): boolean =>
     about === 'records' || report.required.some(({ requirement }) => requirement === row.group)
   const several = answers.filter(one => !isSingleFailure(one.row.group) && counts(one))
@@ -63,7 +63,7 @@ function partsOf(report: Answered): VerdictPart[] {
   return parts.filter(({ lines }) => lines.length > 0)
 }
 
-/** The reasons for the result of a requirement that neither the verdict nor a warning gives. */
+/** Returns the reasons for a requirement's result that are not already in the verdict or in a warning. */
 export const furtherReasons = ({ reasons }: RequiredResult, { rows, warnings }: Answered): string[] =>
   reasons.filter(
     reason =>
@@ -100,7 +100,7 @@ function problemLines(answers: readonly Answer[], report: Answered): VerdictLine
       const topics = equal.map(own => own[0]!.topic)
       const reasons = distinct(equal.flat().flatMap(({ reason }) => reason ?? []))
       const unsaid = reasons.filter(reason => !report.warnings.includes(reason))
-      // If stops have different reasons, only the table can say which belongs to which.
+      // If writes stopped for several reasons, leave them to the table, which shows the reason for each failure.
       const why = unsaid.length === 0 || (outcome === 'stop' && unsaid.length > 1) ? '' : ` (${unsaid.join('; ')})`
       const whose = outcome === 'not-tried' ? '' : `${classNames(topics, report) ?? 'all topics'}: `
       return { word, tone, topics, detail: `${whose}${failures === tried ? 'all tried failures' : failures}${why}` }

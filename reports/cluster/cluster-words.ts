@@ -1,10 +1,10 @@
-/** The sentences about a user's cluster that the terminal, the page and the reporters for CI have in common. */
+/** Provides the wording about a user's cluster that the terminal, the HTML report and the CI reporters share. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { count, listed, timeSpan } from '../../src/base/words.ts'
 import { isInternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/config/described-cluster.ts'
 import type { ChangedAnswer, ClusterAdvice, ClusterReport, ReportedClass, TopicAnswer } from './cluster-report.ts'
 
-/** What is known before any change is tried. */
+/** The results for the cluster as it is, before any configuration change is tested. */
 export type AnsweredCluster = Omit<ClusterReport, 'advice' | 'page'>
 
 export interface AnswerWords {
@@ -113,7 +113,7 @@ export function methodSentences(report: AnsweredCluster): string {
   )
 }
 
-/** Lists the classes with these names. Undefined: the cluster has no other class. */
+/** Lists the topics of these classes (sets of topics with equal settings). Returns undefined if that is all of them. */
 export function classNames(names: readonly string[], { classes }: Pick<ClusterReport, 'classes'>): string | undefined {
   const own = classes.filter(({ name }) => names.includes(name))
   if (own.length === classes.length) return undefined
@@ -134,7 +134,7 @@ function changedWords(answers: readonly ChangedAnswer[], report: AnsweredCluster
   })
 }
 
-/** What trials have shown about a change, each with a word that introduces it. */
+/** Returns what a configuration change prevented and what it cost, as pairs of a label and a text. */
 export function adviceFacts(
   { fixes, costs, caveat, isAdvised }: ClusterAdvice,
   report: AnsweredCluster,
@@ -153,7 +153,7 @@ export function adviceFacts(
 export const adviceTitle = ({ title, isAdvised }: ClusterAdvice, index: number): string =>
   `${isAdvised ? (index === 0 ? 'Best change' : 'After that') : 'Not advised on its own'}: ${title}`
 
-/** A change is advised only if its answers are known, so the lack of advice must not read as an approval. */
+/** No change is recommended while results are unknown, and that must not read as approval of the configuration. */
 export const noAdvice = ({ rows }: AnsweredCluster): string =>
   rows.some(({ cells }) => cells.some(({ records, writes }) => [records.outcome, writes.outcome].includes('unknown')))
     ? 'No change is advised while answers are unknown.'

@@ -15,14 +15,14 @@ export interface ReportedCycle {
 interface CycleTransaction {
   readonly name: string
   readonly process: string
-  /** Index of its invocation; null: not recorded. */
+  /** The history index of its invocation, or null if that was not recorded. */
   readonly operation: number | null
   readonly text: string
 }
 
 const MAX_TRANSACTIONS = 12
 
-/** Null for a finding about anything else. */
+/** Returns null if the finding is not about a cycle. */
 export function cycleOf(finding: Finding): ReportedCycle | null {
   const { transactions: named, steps } = evidenceOf(finding)
   // Other anomalies name their transactions by index, and have no steps.

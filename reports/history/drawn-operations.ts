@@ -1,4 +1,4 @@
-/** Chooses the operations of the picture of a finding: those that it names, and what ran beside the last of them. */
+/** Chooses the operations to draw for a finding: those that it names, and those concurrent with the last of them. */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { PageOperation } from '../page/page-data.ts'
@@ -10,8 +10,8 @@ const MAX_DRAWN = 24
 const FEW = 8
 
 /**
- * In order of their invocations, each with its part in this finding; empty when the finding names none.
- * @param isKeyed the history has several keys, and only operations on the finding's key explain it
+ * Returns the operations in invocation order, each with its role in the finding, or none if the finding names none.
+ * `isKeyed` means that the history has several keys, so that concurrent operations are not added for context.
  */
 export function drawnOperations(
   operations: readonly PageOperation[],

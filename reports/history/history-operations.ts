@@ -1,7 +1,6 @@
 /**
- * The operations that the page of `trial check` shows. Of a long history these are the ones near the
- * operations that findings name. Such a history comes from elsewhere, and its times may have any unit or be absent.
- * Therefore a time on this page is the index of an event.
+ * Selects the operations for the HTML report of `trial check`. From a long history it takes those near the findings. An
+ * imported history may have any time unit or no times, so this report uses event indices as times.
  */
 import type { CheckResult } from '../../checkers/contract.ts'
 import { OperationList, partsIn, type Parts } from '../page/page-operations.ts'
@@ -20,8 +19,8 @@ export function operationsOf(results: readonly CheckResult[], total: number): Op
 }
 
 /**
- * With `--explain`, the result of a valid history has an order of all its operations that explains every answer, or one
- * such order for each key. This adds the place of each operation in its order.
+ * Adds each operation's position in the linearization. With `--explain`, the result for a valid history contains such
+ * an order, or one for each key.
  */
 function withOrders(parts: Parts, results: readonly CheckResult[]): Parts {
   const order = new Map(parts.order)

@@ -1,6 +1,6 @@
 /**
- * What the page of `trial check` tells: each finding as a story whose steps name operations. The operations
- * themselves are in `history-operations.ts`.
+ * Builds the data for the HTML report of `trial check`: the findings, with steps that refer to operations. The
+ * operations themselves are selected in `history-operations.ts`.
  */
 import { findAnomaly } from '../../checkers/anomalies.ts'
 import type { CheckResult, Finding, Verdict } from '../../checkers/contract.ts'
@@ -9,15 +9,15 @@ export interface HistoryReport {
   /** Name of the file. */
   readonly file: string
   readonly verdict: Verdict
-  /** "model register", "checker bank" */
+  /** A phrase such as "model register" or "checker bank". */
   readonly checkedWith: string
   /** Number of operations of clients. */
   readonly operations: number
-  /** What `operations` counts in a check of dumps. */
+  /** This is set when topic dumps are checked. `operations` then counts records. */
   readonly unit?: 'record'
   /** What is unusual about the file, and what could not be checked. */
   readonly notes: readonly string[]
-  /** Violations first. */
+  /** All findings, with the violations first. */
   readonly findings: readonly Finding[]
   readonly counts: readonly AnomalyCount[]
   /** Consistency models that do not hold, the weakest first. */

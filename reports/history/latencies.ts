@@ -1,18 +1,18 @@
-/** Collects what the plot of latencies shows. Of an operation it keeps two numbers, because a history may be long. */
+/** Collects the data for the latency plot. It keeps only two numbers per operation, because a history may be long. */
 import type { Operation } from '../../src/history/operation.ts'
 import type { PageOperation } from '../page/page-data.ts'
 
 interface FaultInterval {
   readonly text: string
   readonly from: number
-  /** Null: it has no end, as a reset of connections has none. */
+  /** The end time, or null for a fault without an end, such as a connection reset. */
   readonly to: number | null
 }
 
 type Outcome = PageOperation['outcome']
 
 export class Latencies {
-  /** By `f` and outcome: time of invocation and latency, in turns. Infinity: the operation never completed. */
+  /** Alternating invocation times and latencies, by `f` and outcome. An operation that never completed has Infinity. */
   readonly points = new Map<string, Record<Outcome, number[]>>()
   readonly faults: FaultInterval[]
   readonly #open = new Map<Operation['process'], Operation>()
@@ -28,7 +28,7 @@ export class Latencies {
     this.points.get(f)![outcome].push(from, (to ?? Infinity) - from)
   }
 
-  /** Takes the events of a history one by one. `finish` follows the last. */
+  /** Adds the next event of the history. Call `finish` after the last one. */
   add(event: Operation): void {
     const { process, type, time } = event
     if (process === 'nemesis') return this.#addFault(event)
@@ -42,7 +42,7 @@ export class Latencies {
 
   finish(): this {
     for (const { f, time } of this.#open.values()) this.#addOperation({ f, outcome: 'info', from: time, to: null })
-    // In Jepsen's histories, a `start` without a `stop` may restart a killed process, which is no fault.
+    // In Jepsen's histories, a `start` without a `stop` may be the restart of a killed process, which is not a fault.
     for (const [key, fault] of this.#started) if (key.startsWith('fault-')) this.faults.push(fault)
     return this
   }

@@ -8,9 +8,9 @@ import type { Latencies } from './latencies.ts'
 
 /** Pixels. The row `TOP` has operations that never completed, and the row `BOTTOM` those that took no time. */
 const [LEFT, RIGHT, TOP, HIGH, LOW, BOTTOM] = [100, 1270, 30, 50, 220, 240]
-/** Of equal marks within a square of this many pixels, only the first is drawn. */
+/** If identical marks fall within a square of this many pixels, only the first is drawn. */
 const CELL = 3
-/** In the order of drawing, so that no `ok` hides another outcome. */
+/** Outcomes are drawn in this order, so that an `ok` never hides another outcome. */
 const OUTCOMES = ['ok', 'info', 'fail'] as const
 /** The most frequent functions have a shape of their own, and the others share the last. */
 const SHAPES = [
@@ -24,7 +24,7 @@ const SHAPES = [
   'M-6-2H6V2H-6z',
 ]
 
-/** @param isMicros false: the unit of the times is not known, because a history file does not name it */
+/** @param isMicros whether times are known to be microseconds. A history file does not state its unit. */
 export function latencyPlotHtml({ points, faults }: Latencies, isMicros: boolean): string {
   const { start, end, least, most } = extentOf(points)
   if (isMicros ? points.size === 0 : most === 0) return ''
@@ -93,7 +93,7 @@ ${parts.join('\n')}
 <p>${legend.join('')}</p></section>`
 }
 
-/** `least` and `most` are of the latencies that a logarithmic scale can show. */
+/** `least` and `most` cover only positive, finite latencies, because the scale is logarithmic. */
 function extentOf(points: Latencies['points']): Record<'start' | 'end' | 'least' | 'most', number> {
   let [start, end, least, most] = [Infinity, -Infinity, Infinity, 0]
   for (const pairs of [...points.values()].flatMap(Object.values) as number[][])

@@ -1,7 +1,7 @@
 /**
- * Draws operations as SVG: a row for each process, and a bar for each operation from its call to its return. The
- * horizontal axis counts events, not seconds. Operations that an order explains carry their position in it. The
- * impossible operation is hatched and crossed, so that it stands out without colour, too.
+ * Draws operations as SVG, with a row for each process and a bar from each invocation to its completion. The horizontal
+ * axis counts events, not seconds. Linearized operations show their position in the order. The operation that cannot be
+ * linearized is hatched and crossed, so that it also stands out without colour.
  */
 import { escapeHtml } from '../html/escape.ts'
 import { operationText } from '../page/operation-text.ts'
@@ -24,9 +24,9 @@ const SIGNS = { impossible: '✗', evidence: '!' } as const
 
 /** An operation or a fault. */
 export interface OperationBar extends PageOperation {
-  /** The name of its row. Absent: its process, as in a history from elsewhere, whose steps name indices. */
+  /** The name of its row. Imported histories have none, and use the process instead. */
   readonly lane?: string
-  /** Stands below the bar. */
+  /** A text to show below the bar. */
   readonly note?: string
   readonly isFault?: true
 }

@@ -21,9 +21,9 @@ import { count } from '../../src/base/words.ts'
 
 export interface HistoryPage extends ClientScript {
   readonly report: HistoryReport
-  /** Those of `operationsOf`; empty when the check ended early. */
+  /** The operations that `operationsOf` selected. The list is empty if the check ended early. */
   readonly operations: readonly PageOperation[]
-  /** Of all operations; absent when the check ended early. */
+  /** The latencies of all operations. They are absent if the check ended early. */
   readonly latencies?: Latencies | undefined
 }
 
@@ -62,7 +62,7 @@ ${hasExplorer ? packedHtml(data) : ''}`,
   })
 }
 
-/** The script of the page draws the operations itself, so it folds their static picture. A picture of a cycle stays. */
+/** The browser script draws the operations itself, and collapses their static picture. A cycle stays visible. */
 function firstPictureHtml(
   finding: Finding,
   operations: readonly PageOperation[],

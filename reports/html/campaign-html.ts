@@ -20,9 +20,9 @@ export interface CampaignPage {
   readonly failures: readonly CampaignFailure[]
   /** Findings about the simulated servers alone that do not fail the campaign. */
   readonly clusterBugs?: readonly CampaignFailure[]
-  /** What else keeps the campaign from being passed: an interruption, missed coverage thresholds. */
+  /** Other reasons why the campaign did not pass, such as an interruption or a missed coverage threshold. */
   readonly problems: readonly string[]
-  /** What services did badly without any fault. */
+  /** Problems that services showed even without faults. */
   readonly notes?: readonly string[]
   readonly warnings?: readonly string[]
   /** What the verdicts on services cover, as indented lines. */
@@ -44,10 +44,10 @@ export interface CampaignPage {
     readonly workload: string
   }[]
   readonly workloads: { readonly [workload: string]: ResultCounts }
-  /** How often faults fired, and how often important branches were reached; 0: never. */
+  /** How often each fault fired and each important branch was reached, including counts of 0. */
   readonly coverage: { readonly faults: readonly Reached[]; readonly marks: readonly Reached[] }
   readonly virtualSeconds: number
-  /** Null: unknown, as for shards that ran at the same time. */
+  /** The elapsed real time, or null if it is unknown, as for shards that ran in parallel. */
   readonly wallSeconds: number | null
   readonly baseSeed: string
   readonly build: string
@@ -69,7 +69,7 @@ export interface CampaignFailure {
   readonly workload: string
   readonly seed: string
   readonly command: string
-  /** Address of its report, relative to this page; null: none was written. */
+  /** The URL of its report relative to this page, or null if none was written. */
   readonly report: string | null
   /** Number of trials with this failure. */
   readonly count: number
@@ -123,7 +123,7 @@ ${coverageHtml(page)}${linesHtml('Settings', page.settings)}
   })
 }
 
-/** The page of a campaign that is only a sweep, as for a client library. */
+/** Renders a campaign that only tries each fault at each injection point, as the test of a client library does. */
 export function sweepPage(table: SweepTable, linkTo: (report: string) => string): string {
   const body = `<main><h1>Kafka Trial</h1>${sweepHtml(table, linkTo)}</main>`
   return framePage({ title: table.title, description: '', style: `${PAGE_STYLE}${STYLE}`, script: '', body })

@@ -1,4 +1,7 @@
-/** The risks and the tables of conditions on the page of a campaign. */
+/**
+ * Renders two sections of a campaign's HTML report: the results under conditions such as a backlog, and the risks. A
+ * risk is a violation under conditions that the service's definition does not state.
+ */
 import { sentence } from '../page/page-text.ts'
 import { escapeHtml } from './escape.ts'
 
@@ -19,7 +22,7 @@ interface ShownRisk {
   readonly report: string | null
 }
 
-/** By column, after the name. */
+/** The CSS class of each column after the first. */
 const CLASSES = ['pill none', 'pill ok', 'pill bad', 'dim']
 
 /** @param linkTo turns the path of a report into its address */

@@ -9,9 +9,9 @@ import { escapeHtml } from './escape.ts'
 
 export interface GuaranteesPage {
   readonly title: string
-  /** What the outcomes rest on. */
+  /** A sentence that says how the results were obtained. */
   readonly about: string
-  /** Each row had the expected result. */
+  /** Whether every row had the expected result. */
   readonly isMet: boolean
   /** The totals, in a sentence. */
   readonly summary: string
@@ -35,10 +35,10 @@ export interface MatrixRow {
   readonly label: string
   readonly claim: string
   readonly verdict: MatrixVerdict
-  /** In a few words. */
+  /** A few words on what the trials observed. */
   readonly seen: string
   readonly trials: number
-  /** Further trials, which met a known issue. */
+  /** The number of additional trials that hit a known issue, and are not counted in `trials`. */
   readonly trialsApart: number
   readonly notes: readonly string[]
   readonly witness: MatrixWitness | undefined
@@ -50,25 +50,25 @@ export interface MatrixRow {
 interface MatrixWitness {
   readonly faults: number
   readonly operations: number
-  /** Its settings, in words; undefined: they were not tested. */
+  /** The settings that the anomaly needs, or undefined if they were not tested. */
   readonly needs: string | undefined
-  /** Address of its report, relative to the page; undefined: none was written. */
+  /** The URL of its report relative to this page, or undefined if none was written. */
   readonly href: string | undefined
 }
 
-/** A known issue that trials of this run have met. */
+/** A known issue that occurred in trials of this run. */
 interface MetIssue extends MatrixIssue {
   readonly anomalies: readonly string[]
   readonly trials: number
-  /** False: its anomalies are of no concern to the claim of the row. */
+  /** Whether its anomalies violate the guarantee of the row. */
   readonly breaksClaim: boolean
   /** As in `MatrixWitness`. */
   readonly href: string | undefined
-  /** Writes the report if there is none. */
+  /** The command that writes the report, in case there is none. */
   readonly command: string
 }
 
-/** Outcomes, and lists of terms. */
+/** The CSS for outcome badges and definition lists. */
 export const PILL_STYLE = `
 .pill { display: inline-block; font-weight: 600; padding: 1px 9px; white-space: nowrap; }
 .pill.bad { background: var(--bad-bg); color: var(--bad); }

@@ -1,4 +1,6 @@
-/** The table of a sweep on the page of a campaign. */
+/**
+ * Renders the table of a sweep, which has the result of each fault at each injection point, for a campaign's report.
+ */
 import type { SweepCell, SweepTable } from '../../src/plan/sweep/sweep-table.ts'
 import { escapeHtml } from './escape.ts'
 

@@ -3,7 +3,7 @@ import { entryOf } from '../../checkers/catalogue/cause-entries.ts'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 
 export interface ToldCause {
-  /** Of causes with one code, which share their fix. */
+  /** The texts of all causes with this code. They share one fix. */
   readonly texts: readonly string[]
   readonly code: string
   readonly fix: string | undefined
@@ -11,7 +11,7 @@ export interface ToldCause {
   readonly docs: string
 }
 
-/** Stands before the entry that would accept a failure. Most failures need a fix instead. */
+/** Introduces the setting that would accept a failure. Most failures need a fix instead. */
 export const ONLY_IF_INTENDED = 'Only if this behaviour is intended, add to `sinks`:'
 
 /** One line for each text that is not empty. */
@@ -21,13 +21,13 @@ export const field = (label: string, ...texts: readonly (string | null | undefin
 export const acceptLines = (entry: string | undefined): string[] =>
   field('accept', entry && `${ONLY_IF_INTENDED} \`${entry}\``)
 
-/** @param report the path of the page; null: none is written */
+/** @param report the path of the HTML report, or null if none is written */
 export const closingLines = (report: string | null, command: string): string[] => [
   ...field('report', report),
   ...field('replay', command),
 ]
 
-/** A topic may have dozens of partitions. The JSON has all. */
+/** Limits the output, because each of dozens of partitions may have its own cause. The JSON report has them all. */
 const MAX_TEXTS = 6
 
 export function toldCauses(causes: readonly Cause[] = []): ToldCause[] {

@@ -3,7 +3,7 @@ import { breakCommands, showInvisible } from '../../src/base/plain-text.ts'
 
 const entityOf = (character: string): string => `&#${character.charCodeAt(0)};`
 
-/** Text of one line, also for the cell of a table. */
+/** Escapes text as a single line, which is also safe in a table cell. */
 export function markdownText(text: string): string {
   const escaped = showInvisible(text)
     .replace(/\s+/g, ' ')

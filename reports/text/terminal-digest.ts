@@ -1,4 +1,4 @@
-/** A failure in short: as text for the terminal and the error message of a test, and as Markdown for CI services. */
+/** Summarizes a failure as text for the terminal or a test's error message, and as Markdown for CI services. */
 import { plainText } from '../../src/base/plain-text.ts'
 import { count } from '../../src/base/words.ts'
 import { NOT_YOUR_CODE } from '../cluster-bug-words.ts'
@@ -11,8 +11,8 @@ import { counterexampleParts } from '../counterexample.ts'
 import { MAX_STORY } from '../story/story-rules.ts'
 
 /**
- * @param report the path of the page; null: none is written
- * @param isVerbose adds the details that are otherwise left to the page
+ * `report` is the path of the HTML report, or null if none is written. `isVerbose` adds the details that are otherwise
+ * only in that report.
  */
 export function terminalDigest(model: ReportModel, report: string | null, isVerbose = report === null): string {
   const { verdict, reproduce } = withLabels(model)
@@ -23,7 +23,8 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
   const word = wordOf(verdict)
   const faults = faultList(model).length
   const tellsFaults = faults > 0 && steps.filter(({ text }) => text.startsWith('Fault: ')).length >= faults
-  // The reason that a user's check gives is in no cause. Without a fault, the reason may point at the definition.
+  // A cause with a fix usually replaces the "why" line. That line stays for a user's own check, whose reason no cause
+  // repeats, and for a run without faults, where it may reveal a mistake in the service's definition.
   const isExplained = faults > 0 && model.isOwnAnomaly !== true && verdict.causes?.some(({ fix }) => fix) === true
   const lines = [
     `${word} ${verdict.anomaly}  ${verdict.whatBroke}   workload ${model.workload}`,
@@ -49,7 +50,7 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
   return plainText(lines.join('\n'))
 }
 
-/** Both forms of the text, for a failure that another thread or process may print. */
+/** Returns both the short and the verbose text, for a failure that another thread or process may print. */
 export const digestTexts = (model: ReportModel, report: string | null) => ({
   text: terminalDigest(model, report),
   verboseText: terminalDigest(model, report, true),
@@ -62,7 +63,7 @@ function wordOf({ excuse, badge, isClusterBug }: ReportModel['verdict']): string
   return badge === 'VALID' ? 'PASS' : 'FAIL'
 }
 
-/** The text with the line of the user's code behind it, if there is one. */
+/** Appends the source location to the step's text, if it has one. */
 const withLine = ({ text, source }: ReportStep): string => (source === undefined ? text : `${text} (${source})`)
 
 /** The verdict as Markdown, for the job summaries of CI services. */
@@ -75,7 +76,7 @@ export function summaryMarkdown(model: ReportModel): string {
     '',
     ...(verdict.clusterNote === undefined ? [] : [markdownText(verdict.clusterNote), '']),
     ...(verdict.warnings ?? []).flatMap(text => [`**Warning:** ${markdownText(text)}`, '']),
-    // No text of the user can end an indented block, as it could end a fenced one.
+    // Use an indented code block, because the user's text could close a fenced one.
     ...counterexampleParts(verdict.counterexample).map(
       ({ title, lines }) => `${title}:\n\n${plainText(lines.join('\n')).replace(/^/gm, '    ')}\n`,
     ),
