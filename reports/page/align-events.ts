@@ -1,6 +1,6 @@
 /**
- * Puts the events of two runs side by side, by the longest common subsequence. Events with equal words on the same host
- * are equal, whenever they happened.
+ * Aligns the events of two runs by their longest common subsequence. Two events match if they have the same host and
+ * text, regardless of their times.
  */
 import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import type { AlignedEvent } from './page-data.ts'
@@ -30,7 +30,7 @@ function rowOf(failing: Event | undefined, other: Event | undefined): AlignedEve
 function equalPairs(failing: readonly Event[], other: readonly Event[]): (readonly [number, number])[] {
   const isEqual = (a: Event, b: Event): boolean => a.host === b.host && a.text === b.text
   const width = other.length + 1
-  /** At `left * width + right`: the length of a longest common subsequence of what follows these positions. */
+  /** Entry `left * width + right` is the length of the longest common subsequence from these positions on. */
   const lengths = new Uint16Array((failing.length + 1) * width)
   for (let left = failing.length - 1; left >= 0; left--)
     for (let right = other.length - 1; right >= 0; right--) {

@@ -1,12 +1,12 @@
-/** Lines of the user's code around a place, as the static page and its script both show them. */
+/** Builds highlighted excerpts of the user's code, for both the static HTML report and its browser script. */
 
-/** File -> number of a line -> its text. Only lines near those that the run names. */
+/** Source text by file and line number. It has only the lines near those that the run refers to. */
 export type CodeExcerpts = { readonly [file: string]: { readonly [line: number]: string } }
 
 export interface FrameLine {
   readonly number: number
   readonly isMarked: boolean
-  /** The text in pieces, each with the class of its colour; '': none. */
+  /** The pieces of the line, each with its CSS class for highlighting, which may be empty. */
   readonly pieces: readonly (readonly [text: string, kind: string])[]
 }
 
@@ -16,7 +16,7 @@ export function placeOf(source: string): { readonly file: string; readonly line:
   return { file: source.slice(0, colon), line: Number(source.slice(colon + 1)) }
 }
 
-/** The marked lines of a file with those around them, without their common indentation. Empty: the file is unknown. */
+/** Returns the marked lines and their context without the common indentation, or nothing if the file is unknown. */
 export function frameOf(code: CodeExcerpts, file: string, marked: readonly number[], context: number): FrameLine[] {
   const lines = Object.entries(code[file] ?? {}).filter(([number]) =>
     marked.some(line => Math.abs(line - Number(number)) <= context),
@@ -29,7 +29,7 @@ export function frameOf(code: CodeExcerpts, file: string, marked: readonly numbe
   }))
 }
 
-/** Comments, strings and keywords. A line is coloured by itself, which is right for nearly all lines. */
+/** Matches comments, strings and keywords. Lines are highlighted independently, which is nearly always correct. */
 const TOKEN =
   /(\/\/.*|\/\*.*?(?:\*\/|$)|'(?:\\.|[^'])*'|"(?:\\.|[^"])*"|`[^`]*`|(?<!\.)\b(?:async|await|catch|class|const|else|export|finally|for|function|if|import|let|new|return|throw|try|while|yield)\b)/
 

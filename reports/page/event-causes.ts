@@ -6,13 +6,13 @@ import { causeOf } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 
 export interface EventCauses {
-  /** Index of an event -> index of its nearest cause; -1: none. */
+  /** For each event, the index of its nearest cause, or -1. */
   readonly causes: Int32Array
-  /** Index of an event -> index of the message that carried its cause; -1: none. */
+  /** For each event, the index of the message that links it to its cause, or -1. */
   readonly carriers: Int32Array
 }
 
-/** If a run has more events of weight 1 or 2 than this, only key events and what led to them are explained. */
+/** If a run has more non-routine events than this, only key events (weight 2) and their causes are explained. */
 const MAX_EVENTS = 3_000
 
 export function eventCauses(timeline: Timeline): EventCauses {

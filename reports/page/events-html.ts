@@ -1,4 +1,4 @@
-/** The key events as a table: what the diagram shows, as text. */
+/** Renders the important events of a run as a table, which is the text equivalent of the diagram. */
 import { escapeHtml } from '../html/escape.ts'
 import type { DiagramSection, KeyEvent, ReportModel } from '../report-model.ts'
 import { momentLink } from './page-text.ts'
@@ -17,7 +17,7 @@ ${omitted}
 </div>`
 }
 
-/** Older reports have no key events, but the marks of their diagram. */
+/** Older reports have no key events, so the marks of their diagram are used instead. */
 function marksAsEvents({ marks }: DiagramSection): KeyEvent[] {
   return [...marks]
     .sort((a, b) => a.time - b.time)

@@ -1,4 +1,4 @@
-/** The bar at the top of the page: the outcome in the reader's words, and what the run was made on. */
+/** Renders the top bar of the HTML report, which shows the outcome in plain words and the cluster that was tested. */
 import { escapeHtml } from '../html/escape.ts'
 import type { ReportModel } from '../report-model.ts'
 import { brokersHtml } from './server-logs-html.ts'
@@ -31,7 +31,7 @@ ${name}<span id="cluster" data-simulated="${realKafka === undefined}">${cluster}
 </header>`
 }
 
-/** Only a run in which nothing went wrong is green. Harm that the settings permit is still harm. */
+/** Only a run without anomalies is green. Data loss is red even if the settings permit it. */
 function badgeOf({ verdict, isOwnAnomaly }: ReportModel): readonly [outcome: string, colour: string, words: string] {
   const { badge, excuse, isClusterBug, isClientBug, anomaly } = verdict
   const harms = isOwnAnomaly === true ? [] : Object.entries(HARMS)

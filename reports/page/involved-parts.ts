@@ -1,4 +1,6 @@
-/** Which parts of the cluster have a part in a failure. The page folds the others away. */
+/**
+ * Decides whether the replicas and the controller quorum matter to a failure. If not, the HTML report collapses them.
+ */
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { InvolvedParts } from './page-data.ts'
@@ -36,7 +38,7 @@ export function involvedParts(
   // Without a story, nothing is known to be unimportant.
   if (story.length === 0) return { replicas: true, quorum: true }
   const brokers = hosts.filter(({ role }) => role.startsWith('broker'))
-  // Some broker stores every record.
+  // Every record is appended by some broker, so an append alone does not make the brokers relevant.
   const told = story.filter(({ event }) => event === null || events[event]!.kind !== 'appended')
   const voters = hosts.filter(({ role }) => role === 'controller' || role === 'zookeeper')
   const isAbout = (step: StoryStep, servers: Timeline['hosts']): boolean =>

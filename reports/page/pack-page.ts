@@ -27,7 +27,7 @@ export const listsOf = ({ input, user, operations, timeline }: PageData): PageLi
   latencies: () => new Latencies(operations, timeline?.faults),
 })
 
-/** @param ofSteps indices of messages that belong to the story, although they have led to none of its events */
+/** @param ofSteps the indices of messages that belong to steps of the story without having caused their events */
 export function packPage(
   page: PageData,
   bodyOf: BodyOf,
@@ -62,7 +62,9 @@ export function packPage(
   }
 }
 
-/** Causes are found before the page is written, so it needs no fields, which are large and may hold whole records. */
+/**
+ * Drops the event's `fields`, which may hold whole records. The browser does not need them, as causes are precomputed.
+ */
 function shownPart({ time, host, kind, weight, text, label, about, row, message, source }: ShownEvent): ShownEvent {
   return { time, host, kind, weight, text, label, about, row, message, source }
 }
@@ -77,14 +79,16 @@ function packedBodies(length: number, bodyAt: (index: number) => string): string
   return lines.join('\n')
 }
 
-/** Invisible in HTML; some of them would reorder the text around them. JSON escapes other control characters. */
+/**
+ * These characters are invisible in HTML, and some reorder the text around them. JSON escapes other control characters.
+ */
 const INVISIBLE = /[\u007f-\u009f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/g
 
 function packed(value: unknown): string {
   // The additional backslash keeps the code of the character as text.
   const json = JSON.stringify(pack(value)).replace(INVISIBLE, character => `\\${codeOf(character)}`)
   const zipped = gzipSync(json, { level: 9 })
-  // Byte 9 names the operating system on which it was packed: the same run must give the same bytes everywhere.
+  // Byte 9 of the gzip header names the operating system. Overwrite it, so that a run gives the same bytes everywhere.
   zipped[9] = 255
   return zipped.toString('base64')
 }

@@ -11,22 +11,22 @@
 
 export const BODIES_PER_LINE = 256
 
-/** The items. */
+/** This form lists the items one by one. */
 const LIST = 0
-/** Whole numbers, each as its difference from the previous number. */
+/** This form stores each integer as its difference from the previous one. */
 export const DIFFERENCES = 1
-/** Differences, too, but of a typed array, which `unpack` gives back as a Float64Array. */
+/** This form is like `DIFFERENCES`, but for a typed array, which `unpack` returns as a Float64Array. */
 export const TYPED = 2
-/** The distinct items as an array, then the index of each item there. */
+/** This form is a dictionary encoding: an array of the distinct items, then the index of each item in it. */
 export const REPEATED = 3
-/** The keys that all objects have as an array, then for each key the values as an array. */
+/** This form stores objects by column: an array of their common keys, then an array of values for each key. */
 export const OBJECTS = 4
-/** Rows of equal length: for each position the values as an array. */
+/** This form stores rows of equal length by column, with an array of values for each position. */
 export const ROWS = 5
 
 export type Packed = string | number | boolean | null | readonly Packed[] | { readonly [key: string]: Packed }
 
-/** Differences of smaller numbers are exact. */
+/** Below this magnitude, the difference of two integers is exact. */
 const MAX = 2 ** 52
 
 export function pack(value: unknown): Packed {
@@ -62,7 +62,7 @@ function differences(numbers: readonly number[]): number[] {
   })
 }
 
-/** For texts, nulls and lists of texts, if at most about half are distinct. @returns null for others */
+/** Packs strings, nulls and lists of strings if at most about half are distinct. Otherwise it returns null. */
 function packRepeated(items: readonly unknown[]): Packed | null {
   const indices = new Map<string, number>()
   const distinct: unknown[] = []

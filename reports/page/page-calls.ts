@@ -1,6 +1,6 @@
 /**
- * The calls of users' own code as operations of the page. They are taken from the trace: the history holds only what
- * checkers check.
+ * Adds the client calls of a user's code to the operations in the HTML report. They come from the trace, because the
+ * history holds only the operations that checkers need.
  */
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'

@@ -1,6 +1,6 @@
 /**
- * What the script of the report page works with. It travels in the page, packed by `pack-page.ts`. The sentences around
- * it are static HTML and need no script.
+ * Defines the data for the browser script of the HTML report. `pack-page.ts` embeds it in the file. The report's text
+ * is static HTML, and needs no script.
  */
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { Latencies } from '../history/latencies.ts'
@@ -14,16 +14,16 @@ export interface PageData {
    * whole field is null if the finding concerns no partition.
    */
   readonly focus: { readonly partition: string; readonly offset: number | null } | null
-  /** Null: the history comes from elsewhere, so that only its operations are known. */
+  /** This is null for an imported history, of which only the operations are known. */
   readonly timeline: Timeline | null
   /** Number of messages left out of a long run. */
   readonly omittedMessages: number
   readonly story: readonly StoryStep[]
   readonly operations: readonly PageOperation[]
   readonly whatIf: WhatIf | null
-  /** Absent for workloads that ship, and in older pages. */
+  /** This is absent for built-in workloads, and in older reports. */
   readonly user?: UserPart
-  /** Absent in older pages, which fold nothing. */
+  /** This is absent in older reports, which collapse no part of the cluster. */
   readonly involved?: InvolvedParts
   /** What clients have sent. Absent in older pages. */
   readonly input?: PageOutput
@@ -45,14 +45,14 @@ export interface UserPart {
   readonly rows: PageOutput
   /** HTTP calls that the code has made or got. Absent in older pages. */
   readonly calls?: PageOutput
-  /** Partition -> offset -> id of the record that the trial has fed; null: several records had that offset. */
+  /** The ids of the input records by partition and offset. Null means that several records had that offset. */
   readonly ids: { readonly [partition: string]: RecordIds }
 }
 
 export type RecordIds = { readonly [offset: number]: number | null }
 
 export interface PageOutput {
-  /** By time. */
+  /** The lines in chronological order. */
   readonly lines: readonly OutputLine[]
   readonly omitted: number
 }
@@ -61,9 +61,9 @@ export interface OutputLine {
   readonly time: number
   readonly host: string
   readonly contents: string
-  /** It carries the id of the record that the finding is about. */
+  /** Whether the line contains the id of the record that the finding is about. */
   readonly isOfRecord: boolean
-  /** Why a statement had no effect; empty: it had one. */
+  /** Why the operation failed or had no effect. It is empty after a success. */
   readonly failure: string
   /** When its transaction ended. */
   readonly endedAt: number
@@ -72,11 +72,11 @@ export interface OutputLine {
 }
 
 /**
- * The data as it stands in the page. `pack-page.ts` adds values that the script of the page would otherwise have to
- * compute, because that script must stay small.
+ * The data as it is embedded in the report. `pack-page.ts` precomputes the added values, to keep the browser script
+ * small.
  */
 export interface PageContents extends PageData {
-  /** One weight a message, as `weighMessages` gives them. */
+  /** The importance of each message, from `weighMessages`. */
   readonly messageWeights: ArrayLike<number>
   /** As in `EventCauses`. */
   readonly causes: ArrayLike<number>
@@ -87,7 +87,7 @@ export interface PageOperation {
   /** Index of the invocation in the history. */
   readonly index: number
   readonly from: number
-  /** Null: it never returned. */
+  /** The completion time, or null if the operation never completed. */
   readonly to: number | null
   readonly host: string
   readonly process: string
@@ -98,7 +98,7 @@ export interface PageOperation {
   readonly result: string
   /** `evidence`: the finding relies on this operation. `impossible`: no order of the operations explains its result. */
   readonly part: 'none' | 'evidence' | 'impossible'
-  /** Position in an order that explains the operations, counted from 1; null: not in that order. */
+  /** The operation's position in the linearization, counted from 1, or null if it is not part of it. */
   readonly order: number | null
   readonly source: string | null
 }
@@ -106,7 +106,7 @@ export interface PageOperation {
 /** Runs of the plan with one element switched off. */
 export interface WhatIf {
   readonly variants: readonly Variant[]
-  /** Index of the passing run that tells most about the failure; null: none passes. */
+  /** The index of the passing run that differs least from the failing run, or null if none passes. */
   readonly nearest: number | null
   /** Elements that were not tried: more runs would have taken too long, or were not asked for. */
   readonly untried: readonly string[]
@@ -118,16 +118,16 @@ export interface Variant {
   readonly kind: string
   /** `valid`, `undecided`, `error` (it could not be checked), or the anomaly that the run still shows. */
   readonly ends: string
-  /** It fails for the same reason as the failing run. */
+  /** Whether this run fails for the same reason as the original run. */
   readonly isSame: boolean
   /** Events of both runs side by side, from shortly before the story until shortly after it. */
   readonly events: readonly AlignedEvent[]
 }
 
 export interface AlignedEvent {
-  /** Time in the failing run; null: it did not happen there. */
+  /** The event's time in the failing run, or null if it did not occur there. */
   readonly failing: number | null
-  /** Time in the run without the element; null: it did not happen there. */
+  /** The event's time in the run without the element, or null if it did not occur there. */
   readonly other: number | null
   readonly host: string
   readonly text: string

@@ -1,4 +1,4 @@
-/** What all HTML pages share: a head whose policy lets nothing be loaded, the style, and the script of the page. */
+/** Renders the skeleton of every HTML report, with its style, its script, and a CSP that forbids external resources. */
 import { createHash } from 'node:crypto'
 import { escapeHtml } from '../html/escape.ts'
 
@@ -9,7 +9,7 @@ export interface PageFrame {
   readonly style: string
   /** Content of the body, as HTML. */
   readonly body: string
-  /** Empty: the page is text only. */
+  /** The script is empty for a static page. */
   readonly script: string
 }
 
@@ -35,7 +35,7 @@ ${code === '' ? '' : `<script>${code}</script>\n`}</body>
 `
 }
 
-/** Only this style and this script apply. */
+/** Returns a Content Security Policy that allows only this style and this script. */
 function policyOf(css: string, code: string): string {
   const hashOf = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`
   const script = code === '' ? '' : ` script-src ${hashOf(code)};`

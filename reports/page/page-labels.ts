@@ -1,4 +1,4 @@
-/** The names of hosts on the page and in the terminal: those of the report, and a word for the last reader. */
+/** Extends a report's host labels with a label for the client that reads all partitions at the end of a trial. */
 import type { HostLabels } from '../host-labels.ts'
 
 export const FINAL_READER = 'final-reader'

@@ -1,4 +1,4 @@
-/** The operations of a history as the page lists them: each invocation with what came of it. */
+/** Pairs the invocations of a history with their completions, for the HTML report. */
 import type { Finding } from '../../checkers/contract.ts'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { Operation } from '../../src/history/operation.ts'
@@ -7,7 +7,7 @@ import { cut, valueText } from './value-text.ts'
 
 type Open = { -readonly [K in keyof PageOperation]: PageOperation[K] }
 
-/** Operations that may answer that there is no value. */
+/** For these operations, null is a meaningful result and is shown. */
 const ASKS: ReadonlySet<string> = new Set(['read', 'dequeue', 'fetch'])
 
 export function pageOperations(history: Iterable<Operation>, findings: readonly Finding[]): PageOperation[] {
@@ -18,15 +18,15 @@ export function pageOperations(history: Iterable<Operation>, findings: readonly 
 
 export interface ListOptions {
   /**
-   * Whether to keep an operation that was invoked and completed at these indices. They are equal if it never completed.
-   * Absent: all are kept.
+   * Decides whether to keep an operation with these invocation and completion indices, which are equal if it never
+   * completed. By default all operations are kept.
    */
   readonly isKept?: (invoked: number, completed: number) => boolean
-  /** Absent: the recorded time. */
+  /** The default is the recorded time. */
   readonly timeOf?: (operation: Operation) => number
 }
 
-/** Takes the events of a history one by one, and keeps only texts of them. */
+/** Consumes a history event by event, and keeps only the display text of each value. */
 export class OperationList {
   readonly #parts: Parts
   readonly #isKept: NonNullable<ListOptions['isKept']>
@@ -99,10 +99,7 @@ function resultOf(invocation: Operation, { type, f, value, error }: Operation): 
   return error === undefined ? '' : cut([typeof error === 'string' ? error : JSON.stringify(error)])
 }
 
-/**
- * The part that operations have in findings, by the index of the invocation. `evidence` may also have the index of the
- * completion.
- */
+/** The roles of operations in the findings, by invocation index. `evidence` may also contain completion indices. */
 export interface Parts {
   readonly evidence: ReadonlySet<number>
   readonly impossible: ReadonlySet<number>

@@ -133,7 +133,7 @@ const OTHER_MEDIA = `
 }
 `
 
-/** Without the spaces that only make it readable here. */
+/** The complete style sheet, with its indentation removed. */
 export const PAGE_STYLE = [
   `:root { ${LIGHT} }`,
   `@media (prefers-color-scheme: dark) { :root:not([data-theme=light]) { ${DARK} } }`,

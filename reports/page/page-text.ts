@@ -12,7 +12,7 @@ export function sentence(text: string): string {
     .replace(/(?<!\S)`([^`]+)`(?=[.,:;]?(?:\s|$))/g, '<code>$1</code>')
 }
 
-/** The script of the page moves to the moment when such a link is clicked. */
+/** Returns a link that moves the report's time cursor to this time. */
 export function momentLink(us: number): string {
   return `<a class="at" href="#t=${us}">${shownTime(us)}</a>`
 }

@@ -1,4 +1,4 @@
-/** The details of a run. Without a script they follow each other; the script makes a tab of each (`client/tabs.ts`). */
+/** Renders the panels with the details of a run. They are stacked, until `client/tabs.ts` turns them into tabs. */
 import { escapeHtml } from '../html/escape.ts'
 import type { PartitionSection, ReportModel } from '../report-model.ts'
 import { environmentHtml } from './environment-html.ts'
@@ -8,10 +8,10 @@ import { momentLink, tableHtml } from './page-text.ts'
 import { serverLogsHtml } from './server-logs-html.ts'
 import { whatIfHtml } from './what-if-html.ts'
 
-/** @param lists null: no trace was kept, so the script adds nothing. A panel without contents is left out. */
+/** Omits empty panels. `lists` is null if no trace was kept. */
 export function panelsHtml(model: ReportModel, lists: PageLists | null): string {
   const hasCode = lists !== null && Object.keys(model.code ?? {}).length > 0
-  // Nobody has looked into the brokers of a cluster that was already running.
+  // The replica logs of a user's running cluster are not inspected.
   const hasReplicas = model.realKafka?.logs.length !== 0
   const panels: readonly (readonly [id: string, title: string, html: string])[] = [
     ['input', 'Input', listHtml(lists?.input)],

@@ -1,11 +1,11 @@
-/** The ids by which a user knows the records that the trial has fed. */
+/** Translates the record values in a history into the ids that the user's service sees. */
 import type { Json, Operation } from '../../src/history/operation.ts'
 import type { UserPart } from './page-data.ts'
 
-/** A send or poll with the ids by which a service knows its records: `firstId` more than those of the history. */
+/** Adds `firstId` to each record value of a send or poll, which gives the id that the service sees. */
 export function withRecordIds(operation: Operation, firstId: number): Operation {
   if ((operation.f !== 'send' && operation.f !== 'poll') || !Array.isArray(operation.value)) return operation
-  // A record is its id, or its offset and its id.
+  // A record is represented as either `id` or `[offset, id]`.
   const moved = (record: Json): Json =>
     typeof record === 'number' ? firstId + record : Array.isArray(record) ? [record[0], moved(record[1])] : record
   const value = (operation.value as readonly (readonly Json[])[]).map(([f, place, record]): Json => {
@@ -16,7 +16,9 @@ export function withRecordIds(operation: Operation, firstId: number): Operation 
   return { ...operation, value }
 }
 
-/** From acknowledgements and polls, so that it also knows binary records. Offsets with several ids are left out. */
+/**
+ * Maps offsets to ids using acknowledgements and polls, which also works for binary records. Ambiguous ones get null.
+ */
 export function idsByOffset(history: Iterable<Operation>): UserPart['ids'] {
   const ids = new Map<string, Record<number, number | null>>()
   const add = (partition: string, record: Json | undefined): void => {

@@ -38,7 +38,7 @@ export interface PackedRun {
 
 export interface PageParts extends ClientScript {
   readonly model: ReportModel
-  /** Null: no trace was kept, so the page is text only. */
+  /** This is null if no trace was kept. The report is then text only. */
   readonly run: PackedRun | null
 }
 

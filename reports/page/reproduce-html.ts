@@ -1,4 +1,6 @@
-/** How to see the failure again: the command, its token, a test that pins it, and a summary to paste. */
+/**
+ * Renders the ways to reproduce a failure: the replay command, its token, a regression test, and a summary to paste.
+ */
 import { escapeHtml } from '../html/escape.ts'
 import type { ReportModel } from '../report-model.ts'
 import { causeLines } from '../text/cause-lines.ts'

@@ -1,4 +1,4 @@
-/** The failing run beside its reference run. Time runs downwards, and each delivery of a record has a column. */
+/** Renders the failing run beside a run without faults. Time runs downwards, and each record delivery has a column. */
 import { escapeHtml } from '../html/escape.ts'
 import type { RunColumns, SideBySide } from '../report-model.ts'
 
@@ -18,7 +18,7 @@ export const SIDE_BY_SIDE_STYLE = `
   .scripted .fitted #runs[open] + .screen { flex: none; height: calc(100vh - 64px); }
 }`
 
-/** @param isOpen a named cause says enough, and leaves the first screen to the story */
+/** @param isOpen whether to expand the tables. They stay collapsed if a named cause already explains the failure. */
 export const sideBySideHtml = ({ failing, reference }: SideBySide, isOpen: boolean): string =>
   `\n<details id="runs"${isOpen ? ' open' : ''}><summary>Where the runs part</summary>
 <div>${tableHtml('This run', failing)}

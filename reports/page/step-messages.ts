@@ -1,6 +1,6 @@
 /**
- * The requests and responses of clients that belong to the steps of a story. A step such as "sends record 3" is no
- * event that a message has led to, so `weighMessages` would not find them.
+ * Finds the client requests and responses that belong to the steps of a story. `weighMessages` finds only messages that
+ * caused an event, and so misses those of a step such as "sends record 3".
  */
 import type { Operation } from '../../src/history/operation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -16,7 +16,7 @@ interface Run {
 }
 
 const COMMIT = ['OffsetCommit', 'TxnOffsetCommit']
-/** By the function of an operation or the code of an event, the APIs that carry it out. */
+/** Maps an operation's `f` or an event's code to the Kafka APIs that implement it. */
 const APIS: Readonly<Record<string, readonly string[]>> = {
   send: ['Produce'],
   poll: ['Fetch', 'ShareFetch'],

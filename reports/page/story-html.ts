@@ -1,4 +1,4 @@
-/** The column beside the diagram: what happened, why it is wrong, and which faults it takes. */
+/** Renders the column beside the diagram: what happened, why it is wrong, and which faults are needed. */
 import { count } from '../../src/base/words.ts'
 import { counterexampleParts } from '../counterexample.ts'
 import { faultList, type Need } from '../fault-sentence.ts'
@@ -28,7 +28,7 @@ ${counterexampleHtml(verdict)}${acceptHtml(verdict)}${faultsHtml(model)}${found}
 const warningsHtml = ({ warnings = [] }: VerdictSection): string =>
   warnings.map(text => `\n<p role="note" class="warning"><b>Warning:</b> ${escapeHtml(text)}</p>`).join('')
 
-/** The diff stands beside the cause. */
+/** Omits the diff, which is shown next to the cause. */
 const counterexampleHtml = ({ counterexample }: VerdictSection): string =>
   counterexampleParts(counterexample)
     .filter(({ label }) => label !== 'diff')
@@ -38,7 +38,7 @@ const counterexampleHtml = ({ counterexample }: VerdictSection): string =>
 const acceptHtml = ({ accept }: VerdictSection): string =>
   !accept ? '' : `<p class="faults">${sentence(ONLY_IF_INTENDED)}</p>\n<pre>${escapeHtml(accept)}</pre>\n`
 
-/** A plan that was not shrunk may have dozens. */
+/** Further faults are collapsed, because a plan that was not shrunk may have dozens. */
 const MAX_FAULTS = 6
 const PILLS: Readonly<Record<Need, string>> = {
   needed: ' <span class="pill warn" title="Without it this failure does not occur, as tested">needed</span>',

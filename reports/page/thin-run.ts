@@ -1,6 +1,6 @@
 /**
- * Leaves out of a long run what explains nothing: messages and events that led to no key event and are far from every
- * step of the story. Indices that point to messages and events are adjusted.
+ * Reduces a long run for the HTML report by dropping its least important messages and events, starting with routine
+ * ones that are far from the failure. Indices that refer to messages and events are adjusted.
  */
 import type { Messages, Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from '../story/story.ts'
@@ -8,7 +8,7 @@ import type { StoryStep } from '../story/story.ts'
 export interface RunOfPage {
   readonly timeline: Timeline
   readonly story: readonly StoryStep[]
-  /** One weight a message, as `weighMessages` gives them. */
+  /** The importance of each message, from `weighMessages`. */
   readonly weights: Uint8Array
 }
 
@@ -58,8 +58,8 @@ function nearTo(times: readonly number[]): (time: number) => boolean {
 }
 
 /**
- * The indices of what is kept, in order. If there are more than `most`, those of the highest worth are kept, and none
- * of worth 0. Where not all of one worth fit, the first of them are kept.
+ * Returns the indices to keep, in order. If there are more than `most`, it keeps those with the highest priority, and
+ * none with priority 0. Ties go to the earlier index.
  */
 function chosen(length: number, most: number, worthOf: (index: number) => number): number[] {
   const all = Array.from({ length }, (_, index) => index)
@@ -73,7 +73,7 @@ function chosen(length: number, most: number, worthOf: (index: number) => number
   return all.filter(index => worth[index]! >= least || (least > 1 && worth[index] === least - 1 && room-- > 0))
 }
 
-/** Old index -> new index; -1: left out. */
+/** Maps each old index to its new index, or to -1 if the item was dropped. */
 function newIndices(kept: readonly number[], length: number): Int32Array {
   const indices = new Int32Array(length).fill(-1)
   kept.forEach((old, index) => {

@@ -1,7 +1,7 @@
 /** Gives back the data that `pack` has packed, as described in `packed.ts`. Runs in the browser and in Node. */
 import { DIFFERENCES, OBJECTS, type Packed, REPEATED, ROWS, TYPED } from './packed.ts'
 
-/** Base64 of gzip of packed JSON -> the data. */
+/** Decodes packed JSON that was compressed with gzip and encoded in base64. */
 export async function unpackText<T>(text: string): Promise<T> {
   const binary = atob(text.trim())
   const bytes = new Uint8Array(binary.length)
@@ -10,7 +10,7 @@ export async function unpackText<T>(text: string): Promise<T> {
   return unpack((await new Response(stream).json()) as Packed) as T
 }
 
-/** Uses up `packed`: objects in it become part of the result. */
+/** Modifies `packed` in place, and reuses its objects in the result. */
 export function unpack(packed: Packed): unknown {
   if (typeof packed !== 'object' || packed === null) return packed
   if (Array.isArray(packed)) return unpackArray(packed)

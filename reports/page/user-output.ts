@@ -1,4 +1,6 @@
-/** The input of a run, and what the user's code logged, asked of its database and sent by HTTP, as lists by time. */
+/**
+ * Builds the HTML report's lists of a run's input, and of the log lines, statements and HTTP calls of the user's code.
+ */
 import { showInvisible } from '../../src/base/plain-text.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -11,13 +13,13 @@ import type { SentInput } from '../story/input-steps.ts'
 import { factsOf, idsIn } from '../story/user-facts.ts'
 import type { OutputLine, PageOperation, PageOutput, UserPart } from './page-data.ts'
 
-/** Of a longer list, the lines nearest to the story are kept. */
+/** If a list is longer than this, the lines closest in time to the failure are kept. */
 const MAX_LINES = 500
 const MAX_LENGTH = 600
 
 interface Focus {
   readonly time: number
-  /** Of the record that the finding is about; empty: there is none. */
+  /** The id of the record that the finding is about, or an empty string. */
   readonly id: string
 }
 
@@ -67,7 +69,9 @@ function lineOf({ time, host }: Pick<OutputLine, 'time' | 'host'>, text: string,
   return { time, host, contents: shortened(text), isOfRecord: hasName(text, id), failure: '', endedAt: time }
 }
 
-/** Of reads only those that name a record: they show races, and the others are mostly polling. */
+/**
+ * Lists all writes, but only the reads that contain a record id. Those reveal races, whereas most others are polling.
+ */
 function databaseLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): PageOutput {
   const queries = queriesIn(timeline, trace)
   const losses = factsOf('machine-crash-loss', 'stopped', timeline, trace)
@@ -111,7 +115,7 @@ function httpLines(timeline: Timeline, trace: ColumnarTrace, focus: Focus): Outp
   const made = factsOf('service-called', 'call', timeline, trace).map(({ index, event, data }) => {
     const { method, url, status = 200, response } = data
     const line = lineOf(event, `${method} ${url} → ${status ?? 'no response'}`, focus)
-    // The status is that of the host. A fault may have kept it from the service.
+    // This is the status that the server sent. A fault may have kept it from reaching the service.
     const failure = (status ?? 0) >= 300 ? '' : (errors.get(index) ?? '')
     return withDetails({ ...line, failure }, data, response)
   })
@@ -134,12 +138,12 @@ function nearest<T extends { readonly time: number }>(given: readonly T[], focus
 const failureOf = ({ outcome, loss }: Effect): string =>
   loss === undefined ? showInvisible(outcome ?? '') : 'is lost in a power failure'
 
-/** Groups: the columns and the values of an INSERT of one row of plain values, and what follows them. */
+/** Captures the columns, the values and the remaining clauses of an INSERT with one row of literals. */
 const ONE_ROW = /^insert (?:or ignore )?into [^(]+\(([^()]+)\) ?values ?\(((?:'(?:[^']|'')*'|[^'()])+)\)(.*)$/is
 /** Clauses that do not change what the row is. */
 const PLAIN_END = /^\s*(?:on conflict\s*(?:\([^()]*\))?\s*do nothing)?\s*(?:returning [^;]*)?;?$/i
 
-/** `bills: order_id=17, cents=12` for a plain INSERT; any other statement as it is. */
+/** Formats a plain INSERT as `bills: order_id=17, cents=12`, and returns any other statement unchanged. */
 export function rowText(sql: string): string {
   const [, names, list, rest] = ONE_ROW.exec(sql) ?? []
   if (names === undefined || !PLAIN_END.test(rest!)) return sql

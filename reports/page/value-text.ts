@@ -1,17 +1,19 @@
-/** Values of operations as the page shows them, in short. */
+/** Formats the values of operations compactly for the HTML report. */
 import type { Json } from '../../src/history/operation.ts'
 import { showScalar } from '../../src/history/scalar-text.ts'
 
 /** Longest text of a value in characters. */
 const LONGEST = 300
 
-/** Micro-operations in short: `orders-0 ← 17`, `orders-0@3 = 17`, `orders-0: 3=17 4=18`. Null is no text. */
+/**
+ * Formats micro-operations as `orders-0 ← 17`, `orders-0@3 = 17` or `orders-0: 3=17 4=18`, and null as an empty string.
+ */
 export function valueText(value: Json): string {
   if (value === null) return ''
   return cut(Array.isArray(value) ? joined(value as readonly Json[], ', ', microPieces) : piecesOf(value))
 }
 
-/** Takes no more of the pieces than are shown: a value may hold millions of elements. */
+/** Consumes only as many pieces as are shown, because a value may have millions of elements. */
 export function cut(pieces: Iterable<string>): string {
   let text = ''
   for (const piece of pieces) {
@@ -52,7 +54,7 @@ function* polledPieces(records: PolledRecords): Generator<string> {
   })
 }
 
-/** Lists and maps without the signs that only a parser needs: `[1 2]`, `{from 3, to 4}`. */
+/** Formats lists and maps with minimal punctuation, as in `[1 2]` and `{from 3, to 4}`. */
 function* piecesOf(value: Json): Generator<string> {
   if (typeof value !== 'object' || value === null) yield scalarText(value)
   else if (Array.isArray(value)) {

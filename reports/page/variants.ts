@@ -1,10 +1,10 @@
-/** What the page says about runs without one element of the plan. */
+/** Describes the "what if" runs, each of which repeats a failing plan without one fault, operation or random event. */
 import type { ReportModel } from '../report-model.ts'
 import type { AlignedEvent, Variant, WhatIf } from './page-data.ts'
 
 export const isInBoth = ({ failing, other }: AlignedEvent): boolean => failing !== null && other !== null
 
-/** How a run without an element ends, with the class of its colour. */
+/** Returns the CSS class and the text for the outcome of such a run. */
 export function endingOf({ ends, isSame }: Pick<Variant, 'ends' | 'isSame'>): readonly ['ok' | 'bad' | 'none', string] {
   if (ends === 'valid') return ['ok', 'passes without it']
   if (ends === 'undecided') return ['none', 'no verdict without it']
@@ -13,8 +13,8 @@ export function endingOf({ ends, isSame }: Pick<Variant, 'ends' | 'isSame'>): re
 }
 
 /**
- * Index of the passing run that differs least from the failing run; null: none passes. Without an operation there may
- * be nothing that could fail, so these runs count only when no other run passes.
+ * Returns the index of the passing run that differs least from the failing run, or null if none passes. A run that
+ * omits an operation may pass trivially, so it is chosen only if no other run passes.
  */
 export function nearestPassing(variants: readonly Variant[]): number | null {
   const passing = variants.flatMap(({ ends, kind, events }, index) => {
@@ -28,13 +28,13 @@ export function nearestPassing(variants: readonly Variant[]): number | null {
 type Remaining = ReportModel['story']['remaining'][number]
 
 export interface Matched {
-  /** For each element of the plan, the run without it; undefined: there is none. */
+  /** For each element of the plan, the run that omits it, if there is one. */
   readonly ofElements: readonly (Variant | undefined)[]
-  /** The other runs, without a part of the plan that is not among these elements. */
+  /** The runs that omit something other than these elements. */
   readonly others: readonly Variant[]
 }
 
-/** Finds the runs by the words of their elements. If two elements have equal words, each gets a run of its own. */
+/** Matches runs to elements by their descriptions. Two elements with the same description get different runs. */
 export function matchVariants(remaining: readonly Remaining[], whatIf: WhatIf | undefined): Matched {
   const others = [...(whatIf?.variants ?? [])]
   const ofElements = remaining.map(({ text, kind }) => {

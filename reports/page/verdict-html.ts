@@ -65,7 +65,7 @@ function folded(paragraphs: readonly string[]): string {
   return paragraphs.slice(0, MAX_SHOWN).join('') + more
 }
 
-/** Each kind of cause comes once before any comes again. */
+/** Lists one cause of each kind first, because only the first paragraphs are visible. */
 function causesHtml(causes: readonly ToldCause[]): string {
   const paragraph = (code: string, text: string): string =>
     `\n<p data-cause="${code}">${sentence(text)} <code class="dim nb">${code}</code></p>`
@@ -89,7 +89,7 @@ function fixesHtml(causes: readonly ToldCause[], { whatHappened }: VerdictSectio
   return `<p data-unknown>None is known.${decisive < 0 ? '' : ` Step ${decisive + 1} is the place to begin.`}</p>`
 }
 
-/** Text and not a link, because the page does not know where its reader has the manual. */
+/** Shows the path as text rather than a link, because the location of the reader's manual is unknown. */
 function docsHtml(causes: readonly ToldCause[]): string {
   const entries = [...new Set(causes.map(({ docs }) => docs))]
   return entries.map(entry => `<p class="dim" data-docs>${escapeHtml(entry)}</p>`).join('')

@@ -3,14 +3,12 @@ import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 
 /** Requests that clients send again and again, whatever happens. */
 const ROUTINE: ReadonlySet<string> = new Set(['ApiVersions', 'Metadata', 'FindCoordinator'])
-/** A message counts for the event that it led to, and so do this many messages before it. */
+/** An event passes its weight to the message that caused it, and to this many earlier messages in the causal chain. */
 const MESSAGES_BEFORE = 3
 
 /**
- * One weight a message. 3: it led to a step of the story. 2: to a key event. 1: it was lost or held back. 0: none of
- * these.
- *
- * @param eventWeights for each event of the timeline its weight; 3: the story tells of it
+ * Returns a weight for each message: 3 if it led to a step of the story, 2 if it led to another key event, 1 if it was
+ * lost or delayed, and otherwise 0. `eventWeights` has the weight of each event, with 3 for those in the story.
  */
 export function weighMessages({ events, messages }: Timeline, eventWeights: ArrayLike<number>): Uint8Array {
   const weights = new Uint8Array(messages.length)

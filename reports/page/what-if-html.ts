@@ -29,8 +29,8 @@ type Pill = ReturnType<typeof endingOf>
 
 const NOT_TRIED: Pill = ['none', 'not tried']
 /**
- * For elements without which shrinking did not see this failure. Whether such a run passed, or failed in another way,
- * is not recorded.
+ * Labels an element whose removal made this failure disappear during shrinking. Whether that run passed or failed in
+ * another way is not recorded.
  */
 const NEEDED: Pill = ['ok', 'needed']
 
