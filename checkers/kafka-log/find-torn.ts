@@ -6,15 +6,20 @@ import type { CheckContext } from '../contract.ts'
 import type { FindingCollector } from '../finding-collector.ts'
 import { show } from '../show.ts'
 import { logStartOf } from './find-loss.ts'
+import { LateCommits } from './late-commits.ts'
 import type { Scan } from './scan.ts'
 import { ACKNOWLEDGED, FAILED, OPEN, READ_COMMITTED, type SendRecord } from './send-table.ts'
 import type { Story } from './story.ts'
 import { drainOf, lateSendsOf } from './unchecked-loss.ts'
 
-export function findTorn(scan: Scan, story: Story, context: CheckContext, found: FindingCollector): void {
+/** A violation also requires `no-loss`: with acks=0 or acks=1, a part of a transaction may be lost like any record. */
+const REQUIRED = ['integrity', 'no-loss'] as const
+
+/** Returns why a transaction could not be checked, if this makes the verdict unknown. */
+export function findTorn(scan: Scan, story: Story, context: CheckContext, found: FindingCollector): string | undefined {
   findPrecommitted(scan, story, context, found)
   const drain = drainOf(scan, context)
-  if (drain === 'none' || context.guarantees.config.cleanup === 'compact') return
+  if (drain === 'none' || context.guarantees.config.cleanup === 'compact') return undefined
   const { sends } = scan
   const { read } = scan.finals.proofs
   // The drain reads every partition to its end, so it shows what is in the log. If the history does not mark the polls
@@ -25,6 +30,12 @@ export function findTorn(scan: Scan, story: Story, context: CheckContext, found:
       (drain !== 'marked' || scan.finals.isBehindGroup(sends.keys[send]!, sends.flags[send]!)))
   const isLate = lateSendsOf(scan, context)
   const isOverdue = (send: SendRecord): boolean => !isThere(send.number) && (send.outcome !== 'ok' || !isLate(send))
+  let lateCommits: LateCommits | undefined
+  const mayCommitLate = (send: SendRecord, there: readonly SendRecord[]): boolean =>
+    context.isRecorded === true &&
+    send.outcome === 'open' &&
+    (lateCommits ??= new LateCommits(scan)).mayExplain(send, there)
+  let unchecked: SendRecord | undefined
   for (let first = 0, end = 0; first < sends.count; first = end) {
     end = scan.endOfSends(sends.transactions[first]!)
     if (
@@ -34,10 +45,26 @@ export function findTorn(scan: Scan, story: Story, context: CheckContext, found:
       mayBeHalfWritten(scan, context, first, end)
     )
       continue
-    let there = 0
-    for (let send = first; send < end; send++) if (isThere(send)) there++
-    if (there > 0 && there < end - first) checkPart(scan, story, { first, end, isThere, isOverdue }, context, found)
+    let present = 0
+    for (let send = first; send < end; send++) if (isThere(send)) present++
+    if (present === 0 || present === end - first) continue
+    const checked: SendRecord[] = []
+    for (let send = first; send < end; send++) if (mustBeThere(scan, context, send)) checked.push(sends.record(send))
+    const there = checked.filter(({ number }) => isThere(number))
+    if (there.length === 0) continue
+    const overdue = checked.filter(isOverdue)
+    const missing = overdue.filter(send => !mayCommitLate(send, there))
+    // The report prefers transactions with an acknowledged commit.
+    const priority = sends.outcomes[first] === ACKNOWLEDGED ? 1 : 0
+    if (missing.length > 0) found.add('torn-transaction', () => torn(scan, story, there, missing), REQUIRED, priority)
+    else unchecked ??= overdue[0]
   }
+  if (unchecked === undefined || !REQUIRED.every(id => context.guarantees.owed.has(id))) return undefined
+  return (
+    `The final read of ${show(unchecked.key ?? unchecked.target)} lacks record ${show(unchecked.value)}, although ` +
+    'another record of its transaction was read. The outcome of the transaction is unknown, so it ' +
+    'may have committed between the final reads. Poll every partition again after all transactions have ended.'
+  )
 }
 
 /**
@@ -53,38 +80,6 @@ function mayBeHalfWritten(
   if (isRecorded !== true || sends.outcomes[first] !== OPEN) return false
   const isCommitted = sends.flags.subarray(first, end).some(flags => (flags & READ_COMMITTED) !== 0)
   return guarantees.config.isolation === 'read_uncommitted' || !isCommitted
-}
-
-/** Sends of one transaction, from `first` to before `end`. Some are in the log and others are not. */
-interface Part {
-  readonly first: number
-  readonly end: number
-  readonly isThere: (send: number) => boolean
-  /** True if the record is missing, and was not acknowledged too late for the final read. */
-  readonly isOverdue: (send: SendRecord) => boolean
-}
-
-function checkPart(
-  scan: Scan,
-  story: Story,
-  { first, end, isThere, isOverdue }: Part,
-  context: CheckContext,
-  found: FindingCollector,
-): void {
-  const checked: SendRecord[] = []
-  for (let send = first; send < end; send++) if (mustBeThere(scan, context, send)) checked.push(scan.sends.record(send))
-  const there = checked.filter(({ number }) => isThere(number))
-  const missing = checked.filter(isOverdue)
-  if (there.length === 0 || missing.length === 0) return
-  // A violation also requires `no-loss`: with acks=0 or acks=1, a part of a transaction may be lost like any other
-  // record.
-  found.add(
-    'torn-transaction',
-    () => torn(scan, story, there, missing),
-    ['integrity', 'no-loss'],
-    // The report prefers transactions with an acknowledged commit.
-    scan.sends.outcomes[first] === ACKNOWLEDGED ? 1 : 0,
-  )
 }
 
 /** True if neither retention nor the deletion of the topic can have removed the record. */

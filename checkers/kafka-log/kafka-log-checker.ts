@@ -81,11 +81,12 @@ export class KafkaLogCheck implements HistoryCheck {
     findMissedTruncation(scan, story, context, found)
     findOffsetRegression(scan, story, found)
     findLostMetadata(scan.timeline.others, story, found)
-    findTorn(scan, story, context, found)
+    const maybeTorn = findTorn(scan, story, context, found)
     const unfinished = findTransactionCycles(scan, context, found)
     findRealtimeOrder(scan, story, context, found)
     const reasons = [
       ...(unchecked === undefined ? [] : [unchecked]),
+      ...(maybeTorn === undefined ? [] : [maybeTorn]),
       ...(isOneSided(scan, context)
         ? [
             'The history contains no sends, so the checker cannot tell whether the records that were read had been ' +

@@ -30,7 +30,7 @@ import { PartitionReads } from './partition-reads.ts'
 import { type PlacedSend, placedSend } from './placed-send.ts'
 import { PollOrder } from './poll-order.ts'
 import { type PolledRecords, ReadBuffer, type Records } from './polled-records.ts'
-import { ACKNOWLEDGED, ANSWERED, FAILED, type SendRecord, SendTable, UNCONFIRMED } from './send-table.ts'
+import { ACKNOWLEDGED, ANSWERED, FAILED, OPEN, type SendRecord, SendTable, UNCONFIRMED } from './send-table.ts'
 import { type PlacedOperation, OperationOrder } from './timeline.ts'
 import { TopicDeletions } from './topic-deletions.ts'
 import { TransactionLog } from './transaction-log.ts'
@@ -67,6 +67,8 @@ export class Scan {
   readonly partitions = new Map<string, PartitionReads>()
   /** Sends of unknown outcome that got an offset. */
   readonly placed: PlacedSend[] = []
+  /** By transaction, unless it was acknowledged: the first read_committed poll that returned one of its records. */
+  readonly committedAt = new Map<number, number>()
   readonly polls = new PollOrder(this.names)
   readonly finals = new FinalReads(this.names)
   readonly missingResults = new MissingResults()
@@ -202,6 +204,7 @@ export class Scan {
     }
     const transaction = this.transactions.table.complete(operation, at)
     if (transaction !== NONE) {
+      if (operation.type === 'ok') this.committedAt.delete(transaction)
       let next = this.transactions.firstSend.at(transaction)
       const end = this.endOfSends(transaction)
       for (let i = 0; i < micros.length && next < end; i++) {
@@ -339,6 +342,8 @@ export class Scan {
       const writer = sends.transactions[send]!
       if (counts) transactions.read(send, writer, polling)
       if (writer === polling) transactions.ownRead(polling, send)
+      if (sends.outcomes[send] === OPEN && !isUncommitted && !this.committedAt.has(writer))
+        this.committedAt.set(writer, at)
       sends.flags[send]! |= flags
       if (sends.seenAt[send] === NONE) {
         sends.seenOffsets.set(send, offset)

@@ -163,6 +163,41 @@ describe('a history from elsewhere', () => {
   })
 })
 
+describe('a transaction of unknown outcome with a record that the final read lacks', () => {
+  const sent = (): HistoryBuilder =>
+    new HistoryBuilder()
+      .invoke(1, 'txn', [
+        ['send', 'x', 'a'],
+        ['send', 'y', 'b'],
+        ['send', 'y', 'c'],
+      ])
+      .complete(1, 'info', [
+        ['send', 'x', [0, 'a']],
+        ['send', 'y', 'b'],
+        ['send', 'y', 'c'],
+      ])
+      .send(2, 'd', 'info', 'x')
+      .move(8, 'assign', 'x')
+      .move(9, 'assign', 'y')
+  const y = { y: '0:b 1:c' }
+  const between: Build = h => h.drain({}, 8).drain(y, 9).drain({}, 9)
+
+  it.each<[string, string, Build, Setting?]>([
+    ['unknown', 'it may have committed between the final reads', between],
+    ['unknown', 'those reads have no marks', h => h.poll(8, {}).poll(9, y).poll(9, {}), { isReadToEnd: true }],
+    ['unknown', 'only read_uncommitted saw it before', h => between(h.poll(3, y, uncommitted))],
+    ['invalid', 'a reader saw it before', h => between(h.poll(3, y))],
+    ['invalid', 'the final read was repeated', h => between(h).drain({}, 8)],
+    ['invalid', 'the final read got a later offset', h => h.drain({ x: '2:d' }, 8).drain(y, 9)],
+    ['invalid', 'it is torn within a partition', h => h.drain({}, 8).drain({ y: '0:b' }, 9)],
+    ['invalid', 'the history is of a trial', between, { isRecorded: false }],
+  ])('is %s if %s', (verdict, _, build, setting) => {
+    const result = checkLog(build(sent()).operations, { config: committed, isRecorded: true, ...setting })
+    const bad = verdict === 'invalid' ? { 'torn-transaction': 1 } : {}
+    expect([result.verdict, summary(result).bad]).toEqual([verdict, bad])
+  })
+})
+
 describe('a value that was sent to several partitions', () => {
   const checked = (build: Build, setting: Setting = {}) => checkLog(build(new HistoryBuilder()).operations, setting)
   const both: Build = h => h.send(1, 'a', 0, 'x').send(1, 'a', 0, 'y').send(1, 'b', 1, 'y')
