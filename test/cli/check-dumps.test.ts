@@ -24,7 +24,8 @@ function check(input: string | Buffer, output: string | Buffer, options: Options
   writeFileSync(files.output.path, output)
   const request = { ...settingsOf(options), path: files.input.path, format: undefined, page: false }
   const { verdict, dumps, results } = checkDumps(request, files, () => {})
-  return { verdict, ...dumps, counts: results[0]!.counts, findings: results[0]!.findings }
+  const { counts, findings, reason } = results[0]!
+  return { verdict, ...dumps, counts, findings, reason }
 }
 
 /** Each word is a partition, and each of its letters the id of a record. */
@@ -156,6 +157,75 @@ describe('the id of a record', () => {
 
   it('is not the length of an array', () => {
     expect(() => check(printed('[1]'), printed('[2]'), { id: 'value.length' })).toThrow(/no value.length/)
+  })
+})
+
+/** A line for each character of `ids`, which replaces `%`. The number of the line replaces `@`. */
+const lines = (format: string, ids = '123'): string =>
+  [...ids].map((id, at) => `${format.replaceAll('%', id).replaceAll('@', String(at))}\n`).join('')
+
+describe('columns that were guessed', () => {
+  it.each([
+    ['key', 'Partition:0\tOffset:@\ttype:Order\t{"id":%}', '133', 'print.key=true'],
+    ['key', 'Partition:0\tOffset:@\ttrace:%\t{"id":1}', '456', 'print.key=true'],
+    ['key', 'Partition:0;Offset:@;type:Order;{"id":%}', '133', '";"'],
+    ['key', '0|%|k@|{"id":1}', '456', '"|"'],
+    ['value', 'Offset:%,text @', '456', 'key.separator'],
+  ])('make the verdict on the %s of %j unknown', (id, format, outputs, named) => {
+    const result = check(lines(format), lines(format, outputs), { id, drained: true })
+    expect(result).toMatchObject({ verdict: 'unknown', findings: [], reason: expect.stringContaining(named) })
+  })
+
+  it.each([
+    ['key', 'order:%\t{}', '133', 'invalid'],
+    ['key', 'order:%\t{}', '', 'invalid'],
+    ['key', 'k%\t{}', '456', 'invalid'],
+    ['key', 'type:Order\torder:%\t{}', '456', 'invalid'],
+    ['key', 'NO_HEADERS\torder:1\t{"id":%}', '123', 'valid'],
+    ['value.id', 'type:Order\t{"id":%}', '456', 'invalid'],
+    ['key', 'Partition:0,Offset:@,k%,{}', '321', 'valid'],
+    ['key', 'Partition:0:Offset:@:k%:{}', '321', 'valid'],
+    ['key', 'Partition:0,Offset:@,k%,{}', '133', 'invalid'],
+  ])('leave the verdict on the %s of %j with the outputs %j %s', (id, format, outputs, verdict) => {
+    expect(check(lines(format), lines(format, outputs), { id, drained: true }).verdict).toBe(verdict)
+  })
+})
+
+describe('the output of ordinary tools', () => {
+  const values = lines('{"id":%}')
+
+  it.each(['property', 'consumer.config'])('may say that --%s is deprecated', option => {
+    const warning = `Option --${option} is deprecated and will be removed in a future version. Use --other instead.\n`
+    expect(check(warning + lines('Partition:0\tOffset:@\t{"id":%}'), values).verdict).toBe('valid')
+  })
+
+  it('may omit the value of a tombstone, as rpk does', () => {
+    const record = { topic: 'in', key: 'k', timestamp: 1, partition: 0, offset: 0 }
+    const dump = [record, { ...record, offset: 1, value: '{"id":1}' }].map(one => JSON.stringify(one, null, 2))
+    expect(check(dump.join('\n'), '{"id":1}\n')).toMatchObject({ verdict: 'valid', input: { tombstones: 1 } })
+  })
+
+  it.each([2, 9, 10, 123, 200, 0xc3a4, 100_001])('may have JSON after the prefix of schema %i', schema => {
+    const prefix = Buffer.alloc(5)
+    prefix.writeInt32BE(schema, 1)
+    const payload = `${prefix.toString('latin1')}{"n":9007199254740992,"id":9007199254740993}`
+    for (const line of [JSON.stringify({ topic: 'in', partition: 0, offset: 0, payload }), `Offset:0\tk\t${payload}`])
+      expect(check(Buffer.from(`${line}\n`, 'latin1'), '{"id":9007199254740993}\n').verdict).toBe('valid')
+  })
+
+  it.each([
+    [String.raw`[{"Value":"{\"id\":%}","Offset":@}]`, 'value.Value.id'],
+    ['{"before":{"id":null},"after":{"ID":%}}', 'value.after.ID'],
+    ['{"id":%}\t{"total":1}', 'key.id'],
+    ['Offset:@\t\0\0\0\0\x02\x06abc', 'schema registry'],
+    ['0 @ k% {"id":%}', '-J'],
+    ['Topic in [0] at offset @: key k%: {"id":%}', '-J'],
+    ['in\t0\t@\tk%\t{"id":%}', '-J'],
+    ['Key: k%\nValue: {"id":%}', '-J'],
+    ['{"key":k%,"value":{"id":%}}', '-J'],
+  ])('gets a hint for %j that names %s', (format, named) => {
+    const error = expect.objectContaining({ hint: expect.stringContaining(named) })
+    expect(() => check(lines(format), values)).toThrow(error)
   })
 })
 

@@ -26,12 +26,13 @@ export function checkDumps(request: CheckRequest, files: DumpFiles, report: (pro
 
   const pairing = new Pairing(input, output, table.ids.length)
   const dumps = { input, output, ids: table.ids, pairing }
+  const ofColumns = whyColumnsAreInDoubt(dumps)
   // An empty input is more likely a dump that has failed than a pipeline that has invented every output.
-  const pairs = input.records === 0 ? [] : pairing.pairs(request.drained === true, semantics)
+  const pairs = input.records === 0 || ofColumns !== undefined ? [] : pairing.pairs(request.drained === true, semantics)
   const context = { guarantees: guaranteesFor(request.guarantees), drained: true, logStart: {} }
   const { counts, bad, found, reason: ofChecker } = checkPairs(pairs, semantics, context)
   const isInvalid = Object.values(bad).some(instances => instances > 0)
-  const reason = ofChecker ?? whyUnknown(dumps, isInvalid)
+  const reason = ofColumns ?? ofChecker ?? whyUnknown(dumps, isInvalid)
   const verdict = isInvalid ? 'invalid' : reason === undefined ? 'valid' : 'unknown'
   const findings = dumpFindings(found, dumps)
   const outcome: CheckOutcome = {
@@ -47,6 +48,20 @@ export function checkDumps(request: CheckRequest, files: DumpFiles, report: (pro
     },
   }
   return request.page ? { ...outcome, page: pageOf(request, outcome) } : outcome
+}
+
+/** A wrong guess about the columns gives ids that never match, such as offsets, or always do, such as a header. */
+function whyColumnsAreInDoubt({ input, output, pairing }: ComparedDumps): string | undefined {
+  const guessed = [input, output].filter(({ guess }) => guess !== undefined)
+  if (guessed.length === 0 || input.records === 0 || output.records === 0) return undefined
+  const hasOneId = input.guess !== undefined && input.records > 1 && pairing.inputs.includes(input.records)
+  if (!hasOneId && pairing.hasMatch) return undefined
+  return (
+    `${hasOneId ? `All ${input.records} inputs have the same id` : 'No output has the id of an input'}, so the ` +
+    `columns may have been misread. ${guessed.map(({ path, guess }) => `In '${path}', ${guess}. `).join('')}` +
+    'Dump the topics with `kcat -C -J -e`, or with print.partition=true, print.headers=true, print.key=true and ' +
+    'the default key.separator in the console consumer.'
+  )
 }
 
 function whyUnknown({ input, output, pairing }: ComparedDumps, isInvalid: boolean): string | undefined {
@@ -66,11 +81,10 @@ function whyUnknown({ input, output, pairing }: ComparedDumps, isInvalid: boolea
   return undefined
 }
 
-function notesOf({ input, output, pairing: { inputs, outputs } }: ComparedDumps, hasUnexpected: boolean): string[] {
+function notesOf({ input, output, pairing: { inputs, hasMatch } }: ComparedDumps, hasUnexpected: boolean): string[] {
   const shared = input.topics.filter(topic => output.topics.includes(topic))
   const repeated = inputs.reduce((sum, times) => sum + Number(times > 1), 0)
   const late = input.partitions.find(({ records }) => (records[0]!.offset ?? 0) > 0)?.records[0]
-  const hasMatch = inputs.some((times, id) => times > 0 && outputs[id]! > 0)
   return [
     shared.length > 0 && `Both dumps have the topic ${listed(shared)}, which is right only for two clusters.`,
     input.digest === output.digest &&

@@ -24,11 +24,12 @@ export interface OtherLines {
   total: number | undefined
 }
 
-/** Both tools print these to standard error when all is well. Their other messages may mean that records are missing. */
+/** Both tools print these when all is well. Their other messages may mean that records are missing. */
 const MESSAGES = [
   /% Reached end of topic \S+ \[\d+\] at offset \d+(?:: exiting)?/,
   /Processed a total of (\d+) messages/,
   /The consumer rebalance protocol \(KIP-848\) is production-ready!.*/,
+  /Option --[\w.-]+ is deprecated and will be removed in a future version\.(?: Use --[\w.-]+ instead\.)?/,
   // `--timeout-ms` ends the console consumer with these two lines.
   /\[.*ERROR.* Error processing message, terminating consumer process:.*/,
   /org\.apache\.kafka\.common\.errors\.TimeoutException/,

@@ -1,4 +1,5 @@
 /** Reads the records in the text of a dump: the JSON of kcat and similar tools, columns, or bare values. */
+import { LimitError } from '../../../base/input-limits.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { PastedJson } from '../../../service/feeds/samples/pasted-json.ts'
 import { envelopeOf, isMetadataColumn, printedHeaders } from '../../../service/feeds/samples/read-samples.ts'
@@ -19,7 +20,12 @@ export interface DumpRecord {
   readonly key?: unknown
   /** Null: a tombstone. */
   readonly value: unknown
+  /** What was assumed about the column with the id, if the text allows another reading. */
+  readonly guess?: string | undefined
 }
+
+export const USE_KCAT_JSON = 'dump the topic with `kcat -C -J -e`, without `-f`'
+const RPK_FIELDS = ['topic', 'partition', 'offset', 'timestamp']
 
 /** How the records of one dump are read. */
 export interface DumpReading {
@@ -38,28 +44,67 @@ export function recordsOf(entry: DumpEntry, reading: DumpReading): readonly Dump
   const data = entry.data ?? reading.parse(text)
   if (data !== undefined && !Array.isArray(data)) return [ofJson(data, line, text)]
   if (data === undefined && /^[^\n]*\S\t/.test(text)) return [ofColumns(entry, reading)]
-  return pastedRecords(entry, reading.path) ?? [ofColumns(entry, reading)]
+  return pastedRecords(entry, reading) ?? [ofColumns(entry, reading)]
+}
+
+/** rpk omits the field `value` of a tombstone. */
+function rpkTombstoneOf(data: unknown): ReturnType<typeof envelopeOf> {
+  if (typeof data !== 'object' || data === null || !RPK_FIELDS.every(name => name in data)) return undefined
+  const isRecord = Object.keys(data).every(name => RPK_FIELDS.includes(name) || name === 'key' || name === 'headers')
+  return isRecord ? { ...data, value: null } : undefined
 }
 
 function ofJson(data: unknown, line: number, text: string): DumpRecord {
-  const envelope = envelopeOf(data)
+  const envelope = envelopeOf(data) ?? rpkTombstoneOf(data)
   if (envelope === undefined) return { line, text, format: 'values', value: data }
   const { topic, partition, offset, headers, key, value } = envelope
   return { line, text, format: 'json', topic, partition, offset, headers, key, value }
 }
 
 /** A list of records, several in one line, or a value after a key and its separator. Undefined: it is other text. */
-function pastedRecords({ text, line }: DumpEntry, path: string): DumpRecord[] | undefined {
+function pastedRecords({ text, line }: DumpEntry, { path, wantsValue }: DumpReading): DumpRecord[] | undefined {
   if (!/[{[]/.test(text)) return undefined
   const pasted = new PastedJson(text, path, false, line)
-  const records = Array.from(pasted.values(), (found): DumpRecord => {
-    const [data, [key]] = [pasted.parse(found), found.columns]
-    if (key === undefined) return { ...ofJson(data, found.line, found.json), isExact: true }
-    return { line: found.line, text, isExact: true, format: 'values', key: key === 'null' ? null : key, value: data }
+  const records = parsedValues(pasted).map(({ found, data }): DumpRecord => {
+    const [before] = found.columns
+    if (before === undefined) return { ...ofJson(data, found.line, found.json), isExact: true }
+    const [separator] = /^ ?\W? ?/.exec(text.slice(text.indexOf(before) + before.length))!
+    const key = withoutMetadata(before, separator)
+    const guess = wantsValue
+      ? undefined
+      : `the text before the separator ${JSON.stringify(separator)} was taken for the key`
+    return {
+      line: found.line,
+      text,
+      isExact: true,
+      format: 'values',
+      key: key === 'null' ? null : key,
+      value: data,
+      guess,
+    }
   })
   // Brackets that hold no JSON have joined lines that may be records of their own.
   if (pasted.skipped.length > 0 && text.includes('\n')) throw incomplete(path, line)
   return pasted.skipped.length > 0 ? undefined : records
+}
+
+function parsedValues(pasted: PastedJson) {
+  try {
+    return Array.from(pasted.values(), found => ({ found, data: pasted.parse(found) }))
+  } catch (error) {
+    if (!(error instanceof TrialError) || error instanceof LimitError) throw error
+    // The original hint is about samples that were copied by hand.
+    throw new TrialError('input', error.message, USE_KCAT_JSON)
+  }
+}
+
+/** The console consumer prints its `key.separator` after each column of metadata, too. */
+function withoutMetadata(columns: string, separator: string): string {
+  for (let rest = columns; ;) {
+    const [first = ''] = /^[A-Za-z]+:-?\w+|^\w+/.exec(rest) ?? []
+    if (!isMetadataColumn(first) || (rest !== first && !rest.startsWith(separator, first.length))) return rest
+    rest = rest.slice(first.length + separator.length)
+  }
 }
 
 /** The console consumer prints metadata, headers, key and value, with tabs between them. A value may have tabs, too. */
@@ -99,7 +144,19 @@ function ofColumns({ text, line, hasMetadata, isUnterminated }: DumpEntry, readi
     headers: hasHeaders && wantsHeaders ? headersOfColumn(columns[0]!) : undefined,
     key: key === 'null' ? null : key,
     value: data ?? (isText ? value : null),
+    guess: guessOf(columns.slice(0, before), isText && !hasMetadata, reading),
   } satisfies DumpRecord
+}
+
+/**
+ * @param before the columns between the metadata and the value
+ * @param isPlainText neither JSON nor metadata shows where the value begins
+ */
+function guessOf(before: readonly string[], isPlainText: boolean, reading: DumpReading): string | undefined {
+  if (reading.wantsValue) return isPlainText ? 'text that may have several columns was taken for the value' : undefined
+  // Headers are printed as `name:value`, and a key may look the same.
+  if (before.length !== 1 || !/^[^{[].*:/.test(before[0]!)) return undefined
+  return `the only column before the value was taken for the ${reading.wantsHeaders ? 'headers' : 'key'}`
 }
 
 const headersOfColumn = (column: string): Record<string, string> =>

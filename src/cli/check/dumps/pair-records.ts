@@ -25,6 +25,11 @@ export class Pairing {
     this.outputs = countsOf(output, ids)
   }
 
+  /** True if some output has the id of an input. */
+  get hasMatch(): boolean {
+    return this.inputs.some((times, id) => times > 0 && this.outputs[id]! > 0)
+  }
+
   /**
    * Inputs with one id get one output each, first those that the pipeline has certainly reached. The last of them gets
    * the surplus.

@@ -5,7 +5,7 @@ import { count, listed } from '../../../base/words.ts'
 import type { DumpFile } from '../check-request.ts'
 import { dumpEntries, type OtherLines } from './dump-entries.ts'
 import { dumpLines } from './dump-lines.ts'
-import { type DumpRecord, recordsOf } from './dump-record.ts'
+import { type DumpRecord, recordsOf, USE_KCAT_JSON } from './dump-record.ts'
 import { IdField } from './record-id.ts'
 
 export interface DumpPartition {
@@ -30,6 +30,8 @@ export interface Dump extends DumpFile {
   /** The number of records in `partitions`. */
   readonly records: number
   readonly tombstones: number
+  /** The first `guess` among its records. */
+  readonly guess: string | undefined
   readonly digest: string
   readonly notes: readonly string[]
 }
@@ -37,7 +39,7 @@ export interface Dump extends DumpFile {
 /** The most entries that a `Map` can have. */
 const MAX_IDS = 2 ** 24
 const RECORDS_BETWEEN_REPORTS = 1 << 16
-const ONE_FORMAT = 'a dump has only records of one tool; remove other lines, or dump the topic again'
+const ONE_FORMAT = `a dump has only records of one tool; remove other lines, or ${USE_KCAT_JSON}`
 
 /** Numbers the ids of both dumps from 0. */
 export class IdTable {
@@ -68,6 +70,7 @@ export function readDump(file: DumpFile, table: IdTable, keepsTombstones: boolea
   const byName = new Map<string, DumpPartition>()
   let [seen, tombstones, leftOut, joined] = [0, 0, 0, 0]
   let first: DumpRecord | undefined
+  let guess: string | undefined
   for (const entry of dumpEntries(dumpLines(path, hash), path, other))
     for (const record of recordsOf(entry, field.reading)) {
       const { line, format, value } = record
@@ -82,6 +85,7 @@ export function readDump(file: DumpFile, table: IdTable, keepsTombstones: boolea
       if (id === undefined && value !== null) throw field.missingIn(record)
       if (id === undefined) leftOut++
       else {
+        guess ??= record.guess
         const of = partitionOf(record, byName, path)
         of.records.push({ id: table.numberOf(id), of, offset: wholeNumberOf(record, 'offset', path), line })
       }
@@ -103,7 +107,7 @@ export function readDump(file: DumpFile, table: IdTable, keepsTombstones: boolea
     topics.length > 1 && `the topics ${listed(topics)}, which count together`,
   ].flatMap(what => (what === false ? [] : `'${path}' has ${what}.`))
   const records = seen - leftOut - repeated
-  return { ...file, partitions, topics, records, tombstones, digest: hash.digest('hex'), notes }
+  return { ...file, partitions, topics, records, tombstones, guess, digest: hash.digest('hex'), notes }
 }
 
 function partitionOf(record: DumpRecord, byName: Map<string, DumpPartition>, path: string): DumpPartition {

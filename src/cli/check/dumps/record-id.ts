@@ -5,12 +5,13 @@ import { shortened } from '../../../base/shortened.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { headersOf } from '../../../service/feeds/samples/read-samples.ts'
 import type { DumpFile } from '../check-request.ts'
-import { type DumpRecord, type DumpReading, recordsOf } from './dump-record.ts'
-import { exactStructureOf, structureOf } from './structure-of.ts'
+import { type DumpRecord, type DumpReading, recordsOf, USE_KCAT_JSON } from './dump-record.ts'
+import { exactStructureOf, mayHaveSchemaPrefix, structureOf } from './structure-of.ts'
 
 /** A longer id is kept as its beginning and its hash. */
 const LONGEST_ID = 80
 const LISTED_FIELDS = 8
+const SEARCHED_DEPTH = 8
 const NUMBER = /-?\d[\d.eE+-]*/g
 
 export class IdField {
@@ -45,20 +46,34 @@ export class IdField {
     return `${text.slice(0, LONGEST_ID / 2)}…${createHash('sha256').update(text, 'utf16le').digest('base64')}`
   }
 
-  /** The hint names fields, but no values, which may be confidential. */
   missingIn(record: DumpRecord): TrialError {
-    const { part, file } = this
-    const data = decoded(this.partOf(record), this.reading)
+    const { path, id } = this.file
+    return new TrialError('input', `the record in line ${record.line} of '${path}' has no ${id}`, this.hintFor(record))
+  }
+
+  /** The hint names fields, but no values, which may be confidential. */
+  private hintFor(record: DumpRecord): string {
+    const { part, reading } = this
+    const parts = { value: record.value, key: record.key, headers: headersOf(record.headers) }
+    const paths = pathsTo((this.names.at(-1) ?? part).toLowerCase(), parts, reading, SEARCHED_DEPTH)
+    if (paths.length > 0)
+      return `this record has ${paths.slice(0, LISTED_FIELDS).join(', ')}; use such a path in --id or --output-id`
+    const data = decoded(parts[part], reading)
     const fields =
       typeof data === 'object' && data !== null ? Object.keys(data).map(name => `${part}.${shortened(name, 40)}`) : []
-    const hint =
-      fields.length > 0
-        ? `--id and --output-id must name a field that is never null or empty; this record has ` +
-          fields.slice(0, LISTED_FIELDS).join(', ')
-        : part === 'value'
-          ? 'its value is no JSON object; remove the line if it is no record, or take the id from the key or a header'
-          : `dump the topic with \`kcat -C -J -e\`, or with print.${part}=true in the console consumer`
-    return new TrialError('input', `the record in line ${record.line} of '${file.path}' has no ${file.id}`, hint)
+    if (fields.length > 0)
+      return (
+        '--id and --output-id must name a field that is never null or empty; this record has ' +
+        fields.slice(0, LISTED_FIELDS).join(', ')
+      )
+    if (typeof data === 'string' && mayHaveSchemaPrefix(data))
+      return (
+        `its ${part} may begin with the prefix of a schema registry, but no JSON follows; ` +
+        'dump the topic with a tool that decodes it, or take the id from another part of the record'
+      )
+    if (part !== 'value') return `${USE_KCAT_JSON}, or with print.${part}=true in the console consumer`
+    const advice = record.format === 'json' ? '' : `${USE_KCAT_JSON}, remove the line if it is no record, or `
+    return `its value is no JSON object; ${advice}take the id from the key or a header`
   }
 
   /** Reads the record again, with all digits of its numbers. */
@@ -91,6 +106,17 @@ function fieldOf(outer: unknown, names: readonly string[], reading: DumpReading)
     if (found !== undefined) return found
   }
   return undefined
+}
+
+/** The paths of the fields that have a value, and whose name in lower case is `wanted`. */
+function pathsTo(wanted: string, outer: unknown, reading: DumpReading, depth: number): string[] {
+  const data = decoded(outer, reading)
+  if (depth === 0 || typeof data !== 'object' || data === null || data instanceof WrittenNumber) return []
+  return Object.entries(data).flatMap(([name, field]) =>
+    name.toLowerCase() === wanted && (field ?? '') !== ''
+      ? name
+      : pathsTo(wanted, field, reading, depth - 1).map(path => `${shortened(name, 40)}.${path}`),
+  )
 }
 
 /** One tool prints JSON as a string, and another as it is. */
