@@ -1,9 +1,7 @@
 /**
- * Faults of the clients of users' workloads. The general schedule rarely chooses such a client, and its own crashes and
- * pauses of them are too short for a session to expire. Here a client is cut off from all servers or from one broker,
- * is paused until others have taken over its work, or has a wrong wall clock.
- *
- * These draws have their own random stream, see `scenario.ts`.
+ * Generates faults for the clients of a user's workload. The general schedule rarely targets such a client, and its
+ * crashes and pauses are too short for a session to expire. Here a client is cut off from all servers or from one
+ * broker, is paused until others have taken over its work, or has a skewed wall clock.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, usToMs } from '../../base/time.ts'
@@ -15,12 +13,12 @@ import { drawOne } from '../seed-random.ts'
 import type { ScenarioBounds, ScenarioParts } from './scenario.ts'
 import { RECEIVER } from './services.ts'
 
-/** Percentage of the plans with these faults. A client that is away does no work that another fault could interrupt. */
+/** The percentage of plans with these faults. It is limited because other faults cannot test an inactive client. */
 const SHARE = 50
-/** The most of these faults in a plan, in addition to all others. */
+/** The maximum number of client faults in a plan, in addition to all other faults. */
 const MOST_FAULTS: { readonly [R in FaultRate]: number } = { low: 1, normal: 3, high: 5 }
 
-/** Faults begin in this first part of their phase, because its end heals them. */
+/** Faults begin within this fraction of the fault phase, because they are all healed when it ends. */
 const LATEST_START = 0.6
 const MOST_REQUESTS = 60
 const HEARTBEAT = { apiKey: ApiKey.Heartbeat, orApiKey: ApiKey.ConsumerGroupHeartbeat }

@@ -1,4 +1,4 @@
-/** Errors of a service's dependencies, in plans that are not typical. */
+/** Adds errors of a service's dependencies to plans with the full range of cluster faults, as with `--exotic`. */
 import fc, { type Random } from 'fast-check'
 import { drawOne } from '../seed-random.ts'
 import { failingDependencies } from '../service/failing-dependencies.ts'

@@ -1,4 +1,4 @@
-/** Deploys of users' services, in plans that are not typical: the cluster may have any of its faults meanwhile. */
+/** Adds deploys of a service to plans with the full range of cluster faults, as with `--exotic`. */
 import fc, { type Random } from 'fast-check'
 import { drawOne } from '../seed-random.ts'
 import { DEPLOY_SHARE, deployChain, timeForSteps } from '../service/deploy-chains.ts'

@@ -1,4 +1,4 @@
-/** Scenarios (`scenario.ts`) that bring topics, clients and operations of their own. */
+/** Helpers for the scenarios (`scenario.ts`) that add their own topics, clients and operations. */
 import type { ClientSpec, OperationDraft, PlanOperation, TopicSpec } from '../../config/workload.ts'
 import type { ScenarioParts } from './scenario.ts'
 
@@ -14,7 +14,7 @@ export function nextHosts({ length }: readonly ClientSpec[]): readonly [string, 
   return [`client-${length + 1}`, `client-${length + 2}`, `client-${length + 3}`]
 }
 
-/** Sorts the drafts in by time. The id of each operation is its place, as in every drawn plan. */
+/** Merges new operations in by time, and renumbers all operations so that each id is its index. */
 export function withDrafts(operations: readonly PlanOperation[], drafts: readonly OperationDraft[]): PlanOperation[] {
   return [...operations, ...drafts].sort((a, b) => a.at - b.at).map((operation, id) => ({ ...operation, id }))
 }

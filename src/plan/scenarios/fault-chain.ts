@@ -1,4 +1,4 @@
-/** Builds a chain of faults in which each waits for an event that the previous one has caused, with drawn details. */
+/** Builds a sequence (chain) of faults in which each fault waits for an event that the previous one has caused. */
 import fc, { type Random } from 'fast-check'
 import type { Micros } from '../../base/time.ts'
 import { type Focus, micros } from '../../nemesis/draw-fields.ts'
@@ -6,7 +6,7 @@ import type { Fault, FaultAction, Occurrence, Role, Target, Trigger, TriggerEven
 import type { ScenarioBounds } from './scenario.ts'
 import { drawOne } from '../seed-random.ts'
 
-/** `after`: the delay after the event. `within`: the longest wait for the event; absent: without limit. */
+/** `after` is the delay after the event. `within` limits the wait for the event, which is otherwise unlimited. */
 type Timing = Partial<Pick<Occurrence, 'after' | 'within'>>
 
 export const ACTIVE_CONTROLLER: Target = { role: 'active-controller', pick: 0 }
@@ -23,7 +23,7 @@ export class FaultChain {
     this.random = random
   }
 
-  /** A value that is listed twice is drawn twice as often. */
+  /** A value that is listed twice is chosen twice as often. */
   oneOf<const T>(values: readonly T[]): T {
     return drawOne(fc.constantFrom(...values), this.random)
   }
@@ -43,24 +43,24 @@ export class FaultChain {
     return id
   }
 
-  /** The first such event from the last fault of the chain on. */
+  /** Returns a trigger for the first such event after the most recently added fault. */
   next(on: TriggerEvent, { after = 0, within }: Timing = {}): Occurrence {
     return { on, nth: 1, after, since: this.faults.at(-1)!.id, ...(within === undefined ? {} : { within }) }
   }
 
-  /** Together with the last fault, even if that is skipped. */
+  /** Returns a trigger that fires together with the most recently added fault, even if that fault is skipped. */
   atOnce(): Occurrence {
     return this.next({ kind: 'fault' }, { within: 1 })
   }
 
-  /** Lets a fault end at the first such event from the last fault of the chain on. */
+  /** Ends the fault `id` at the first such event after the most recently added fault. */
   end(id: number, on: TriggerEvent, timing: Timing = {}): void {
     const index = id - this.bounds.firstId
     const { since, ...own } = this.next(on, timing)
     this.faults[index] = { ...this.faults[index]!, until: since === id ? own : this.next(on, timing) }
   }
 
-  /** Meant to be ended by `end`. If that event does not happen, the clog lasts for a session timeout. */
+  /** Holds the messages from one host to another until the event passed to `end`, or for one session timeout. */
   clog(when: Trigger, from: Target, to: Target): number {
     return this.add(when, { kind: 'clog', from, to, durationUs: this.bounds.maxOutageUs / 2 })
   }
@@ -85,7 +85,7 @@ export class FaultChain {
     this.end(cut, { kind: 'became-leader', ...focus })
   }
 
-  /** A controlled shutdown, and a start at once. */
+  /** Shuts the server down cleanly, and restarts it at once. */
   bounce(when: Trigger, target: Target): void {
     this.add(when, { kind: 'restart', target, durationUs: this.duration(1, 10) })
   }

@@ -1,4 +1,4 @@
-/** Draws the scenarios of a plan one after another, each into the plan as the earlier ones have left it. */
+/** Generates the scenarios (`scenario.ts`) of a plan in order. Each one sees the changes of those before it. */
 import { US_PER_MS } from '../../base/time.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
 import { belongsTo } from '../../config/metadata-modes.ts'
@@ -10,9 +10,9 @@ import type { ScenarioBounds, ScenarioParts, PlanContext } from './scenario.ts'
 import { maxOutageUs, type Schedule, spareReplicas } from './schedule.ts'
 import { smallScenarios } from '../small-plans.ts'
 
-/** The parts of all scenarios together. `faults` includes those of the schedule that are left. */
+/** The combined result of all scenarios. `faults` includes the remaining faults of the general schedule. */
 export interface AllScenarios extends Required<Omit<ScenarioParts, 'others' | 'drafts' | 'prelude' | 'wordsOfFaults'>> {
-  /** Each comes before those that are listed before it. */
+  /** The fault sequences that run before the other faults (prelude.ts). The last one listed runs first. */
   readonly preludes: readonly Prelude[]
 }
 

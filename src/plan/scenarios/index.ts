@@ -1,6 +1,6 @@
 /**
- * All scenarios (`scenario.ts`). Their order numbers the faults of a plan, and each is drawn from what the earlier ones
- * have left: a change of the order changes what seeds draw.
+ * Lists all scenarios (`scenario.ts`). Each one builds on those before it, and faults are numbered in this order, so
+ * reordering the list changes the plan of a seed.
  */
 import { drawClientFaults } from './client-faults.ts'
 import { drawAbsence } from './cluster/absence.ts'
@@ -65,17 +65,17 @@ const isPipeline = workloadIn(
   'outbox-commit-before',
   'rebalance',
 )
-/** These carry out `transact` operations, and read only committed records in the drain. */
+/** These workloads run `transact` operations, and their final read returns only committed records. */
 const isTransactional = workloadIn('transactions', 'bank', 'copy-exactly-once', 'compacted-table')
 /** False if the user has asked for a number of operations. */
 const mayAddOperations: Condition = ({ basis }) => basis.options.operations === 0
-/** For scenarios whose faults would be more than the low rate allows, or most of such a plan. */
+/** Excludes the low fault rate, for scenarios that would exceed its limit or use up most of it. */
 const hasRoom: Condition = ({ schedule }) => schedule.maxFaults > MAX_FAULTS.low
 const isRateNotLow: Condition = ({ basis }) => basis.options.faultRate !== 'low'
 const takesTransactions: Condition = bounds =>
   isRateNotLow(bounds) && isTransactional(bounds) && mayAddOperations(bounds)
 
-/** Users' own programs keep their settings, and so do the profiles of `trial guarantees`. */
+/** False for users' programs and for the profiles of `trial guarantees`, whose settings must not be varied. */
 const testsCluster: Condition = bounds =>
   bounds.basis.options.profile === 'any' &&
   [hasPlainClients, isPipeline, isTransactional, isShareQueue, workloadIn('offsets')].some(fits => fits(bounds))
@@ -122,7 +122,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { stream: 'absence', draw: drawAbsence, faults: 'unlimited' },
   { stream: 'cached-controller', draw: drawCachedController, faults: 'unlimited' },
 
-  // Something happens between two steps of a server.
+  // These scenarios interrupt a server between two of its internal steps.
   { stream: 'slow-committed-reads', draw: drawSlowCommittedReads, faults: 'unlimited', when: hasRoom },
   { stream: 'restart-during-stall', draw: drawRestartDuringStall, faults: 'unlimited', when: hasRoom },
   { stream: 'unsent-records', draw: drawUnsentRecords, faults: 'unlimited', when: hasRoom },
@@ -134,7 +134,7 @@ export const SCENARIOS: readonly Scenario[] = [
     sees: ({ basis }) => ({ operations: basis.draft.operations }),
   },
 
-  // Groups and readers.
+  // These scenarios target groups and consumers.
   { stream: 'growth', draw: drawGrowth, when: isShareQueue },
   { stream: 'share-failover', draw: drawShareFailover, faults: 'unlimited', when: isShareQueue },
   { stream: 'members', draw: drawMembers, when: isPipeline },
@@ -143,7 +143,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stream: 'import',
     draw: drawImport,
     when: isRebalance,
-    // Its job is a copy of a client, without the timeouts of `hasty`.
+    // The import job copies the settings of a client, and must not inherit the short timeouts of `hasty`.
     sees: bounds => ({ clients: [...bounds.basis.draft.clients, ...addedClientsOf(bounds)] }),
   },
   {
@@ -170,7 +170,7 @@ export const SCENARIOS: readonly Scenario[] = [
     sees: allClients,
   },
 
-  // Whether offsets may expire depends on the subscriptions drawn so far.
+  // Whether offsets may expire depends on the subscriptions that earlier scenarios have generated.
   { stream: 'internal-logs', draw: (bounds, random) => drawInternalLogs(bounds.basis.workload, bounds, random) },
   {
     stream: 'expiry',
@@ -190,7 +190,7 @@ export const SCENARIOS: readonly Scenario[] = [
     when: hasRoom,
   },
 
-  // These come late, because their preludes postpone the faults that were drawn before them.
+  // These are listed late, because their preludes (prelude.ts) only postpone faults that are already generated.
   { stream: 'role-changes', draw: drawRoleChanges, faults: 'unlimited', sees: allClients },
   { stream: 'slow-completion', draw: drawSlowCompletion, faults: 'unlimited', when: isRateNotLow },
   { stream: 'repeated-markers', draw: drawRepeatedMarkers, faults: 'unlimited', when: isRateNotLow },

@@ -1,6 +1,6 @@
 /**
- * A prelude is a chain of faults that needs a healthy cluster. It comes first, and the fault phase is longer by its
- * time. Other faults are postponed instead of left out, so that a plan with a prelude finds what it finds without one.
+ * A prelude is a fault sequence that needs a healthy cluster, and therefore runs first. The fault phase is extended by
+ * its length. The other faults are postponed rather than dropped, so the plan can still find the same bugs.
  */
 import type { Micros } from '../../base/time.ts'
 import type { Fault } from '../../nemesis/fault.ts'
@@ -9,7 +9,7 @@ import type { Schedule } from './schedule.ts'
 
 export interface Prelude {
   readonly us: Micros
-  /** Id of a fault without effect at the end of the prelude. Postponed faults count their events from its time. */
+  /** The id of a no-op fault that marks the end of the prelude. Postponed faults count their events from there. */
   readonly endId: number
   /** Ids of the faults that are postponed. */
   readonly postponed: readonly number[]
@@ -30,7 +30,7 @@ export function withPrelude(drawn: DrawnPlan, prelude: Prelude): DrawnPlan {
   }
 }
 
-/** The faults of the schedule stay the same objects as those of the plan. */
+/** Applies `change` to every fault, such that the schedule and the plan still share the same fault objects. */
 export function withFaultsChanged({ plan, schedule }: DrawnPlan, change: (fault: Fault) => Fault): DrawnPlan {
   const changed = new Map(plan.faults.map(fault => [fault, change(fault)]))
   return {
@@ -39,7 +39,7 @@ export function withFaultsChanged({ plan, schedule }: DrawnPlan, change: (fault:
   }
 }
 
-/** A fault that follows another fault moves with it, and stays as it is. */
+/** A fault that waits for another fault needs no change, because it is postponed with that one. */
 function postpone(fault: Fault, { us, endId, postponed }: Prelude): Fault {
   const { id, when } = fault
   if (!postponed.includes(id)) return fault

@@ -1,7 +1,7 @@
 /**
- * A scenario adds to a plan beside its workload and its schedule of faults: special faults, the server settings and
- * clients that belong to them, and words that describe them. Each scenario draws from its own random stream, so that a
- * new one leaves the rest of every plan unchanged. `index.ts` lists them.
+ * A scenario adds a specific situation to a plan, on top of its workload and its general fault schedule: faults, the
+ * server settings and clients that they need, and labels that describe them. Each scenario has its own random stream,
+ * so adding one does not change the random values of the rest of a plan. `index.ts` lists all scenarios.
  */
 import type { Random } from 'fast-check'
 import type { Micros, Millis } from '../../base/time.ts'
@@ -18,31 +18,31 @@ import type { Prelude } from './prelude.ts'
 import type { Schedule } from './schedule.ts'
 
 export interface Scenario extends InModes {
-  /** Name of its random stream. It must never change, because it decides what is drawn. */
+  /** The name that seeds the scenario's random stream. It must never change, or seeds would generate other plans. */
   readonly stream: string
   readonly draw: (bounds: ScenarioBounds, random: Random) => ScenarioParts
-  /** Absent: any plan may have it. */
+  /** Whether a plan is eligible for the scenario. By default, every plan is. */
   readonly when?: (bounds: ScenarioBounds) => boolean
   /**
-   * Absent: its faults count against the plan's limit. `unlimited`: they do not, since they are rare or depend on each
-   * other. `alone`: other faults would break their sequence, so they replace all that were drawn before.
+   * By default, the scenario's faults count against the plan's limit. `unlimited` exempts faults that are rare or
+   * depend on each other. `alone` replaces all faults generated so far, which would disturb the sequence.
    */
   readonly faults?: 'unlimited' | 'alone'
-  /** For a scenario that is drawn from other clients or operations than those of `ScenarioBounds`. */
+  /** Overrides the clients or operations that are passed to `draw`. */
   readonly sees?: (bounds: ScenarioBounds) => Partial<Pick<PlanContext, 'clients' | 'operations'>>
 }
 
 export interface ScenarioParts {
   readonly server?: Partial<ServerConfig>
   readonly faults?: readonly Fault[]
-  /** The faults drawn before that stay in the plan; absent: all. */
+  /** The earlier faults that stay in the plan. By default, all of them do. */
   readonly others?: readonly Fault[]
   readonly unusual?: readonly UnusualSetting[]
   readonly buggify?: readonly BuggifySite[]
-  /** Replace the clients of the workload, and all operations of the plan. */
+  /** If set, these replace the workload's clients and all operations of the plan. */
   readonly clients?: readonly ClientSpec[]
   readonly operations?: readonly PlanOperation[]
-  /** Operations that a later scenario sorts in. */
+  /** Operations that a later scenario merges into the plan. */
   readonly drafts?: readonly OperationDraft[]
   readonly addedTopics?: readonly TopicSpec[]
   readonly addedClients?: readonly ClientSpec[]
@@ -51,10 +51,10 @@ export interface ScenarioParts {
   readonly longerUs?: Micros
   /** Additional time that the cluster needs to settle. */
   readonly settleMs?: Millis
-  /** Every power failure that loses part of a file cuts it inside a write. */
+  /** If true, every power failure that loses part of a file leaves a torn write. */
   readonly tearsWrites?: boolean
   readonly words?: readonly string[]
-  /** Words that are true only while one of `faults` is in the plan. */
+  /** Labels that are shown only if one of `faults` remains in the plan. */
   readonly wordsOfFaults?: readonly string[]
 }
 
@@ -70,9 +70,9 @@ export interface PlanContext {
   readonly families: readonly FaultFamily[]
   /** Length of the phase with faults. */
   readonly chaosUs: Micros
-  /** The user has asked for this length. */
+  /** Whether the user has set the length of the fault phase, so that it must not be extended. */
   readonly isChaosFixed: boolean
-  /** The measure for durations of faults: twice the session timeout (schedule.ts). */
+  /** The base duration of faults, which is twice the broker session timeout. */
   readonly maxOutageUs: Micros
   /** True: a crash may take down the whole machine, which then loses unsynced writes. */
   readonly machineCrashes: boolean
@@ -80,7 +80,7 @@ export interface PlanContext {
   readonly cluster: ClusterConfig
   readonly servers: readonly ServerSpec[]
   readonly server: ServerConfig
-  /** Replicas that a partition can do without. */
+  /** The number of replicas that a partition can lose and still meet min.insync.replicas. */
   readonly spare: number
   /** Settings of the user's definition, which no fault may change. */
   readonly given?: GivenSettings
@@ -91,9 +91,9 @@ export interface PlanContext {
   readonly coordinators: Coordinators
   /** Hosts that run users' services. */
   readonly services: readonly string[]
-  /** Host of their database; undefined: they have none. */
+  /** The host of the services' database, if they have one. */
   readonly database: string | undefined
-  /** They keep data in SQLite. */
+  /** Whether the services keep data in SQLite. */
   readonly hasSqlite?: boolean
   /** Partitions of the topics and of the coordinators. */
   readonly partitions: readonly Focus[]
@@ -104,11 +104,11 @@ export interface PlanContext {
 export interface ScenarioBounds extends PlanContext, ScenarioSlot {
   readonly basis: PlanBasis
   readonly schedule: Schedule
-  /** Faults drawn so far. */
+  /** The faults generated so far. */
   readonly others: readonly Fault[]
   /** Number of log directories of a broker. */
   readonly logDirs: number
-  /** What earlier scenarios have drawn, by stream. */
+  /** The results of the earlier scenarios, keyed by stream name. */
   readonly earlier: ReadonlyMap<string, ScenarioParts>
 }
 

@@ -1,6 +1,6 @@
 /**
- * Draws the schedule of faults: faults of the kinds that the plan enables, and in some plans clocks that are minutes
- * off for most of the trial.
+ * Generates the general fault schedule: random faults of the kinds that the plan enables and, in some plans, clocks
+ * that are off by minutes for most of the trial.
  */
 import fc, { type Random } from 'fast-check'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
@@ -17,14 +17,14 @@ export interface Schedule {
   readonly maxFaults: number
   /** Some faults follow attack patterns, or wait until a replica without all committed records may be elected. */
   readonly isAimed: boolean
-  /** What the faults were drawn from. */
+  /** The bounds within which the faults were generated. */
   readonly bounds: FaultBounds
 }
 
 export const MAX_FAULTS: { readonly [R in FaultRate]: number } = { low: 3, normal: 9, high: 18 }
 /**
- * Runs are chains of faults that belong together. `FaultBounds` (src/nemesis/draw-action.ts) explains the fields. A
- * single-partition plan is a small plan around one partition (swarm.ts).
+ * The lengths and frequency of sequences of related faults, for full-cluster and for single-partition plans (swarm.ts).
+ * `FaultBounds` in src/nemesis/draw-action.ts explains the fields.
  */
 export const WIDE_RUNS = { shortest: 2, longest: 4, share: 4, mostGroups: Number.MAX_SAFE_INTEGER }
 const CLOSE_UP_RUNS = { shortest: 3, longest: 6, share: 8, mostGroups: 2 }
@@ -58,12 +58,12 @@ export function drawSchedule(basis: PlanBasis, random: Random): Schedule {
   return { faults: [...scheduled, ...clockFaults], maxFaults, isAimed, bounds }
 }
 
-/** The measure for durations of faults: twice the session timeout. Some faults last longer (`FaultChoices.long`). */
+/** Returns the base duration of faults. Some faults last longer (`FaultChoices.long`). */
 export function maxOutageUs({ brokerSessionTimeoutMs }: ServerConfig): Micros {
   return brokerSessionTimeoutMs * 2 * US_PER_MS
 }
 
-/** Replicas that a partition can do without. */
+/** Returns the number of replicas that every partition can lose and still meet min.insync.replicas. */
 export function spareReplicas({ shape, draft, given }: PlanBasis): number {
   const server = { ...shape.server, ...given.server }
   const ofUser = draft.topics.filter(topic => given.topics?.some(({ name }) => name === topic.name))

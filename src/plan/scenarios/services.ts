@@ -1,19 +1,16 @@
 /**
- * Faults aimed at users' services, in plans that run such services. What goes wrong in a service goes wrong between
- * two of its steps: after the write and before the commit of the offset, or after the commit and before the write;
- * while a rebalance takes a partition away from a handler that has not finished; when a send fails or times out, and is
- * repeated. The faults therefore wait for a request with which a service writes, commits or joins its group, and stop
- * the service, or hold the request or its response. In a chain, the next fault waits for such a request after the
- * previous fault: mostly the first steps of a process that has just restarted. A database crashes between a COMMIT and
- * its response; a service with SQLite is killed or loses power around its commits.
+ * Generates faults that target a user's service. Services go wrong between two steps: between a write and its offset
+ * commit, when a rebalance revokes a partition from an unfinished handler, or when a failed send is retried. A fault
+ * therefore waits for a request with which the service writes, commits or joins its group, and then stops the service
+ * or delays the request or its response. In a sequence (chain), each fault waits for such a request after the previous
+ * fault, usually from the restarted process. A database crashes between a COMMIT and its response, and a service with
+ * SQLite is killed or loses power around its commits.
  *
- * Services keep the timeouts of their clients, which are far longer than the usual phase with faults. Some plans
- * therefore get a longer phase, in which a service is paused in the middle of its work until its session expires.
+ * Services keep their clients' timeouts, which are far longer than the usual fault phase. Some plans therefore get a
+ * longer phase, in which a service is paused during processing until its session expires.
  *
- * A service needs seconds to join its group again, so a busy schedule of faults would keep it from working at all. Most
- * plans therefore keep only a few of the other faults.
- *
- * These draws have their own random stream, so that plans without services do not depend on them (`scenario.ts`).
+ * A service needs seconds to rejoin its group, so frequent faults would keep it from working at all. Most plans
+ * therefore keep only a few of their other faults.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../base/time.ts'
@@ -31,24 +28,24 @@ export interface ServiceBounds extends ScenarioSlot {
   readonly chaosUs: Micros
   /** The user has asked for this length of the phase with faults. */
   readonly isChaosFixed: boolean
-  /** Hosts that run users' services; empty: this plan has none. */
+  /** The hosts that run users' services, if the plan has any. */
   readonly services: readonly string[]
-  /** Host of their database; undefined: they have none. */
+  /** The host of the services' database, if they have one. */
   readonly database: string | undefined
-  /** They keep data in SQLite. */
+  /** Whether the services keep data in SQLite. */
   readonly hasSqlite?: boolean
-  /** False: they write to no topic, so no fault waits for that. */
+  /** False if the services write to no topic, so that no fault should wait for a Produce request. */
   readonly writesRecords?: boolean
-  /** Faults drawn so far. */
+  /** The faults generated so far. */
   readonly others: readonly Fault[]
 }
 
-/** A fault without its id. `since` of its trigger is an index of the chain. */
+/** A fault without its id. In its trigger, `since` is an index into the chain. */
 type Step = Omit<Fault, 'id'>
 export type Chain = readonly Step[]
 
 export const SENDER: Target = { role: 'subject', pick: 0 }
-/** Of a request its receiver; of a commit in the database the service that has asked for it. */
+/** The receiver of the triggering request. For a database commit, it is the service that requested the commit. */
 export const RECEIVER: Target = { role: 'other-end', pick: 0 }
 const LONGEST_CHAIN = 3
 /** Percentage of the plans that keep only a few of the other faults, and the largest number of these. */
@@ -109,7 +106,7 @@ export function numberChains(chains: readonly Chain[], firstId: number): readonl
   }, [])
 }
 
-/** `since` as the id of a fault, if the trigger has one. */
+/** Converts `since` from an index into the chain to the id of a fault. */
 function later(when: Fault['when'], first: number): Fault['when'] {
   return 'at' in when || when.since === undefined ? when : { ...when, since: first + when.since }
 }
@@ -163,7 +160,7 @@ function sent(...apiKeys: readonly ApiKey[]): Arbitrary<TriggerEvent> {
   return fc.constantFrom(...apiKeys).map(apiKey => ({ kind: 'request-sent', apiKey }))
 }
 
-/** Reference producers also send Produce requests, but only services commit offsets. */
+/** Triggers on a service's write or commit. A Produce trigger names its host, as the input producers also send it. */
 export function writeOrCommit({ services, writesRecords }: ServiceBounds): Arbitrary<TriggerEvent> {
   if (writesRecords === false) return sent(OffsetCommit)
   const writes = services.map((host): TriggerEvent => ({ kind: 'request-sent', apiKey: Produce, host }))
@@ -211,8 +208,8 @@ function wrote({ services, database, writesRecords }: ServiceBounds): Arbitrary<
 }
 
 /**
- * After a write a service is paused until the group has given its partitions to another one. Then it goes on with
- * the records that it has fetched. Most chains are empty.
+ * Pauses a service after a write until its partitions have been reassigned. It then continues with the records that it
+ * had fetched. For most plans, the result is empty.
  */
 export function pauseBeyondSession(bounds: ServiceBounds): Arbitrary<Chain> {
   const pause = fc

@@ -8,7 +8,7 @@ import { statePartitions } from './cluster/absence.ts'
 import { FaultChain } from './fault-chain.ts'
 import type { ScenarioBounds, ScenarioParts } from './scenario.ts'
 
-/** Percentages: of the plans with unusual settings, and of the settings of such a plan. */
+/** The percentage of plans with unusual settings, and the possible percentages of settings that such a plan varies. */
 const SHARE = 35
 const SHARES_OF_SETTINGS = [10, 10, 30]
 
@@ -40,8 +40,8 @@ export function drawUnusualSettings(bounds: ScenarioBounds, random: Random): Sce
       ? { share: varied(shares, RANGES.SHARE_RANGES) }
       : { zookeeper: varied(zookeeper, RANGES.ZOOKEEPER_RANGES) }),
   }
-  // Each commit then takes a whole wait, and a transaction with eight of them must fit into the timeouts of clients.
-  // A rolling restart sets a wait of its own.
+  // With replica.fetch.min.bytes above 1, each replicated write takes the full fetch wait. The wait is shortened so
+  // that a transaction with eight writes fits into the client timeouts. A rolling restart would override that wait.
   const { replicaFetchMinBytes, replicaFetchWaitMaxMs } = { ...now, ...server }
   if (bounds.others.some(({ action }) => action.kind === 'rolling-restart')) delete server.replicaFetchMinBytes
   else if (replicaFetchMinBytes > 1) server.replicaFetchWaitMaxMs = Math.ceil(replicaFetchWaitMaxMs / 8)
@@ -64,13 +64,13 @@ export function drawUnusualSettings(bounds: ScenarioBounds, random: Random): Sce
   return { server, clients, unusual, buggify: dice.isDrawn(50) ? ['small-limits'] : [], words: ['unusual settings'] }
 }
 
-/** Brokers recover a log after an unclean shutdown in no time, or slowly enough for a crash during the recovery. */
+/** Makes log recovery after an unclean shutdown either instant, or slow enough for a crash to interrupt it. */
 export function drawRecovery(_: ScenarioBounds, random: Random): ScenarioParts {
   const logRecoveryMs = drawOne(fc.constantFrom(0, 0, 0, 20, 120), random)
   return logRecoveryMs === 0 ? {} : { server: { logRecoveryMs }, words: ['slow recovery'] }
 }
 
-/** TV2 (KIP-890), as in new clusters, in two of three plans. A broker gets three or two producer ids at a time. */
+/** Two of three plans use transaction version 2 (KIP-890), as new clusters do. Producer id blocks are tiny. */
 export function drawTransactions({ basis }: ScenarioBounds, random: Random): ScenarioParts {
   const transactionVersion = basis.pinned.transactionVersion ?? drawOne(fc.constantFrom<1 | 2>(2, 2, 1), random)
   const producerIdBlockSize = drawOne(fc.constantFrom(3, 3, 2), random)
@@ -83,7 +83,7 @@ export function drawGroups({ coordinators }: ScenarioBounds, random: Random): Sc
   return checkMs === 0 ? {} : { server: { offsetsRetentionCheckIntervalMs: checkMs }, words: ['groups deleted'] }
 }
 
-/** In half of the plans with several possible controllers, servers keep sending to the one that they know. */
+/** In half of the plans with several possible controllers, servers keep using the controller that they have cached. */
 export function drawCachedController({ servers, cluster }: ScenarioBounds, random: Random): ScenarioParts {
   const role = cluster.metadata === 'zookeeper' ? 'broker' : 'controller'
   const hasChoice = servers.filter(({ roles }) => roles.includes(role)).length > 1

@@ -1,10 +1,8 @@
 /**
- * In some plans a coordinator is away for longer than a failover takes, so that clients and brokers use up their
- * retries and timeouts. The coordinator of a group, a transactional id or a share-partition stops, and so does each
- * successor as soon as it has loaded the state. Either no replica of the state partition is left, or a single one,
- * which mostly cannot write for lack of in-sync replicas.
- *
- * These draws have their own random stream, see `scenario.ts`.
+ * Keeps a coordinator unavailable for longer than a failover takes, so that clients and brokers exhaust their retries
+ * and timeouts. The coordinator of a group, a transactional id or a share-partition stops, and so does each successor
+ * as soon as it has loaded the state. At most one replica of the internal partition remains, which is usually too few
+ * for `min.insync.replicas`.
  */
 import fc, { type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
@@ -15,7 +13,7 @@ import type { Fault, FaultAction, Target } from '../../../nemesis/fault.ts'
 import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-/** Of the plans in which a coordinator can be away, this percentage has one that is. */
+/** The percentage of eligible plans that get this scenario. */
 const SHARE = 15
 
 type Stop = 'restart' | 'crash' | 'partition'
@@ -24,7 +22,7 @@ export function drawAbsence(bounds: ScenarioBounds, random: Random): ScenarioPar
   const { families, server, chaosUs, firstId, others } = bounds
   const states = statePartitions(bounds)
   const stops: Stop[] = [
-    // A controlled shutdown hands over at once, so more of the phase with faults is left for the absence.
+    // Controlled shutdowns are preferred: they fail over at once, which leaves more time without a coordinator.
     ...(families.includes('crash') ? (['restart', 'restart', 'crash'] as const) : []),
     ...(families.includes('partition') ? (['partition'] as const) : []),
   ]
@@ -50,7 +48,7 @@ export function drawAbsence(bounds: ScenarioBounds, random: Random): ScenarioPar
     return {
       id,
       when: index === 0 ? { at } : { on: { kind: 'coordinator-loaded', ...state }, nth: 1, after: 0, since: id - 1 },
-      // All return at about the same time.
+      // The durations make all stopped brokers return at about the same time.
       action: stopOf(stop, { role: 'leader', pick: 0, ...state }, awayUs + (count - 1 - index) * failoverUs),
     }
   })
@@ -59,7 +57,10 @@ export function drawAbsence(bounds: ScenarioBounds, random: Random): ScenarioPar
 
 const isPermanent = ({ permanent }: Fault): boolean => permanent === true
 
-/** The partition of a share-partition's state depends on the topic id, which a plan does not know: any may be it. */
+/**
+ * Returns the internal partitions that hold the coordinator state of the plan's clients. All partitions of
+ * `__share_group_state` are included, because the right one depends on a topic id that is not known yet.
+ */
 export function statePartitions({ coordinators, clients, server }: ScenarioBounds): Focus[] {
   const length = clients.some(({ kind }) => kind === 'share')
     ? shareSettings(server).shareCoordinatorStateTopicNumPartitions

@@ -1,4 +1,7 @@
-/** General means: coincidences (src/nemesis/draw-coincidence.ts) of any situations, and bad requests. */
+/**
+ * Two generic scenarios: one makes rare events in the cluster overlap (src/nemesis/draw-coincidence.ts), and the other
+ * sends invalid requests to the servers.
+ */
 import fc, { type Random } from 'fast-check'
 import { drawAction } from '../../../nemesis/draw-action.ts'
 import { type CoincidenceBounds, drawCoincidence } from '../../../nemesis/draw-coincidence.ts'
@@ -11,18 +14,18 @@ import { isDrawn, ownPartitions } from './stalls.ts'
 export function drawCoincidences(bounds: ScenarioBounds, random: Random, share: number): ScenarioParts {
   const { schedule, families, operations, others, firstId } = bounds
   const partitions = [...ownPartitions(bounds), ...statePartitions(bounds)]
-  // A sequence that has replaced the schedule is to stay alone.
+  // If an earlier scenario has replaced the general schedule, its faults must run undisturbed.
   if (partitions.length === 0 || !schedule.faults.every(fault => others.includes(fault))) return {}
   if (!isDrawn(bounds, random, share, ['crash', 'partition', 'network'])) return {}
   const mayMoveLeaders = !operations.some(({ f }) => f === 'reassign')
   const around = { families, partitions, mayMoveLeaders, has: needsMet(bounds), others: others.map(({ id }) => id) }
   const draw = (id: number): Fault[] => drawOne(drawCoincidence({ ...schedule.bounds, ...around }, id), random)
-  // Many windows never open, so there are two.
+  // Two are generated, because the event that one of them waits for often never occurs.
   const first = draw(firstId)
   return { faults: [...first, ...draw(firstId + first.length)], wordsOfFaults: ['coincidences'] }
 }
 
-/** From early on, since some requests that the stray client copies are sent only once. */
+/** The invalid requests are altered copies of real ones. They start early, as some requests are sent only once. */
 export function drawBadRequests(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { schedule, chaosUs, firstId } = bounds
   if (!isDrawn(bounds, random, 20, ['config'])) return {}

@@ -1,6 +1,6 @@
 /**
- * Draws compression: in one of four plans each producer has a codec of its own, and some topics store another codec
- * than their producers send (`compression.type`). Drawn last, so that the rest of a plan does not depend on it.
+ * Enables compression in one of four plans. Each producer gets a random codec, and some topics set a different
+ * `compression.type`. This is generated last, so that the rest of a plan does not depend on it.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import { COMPRESSION_TYPES, type CompressionType } from '../../../base/compression-type.ts'
@@ -12,7 +12,7 @@ interface Compressed {
   readonly isOn: boolean
 }
 
-/** @param readable codecs that all clients can read; others are drawn as none */
+/** @param readable the codecs that all clients can read. Any other codec is replaced by no compression. */
 export function compression(
   clients: readonly ClientSpec[],
   topics: readonly TopicSpec[],

@@ -1,7 +1,7 @@
 /**
- * The exchanges of requests and responses in which a leader, a coordinator or the active controller takes part, as
- * candidates for a late message (late-responses.ts). An exchange lists several APIs where the plan's settings decide
- * which of them are used. An exchange that is listed twice is drawn twice as often.
+ * Lists the request-response exchanges of a leader, a coordinator or the active controller that late-responses.ts can
+ * delay. An exchange lists several APIs if the plan's settings decide which of them is used. An exchange that is listed
+ * twice is chosen twice as often.
  */
 import type { ActionOf } from '../../../nemesis/fault.ts'
 import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
@@ -9,12 +9,12 @@ import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 /** What a plan must have for an exchange to happen. */
 export type ExchangeRequirement = 'partitions' | 'readers' | 'transactions' | 'groups' | 'shares'
 
-/** What brings about an exchange that is otherwise rare. */
+/** The event that must be provoked for an otherwise rare exchange to happen. */
 type Occasion = 'isr-change' | 'new-leader' | 'divergence' | 'loading' | 'registration' | 'election' | 'start'
 
 export interface ExchangeKind {
   readonly apiKeys: readonly ApiKey[]
-  /** Does the holder of the role send the request? Otherwise it answers. */
+  /** True if the leader, coordinator or controller sends the request, and false if it responds. */
   readonly asks: boolean
   readonly peers: ActionOf<'hold-message'>['peers']
   readonly needs?: ExchangeRequirement
@@ -34,7 +34,7 @@ const answers = (...parts: Parameters<typeof asks>): ExchangeKind => ({ ...asks(
 const { AddPartitionsToTxn, AlterPartition, Fetch, JoinGroup, SyncGroup, WriteTxnMarkers } = ApiKey
 const SHARE_STATE = [ApiKey.ReadShareGroupState, ApiKey.WriteShareGroupState]
 const isrChange = asks('controllers', [AlterPartition], { occasion: 'isr-change' })
-/** A follower closes its connection to a broker that leads none of its partitions any more. */
+/** This needs several partitions, because a follower disconnects from a broker that leads none of its partitions. */
 const replication = answers('brokers', [Fetch], { needs: 'partitions' })
 const truncation: ExchangeKind = { ...replication, occasion: 'divergence' }
 const markers = asks('brokers', [WriteTxnMarkers])
@@ -57,7 +57,7 @@ export const OF_LEADERS: readonly ExchangeKind[] = [
   asks('brokers', SHARE_STATE, { needs: 'shares' }),
 ]
 
-/** By the internal topic in which a coordinator keeps its state. */
+/** The exchanges of each kind of coordinator, keyed by the internal topic that holds its state. */
 export const OF_COORDINATORS: Readonly<Record<string, readonly ExchangeKind[]>> = {
   __transaction_state: [
     markers,

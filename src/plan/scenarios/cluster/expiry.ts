@@ -1,11 +1,10 @@
 /**
- * Expiry within a trial. Kafka forgets committed offsets, transactional ids and producer ids after days. In some plans
- * one of them expires after a few request timeouts instead, some clients are idle for about that long, and a fault
- * hits the broker that holds the state just before or after the expiry. An administrator watches the state
- * (checker `expiry`).
+ * Tests the expiration of committed offsets, transactional ids and producer ids, which normally takes days. In some
+ * plans one of them expires after about a request timeout instead, some clients are idle for about that long, and a
+ * fault hits the broker that holds the state just before or after it expires. An admin client polls the state for the
+ * checker `expiry`.
  *
- * A workload gets these settings only if its checkers know what may expire, and only while clocks agree. These draws
- * have their own random stream, see `scenario.ts`.
+ * A workload gets these settings only if its checkers know what may expire, and only if no clock is skewed.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, type Millis, msToUs } from '../../../base/time.ts'
@@ -19,7 +18,7 @@ import { type Extension, withDrafts } from '../extension.ts'
 /** `idle-producer`: retention removes the batches of a producer whose id does not expire. */
 type Kind = 'offsets' | 'transactional-ids' | 'producer-ids' | 'idle-producer'
 
-/** By workload: the percentage of its plans that gets each kind. */
+/** For each workload, the percentage of its plans that get each kind of expiration. */
 const SHARES: Readonly<Record<string, Partial<Record<Kind, number>>>> = {
   'produce-consume': { 'producer-ids': 4, 'idle-producer': 12 },
   idempotent: { 'producer-ids': 25 },
@@ -35,13 +34,13 @@ const WATCHER = 'watcher'
 const IDLE_PRODUCER = 'idle-producer'
 
 interface Drawn {
-  /** From the last use of the state until it expires, and the interval at which brokers check that. */
+  /** The time from the last use of the state until it expires, and the interval of the brokers' expiration check. */
   readonly lifetimeMs: Millis
   readonly checkMs: Millis
   /** When clients become idle, and for how long. */
   readonly idleAt: Micros
   readonly idleUs: Micros
-  /** True: the fault waits for the expiry. False: it waits for a use of the state, and then for its lifetime. */
+  /** If true, the expiration triggers the fault. Otherwise the fault comes `lifetimeMs` after a use of the state. */
   readonly isAfter: boolean
   readonly nth: number
   readonly delayUs: Micros
@@ -95,7 +94,7 @@ function expiringOffsets(bounds: ScenarioBounds, drawn: Drawn): Partial<Extensio
   const members = clients.flatMap(client =>
     client.kind === 'app' && typeof client.consumer.groupId === 'string' ? [client] : [],
   )
-  // Members that lose their offsets must read everything again, and the checker takes all members for subscribers.
+  // The checker assumes that members reread everything after losing their offsets, and keep their subscriptions.
   if (members.some(({ consumer }) => consumer.autoOffsetReset !== 'earliest') || operations.some(changesSubscription))
     return {}
   const events = [{ kind: 'offset-committed' }, { kind: 'offsets-removed' }] as const
@@ -182,8 +181,8 @@ function expiringProducerIds(bounds: ScenarioBounds, drawn: Drawn): Partial<Exte
 }
 
 /**
- * One more producer writes at the start and at the end. In between retention removes its first batch, so that only
- * producer snapshots know it, and then a broker must load or truncate its log.
+ * Adds a producer that writes only at the start and at the end. In between, retention deletes its first batch, so that
+ * its state survives only in producer snapshots. A fault then makes a broker reload or truncate its log.
  */
 function idleProducer(bounds: ScenarioBounds, drawn: Drawn): Partial<Extension> {
   const { clients, operations, chaosUs, topics } = bounds
@@ -224,7 +223,7 @@ function faultAtExpiry(
   return [{ id: firstId, when, action }]
 }
 
-/** The idle time follows an operation. Operations within it wait until its end, just before or after the expiry. */
+/** Makes the clients idle after one of their operations, by postponing the next ones until about the expiration. */
 function withIdleTime({ operations, chaosUs }: ScenarioBounds, { idleAt, idleUs }: Drawn): PlanOperation[] {
   const start = operations.findLast(({ at }) => at <= idleAt)?.at ?? idleAt
   const end = Math.min(start + idleUs, chaosUs)
@@ -235,7 +234,7 @@ function withIdleTime({ operations, chaosUs }: ScenarioBounds, { idleAt, idleUs 
 
 const oneOf = <T>(list: readonly T[], { pick }: Drawn): T | undefined => list[pick % Math.max(1, list.length)]
 
-/** A partition with a log that lasts and keeps the last batch of each producer as it was written. */
+/** Picks a partition whose topic is neither deleted nor compacted, so each producer's last batch stays intact. */
 function watchedPartition({ topics, operations }: ScenarioBounds, drawn: Drawn): Focus | undefined {
   const isDeleted = (name: string): boolean =>
     operations.some(one => (one.f === 'delete-topic' || one.f === 'recreate-topic') && one.topic === name)

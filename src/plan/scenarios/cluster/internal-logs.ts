@@ -1,9 +1,7 @@
 /**
- * The logs that the cluster keeps for itself. By default a trial is over before the cleaner has compacted the state of
- * groups or transactions, and long before their tombstones and markers expire or the metadata log rolls by age. In some
- * plans all of this happens within seconds, so that coordinators load logs that were compacted, or are being compacted.
- *
- * These draws have their own random stream, see `scenario.ts`.
+ * Speeds up the maintenance of Kafka's internal logs. By default a trial ends before the cleaner has compacted the
+ * state of groups or transactions, and long before their tombstones and markers expire or the metadata log rolls by
+ * age. In some plans all of this happens within seconds, so that coordinators load logs during or after compaction.
  */
 import fc, { type Random } from 'fast-check'
 import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
@@ -11,7 +9,7 @@ import { drawOne } from '../../seed-random.ts'
 
 /** Of the plans with groups or transactions, this percentage compacts their state. */
 const SHARE = 15
-/** Users' own programs keep Kafka's defaults: with short ones Kafka itself loses deletions (cleaned-before-copied). */
+/** Users' programs keep the defaults, since short times trigger Kafka's known issue `cleaned-before-copied`. */
 const WORKLOADS =
   /^(?:transactions|bank|offsets|rebalance|copy-(?:exactly-once|idempotent)|outbox-commit-(?:after|before))$/
 const SHARE_OF_METADATA = 20

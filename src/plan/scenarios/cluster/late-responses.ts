@@ -1,7 +1,7 @@
 /**
- * Late responses across "away and back": one response is held up while its sender or its receiver loses a role and
- * regains it, and arrives before the request has timed out. Only an epoch then tells that the response is outdated.
- * Some chains hold up the request instead. The roles are those of a leader, a coordinator and the active controller.
+ * Delays a response while its sender or receiver loses a role and regains it (the ABA problem). The response arrives
+ * before the request times out, so only an epoch shows that it is stale. Sometimes the request is delayed instead. The
+ * role is that of a partition leader, a coordinator or the active controller.
  */
 import { US_PER_MS } from '../../../base/time.ts'
 import type { Focus } from '../../../nemesis/draw-fields.ts'
@@ -18,12 +18,12 @@ import {
 import { ACTIVE_CONTROLLER, type FaultChain, QUORUM_LED, replica, SUBJECT } from '../fault-chain.ts'
 import type { RoleChange } from './role-change.ts'
 
-/** Percentage of the chains that hold up a request. */
+/** The percentage of cases in which the request is delayed instead of the response. */
 const REQUESTS = 25
 const HELD: TriggerEvent = { kind: 'message-held' }
 const CONTROLLER_ACTIVE: TriggerEvent = { kind: 'controller-active' }
 
-/** A leader of `focus` is away and back. */
+/** Delays a message while the leader of the partition `focus` loses and regains its leadership. */
 export function lateAtLeader(chain: FaultChain, focus: Focus): RoleChange {
   const exchange = drawExchange(chain, OF_LEADERS)
   const isResponse = !chain.isDrawn(REQUESTS)
@@ -34,14 +34,14 @@ export function lateAtLeader(chain: FaultChain, focus: Focus): RoleChange {
     chain.add({ at: 0 }, { kind: 'move-leader', target: leader, scope: 'all' })
   const held = hold(chain, occasionOf(chain, exchange, focus, at), leader, exchange, isResponse)
   const leads: TriggerEvent = { kind: 'became-leader', ...focus }
-  // A request outlasts even the process that has sent it.
+  // A delayed request can still arrive after its sender has restarted.
   const restarts = exchange.asks && !isResponse && chain.isDrawn(50)
   // The follower that is told to truncate leads meanwhile, so that its records are committed after all.
   const successor = diverges ? replica(isResponse ? 'other-end' : 'subject', focus) : undefined
   if (restarts) restartAndLead(chain, chain.next(HELD), focus)
   else moveAwayAndBack(chain, focus, leads, patienceMs(chain.bounds, exchange) / (diverges ? 10 : 1), successor)
   release(chain, held, leads, [{ kind: 'log-append', asLeader: true, ...focus }])
-  // What a leader believes of its ISR matters only when a follower falls behind.
+  // A leader's stale view of the ISR matters only if a follower falls behind.
   const lagMs =
     exchange.occasion === 'isr-change' && chain.isDrawn(60) ? 2 * chain.bounds.server.replicaLagTimeMaxMs : 0
   const from = replica('third-replica', focus)
@@ -51,7 +51,7 @@ export function lateAtLeader(chain: FaultChain, focus: Focus): RoleChange {
   return { word: 'a late response of a leader', takesMs, busy: { focus, fromUs: 0, forUs: takesMs * US_PER_MS } }
 }
 
-/** The coordinator with the state in `state` is away and back. */
+/** Delays a message while the coordinator for the internal partition `state` loses and regains its role. */
 export function lateAtCoordinator(chain: FaultChain, state: Focus): RoleChange {
   const exchange = drawExchange(chain, OF_COORDINATORS[state.topic]!)
   const loaded: TriggerEvent = { kind: 'coordinator-loaded', ...state }
@@ -64,18 +64,21 @@ export function lateAtCoordinator(chain: FaultChain, state: Focus): RoleChange {
   return { word: 'a late response of a coordinator', takesMs: 2 * timeFor(chain.bounds, exchange) }
 }
 
-/** The active controller is away and back. `focus`: the partition whose ISR changes, if the exchange needs that. */
+/**
+ * Delays a message while the active controller loses and regains its role.
+ * @param focus the partition whose ISR changes, if the exchange needs that
+ */
 export function lateAtController(chain: FaultChain, focus: Focus): RoleChange {
   const { server } = chain.bounds
   const exchange = drawExchange(chain, OF_CONTROLLERS)
   const when = occasionOf(chain, exchange, focus, chain.duration(20, 150))
-  // A controller that restarts hands over at once, but only what it has sent can still arrive. One that waits for a
-  // response must keep its process.
+  // A restart is the quickest way to fail over, but the new process cannot receive a response to the old one. A
+  // controller that waits for a response is therefore isolated instead.
   const isResponse = !exchange.asks || !chain.isDrawn(REQUESTS)
   const held = hold(chain, when, exchange.asks ? SUBJECT : ACTIVE_CONTROLLER, exchange, isResponse)
   if (exchange.asks) chain.end(chain.cutVoter(chain.next(CONTROLLER_ACTIVE), SUBJECT), QUORUM_LED)
   else chain.bounce(chain.next(HELD), ACTIVE_CONTROLLER)
-  // The third controller gets no records of the successor, so the previous controller has the best log to follow it.
+  // The third voter gets no records from the new leader, so the former leader is best placed to be re-elected.
   const behind = chain.clog(chain.next(QUORUM_LED), SUBJECT, { role: 'third-controller', pick: 0 })
   const within = server.quorumElectionTimeoutMs * US_PER_MS
   chain.bounce(chain.next(CONTROLLER_ACTIVE, { after: chain.duration(0, 20), within }), { role: 'struck', pick: 0 })
@@ -84,12 +87,12 @@ export function lateAtController(chain: FaultChain, focus: Focus): RoleChange {
   const takesMs = timeFor(chain.bounds, exchange) + (exchange.asks ? 2 * server.quorumFetchTimeoutMs : 0)
   const change = { word: 'a late response of a controller', takesMs }
   if (!exchange.asks && !exchange.apiKeys.includes(ApiKey.Fetch)) return change
-  // With Kafka's proportions, a request of the quorum often times out before two elections have ended.
+  // With Kafka's usual ratio of timeouts, a quorum request would often time out before the two elections end.
   const quorumRequestTimeoutMs = 5 * server.quorumRequestTimeoutMs
   return { ...change, server: { quorumRequestTimeoutMs }, settleMs: 2 * quorumRequestTimeoutMs }
 }
 
-/** The heartbeat with which a leader asks to shut down arrives when its next process leads again. */
+/** Delays a broker's request for a controlled shutdown until it has restarted and is the leader again. */
 export function lateShutdownRequest(chain: FaultChain, focus: Focus): RoleChange {
   const apiKey = chain.bounds.cluster.metadata === 'zookeeper' ? ApiKey.ControlledShutdown : ApiKey.BrokerHeartbeat
   const heartbeat: ExchangeKind = { apiKeys: [apiKey], asks: true, peers: 'controllers' }
@@ -111,7 +114,7 @@ function drawExchange(chain: FaultChain, exchanges: readonly ExchangeKind[]): Ex
   return chain.oneOf(exchanges.filter(({ needs }) => needs === undefined || has[needs]))
 }
 
-/** Adds the faults that bring the exchange about, from `at` on. Returns the moment just before the exchange. */
+/** Adds the faults that provoke the exchange, starting at `at`. Returns a trigger that fires just before it. */
 function occasionOf(chain: FaultChain, { occasion }: ExchangeKind, focus: Focus, at: number): Trigger {
   const follower = replica('isr-follower', focus, chain.oneOf([0, 1]))
   if (occasion === undefined) return { at }
@@ -144,7 +147,7 @@ function occasionOf(chain: FaultChain, { occasion }: ExchangeKind, focus: Focus,
   }
 }
 
-/** `holder`: of the role. */
+/** Delays the message of the exchange. `holder` is the leader, coordinator or controller. */
 function hold(chain: FaultChain, when: Trigger, holder: Target, exchange: ExchangeKind, isResponse: boolean): number {
   const { apiKeys, peers, asks } = exchange
   return chain.add(when, {
@@ -158,12 +161,12 @@ function hold(chain: FaultChain, when: Trigger, holder: Target, exchange: Exchan
   })
 }
 
-/** How long the side that asks waits for its response. */
+/** Returns how long the sender of the request waits for its response. */
 function patienceMs({ server, requestTimeoutMs }: PlanContext, { peers }: ExchangeKind): number {
   return peers === 'clients' ? requestTimeoutMs : server.replicaSocketTimeoutMs
 }
 
-/** About how long it takes to bring the exchange about, and to be away and back. */
+/** Estimates the time needed to provoke the exchange, and to move the role away and back. */
 function timeFor(bounds: PlanContext, exchange: ExchangeKind): number {
   const { occasion } = exchange
   const lagMs = occasion === 'isr-change' ? 1.5 * bounds.server.replicaLagTimeMaxMs : 0
@@ -175,7 +178,11 @@ function restartMs({ server }: PlanContext): number {
   return 200 + server.brokerSessionTimeoutMs + 3 * server.brokerHeartbeatIntervalMs
 }
 
-/** `serves`: the event at which a broker has taken the role over. `successor`: absent for any in-sync follower. */
+/**
+ * Moves the leadership to another replica and back.
+ * @param serves the event that shows that a broker has taken over the role
+ * @param successor the temporary leader, by default any in-sync follower
+ */
 function moveAwayAndBack(
   chain: FaultChain,
   focus: Focus,
@@ -195,7 +202,7 @@ function restartAndLead(chain: FaultChain, when: Trigger, focus: Focus): void {
   chain.moveLeader(rejoined, replica('former-leader', focus))
 }
 
-/** Lets the message go soon after the return, or when the next piece of work has begun that it could be taken for. */
+/** Delivers the message soon after the role is regained, or during later work to which it could be misapplied. */
 function release(chain: FaultChain, held: number, returned: TriggerEvent, work: readonly TriggerEvent[]): void {
   const on = chain.oneOf([returned, ...work])
   const within = chain.bounds.requestTimeoutMs * US_PER_MS

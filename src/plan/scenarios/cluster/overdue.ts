@@ -1,9 +1,7 @@
 /**
- * Overdue requests: one request, and all later requests from the same sender to the same broker, are held for about the
- * delivery timeout, mostly until the sender has given up, and then arrive. Other outages are shorter than a delivery
- * timeout, so without this fault a request that a client has given up, aborted or repeated would never arrive late.
- * Only some plans get this fault. These draws have their own random stream, so that the rest of the plan does not
- * depend on them (`scenario.ts`).
+ * Holds one request, and all later ones from the same sender to the same broker, for about the delivery timeout. They
+ * usually arrive after the sender has given up. Other outages are shorter than the delivery timeout, so without this
+ * fault a broker would never receive a request that its client has abandoned.
  */
 import fc, { type Random } from 'fast-check'
 import type { Coordinators } from '../../../nemesis/draw-action.ts'

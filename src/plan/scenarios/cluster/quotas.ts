@@ -1,11 +1,10 @@
 /**
- * Draws a client quota that is set while clients work: for one client or for all, low enough to throttle. These draws
- * have their own random stream, so that the other draws of a seed stay unchanged (`scenario.ts`).
+ * Sets a client quota during the run, for one client or for all, that is low enough to cause throttling.
  *
- * A client may still be throttled when its quota has already been removed. The settle phase, in which clients finish
- * after the faults, must therefore be as long as a client may be throttled. For a byte rate, that is the time for all
- * bytes that the client ever sends or reads at that rate, doubled for retries. For a request quota, it is one window.
- * For partition changes, it is the time for the largest possible request.
+ * A client may still be throttled after its quota has been removed, so the recovery time after the faults is extended
+ * by the longest possible throttle time. For a byte rate, that is the time to transfer all of the client's bytes at
+ * that rate, doubled for retries. For a request quota, it is one quota window. For the controller mutation rate, it is
+ * the time for the largest possible request.
  */
 import fc, { type Random } from 'fast-check'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
@@ -20,8 +19,8 @@ export interface QuotaBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   readonly chaosUs: number
   /**
-   * The plan has faults of clocks. Token buckets use the wall clock: a controller rejects changes for as long as its
-   * clock was set back.
+   * Whether the plan has clock faults. Token buckets use the wall clock, so a controller whose clock is set back
+   * rejects mutations for that long.
    */
   readonly clocksFail: boolean
 }
@@ -41,9 +40,9 @@ const SERVER = {
   controllerQuotaWindowSizeSeconds: 1,
 }
 const WINDOW_MS = 1_000
-/** Size of a record beside its padding. */
+/** The approximate size of a record without its padding. */
 const RECORD_BYTES = 100
-/** Upper limit, by assumption, of the partitions that one request creates or deletes. */
+/** The assumed maximum number of partitions that one request creates or deletes. */
 const MAX_PARTITIONS = 12
 
 /** Approximate number of bytes that these operations send. */
@@ -66,8 +65,9 @@ function mostBytes(name: QuotaName, operations: readonly PlanOperation[]): numbe
 }
 
 /**
- * Quotas that can limit this client; a quota that is listed twice is drawn twice as often. Members of share groups get
- * only the request quota, because it throttles both their fetches and their heartbeats, which use separate connections.
+ * Returns the quotas that can limit this client. A quota that is listed twice is chosen twice as often. Share consumers
+ * get only the request quota, because it throttles both their fetches and their heartbeats, which use separate
+ * connections.
  */
 function limitsOf(client: ClientSpec, clocksFail: boolean): readonly QuotaName[] {
   switch (client.kind) {

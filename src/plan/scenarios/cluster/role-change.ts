@@ -1,10 +1,10 @@
-/** What a chain of quick changes of a role (role-changes.ts) needs of its plan, beside its faults. */
+/** The time, traffic and settings that a fault sequence of role-changes.ts needs from its plan. */
 import type { Micros, Millis } from '../../../base/time.ts'
 import type { BuggifySite } from '../../../config/buggify.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
 import type { Focus } from '../../../nemesis/draw-fields.ts'
 
-/** A time in which a partition should get a record every few milliseconds. */
+/** A period in which a partition should receive a record every few milliseconds. */
 export interface Busy {
   readonly focus: Focus
   readonly fromUs: Micros
@@ -12,9 +12,9 @@ export interface Busy {
 }
 
 export interface RoleChange {
-  /** Describes the plan. */
+  /** A label for the plan's list of features. */
   readonly word: string
-  /** How long the chain needs from the beginning of the fault phase. */
+  /** How long the fault sequence takes, from the start of the fault phase. */
   readonly takesMs: Millis
   readonly busy?: Busy
   readonly server?: Partial<ServerConfig>

@@ -1,8 +1,8 @@
 /**
- * Some plans get one chain of faults in which a role changes hands faster than timeouts expire: a late response across
- * "away and back" (late-responses.ts), or a quick succession (successions.ts). In others a confirmation is
- * outstanding (unconfirmed.ts). The chain is the prelude of its plan (prelude.ts). These draws have their own
- * random stream, see `scenario.ts`.
+ * Adds a fault sequence in which a leader, coordinator or controller changes faster than timeouts expire. It delays a
+ * message while the role moves away and back (late-responses.ts), elects several leaders in quick succession
+ * (successions.ts), or withholds an acknowledgement (unconfirmed.ts). The sequence runs first, while the cluster is
+ * still healthy (prelude.ts).
  */
 import fc, { type Random } from 'fast-check'
 import { partitionForId } from '../../../base/java-hash.ts'
@@ -21,13 +21,13 @@ import { nextHosts, withDrafts } from '../extension.ts'
 import { FaultChain } from '../fault-chain.ts'
 import type { Busy, RoleChange } from './role-change.ts'
 
-/** Records that a busy partition gets. */
+/** The number of records that are written to the targeted partition during the sequence. */
 const WRITES = 16
 
 export function drawRoleChanges(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { basis, schedule, operations, clients, others, firstId } = bounds
   if (!allowsChain(bounds, schedule)) return {}
-  // Only the general workload takes any further records. Its own operations then wait for the end of the prelude.
+  // Only `produce-consume` accepts extra records. Its own operations are then postponed until the sequence ends.
   const takesWrites = basis.workload === 'produce-consume' && basis.options.operations === 0
   const producers = takesWrites ? twoProducers(clients) : []
   const chain = new FaultChain(bounds, random)
@@ -46,7 +46,7 @@ export function drawRoleChanges(bounds: ScenarioBounds, random: Random): Scenari
   const prelude = { us, endId: end.id, postponed: (takesWrites ? others : schedule.faults).map(({ id }) => id) }
   const drawn = { ...needs, faults: [...chain.faults, end], wordsOfFaults: [word], prelude }
   if (!takesWrites) return drawn
-  // Consumers read during the prelude, too.
+  // Consumers start at once, so that they read during the sequence too.
   const later = operations.map(one => ({ ...one, at: one.f === 'consume' ? 0 : one.at + us }))
   const writes = busy === undefined ? [] : writesOf(busy, producers).filter(({ at }) => at <= bounds.chaosUs + us)
   const addedClients = producers.filter(producer => writes.length > 0 && !clients.includes(producer))
@@ -57,11 +57,11 @@ function allowsChain({ services, operations, others }: ScenarioBounds, { maxFaul
   return (
     // A chain alone has more faults than the low rate allows.
     maxFaults > MAX_FAULTS.low &&
-    // A sequence that has replaced the schedule is to stay alone.
+    // If an earlier scenario has replaced the general schedule, its faults must run undisturbed.
     faults.every(fault => others.includes(fault)) &&
     // Services have faults of their own.
     services.length === 0 &&
-    // A new order of replicas could undo a reassignment of the workload.
+    // Moving a leader reorders the replicas, which could undo a reassignment by the workload.
     !operations.some(({ f }) => f === 'reassign')
   )
 }
@@ -77,13 +77,13 @@ function writesOf({ focus, fromUs, forUs }: Busy, producers: readonly ClientSpec
   ]
 }
 
-/** A producer waits for one write at a time, so a second one is needed for other records at the same offsets. */
+/** A producer waits for its pending write, so it takes a second one to write other records at the same offsets. */
 function twoProducers(clients: readonly ClientSpec[]): readonly ClientSpec[] {
   const [first, second] = clients.filter(({ kind }) => kind === 'producer')
   return [first!, second ?? { ...first!, host: nextHosts(clients)[0] }]
 }
 
-/** `dice`: from 0 to 99. Undefined if it falls on none of the chains that fit the cluster. */
+/** Picks a fault sequence that fits the cluster, or none, according to `dice`, a random number from 0 to 99. */
 function drawChain(chain: FaultChain, dice: number, producers: readonly ClientSpec[]): RoleChange | undefined {
   const writers = producers.map(({ host }) => host)
   const { topics, partitions, servers } = chain.bounds
@@ -92,7 +92,7 @@ function drawChain(chain: FaultChain, dice: number, producers: readonly ClientSp
   const states = coordinatorStates(chain.bounds)
   const hasFollowers = topic.replicationFactor > 1
   const hasStandbys = servers.filter(({ roles }) => roles.every(role => role === 'controller')).length > 2
-  // Only records that all replicas have acknowledged must outlast their leader.
+  // Only records that were written with acks=all must survive a change of leader.
   const isAcknowledgedByAll = producers.some(client => client.kind === 'producer' && client.config.acks === -1)
   const isIdempotent = producers.some(client => client.kind === 'producer' && client.config.enableIdempotence === true)
   const chains: readonly (readonly [percent: number, fits: boolean, draw: () => RoleChange])[] = [

@@ -1,7 +1,6 @@
 /**
- * Draws a rolling change: the new configuration of the servers, and whether the cluster starts with an older metadata
- * version that is then raised. The new configuration changes only settings that no guarantee depends on. These draws
- * have a random stream of their own, so that a change here does not alter the rest of a seed's plan (`scenario.ts`).
+ * Generates a rolling restart with a new server configuration, and sometimes an upgrade from an older metadata version.
+ * The new configuration changes only settings on which no guarantee depends.
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'

@@ -1,6 +1,6 @@
 /**
- * Threads that stall between two steps for much longer than interleaving delays them, while faults go on around them
- * (fault `stall`). These draws have their own random streams, see `scenario.ts`.
+ * Scenarios in which a server thread stalls between two steps (the fault `stall`) while the cluster moves on. These
+ * stalls are much longer than the simulator's ordinary scheduling delays.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
@@ -10,7 +10,7 @@ import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { stranding } from '../replication/exposure.ts'
 
-/** Percentages of the plans that each situation fits. */
+/** The percentage of eligible plans that get each scenario. */
 const SHARES = { slowCommittedReads: 20, restartDuringStall: 15, unsentRecords: 6 }
 
 const roleOf = (role: Role, focus: Focus, pick = 0): Target => ({ role, pick, ...focus })
@@ -27,7 +27,7 @@ export function isDrawn(bounds: ScenarioBounds, random: Random, share: number, n
   return fits && drawOne(fc.integer({ min: 0, max: 99 }), random) < share
 }
 
-/** Draws the faults of a situation for `share` percent of the plans. */
+/** Generates the faults of a scenario in `share` percent of the plans. */
 export function sometimes(
   bounds: ScenarioBounds,
   random: Random,
@@ -41,14 +41,14 @@ export function sometimes(
 export const ownPartitions = ({ partitions }: ScenarioBounds): readonly Focus[] =>
   partitions.filter(({ topic }) => !topic.startsWith('__'))
 
-/** A time in this part of the phase with faults. */
+/** Generates a time between two fractions of the fault phase. */
 const between = ({ chaosUs }: ScenarioBounds, from: number, to: number): Arbitrary<Micros> =>
   fc.integer({ min: Math.floor(chaosUs * from), max: Math.floor(chaosUs * to) })
 
 const sessions = ({ server }: ScenarioBounds, from: number, to: number): Arbitrary<Micros> =>
   micros(Math.floor(server.brokerSessionTimeoutMs * from), server.brokerSessionTimeoutMs * to)
 
-/** For much of the trial, transactions begin, are replicated and end in the middle of every read_committed fetch. */
+/** Stalls every read_committed fetch for much of the trial, so that transactions begin and end during a fetch. */
 export function drawSlowCommittedReads(bounds: ScenarioBounds, random: Random): ScenarioParts {
   if (bounds.coordinators.transactions.length === 0) return {}
   const brokers = bounds.servers.filter(({ roles }) => roles.includes('broker'))
@@ -69,7 +69,7 @@ export function drawSlowCommittedReads(bounds: ScenarioBounds, random: Random): 
   return sometimes(bounds, random, { share: SHARES.slowCommittedReads, needs: ['crash'], words, faults: () => faults })
 }
 
-/** True if the survivability budget lets one broker lose data (`lossyBudget`). */
+/** Whether the configuration tolerates the loss of one broker's data (see `lossyBudget`). */
 export const survivesLoss = ({ server, topics }: ScenarioBounds): boolean =>
   server.eligibleLeaderReplicasEnable && server.minInsyncReplicas > 1 && topics.every(t => t.replicationFactor > 1)
 

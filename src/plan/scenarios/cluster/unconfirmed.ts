@@ -1,6 +1,6 @@
 /**
- * Work goes on while earlier work waits for its confirmation: a producer writes without hearing of its earlier batches,
- * or a leader commits records while the controller has not answered its change of the ISR.
+ * Fault sequences that withhold an acknowledgement while work continues. A producer keeps writing without responses to
+ * its earlier batches, or a leader commits records while its AlterPartition request is pending.
  */
 import { msToUs, US_PER_MS } from '../../../base/time.ts'
 import type { Focus } from '../../../nemesis/draw-fields.ts'
@@ -10,8 +10,8 @@ import { type FaultChain, replica } from '../fault-chain.ts'
 import type { RoleChange } from './role-change.ts'
 
 /**
- * The leader's responses to `writer` are held up while it sends several batches. Then the connection ends, so the
- * producer has to repeat batches that are in the log: at the same leader, at its next process, or at its successor.
+ * Holds the leader's responses to `writer` while it sends several batches, and then closes the connection. The producer
+ * must retry batches that are already in the log, at the same leader, the restarted leader or a new one.
  */
 export function lostAcknowledgements(chain: FaultChain, focus: Focus, writer: string): RoleChange {
   const at = chain.duration(100, 160)
@@ -28,9 +28,10 @@ export function lostAcknowledgements(chain: FaultChain, focus: Focus, writer: st
 }
 
 /**
- * A follower stops fetching until the leader proposes to remove it from the ISR. That proposal is held up, or the
- * response to the next one, which adds the follower again. So only the controller has the follower in the ISR for
- * certain. The follower copies nothing meanwhile, and is elected at the next commit, or after some time without one.
+ * Stops a follower's fetches until the leader proposes to remove it from the ISR. Either that AlterPartition request is
+ * held, or the response to the next one, which adds the follower again. In both cases the controller has the follower
+ * in the ISR, and the leader cannot be sure. The follower replicates nothing meanwhile, and is elected when the high
+ * watermark next advances, or after a timeout.
  */
 export function unconfirmedIsrChange(chain: FaultChain, focus: Focus): RoleChange {
   const { maxOutageUs: durationUs, server } = chain.bounds
@@ -56,7 +57,7 @@ export function unconfirmedIsrChange(chain: FaultChain, focus: Focus): RoleChang
   const committed: TriggerEvent = { kind: 'high-watermark', asLeader: true, ...focus }
   chain.moveLeader(chain.next(committed, { after: chain.duration(2, 20), within: msToUs(lagMs) }), elected)
   for (const id of [starved, held]) chain.end(id, { kind: 'became-leader', ...focus }, { within: msToUs(lagMs) })
-  // The leader looks for lagging followers twice in replica.lag.time.max.ms.
+  // The leader checks for lagging followers every half of replica.lag.time.max.ms.
   const takesMs = Math.round(50 + 2 * lagMs)
   return { word: 'an unconfirmed change of the ISR', takesMs, busy: { focus, fromUs: 0, forUs: msToUs(takesMs) } }
 }

@@ -1,7 +1,6 @@
 /**
  * Rebalances under load: a burst of input comes just before an instance of a pipeline joins or leaves. The other
  * members then learn of the rebalance, and go through its steps, while they work on polls with several records.
- * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import { msToUs } from '../../../base/time.ts'
@@ -41,7 +40,7 @@ export function drawBacklog({ topics, clients, operations, chaosUs }: ScenarioBo
       size: 0,
     })),
   )
-  // A burst lasts for some heartbeats, so that it is not over when the members learn of the rebalance.
+  // Processing a burst takes several heartbeat intervals, so members are still busy when the rebalance starts.
   const recordUs = (5 * msToUs(heartbeatIntervalMs!)) / size
   const workUs = Math.round(commitsEach ? recordUs : recordUs * maxPollRecords)
   const limit = (client: ClientSpec): ClientSpec =>

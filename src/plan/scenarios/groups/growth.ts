@@ -1,7 +1,6 @@
 /**
- * A partition that is added to the topic of the `share-queue` workload while its group reads, and a producer that
- * writes to it (`workloads/clients/grow-queue.ts`). It reaches the known issue KAFKA-20742.
- * These draws have their own random stream, see `scenario.ts`.
+ * Adds a partition to the topic of the `share-queue` workload while its group is reading, and a producer that writes to
+ * it (`workloads/clients/grow-queue.ts`). This can trigger the known issue KAFKA-20742.
  */
 import fc, { type Random } from 'fast-check'
 import type { OperationDraft } from '../../../config/workload.ts'

@@ -1,7 +1,7 @@
 /**
- * An import job beside the group of the `rebalance` workload (`workloads/pipeline/import-job.ts`): a classic consumer.
- * Its topic is deleted, created again and filled at about the time of its commit. This reaches the known issue
- * offsets-by-name. These draws have their own random stream, see `scenario.ts`.
+ * Adds an import job (`workloads/pipeline/import-job.ts`), which is a classic consumer, to the `rebalance` workload.
+ * Its topic is deleted, recreated and refilled at about the time of its offset commit. This can trigger the known issue
+ * `offsets-by-name`.
  */
 import fc, { type Random } from 'fast-check'
 import { IMPORT, type OperationDraft } from '../../../config/workload.ts'

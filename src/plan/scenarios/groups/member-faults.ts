@@ -1,12 +1,12 @@
 /**
- * Faults aimed at the members of the pipeline workloads:
+ * Faults that target the consumers of the pipeline (consume-process-produce) workloads:
  *
- * - A member dies in its work, when it has polled records and has not processed them yet.
- * - A member stalls in its work until its group has given its partitions to another member, and then goes on.
+ * - A member dies after it has polled records and before it has processed them.
+ * - A member stalls during processing until its partitions have been reassigned, and then continues.
  * - A member restarts, and the coordinator moves as soon as the member has its partitions again.
  *
- * Each is in a few of all plans, and in many of those whose settings make Kafka guarantee most at that moment. Each has
- * its own random stream, see `scenario.ts`.
+ * Each occurs in a few of all plans, and much more often with the settings that it tests: auto-commit, transactions and
+ * static membership, respectively.
  */
 import fc, { type Random } from 'fast-check'
 import { msToUs, usToMs } from '../../../base/time.ts'
@@ -30,7 +30,7 @@ const RESTART_OF_STATIC_MEMBER = 80
 const SUBJECT: Target = { role: 'subject', pick: 0 }
 const WORK_BEGINS: TriggerEvent = { kind: 'mark', name: 'member-begins-work' }
 const ASSIGNED: TriggerEvent = { kind: 'client-rebalance', change: 'assigned' }
-/** Longer than a commit takes to reach its coordinator. */
+/** The minimum processing time. It is longer than a commit takes to reach its coordinator. */
 const LEAST_WORK_US = 40_000
 
 export const isInstance = (operation: PlanOperation): operation is Run =>
@@ -46,7 +46,7 @@ const kill = (target: Target, durationUs: number): FaultAction => ({
   durationUs,
 })
 
-/** A fault can fire in the work only if the work takes time. */
+/** Makes the processing of records take time, so that a fault can interrupt it. */
 function withWork(operations: readonly PlanOperation[]): PlanOperation[] {
   return operations.map(one => (isInstance(one) ? { ...one, workUs: Math.max(one.workUs ?? 0, LEAST_WORK_US) } : one))
 }
@@ -57,9 +57,9 @@ export function drawDeathInWork(bounds: ScenarioBounds, random: Random): Scenari
   const share = isAutomatic ? DEATH_WITH_AUTO_COMMIT : USUAL_SHARE
   if (drawOne(fc.nat(99), random) >= share || !families.includes('crash')) return {}
   const death = fc.record({ nth: fc.constantFrom(1, 1, 2), after: fc.nat(LEAST_WORK_US / 2), downUs: micros(5, 300) })
-  // With auto-commit, the work that matters most follows a poll that has committed.
+  // With auto-commit, the critical case is a poll that both commits offsets and returns records.
   const on: TriggerEvent = isAutomatic ? { kind: 'mark', name: 'poll-commits-and-returns-records' } : WORK_BEGINS
-  // A commit is due at every poll that follows some work.
+  // With this interval, every poll that follows some processing commits.
   const commitOften = (client: ClientSpec): ClientSpec =>
     client.kind === 'app' && isAutomatic
       ? { ...client, consumer: { ...client.consumer, autoCommitIntervalMs: usToMs(LEAST_WORK_US) } }
@@ -78,7 +78,7 @@ export function drawDeathInWork(bounds: ScenarioBounds, random: Random): Scenari
   }
 }
 
-/** A stall as the only fault of a plan with transactions: other faults often keep the group from moving on. */
+/** Makes a stall the only fault of a transactional plan, since other faults often keep the group from rebalancing. */
 export function drawLoneStall(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const isTransactional = firstApp(bounds.clients).producer.transactionalId !== undefined
   return isTransactional ? drawStallInWork(bounds, random, STALL_WITH_TRANSACTIONS) : {}
@@ -100,7 +100,7 @@ export function drawStallInWork(bounds: ScenarioBounds, random: Random, share = 
   const [, successor] = operations.filter(isInstance)
   // Another member must be there to take over.
   const stay = ({ forUs: _, ...run }: Run): Run => ({ ...run, at: 0 })
-  // The coordinator of the group must fence the member, not the timeout of its transaction.
+  // The transaction must not time out first, so that it is the group coordinator that fences the member.
   const outlast = (client: ClientSpec): ClientSpec => {
     if (client.kind !== 'app' || client.producer.transactionTimeoutMs === undefined) return client
     const transactionTimeoutMs = Math.max(client.producer.transactionTimeoutMs, Math.ceil(usToMs(2 * maxOutageUs)))

@@ -1,8 +1,7 @@
 /**
- * Members of a pipeline workload that change their subscription, or are busy. One member subscribes to another
- * topic for a while, which takes two rebalances. In most of these plans the other members do not poll during both,
- * so that they are assigned partitions and lose them again before they have taken them over.
- * These draws have their own random stream, see `scenario.ts`.
+ * Members of a pipeline workload that change their subscription, or are busy. One member subscribes to another topic
+ * for a while, which takes two rebalances. In most of these plans the other members do not poll during both, so that
+ * they are assigned partitions and lose them again before they have taken them over.
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
@@ -10,9 +9,9 @@ import type { PlanOperation } from '../../../config/workload.ts'
 import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-/** Percentage of plans in which a subscription changes: of `rebalance`, and of other pipelines. */
+/** The percentage of plans in which a subscription changes, for `rebalance` and for the other pipeline workloads. */
 const SHARES = { rebalance: 50, other: 12 }
-/** Times as parts of max.poll.interval.ms. A member that is busy for more than the whole leaves its group. */
+/** These times are fractions of max.poll.interval.ms. A member that is busy for longer than that leaves its group. */
 const BUSY = [0, 0.9, 0.9, 0.9, 0.9, 1.3]
 const JOINED_AFTER = 0.3
 const BUSY_BEFORE = 0.05

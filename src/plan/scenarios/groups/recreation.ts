@@ -1,8 +1,7 @@
 /**
- * A second topic for the group of the `rebalance` workload, which an admin client deletes and creates again. The topic
- * stays empty. It gives members assignments with topic ids that their metadata lacks, and commits and offset fetches
- * that the coordinator refuses, while they must go on reading their input.
- * These draws have their own random stream, see `scenario.ts`.
+ * Subscribes the group of the `rebalance` workload to a second, empty topic, which an admin client deletes and
+ * recreates. Members then get assignments with topic ids that are not in their metadata, and the coordinator rejects
+ * some commits and offset fetches. The members must keep reading their input nevertheless.
  */
 import fc, { type Random } from 'fast-check'
 import type { OperationDraft } from '../../../config/workload.ts'

@@ -1,7 +1,6 @@
 /**
  * The leader of a share-partition moves right after it has stored an acknowledgement, while workers take fewer records
  * at a time than a batch has. The next leader then finds records of one batch in different states.
- * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import type { ClientSpec } from '../../../config/workload.ts'

@@ -1,7 +1,6 @@
 /**
- * Draws the settings of share groups (KIP-932): lock duration, delivery limit, records in flight, and how often their
- * state is written as a snapshot. They have their own random stream, so that they leave the rest of every plan
- * unchanged (`scenario.ts`).
+ * Generates the settings of share groups (KIP-932): the lock duration, the delivery limit, the number of records in
+ * flight, and how often their state is written as a snapshot.
  */
 import fc, { type Random } from 'fast-check'
 import type { ShareSettings } from '../../../config/share.ts'

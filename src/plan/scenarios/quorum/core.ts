@@ -1,9 +1,8 @@
 /**
- * Cuts one controller, or one server of the ensemble, off from the other voters permanently in some plans, while brokers and clients still reach it.
- * The remaining voters are a sufficient core: they must make progress alone, and no broker or client may keep using the
- * isolated controller (after TigerBeetle, which heals only a core before it demands progress).
- *
- * These draws have their own random stream, so that the rest of the plan does not depend on them (`scenario.ts`).
+ * Permanently cuts one controller or ZooKeeper server off from the other voters, while brokers and clients can still
+ * reach it. The remaining majority must make progress alone, and no broker or client may keep using the isolated
+ * controller. This follows TigerBeetle's liveness testing, which heals only a core of replicas before it requires
+ * progress.
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
@@ -17,7 +16,7 @@ export interface CoreBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   /** Length of the phase with faults, in microseconds. */
   readonly chaosUs: number
-  /** Faults drawn so far. If voters change or are lost permanently, the rest might not be a majority. */
+  /** The faults generated so far. If they change the voters or stop a server for good, no majority might remain. */
   readonly others: readonly Fault[]
 }
 

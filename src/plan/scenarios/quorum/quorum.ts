@@ -1,7 +1,6 @@
 /**
- * Draws the metadata quorum of a plan: whether snapshots are taken during a trial, how soon the log is cleaned after
- * them, and whether voters are recorded in the log (KIP-853) and change.
- * These draws have their own random stream, so the rest of the plan does not depend on them (`scenario.ts`).
+ * Generates the settings of the KRaft quorum: whether snapshots are taken during a trial, how soon the log is cleaned
+ * after them, and whether the quorum is dynamic (KIP-853) and its voters change.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
@@ -50,7 +49,7 @@ export function drawQuorum(bounds: QuorumBounds, random: Random): ScenarioParts 
     words.push('metadata snapshots')
   }
   const controllers = bounds.servers.filter(({ roles }) => roles.includes('controller'))
-  // The voters of a user's cluster are given.
+  // A cluster that the user has described keeps its voters.
   if (!drawn.dynamic || bounds.given?.cluster !== undefined) return { server, faults: [], words }
   server.quorumKraftVersion = 1
   words.push('voters recorded')
@@ -73,7 +72,7 @@ export function drawQuorum(bounds: QuorumBounds, random: Random): ScenarioParts 
   }
 }
 
-/** `mayReplace`: some controllers are not brokers. Only their disks may be replaced by empty disks. */
+/** @param mayReplace whether there are dedicated controllers. Only their disks may be replaced with empty ones. */
 function membershipFault(bounds: QuorumBounds, mayReplace: boolean): Arbitrary<Omit<Fault, 'id'>> {
   const at = fc.integer({ min: 0, max: Math.floor(bounds.chaosUs / US_PER_MS) }).map(ms => ({ at: ms * US_PER_MS }))
   const when: Arbitrary<Trigger> = fc.oneof(

@@ -1,9 +1,7 @@
 /**
- * Settings and faults of the log cleaner, for plans with compacted topics: short pauses between runs, a key map for
- * all keys or for hardly any, and segments that are read at once or slowly. If servers may crash, some crash right
- * after a swap of segments, before the new names are durable, or while the next segment is written.
- *
- * These draws have their own random stream, so that the rest of the plan does not depend on them (`scenario.ts`).
+ * Generates settings and faults for the log cleaner, in plans with compacted topics. The cleaner has a short backoff,
+ * an offset map that is either large or tiny, and fast or slow reads. If servers may crash, some crash just after a
+ * segment swap, before the renames are durable, or while the next segment is written.
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
@@ -27,7 +25,7 @@ export function drawCleaner(
 ): ScenarioParts {
   const compacted = topics.filter(({ configs }) => configs['cleanup.policy']?.includes('compact') === true)
   if (compacted.length === 0) return { server: {}, faults: [], words: [] }
-  // A key map that is soon full ends between the batches and markers of transactions.
+  // A tiny offset map makes a cleaning pass end between the batches of a transaction and its marker.
   const hasManyTransactions = operations.filter(({ f }) => f === 'transact').length >= MANY_TRANSACTIONS
   const { server, crashes } = drawOne(
     fc.record({

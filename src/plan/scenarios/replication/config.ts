@@ -1,7 +1,6 @@
 /**
- * Configurations that an administrator changes while the cluster runs, and later restores: min.insync.replicas, and
- * retention where the workload does not need old records. In some plans, brokers also have room for only one or two
- * fetch sessions. These draws have their own random stream; other draws stay unchanged (`scenario.ts`).
+ * Changes topic configs while the cluster runs, and later restores them: min.insync.replicas, and retention if the
+ * workload does not need old records. Some plans also limit brokers to one or two fetch sessions.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
@@ -19,7 +18,7 @@ export interface ConfigBounds extends ScenarioSlot {
   readonly chaosUs: number
 }
 
-/** `former`: the value to restore; null: the topic had no value of its own. */
+/** `former` is the value to restore, or null if the topic had no override. */
 type Change = readonly [name: string, value: string, former: string | null]
 
 const often = (percent: number): Arbitrary<boolean> => fc.integer({ min: 0, max: 99 }).map(n => n < percent)

@@ -1,11 +1,10 @@
 /**
- * In some plans one broker leaves permanently, and all servers are killed once and restart. The remaining brokers are a
- * sufficient core: they must make progress without the missing broker. These draws have their own random stream, see
- * `scenario.ts`.
+ * Stops one broker permanently, and kills and restarts all servers once. The remaining brokers must make progress
+ * without it. The broker leaves in one of three ways:
  *
- *   shutdown             the broker shuts down cleanly; the other brokers have all its records
- *   crash while joining  the broker restarts after a crash, and dies while it is being added to the ISR again
- *   crash at its start   the broker dies as soon as the controller has registered it
+ * - It shuts down cleanly, so the other brokers have all its records.
+ * - It restarts after a crash, and dies while it is being added to the ISR again.
+ * - It dies as soon as the controller has registered it.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, US_PER_MS } from '../../../base/time.ts'
@@ -20,9 +19,9 @@ export interface DepartureBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   readonly partitions: readonly Focus[]
   readonly chaosUs: Micros
-  /** Replicas that a partition can do without. */
+  /** The number of replicas that a partition can lose and still meet min.insync.replicas. */
   readonly spare: number
-  /** Faults drawn so far. If voters change or another server is lost permanently, the rest might not suffice. */
+  /** The faults generated so far. If they change the voters or stop a server for good, too few might remain. */
   readonly others: readonly Fault[]
 }
 

@@ -1,8 +1,8 @@
 /**
- * The end offset right after a failover. One to three admin clients request the end of a partition again and again, as
- * lag exporters do, some with read_committed. Its leader stops soon after it has advanced the high watermark, before
- * its followers know. In most of these plans the next leader is then cut off from the other brokers for a while, so
- * that its high watermark stays behind. These draws have their own random stream, see `scenario.ts`.
+ * Tests the end offset right after a failover. One to three admin clients poll the end offset of a partition, as lag
+ * exporters do, some with read_committed. The leader stops soon after it has advanced the high watermark, before its
+ * followers know. In most of these plans the next leader is then cut off from the other brokers for a while, so that
+ * its high watermark stays behind.
  */
 import fc, { type Random } from 'fast-check'
 import { msToUs } from '../../../base/time.ts'
@@ -16,7 +16,7 @@ import { handover } from '../handover.ts'
 
 /** Percentage of plans with watchers, among those with crashes and a replicated topic. */
 const SHARE = 15
-/** The watchers end after this part of the fault phase, because their requests are costly. */
+/** The polling stops after this fraction of the fault phase, because its requests are expensive to simulate. */
 const WATCHED = 0.7
 
 export function drawEndWatchers(
@@ -45,7 +45,7 @@ export function drawEndWatchers(
   const watched = { topic: topic.name, partition }
   const requests = watchers.flatMap((watcher, index): OperationDraft[] => {
     const request = { client: hosts[index]!, f: 'list-offsets', ...watched } as const
-    // A repeated request goes on until the next operation of its client.
+    // A client polls until its next operation, so the second request serves to stop the polling.
     return [
       { at: 0, ...request, which: 'latest', ...watcher },
       { at: Math.round(chaosUs * WATCHED), ...request, which: 'earliest' },

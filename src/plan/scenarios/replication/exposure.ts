@@ -1,10 +1,9 @@
 /**
- * Two faults that wait for an exposed replica: a replica that may become leader, now or soon, although it lacks
- * committed records (see exposure.ts). The first fault cuts this replica off from the other brokers, so that it cannot
- * fetch the missing records. The second fault follows when the controller may have added the replica to the ISR, and
- * cuts off all other brokers, so that the controller can elect only this replica. A correct cluster hardly ever exposes
- * a replica, so there these faults rarely fire. They are drawn from their own random stream and do not change the
- * rest of the plan (`scenario.ts`).
+ * Adds two faults that wait for an exposed replica: one that may become leader, now or soon, although it lacks
+ * committed records. The first fault cuts this replica off from the other brokers, so that it cannot fetch the missing
+ * records. The second follows when the controller may have added the replica to the ISR, and cuts off all other
+ * brokers, so that only this replica can be elected. A correct cluster hardly ever exposes a replica, so these faults
+ * rarely fire unless there is a bug.
  */
 import fc, { type Random } from 'fast-check'
 import type { Micros } from '../../../base/time.ts'
@@ -15,10 +14,7 @@ import { drawOne } from '../../seed-random.ts'
 
 export interface ExposureBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
-  /**
-   * The measure for durations of faults: twice the session timeout, in microseconds (schedule.ts). The faults of
-   * this file last 0.7 to 1.5 times as long.
-   */
+  /** Twice the broker session timeout. These faults last 0.7 to 1.5 times as long. */
   readonly maxOutageUs: number
 }
 

@@ -1,10 +1,10 @@
 /**
- * A controlled restart that crashes or power failures interrupt, each at a step of the shutdown or of the next start.
- * The broker is down during a write, so that its first steps include an append. In the end it is the only broker that
- * can be elected, so that clients read what it has recovered.
+ * Interrupts a controlled restart with crashes or power failures, each at a step of the shutdown or the next startup.
+ * The broker is down during a write, so it appends soon after it starts. Finally it is made the only broker that can be
+ * elected, so that clients read what it has recovered.
  *
- * Other faults would mostly use up the survivability budget, so this begins at one of the last writes, and the phase
- * with faults may be longer for it. These draws have their own random stream, see `scenario.ts`.
+ * Together with other faults, this would usually exceed what the configuration tolerates. It therefore begins at one of
+ * the last writes, and the fault phase may be extended for it.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
@@ -13,7 +13,7 @@ import type { Fault, TriggerEvent } from '../../../nemesis/fault.ts'
 import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { ownPartitions, sometimes, survivesLoss } from '../cluster/stalls.ts'
 
-/** Percentages of the plans with and without power failures. Only those test what a restart has made durable. */
+/** The percentage of plans with this scenario. It is higher with power failures, as only they test durability. */
 const SHARE_WITH_POWER_FAILURES = 25
 const SHARE_WITHOUT = 5
 
@@ -87,7 +87,7 @@ function faultsAround(writes: readonly Write[], machine: boolean, bounds: Scenar
   ])
 }
 
-/** The last three planned writes that leave time for the faults. For scripts any time: their writes are unknown. */
+/** Returns the last three writes that leave time for the faults. A script's writes are unknown, and are guessed. */
 function lastWrites(bounds: ScenarioBounds): readonly Write[] {
   const latest = bounds.isChaosFixed ? bounds.chaosUs / 3 : bounds.chaosUs
   const planned = bounds.operations.flatMap(operation => {

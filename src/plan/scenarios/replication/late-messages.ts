@@ -1,7 +1,6 @@
 /**
  * Late messages of an earlier broker incarnation: a broker stops while a message that it has sent is in flight, and
  * restarts before the message arrives. The receiver must recognise the earlier incarnation (KIP-380, KIP-903).
- * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, US_PER_MS } from '../../../base/time.ts'
@@ -21,7 +20,7 @@ export interface LateMessageBounds extends ScenarioSlot {
   /** Length of the phase with faults. */
   readonly chaosUs: Micros
   readonly server: ServerConfig
-  /** The measure for durations of faults, in microseconds: twice the session timeout (schedule.ts). */
+  /** The base duration of faults, which is twice the broker session timeout. */
   readonly maxOutageUs: number
 }
 
@@ -130,7 +129,7 @@ const lateFetch = ({
       ...stranding(firstId + 2, { nth: 1, within, durationUs: silentUs }),
     ])
 
-/** Start of the longest pause after a planned write to this partition; 0: no write is planned. */
+/** Returns when the longest pause after a planned write to this partition starts, or 0 if no write is planned. */
 function longestPause(operations: readonly PlanOperation[], focus: Focus, chaosUs: Micros): Micros {
   const isWrite = ({ topic, partition }: { readonly topic: string; readonly partition: number | null }): boolean =>
     topic === focus.topic && (partition ?? focus.partition) === focus.partition

@@ -1,7 +1,4 @@
-/**
- * Gives the brokers of some plans several log directories, and draws faults of single directories. These draws have
- * their own random stream, so the rest of the plan does not depend on them (`scenario.ts`).
- */
+/** Gives the brokers of some plans several log directories (JBOD), and generates faults of single directories. */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
@@ -14,7 +11,7 @@ export interface LogDirBounds extends ScenarioSlot {
   readonly families: readonly FaultFamily[]
   readonly chaosUs: number
   readonly server: ServerConfig
-  /** Partitions with directories that are worth failing. */
+  /** The partitions whose directories the faults may target. */
   readonly partitions: readonly Focus[]
 }
 

@@ -1,8 +1,6 @@
 /**
- * Moves of replicas between the log directories of their brokers, in most plans with several log directories. Moves
- * do no damage, so they do not count against the requested fault rate.
- *
- * These draws have their own random stream, so that the rest of the plan does not depend on them (`scenario.ts`).
+ * Moves of replicas between the log directories of their brokers, in most plans with several log directories. Moves do
+ * no damage, so they do not count against the requested fault rate.
  */
 import fc, { type Random } from 'fast-check'
 import { micros, type Focus } from '../../../nemesis/draw-action.ts'
@@ -16,7 +14,7 @@ export interface MoveBounds extends ScenarioSlot {
   readonly chaosUs: number
   /** Number of log directories of a broker. */
   readonly logDirs: number
-  /** Partitions with replicas that are worth moving. */
+  /** The partitions whose replicas may be moved. */
   readonly partitions: readonly Focus[]
 }
 

@@ -1,7 +1,6 @@
 /**
- * Reassignments on top of one in progress. The admin client moves a partition again right after a move, and before the
- * new replicas can have caught up repeats that request, takes it back, chooses yet other replicas, or cancels.
- * These draws have their own random stream, see `scenario.ts`.
+ * Changes a reassignment that is still in progress. The admin client reassigns a partition a second time. Before the
+ * new replicas can catch up, it repeats that request, reverts it, chooses other replicas, or cancels it.
  */
 import fc, { type Random } from 'fast-check'
 import type { PlanOperation } from '../../../config/workload.ts'
@@ -46,7 +45,7 @@ export function drawRepeatedReassignments(
       other: replicas,
       sequel: fc.constantFrom(...SEQUELS),
       afterUs: fc.integer({ min: 100_000, max: 800_000 }),
-      // 0: as soon as the previous request is answered.
+      // With 0, a request is sent as soon as the previous one has completed.
       apartUs: fc.constantFrom(0, 0, 0, 20_000),
     }),
     random,
@@ -58,7 +57,7 @@ export function drawRepeatedReassignments(
     at: Math.min(chaosUs, first.at + afterUs + index * apartUs),
     replicas: target,
   }))
-  // The id of an operation is its place in the plan.
+  // The id of an operation is its index in the plan.
   const all = [...operations, ...added].sort((a, b) => a.at - b.at).map((operation, id) => ({ ...operation, id }))
   return { operations: all, words: ['repeated reassignments'] }
 }

@@ -1,8 +1,8 @@
 /**
- * A reader that sleeps through an unclean election. A follower falls out of the ISR, a consumer reads what this
- * follower lacks and is paused, and the follower is left as the only possible leader. When the consumer goes on, the
- * log has other records below its position, and may have grown beyond it. The sequence takes most of the fault
- * phase, so the plan has no other faults. These draws have their own random stream, see `scenario.ts`.
+ * Pauses a consumer during an unclean leader election. A follower drops out of the ISR, a consumer reads records that
+ * this follower lacks and is paused, and the follower becomes the only possible leader. When the consumer resumes, the
+ * log has different records below its position, and may have grown beyond it. The sequence takes most of the fault
+ * phase, so the plan has no other faults.
  */
 import fc, { type Random } from 'fast-check'
 import type { OperationDraft } from '../../../config/workload.ts'
@@ -17,7 +17,7 @@ const SHARE = 75
 /** Number of further records, so that the partition grows in every step of the sequence. */
 const RECORDS = 20
 
-/** `maySend`: the user has not asked for a number of operations. */
+/** @param maySend whether records may be added. It is false if the user has fixed the number of operations. */
 export function drawSleepingReader(bounds: ScenarioBounds, maySend: boolean, random: Random): Partial<Extension> {
   const { families, clients, operations, server, servers, spare, chaosUs } = bounds
   const reader = operations.find(operation => operation.f === 'consume')

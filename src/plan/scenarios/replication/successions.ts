@@ -1,7 +1,7 @@
 /**
- * Quick successions of leaders, of a partition or of the metadata quorum, in which some replicas miss a leader or its
- * records. Replicas then meet that are in different epochs, and only epochs can tell them where their logs diverge.
- * All of it happens before a replica counts as out of sync, so each of them may be elected.
+ * Elects several leaders of a partition or of the metadata quorum in quick succession, so that some replicas miss a
+ * leader or its records. The replicas are then in different epochs, and only leader epochs can tell them where their
+ * logs diverge. All this happens before any replica drops out of the ISR, so each of them can be elected.
  */
 import { US_PER_MS } from '../../../base/time.ts'
 import type { Focus } from '../../../nemesis/draw-fields.ts'
@@ -9,13 +9,13 @@ import type { TriggerEvent } from '../../../nemesis/fault.ts'
 import { ACTIVE_CONTROLLER, type FaultChain, QUORUM_LED, replica, SUBJECT } from '../fault-chain.ts'
 import type { RoleChange } from '../cluster/role-change.ts'
 
-/** How long a partition is busy: about as long as a succession takes. */
+/** How long records are written to the partition, which is about as long as the elections take. */
 const BUSY_US = 320 * US_PER_MS
 
 /**
- * A partition has three leaders in a row: the first, the second, and then the first again or the third replica. One
- * replica gets no metadata meanwhile, so it never hears of the second. `writers`: two clients that
- * write in turn while the partition is busy, or none.
+ * Gives a partition three successive leaders, of which the third is either the first again or the third replica. One
+ * replica gets no metadata meanwhile, so it never learns of the second leader.
+ * @param writers two clients that take turns writing during the elections, or none
  */
 export function leaderSuccession(chain: FaultChain, focus: Focus, writers: readonly string[]): RoleChange {
   const [writer, otherWriter] = writers
@@ -30,8 +30,8 @@ export function leaderSuccession(chain: FaultChain, focus: Focus, writers: reado
   const returns = chain.isDrawn(80)
 
   const deaf = chain.clog({ at }, ACTIVE_CONTROLLER, uninformed)
-  // The second leader lacks the last records of the first. Their writer cannot repeat them there, so others take their
-  // offsets.
+  // The second leader lacks the last records of the first. Their producer cannot reach it to retry them, so other
+  // records take their offsets.
   const lacks = chain.isDrawn(75) ? [chain.clog({ at }, first, second)] : []
   const astray = writer !== undefined && lacks.length > 0 ? [chain.clog({ at }, { host: writer }, second)] : []
   const copied = chain.next({ kind: 'log-append', asLeader: false, ...focus }, { within: replicaLagTimeMaxMs * 200 })
@@ -41,7 +41,7 @@ export function leaderSuccession(chain: FaultChain, focus: Focus, writers: reado
   for (const id of lacks) chain.end(id, leads)
 
   const stayed = chain.next(leads, { after: chain.duration(30, 30 + 2 * replicaFetchBackoffMs) })
-  // Producers wait at a leader that does not know that it was replaced. Only a new connection leads to its successor.
+  // A producer would keep waiting at the stale leader. Closing its connection makes it find the new one.
   if (uninformed === first && otherWriter !== undefined && chain.isDrawn(70))
     chain.add(chain.next(leads), { kind: 'break', target: { host: otherWriter } })
   chain.moveLeader(stayed, replica(returns ? 'former-leader' : 'third-replica', focus))
@@ -56,8 +56,8 @@ export function leaderSuccession(chain: FaultChain, focus: Focus, writers: reado
 }
 
 /**
- * Two controllers lead the quorum in turn. Each is cut off before the third voter has its records, and the other comes
- * back at that moment. The last is cut off at its first commit, which must outlast it (figure 8 of the Raft paper).
+ * Two controllers lead the quorum in turn. Each is isolated before the third voter has its records, and the other
+ * returns at that moment. The last is isolated at its first commit, which must survive (figure 8 of the Raft paper).
  */
 export function controllerSuccession(chain: FaultChain): RoleChange {
   const written: TriggerEvent = { kind: 'raft-append', asLeader: true }
@@ -71,6 +71,6 @@ export function controllerSuccession(chain: FaultChain): RoleChange {
   chain.end(cut, committed, { after: chain.duration(0, 200) })
   const { quorumFetchTimeoutMs, quorumElectionTimeoutMs, metadataMaxIdleIntervalMs } = chain.bounds.server
   const takesMs = metadataMaxIdleIntervalMs + (turns + 2) * (quorumFetchTimeoutMs + quorumElectionTimeoutMs)
-  // A voter gets the records of an old epoch without those of the new one only from a response that ends early.
+  // Only a short fetch response gives a voter the records of an old epoch without those of the new one.
   return { word: 'a quick succession of controllers', takesMs, buggify: ['short-fetch'] }
 }

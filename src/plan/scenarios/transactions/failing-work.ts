@@ -1,8 +1,7 @@
 /**
- * Failing work: an application that processes records in transactions has an error of its own once in `failsEach`
- * transactions, after all writes and with its offsets in the transaction. It aborts and repeats the work. Committed and
- * aborted transactions then follow each other closely, where otherwise only faults cause aborts.
- * These draws have their own random stream, see `scenario.ts`.
+ * Makes a transactional application fail in one of every `failsEach` transactions, after it has added all its writes
+ * and offsets. It aborts and repeats the work. Committed and aborted transactions then follow each other closely,
+ * whereas otherwise only faults cause aborts.
  */
 import fc, { type Random } from 'fast-check'
 import type { ClientSpec, PlanOperation } from '../../../config/workload.ts'

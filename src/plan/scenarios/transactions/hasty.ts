@@ -1,10 +1,8 @@
 /**
- * Hasty producers let a produce request reach its leader after the producer has aborted the transaction. The producer
- * must abort it itself: the coordinator, which aborts a transaction after transaction.timeout.ms, raises the producer
- * epoch, and leaders then refuse the late request. Hasty producers therefore have short timeouts for requests and
- * deliveries, and give up first. When one of them begins a transaction, its requests to one leader are held until it
- * may have aborted, and then arrive. These draws have their own random stream, so the rest of the plan does not depend
- * on them (`scenario.ts`).
+ * Makes a Produce request reach its leader after the producer has aborted the transaction. The producer must abort it
+ * itself, because an abort by the coordinator after transaction.timeout.ms bumps the producer epoch, and leaders then
+ * reject the late request. These ("hasty") producers therefore have short request and delivery timeouts. When one of
+ * them begins a transaction, its requests to one leader are held until it may have aborted.
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'

@@ -1,10 +1,10 @@
 /**
- * Side applications: further transactional producers beside those of a workload, each with a transactional id of its
- * own and a few transactions that go wrong in one way. Faults of the schedule reach these situations only by luck,
- * because each needs the right timeouts, operations and delay together.
+ * Adds extra transactional producers ("side applications") to a workload. Each has its own transactional id, and a few
+ * transactions that go wrong in one specific way. The general fault schedule reaches these situations only by luck,
+ * because each needs the right combination of timeouts, operations and delays.
  *
- * With transaction version 1 all transactions of a producer share one epoch, so the most can go wrong there, and more
- * of these plans have a side application. These draws have their own random streams, see `scenario.ts`.
+ * They are added more often with transaction version 1, where more can go wrong because all transactions of a producer
+ * share one epoch.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs, usToMs } from '../../../base/time.ts'
@@ -22,11 +22,11 @@ import { nextHosts } from '../extension.ts'
 /** Topic for the second partition of a transaction, if the workload writes to only one. */
 const SIDE_TOPIC = 'journal'
 
-/** What a situation is drawn from. */
+/** The inputs from which a situation is generated. */
 interface Stage {
   readonly bounds: ScenarioBounds
   readonly hosts: readonly [string, string, string]
-  /** At least two partitions. */
+  /** The partitions that the transactions may write to. There are at least two. */
   readonly places: readonly Focus[]
   /** A time between two percentages of request.timeout.ms. */
   readonly requests: (from: number, to: number) => Arbitrary<Micros>
@@ -36,8 +36,8 @@ type Transaction = Omit<Extract<OperationDraft, { f: 'transact' }>, 'f' | 'sends
 
 interface Script {
   /**
-   * Settings of the producers that differ from the workload's. The time that a plan has to settle includes four request
-   * timeouts, so a transaction must not take longer to time out.
+   * The producer settings that differ from the workload's. The transaction timeout must not exceed four request
+   * timeouts, because the plan's recovery time allows for no more.
    */
   readonly producer: Partial<ProducerConfig> & { readonly transactionTimeoutMs: number }
   readonly transactions: readonly Transaction[]
@@ -119,7 +119,7 @@ function drawSideApplication(
   }
 }
 
-/** A transaction that ends at once. The first one of a producer also gets it its id and its connections. */
+/** A transaction that commits at once. A producer's first one also obtains its producer id and its connections. */
 const quick = (client: string, at: Micros, to: readonly Focus[]): Transaction => ({
   at,
   client,
@@ -128,7 +128,7 @@ const quick = (client: string, at: Micros, to: readonly Focus[]): Transaction =>
   openUs: 0,
 })
 
-/** Two times: one in the prelude, when the cluster is healthy, and one amid the other faults. */
+/** Generates two times: one while the cluster is still healthy (prelude.ts), and one among the other faults. */
 function twoTimes({ bounds: { chaosUs } }: Stage): Arbitrary<[Micros, Micros]> {
   return fc.tuple(micros(100, 180), fc.integer({ min: Math.floor(chaosUs * 0.5), max: Math.floor(chaosUs * 0.85) }))
 }
@@ -148,7 +148,7 @@ function interrupted({ places }: Stage): Arbitrary<Pick<Transaction, 'to' | 'lat
     }))
 }
 
-/** The producer goes on when the coordinator is about to abort its transaction, is doing so, or has done so. */
+/** The producer resumes just before, while or after the coordinator aborts its transaction for a timeout. */
 function beyondTimeout(stage: Stage): Arbitrary<Script> {
   const { bounds, hosts, places, requests } = stage
   const checkUs = msToUs(bounds.server.transactionAbortTimedOutTransactionCleanupIntervalMs)
@@ -209,8 +209,8 @@ const step = (host: string, phase: string, nth = 1, after: Micros = 0): Occurren
 })
 
 /**
- * A request of a transaction is held, and arrives when the transaction has ended: during its markers, after them, or in
- * the next transaction. The producer gives a batch up after one attempt, and aborts. It repeats other requests.
+ * Holds a request until its transaction has ended, so that it arrives while the markers are written, after that, or
+ * during the next transaction. The producer aborts after one failed Produce attempt, and retries other requests.
  */
 function lateRequest(stage: Stage): Arbitrary<Script> {
   const { bounds, hosts, places, requests } = stage
@@ -261,8 +261,9 @@ function lateRequest(stage: Stage): Arbitrary<Script> {
 }
 
 /**
- * With few epochs, the sixth transaction ends with a change of the producer id (transaction version 2). The coordinator
- * crashes between that decision and its completion, or right after both, and the producer goes on.
+ * Exhausts the producer epoch. With `few-epochs`, the sixth transaction ends with a new producer id (transaction
+ * version 2). The coordinator crashes between that decision and its completion, or just after, and the producer
+ * continues.
  */
 function lastEpochs({ bounds, hosts: [host], places }: Stage): Arbitrary<Script> {
   const transaction = fc.record({
@@ -277,7 +278,7 @@ function lastEpochs({ bounds, hosts: [host], places }: Stage): Arbitrary<Script>
     })
     .map(({ transactions, after, downUs }) => ({
       producer: { transactionTimeoutMs: 4 * bounds.requestTimeoutMs },
-      // The short pause has the records sent before an abort.
+      // The short pause ensures that the records are sent before an abort.
       transactions: transactions.map(drawn => ({ ...drawn, at: 0, client: host, openUs: 1 })),
       faults: [
         {

@@ -1,10 +1,7 @@
 /**
  * Takeovers: an instance requests a transactional id that another instance is using, and must retry while the
- * coordinator aborts the open transaction. Its next requests to the coordinator are held for a while, during which
- * the old instance continues as before.
- * Most plans in which two instances share an id have a takeover.
- *
- * These draws have their own random stream, so that the rest of the plan does not depend on them (`scenario.ts`).
+ * coordinator aborts the open transaction. Its next requests to the coordinator are held for a while, during which the
+ * old instance continues as before. Most plans in which two instances share an id have a takeover.
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'

@@ -1,6 +1,7 @@
 /**
- * Lagging offsets (transaction-steps.ts) and side applications (side-transactions.ts) need a healthy cluster for a
- * moment. This gives them one prelude (prelude.ts) together, and sorts in the operations of the applications.
+ * The lagging group coordinator of transaction-steps.ts and the extra producers of side-transactions.ts briefly need a
+ * healthy cluster. This scenario postpones the other faults for them (prelude.ts), and merges the operations of the
+ * extra producers into the plan.
  */
 import { msToUs } from '../../../base/time.ts'
 import { withDrafts } from '../extension.ts'
@@ -19,7 +20,7 @@ export function drawTransactionPrelude(bounds: ScenarioBounds): ScenarioParts {
   if (bounds.isChaosFixed || postponed.length === 0) return { operations: withDrafts(operations, drafts) }
   // The application needs time to join its group and to run a few transactions.
   const us = isLagging ? msToUs(4 * bounds.requestTimeoutMs) : firstRoundUs(bounds)
-  // Only the lag needs the workload's own operations during the prelude.
+  // Only the lagging coordinator needs the workload's own operations during the prelude.
   const later = isLagging ? operations : operations.map(operation => ({ ...operation, at: operation.at + us }))
   return {
     operations: withDrafts(later, drafts),

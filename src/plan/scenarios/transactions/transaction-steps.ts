@@ -1,7 +1,4 @@
-/**
- * Faults at the steps that end a transaction: its markers are slow, late or repeated. These draws have their own random
- * streams, see `scenario.ts`.
- */
+/** Faults at the steps that end a transaction: its markers are slow, late or repeated. */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { micros } from '../../../nemesis/draw-fields.ts'
@@ -10,7 +7,7 @@ import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-/** Percentages of the plans with transactions; `laggingOffsets`: of those with failing work (failing-work.ts). */
+/** Percentages of the plans with transactions. `laggingOffsets` applies only to plans with failing-work.ts. */
 const SHARES = { slowCompletion: 6, repeatedMarkers: 6, laggingOffsets: 30 }
 
 const SUBJECT: Target = { role: 'subject', pick: 0 }
@@ -21,7 +18,7 @@ function isDrawn({ coordinators, services }: ScenarioBounds, random: Random, sha
   return fits && drawOne(fc.integer({ min: 0, max: 99 }), random) < share
 }
 
-/** From a request on and for half of the trial or more, the threads of one of its ends are slow at these points. */
+/** Slows the sender or the receiver of a request at these points, from that request on, for half the phase or more. */
 function slowFrom(
   { firstId, chaosUs }: ScenarioBounds,
   request: { readonly apiKey: ApiKey; readonly role: 'subject' | 'other-end' },
@@ -43,7 +40,7 @@ function slowFrom(
     )
 }
 
-/** The coordinator is slow after the responses to its markers, so that the steps for several responses overlap. */
+/** Slows the coordinator's handling of WriteTxnMarkers responses, so that it handles several concurrently. */
 export function drawSlowCompletion(bounds: ScenarioBounds, random: Random): ScenarioParts {
   if (!isDrawn(bounds, random, SHARES.slowCompletion) || !bounds.families.includes('crash')) return {}
   const points = fc.subarray<StallPoint>(['send-markers', 'markers-counted', 'complete-transaction'], { minLength: 2 })

@@ -1,4 +1,7 @@
-/** Chains around the controller: its requests and those to it arrive late, or it fails while brokers come and go. */
+/**
+ * Fault sequences for the controller in ZooKeeper mode. Requests to or from it arrive late, or it fails while brokers
+ * start and stop.
+ */
 import type { Trigger, TriggerEvent } from '../../../nemesis/fault.ts'
 import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 import { ACTIVE_CONTROLLER, replica } from '../fault-chain.ts'
@@ -87,7 +90,7 @@ export function failoverAmidBrokerChange(chain: ZooKeeperChain): void {
   chain.failOver(when)
 }
 
-/** A broker starts while the controller is stalled, so the first that it hears is the failover to the next. */
+/** A broker starts while the controller is stalled, so its first control request comes from the next controller. */
 export function startBeforeFailover(chain: ZooKeeperChain): void {
   chain.add(chain.start, { kind: 'restart', target: chain.anyBroker(), durationUs: chain.sessions(0.6) })
   const stall = { target: ACTIVE_CONTROLLER, point: 'controller-event', durationUs: chain.sessions(2) } as const
@@ -113,7 +116,7 @@ export function stalledController(chain: ZooKeeperChain): void {
   chain.end(stalled, NEW_CONTROLLER, { after: chain.duration(0, 100) })
 }
 
-/** The leader is the last member of the ISR when it dies, maybe with its machine, and returns. */
+/** The leader crashes or loses power while it is the last member of the ISR, and then restarts. */
 export function lastMemberDies(chain: ZooKeeperChain): void {
   const { focus, leader } = chain
   const written: TriggerEvent = { kind: 'high-watermark', asLeader: true, ...focus }

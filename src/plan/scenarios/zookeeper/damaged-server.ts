@@ -1,6 +1,6 @@
 /**
- * A file of a ZooKeeper server is damaged. A running server hardly reads its files, so it crashes before the disk is
- * replaced. Own random stream, see `scenario.ts`.
+ * Corrupts a file of a ZooKeeper server. A running server rarely reads its files, so it is also made to crash and
+ * restart before its disk is replaced.
  */
 import type { Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
@@ -10,7 +10,7 @@ import { drawOne } from '../../seed-random.ts'
 import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { ZooKeeperChain } from './zookeeper-chain.ts'
 
-/** Of the plans that can have it. */
+/** The percentage of eligible plans that get this scenario. */
 const PERCENT = 12
 
 export function drawDamagedServer(bounds: ScenarioBounds, random: Random): ScenarioParts {
@@ -31,7 +31,7 @@ export function drawDamagedServer(bounds: ScenarioBounds, random: Random): Scena
   ]
   chain.add(chain.start, chain.oneOf(basis.options.beyondBudget ? [...noticed, ...unnoticed] : noticed))
   chain.crash(chain.later(chain.sessions(0, 0.3)), target!, chain.duration(5, 100), true)
-  // It returns to an election, in which its vote counts.
+  // Another server crashes too, so that the damaged one restarts into an election in which its vote counts.
   if (chain.isDrawn(50)) chain.crash(chain.atOnce(), chain.oneOf(peers), chain.sessions(0.05, 0.6), true)
   return { faults: chain.faults, wordsOfFaults: ['a ZooKeeper server with a damaged disk'] }
 }

@@ -1,17 +1,17 @@
-/** Chains inside the ensemble: its servers fail amid a broadcast or a synchronization, or lose their disks. */
+/** Fault sequences in which ZooKeeper servers fail during Zab's broadcast or synchronization, or lose their disks. */
 import type { Target, Trigger, TriggerEvent } from '../../../nemesis/fault.ts'
 import { SUBJECT } from '../fault-chain.ts'
 import { ENSEMBLE_LEADER, ENSEMBLE_LED, OTHER_END, type ZooKeeperChain } from './zookeeper-chain.ts'
 
 const STRUCK: Target = { role: 'struck', pick: 0 }
 
-/** A broker restarts, which takes a dozen writes and more. Returns the moment of one of them. */
+/** Restarts a broker, which causes a dozen or more ZooKeeper writes. Returns a trigger at one of them. */
 function amidWrites(chain: ZooKeeperChain, on: TriggerEvent): Trigger {
   chain.bounce(chain.start, chain.anyBroker())
   return { ...chain.next(on), nth: chain.oneOf([1, 1, 2, 3, 5]) }
 }
 
-/** Only the leader logs a write. The others elect a new leader, and it returns; later it restarts from its disk. */
+/** Only the leader logs a write. It rejoins after the others have elected a new leader, and later restarts. */
 export function leaderLogsAlone(chain: ZooKeeperChain): void {
   // After a snapshot, a restart would not read that part of the log.
   if (chain.isDrawn(80)) chain.counts = { commitLogCount: 500, snapCount: 1_000 }
@@ -35,16 +35,19 @@ export function crashAmidBroadcast(chain: ZooKeeperChain): void {
     chain.crash(when, server, chain.sessions(0.02, 0.5), true)
 }
 
-/** A minority is down while a broker restarts. Returns the faults that keep it down, and a moment after the writes. */
+/** Keeps a minority down while a broker restarts. Returns the ids of those faults, and a trigger after the writes. */
 function leaveBehind(chain: ZooKeeperChain, laggards: readonly Target[]): readonly [readonly number[], Trigger] {
   const down = laggards.map(server => chain.crash(chain.start, server, chain.sessions(2)))
   chain.bounce(chain.later(chain.sessions(0.2)), chain.anyBroker())
   return [down, chain.next({ kind: 'broker-unfenced' }, { after: chain.duration(0, 150), within: chain.sessions(1) })]
 }
 
-/** A follower returns far behind. Its leader dies before NEWLEADER, and it restarts after the first write of the next. */
+/**
+ * A follower rejoins far behind, and its leader dies before sending NEWLEADER. The follower restarts after it has
+ * logged the first write of the next leader.
+ */
 export function interruptedSync(chain: ZooKeeperChain): void {
-  // Far enough behind for a SNAP.
+  // With these limits, the follower is far enough behind to need a SNAP sync.
   if (chain.isDrawn(70)) chain.counts = { commitLogCount: 2, snapCount: 10 }
   const [laggard] = chain.ensemble()
   const [[down], written] = leaveBehind(chain, [laggard!])

@@ -1,4 +1,4 @@
-/** Chains in which the session of a broker ends, or its connection does, at a bad moment. */
+/** Fault sequences in which a broker loses its ZooKeeper session or connection at a critical time. */
 import { zookeeperSettings } from '../../../config/zookeeper.ts'
 import { msToUs } from '../../../base/time.ts'
 import type { Target, Trigger, TriggerEvent } from '../../../nemesis/fault.ts'
@@ -15,7 +15,7 @@ import {
   type ZooKeeperChain,
 } from './zookeeper-chain.ts'
 
-/** A broker does not reach ZooKeeper, or is paused, until after its session has expired. It goes on in its roles. */
+/** A broker is cut off from ZooKeeper, or paused, until its session has expired. It still acts in its old roles. */
 export function lostSession(chain: ZooKeeperChain): void {
   const target = chain.oneOf([ACTIVE_CONTROLLER, chain.leader, chain.leader, chain.follower()])
   const durationUs = chain.sessions(3)
@@ -25,7 +25,7 @@ export function lostSession(chain: ZooKeeperChain): void {
   chain.end(away, SESSION_EXPIRED, { after: chain.sessions(0, 1) })
 }
 
-/** A controller has a successor and does not know it. Its write for a change of the ISR arrives late. */
+/** A controller has been replaced without knowing it, and its ZooKeeper write for an ISR change arrives late. */
 export function zombieController(chain: ZooKeeperChain): void {
   const late = chain.cutFromZooKeeper(chain.changeIsr(chain.start), ACTIVE_CONTROLLER, chain.sessions(0.6))
   chain.deleteControllerZnode(chain.atOnce())
@@ -43,7 +43,7 @@ export function requestToDeposedController(chain: ZooKeeperChain): void {
   chain.end(away, { kind: 'isr-proposed', change: 'expand' }, { after: chain.sessions(0.1, 0.5) })
 }
 
-/** The controller hears nothing of ZooKeeper from the end of a broker's session to its next registration. */
+/** The controller is cut off from ZooKeeper between the end of a broker's session and its next registration. */
 export function unseenBounce(chain: ZooKeeperChain): void {
   const target = chain.oneOf([chain.leader, chain.follower()])
   if (chain.isDrawn(50)) chain.bounce(chain.start, target)
@@ -58,7 +58,7 @@ export function unseenBounce(chain: ZooKeeperChain): void {
   chain.end(deaf, REGISTERING, { after: chain.duration(25, 60) })
 }
 
-/** A broker has registered in a new session, and the controller knows its new epoch before it does. */
+/** A broker registers in a new session, and the controller learns the new broker epoch before the broker does. */
 export function slowRegistration(chain: ZooKeeperChain): void {
   const [target, point] = [chain.anyBroker(), 'broker-registration' as const]
   chain.end(chain.cutFromZooKeeper(chain.start, target, chain.sessions(3)), SESSION_EXPIRED)
@@ -66,7 +66,7 @@ export function slowRegistration(chain: ZooKeeperChain): void {
   chain.end(stalled, { kind: 'thread-stalled', point }, { after: chain.duration(20, 300) })
 }
 
-/** Brings a write about, and returns the moment at which the ensemble has it. */
+/** Provokes a ZooKeeper write, and returns a trigger that fires when the ensemble's leader proposes it. */
 function anyWrite(chain: ZooKeeperChain, hasAdmins: boolean): Trigger {
   const first = (on: TriggerEvent): Trigger => ({ on, nth: 1, after: 0 })
   const writes = ['isr', 'isr', 'isr', 'election', 'registration', 'new-session', 'new-session', 'any'] as const
@@ -97,15 +97,16 @@ function anyWrite(chain: ZooKeeperChain, hasAdmins: boolean): Trigger {
 export function lostResponse(chain: ZooKeeperChain, hasAdmins: boolean): void {
   const written = anyWrite(chain, hasAdmins)
   if (chain.isDrawn(30)) chain.cutFromZooKeeper(written, OTHER_END, chain.sessions(0.1, 0.5), 'in')
-  // Without `peers` the connection is lost, too, on which a leader waits for the controller's response.
+  // Without `peers`, this also closes the connection on which a leader waits for the controller's response.
   else chain.add(written, { kind: 'break', target: OTHER_END, ...(chain.isDrawn(75) ? { peers: 'zookeeper' } : {}) })
-  // A leader whose change of the ISR stays pending does harm only when it needs the next.
+  // An ISR change that stays pending only does harm once the leader needs to make another.
   if (chain.isDrawn(50)) chain.shrinkIsr(chain.later(chain.sessions(0.3, 0.6)))
 }
 
 /**
- * The leader of the ensemble tells a broker that its session has expired, but cannot commit that any more. Under the
- * next leader the session lives on with its znode. In some chains the broker never learnt that it has registered in it.
+ * The ZooKeeper leader tells a broker that its session has expired, but fails to commit the expiration. Under the next
+ * leader, the session and its ephemeral znode still exist. In some plans, the broker never learned that its
+ * registration in that session had succeeded.
  */
 export function uncommittedExpiry(chain: ZooKeeperChain): void {
   const broker = chain.anyBroker()
@@ -122,7 +123,7 @@ export function uncommittedExpiry(chain: ZooKeeperChain): void {
   chain.end(alone, ENSEMBLE_LED, { after: chain.duration(0, 10) })
 }
 
-/** Only the leader knows of the expiry, so connections to followers end until the broker has tried the leader. */
+/** Breaks the broker's ZooKeeper connections so that it soon tries the leader, which alone knows of the expiration. */
 function hurryReconnect(chain: ZooKeeperChain, broker: Target): void {
   const { maxReconnectDelayMs } = zookeeperSettings(chain.bounds.server)
   for (let attempt = 0; attempt < 2; attempt++)

@@ -1,4 +1,4 @@
-/** Chains with administrators: the controller fails amid a change of a topic, or two changes meet. */
+/** Fault sequences for topic changes in ZooKeeper mode: the controller fails during a change, or two changes race. */
 import type { Micros } from '../../../base/time.ts'
 import { brokersOf } from '../../../config/cluster.ts'
 import type { TopicSpec } from '../../../config/workload.ts'
@@ -6,10 +6,10 @@ import type { Trigger } from '../../../nemesis/fault.ts'
 import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 import { OTHER_END, type ZooKeeperChain } from './zookeeper-chain.ts'
 
-/** Enough for a change of a topic in a healthy cluster. */
+/** The time between admin requests, which is enough for a topic change in a healthy cluster. */
 const STEP_US: Micros = 350_000
 
-/** A topic without records, which no workload depends on. It leaves a broker out, so that it can be moved. */
+/** Creates an empty topic that no workload uses. It has at most two replicas, so that it can be reassigned. */
 export function createSideTopic(chain: ZooKeeperChain): TopicSpec {
   const replicationFactor = Math.min(chain.oneOf([1, 2, 2]), brokersOf(chain.bounds.cluster).length)
   const spec = { name: 'side', partitions: chain.oneOf([1, 2]), replicationFactor, configs: {} }
@@ -19,7 +19,7 @@ export function createSideTopic(chain: ZooKeeperChain): TopicSpec {
 
 const brokerIds = (chain: ZooKeeperChain): number[] => brokersOf(chain.bounds.cluster).map(({ nodeId }) => nodeId)
 
-/** Begins a change, and returns a moment at which the controller has done a part of it. */
+/** Starts a topic change, and returns a trigger that fires when the controller has done part of it. */
 function amidChange(chain: ZooKeeperChain): Trigger {
   const topic = createSideTopic(chain).name
   const change = chain.oneOf(['creation', 'deletion', 'deletion', 'reassignment', 'reassignment'])
@@ -62,11 +62,11 @@ export function stalledReassignment(chain: ZooKeeperChain): void {
   chain.request(STEP_US + chain.sessions(0.2, 0.6), { f: 'reassign', ...where, replicas })
 }
 
-/** The connection of a StopReplica request of the second step breaks, and the first copy arrives after the third. */
+/** Delays a StopReplica request that the second admin request causes, so that it arrives again after the third. */
 function delayStopReplica(chain: ZooKeeperChain): void {
   chain.mark({ at: chain.start.at + STEP_US })
   const sent = { ...chain.next({ kind: 'request-sent', apiKey: ApiKey.StopReplica }), nth: chain.oneOf([1, 2]) }
-  // The administrator keeps its connection, or the third step would wait for a timeout.
+  // The admin client keeps its connection, or its third request would wait for a timeout.
   chain.add(sent, { kind: 'break', target: OTHER_END, peers: 'brokers', lateUs: 2 * STEP_US })
 }
 
@@ -91,10 +91,10 @@ export function lateStopReplica(chain: ZooKeeperChain): void {
   delayStopReplica(chain)
 }
 
-/** Two administrators change one topic at the same time. Each reads the znode, and writes all of it. */
+/** Two admin clients change one topic concurrently. Each change is a read-modify-write of the whole znode. */
 export function concurrentChanges(chain: ZooKeeperChain): void {
   const { name: topic, partitions } = createSideTopic(chain)
-  // The first request of each would wait for connections and metadata.
+  // This warms up the second client, whose change would otherwise wait for connections and metadata.
   chain.request(0, { f: 'list-offsets', ...chain.focus, which: 'earliest' }, 1)
   const isOfConfigs = chain.isDrawn(70)
   if (isOfConfigs) {

@@ -1,4 +1,4 @@
-/** A chain of faults in ZooKeeper mode (`fault-chain.ts`), with the steps that its scenarios share. */
+/** Extends the builder of fault sequences (`fault-chain.ts`) with the steps that ZooKeeper scenarios share. */
 import type { Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import type { BuggifySite } from '../../../config/buggify.ts'
@@ -17,7 +17,7 @@ export const ENSEMBLE_LEADER: Target = { role: 'ensemble-leader', pick: 0 }
 export const NEW_CONTROLLER: TriggerEvent = { kind: 'controller-active' }
 export const ENSEMBLE_LED: TriggerEvent = { kind: 'zk-role', role: 'leading' }
 export const SESSION_EXPIRED: TriggerEvent = { kind: 'zk-session-expired' }
-/** The leader of the ensemble has the write, and its client has no response yet. */
+/** The event at which the ZooKeeper leader has proposed a write, and its client has no response yet. */
 export const proposed = (operation: string, path: string): TriggerEvent => ({ kind: 'zk-proposed', operation, path })
 export const REGISTERING = proposed('create', '/brokers/ids/')
 export const STATE_CHANGING = proposed('setData', '/state')
@@ -29,10 +29,10 @@ export class ZooKeeperChain extends FaultChain {
   readonly start: { readonly at: Micros }
   /** The partition that the chain is about. */
   readonly focus: Focus
-  /** Operations of administrators that the chain brings along. */
+  /** The admin operations that this sequence adds to the plan. */
   readonly requests: OperationDraft[] = []
   readonly buggify: BuggifySite[] = []
-  /** Replace the drawn counts, for a chain that is about one kind of synchronization. */
+  /** Overrides the generated settings, for a sequence that needs a particular kind of synchronization, such as SNAP. */
   counts: Pick<ZooKeeperSettings, 'commitLogCount' | 'snapCount'> | undefined
   readonly sessionUs: Micros
 
@@ -52,35 +52,35 @@ export class ZooKeeperChain extends FaultChain {
     return replica('isr-follower', this.focus, this.oneOf([0, 1]))
   }
 
-  /** By its name, so that it stays the same while roles change. */
+  /** Picks a broker by host name, so that the target stays the same when roles change. */
   anyBroker(): Target {
     return { host: this.oneOf(brokersOf(this.bounds.cluster)).host }
   }
 
-  /** All servers of the ensemble, from any of them on. */
+  /** Returns all ZooKeeper servers, rotated to start at a random one. */
   ensemble(): readonly { readonly host: string }[] {
     const hosts = ensembleOf(this.bounds.cluster).map(({ host }) => ({ host }))
     const first = hosts.indexOf(this.oneOf(hosts))
     return [...hosts.slice(first), ...hosts.slice(0, first)]
   }
 
-  /** A time in session timeouts. */
+  /** Generates a duration between `from` and `to` session timeouts. */
   sessions(from: number, to = from): Micros {
     return this.duration((from * this.sessionUs) / 1_000, (to * this.sessionUs) / 1_000)
   }
 
-  /** This long after the start of the last fault. */
+  /** Returns a trigger that fires this long after the most recently added fault. */
   later(after: Micros): Occurrence {
     return this.next({ kind: 'fault' }, { after })
   }
 
-  /** A fault without effect, from which the next one counts its events. */
+  /** Adds a no-op fault, from which the next fault counts its events. */
   mark(when: Trigger): void {
     const id = this.add(when, { kind: 'break', target: ACTIVE_CONTROLLER })
     this.faults[id - this.bounds.firstId] = { ...this.faults.at(-1)!, isMoment: true }
   }
 
-  /** An operation of the first or second administrator, this long after the start. */
+  /** Adds an operation of the first or second admin client, `afterUs` after the start of the sequence. */
   request(afterUs: Micros, request: Request, admin: 0 | 1 = 0): void {
     this.requests.push({ ...request, at: this.start.at + afterUs, client: nextHosts(this.bounds.clients)[admin] })
   }
@@ -93,7 +93,7 @@ export class ZooKeeperChain extends FaultChain {
     return this.add(when, { kind: 'partition', shape: 'ensemble-only', direction: 'both', target, durationUs })
   }
 
-  /** `mayLosePower`: in plans that have power failures. */
+  /** With `mayLosePower`, the crash is a power failure if the plan allows those. */
   crash(when: Trigger, target: Target, durationUs: Micros, mayLosePower = false): number {
     return this.add(when, { kind: 'crash', machine: mayLosePower && this.bounds.machineCrashes, target, durationUs })
   }

@@ -1,7 +1,7 @@
 /**
- * The scenarios of ZooKeeper mode: how often its servers take snapshots, and one chain of faults of what only this mode
- * has. A chain runs amid the other faults of its plan, or alone: a partition that is stuck stays so only if no later
- * fault gives it another leader. These draws have their own random streams, see `scenario.ts`.
+ * The scenarios of ZooKeeper mode: how often its servers take snapshots, and one sequence (chain) of faults that is
+ * specific to this mode. The sequence runs either among the plan's other faults or alone, because a later fault could
+ * hide a stuck partition by giving it a new leader.
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
@@ -16,7 +16,7 @@ import * as sessions from './sessions.ts'
 import * as topics from './topic-changes.ts'
 import { ZooKeeperChain } from './zookeeper-chain.ts'
 
-/** A trial has about a hundred writes, so ZooKeeper's own counts would never lead to a snapshot, or to SNAP. */
+/** Lowers ZooKeeper's thresholds, or the hundred or so writes of a trial would never cause a snapshot or SNAP sync. */
 export function drawEnsembleCounts({ server }: ScenarioBounds, random: Random): ScenarioParts {
   const counts = fc.record({
     commitLogCount: fc.constantFrom(2, 6, 30, 500),
@@ -29,7 +29,7 @@ interface Chain {
   readonly words: string
   readonly weight: number
   readonly build: (chain: ZooKeeperChain, hasAdmins: boolean) => void
-  /** It brings administrators, which not every workload can run. */
+  /** The sequence needs admin clients, which not every workload supports, or replicated topics. */
   readonly needs?: 'admins' | 'followers'
 }
 
@@ -72,14 +72,14 @@ export const CHAINS: readonly Chain[] = [
   { words: 'a ZooKeeper server with an empty disk', weight: 1, build: ensemble.emptyDisk },
 ]
 
-/** Percentages of the plans with a chain alone, and of the remaining plans with one amid other faults. */
+/** The percentage of plans in which a sequence runs alone, and of the rest in which one runs among other faults. */
 const SHARES = { alone: 40, amid: 85 }
 /** Percentage of the plans with a chain alone that have `auto.leader.rebalance.enable=false`. */
 const SHARE_WITHOUT_REBALANCE = 70
-/** No chain takes longer, in session timeouts. */
+/** The maximum length of a fault sequence, in session timeouts. */
 const LONGEST = 4
 
-/** @param takesAdmins the workload runs further administrators, and its checkers know their operations */
+/** @param takesAdmins whether the workload and its checkers support additional admin clients */
 export function drawChain(
   bounds: ScenarioBounds,
   random: Random,
@@ -87,7 +87,7 @@ export function drawChain(
   takesAdmins: boolean,
 ): ScenarioParts {
   const { chaosUs, earlier, families, operations } = bounds
-  // With a broker or server lost permanently, the rest might not suffice for what a chain takes away.
+  // If a server is already lost permanently, too few might remain during the sequence.
   const isTaken =
     earlier.get('zookeeper-alone')?.faults !== undefined || bounds.others.some(({ permanent }) => permanent === true)
   if (isTaken || drawOne(fc.nat(99), random) >= SHARES[place]) return {}
@@ -107,7 +107,7 @@ export function drawChain(
   const added = requests.length === 0 ? {} : { operations: withDrafts(operations, requests), addedClients: admins }
   const server = {
     ...(counts === undefined ? {} : { zookeeper: { ...bounds.server.zookeeper, ...counts } }),
-    // The election of a preferred leader raises the leader epoch, which repairs what a chain has left stuck.
+    // A preferred leader election bumps the leader epoch, which would repair a stuck partition and so hide it.
     ...(place === 'alone' && chain.isDrawn(SHARE_WITHOUT_REBALANCE) ? { autoLeaderRebalanceEnable: false } : {}),
   }
   return { faults, buggify, longerUs, wordsOfFaults: [words], server, ...added }
