@@ -78,6 +78,44 @@ setInterval(() => {}, 1000)
   expect(lines['alone']).toEqual(['ENOENT ENOENT', 'done', 'safe perhaps', 'safe '])
 })
 
+it.each([
+  ['O_WRONLY | O_SYNC', 'entry'],
+  ['O_WRONLY | O_DSYNC', 'entry'],
+  ["'as'", 'entry'],
+  ["'rs+'", 'entry'],
+  ['O_WRONLY', ''],
+])('a file that was opened with %s holds %j after a power failure', async (flags, kept) => {
+  const alone = `
+const fs = require('fs'), { O_WRONLY, O_SYNC, O_DSYNC } = fs.constants
+if (fs.existsSync('/data/log')) print([fs.readFileSync('/data/log', 'utf8')])
+else {
+  fs.writeFileSync('/data/log', '', { flush: true })
+  fs.promises.open('/data/log', ${flags}).then(file => file.write('entry'))
+}
+setInterval(() => {}, 1000)
+`
+  const choices = { mode: 'explicit', fired: [{ key: 'lossy:alone:data/log:1', value: 0 }] } as const
+  const { lines, simulation, run, start } = trial({ alone }, { simulation: { choices } })
+  await run(1)
+  simulation.machine('alone').crashMachine()
+  start('alone')
+  await run(1)
+  expect(lines['alone']).toEqual([JSON.stringify([kept])])
+})
+
+it('fails an asynchronous fsync with an error of the operating system', async () => {
+  const alone = `
+const fs = require('fs'), fd = fs.openSync('/data/log', 'w')
+fs.writeSync(fd, 'entry')
+setTimeout(() => fs.fsync(fd, error => print(error.code, error.syscall)), 2000)
+`
+  const { lines, simulation, run } = trial({ alone })
+  await run(1)
+  simulation.machine('alone').disk.setFailingSync(true)
+  await run(2)
+  expect(lines['alone']).toEqual(['EIO fsync'])
+})
+
 it('turns output by any route into lines', async () => {
   const lines = await output(`
 const fs = require('fs')

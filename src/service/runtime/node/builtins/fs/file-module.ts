@@ -11,7 +11,7 @@ import type { RandomSource } from '../crypto.ts'
 import type { Output } from '../output.ts'
 import { refuse } from '../refuse.ts'
 import { fileHandlesOf, openFolder } from './file-handle.ts'
-import { OpenFiles, withDiskErrors } from './open-files.ts'
+import { asFileError, OpenFiles, withDiskErrors } from './open-files.ts'
 import { type Operations, operationsOf } from './operations.ts'
 import { Overlay, type PathLike } from './overlay.ts'
 
@@ -97,7 +97,7 @@ function waitForDisk(incarnation: Incarnation, { later, promised }: Forms, files
               yield* overlay.sync(path, file)
               settle(resolve)
             } catch (error) {
-              settle(() => withDiskErrors(name, () => reject(error as Error)))
+              settle(() => reject(asFileError(error, name) as Error))
             }
           }.call(undefined),
         )

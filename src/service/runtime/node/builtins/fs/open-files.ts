@@ -6,6 +6,8 @@ import { fileError } from '../system-error.ts'
 import type { Overlay, PathLike } from './overlay.ts'
 
 const { O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY } = constants
+// Windows lacks these two, but has flags such as `as`. It gets the values of Linux.
+const { O_SYNC = 0o4010000, O_DSYNC = 0o10000 } = constants
 const CREATES = O_CREAT | O_TRUNC
 
 const FLAGS: Readonly<Record<string, number>> = {
@@ -23,14 +25,14 @@ const FLAGS: Readonly<Record<string, number>> = {
 
 function flagsOf(given: string | number | null | undefined): number {
   if (typeof given === 'number') return given
-  // The flag `s` (synchronous I/O) is ignored, and `x` may come first.
+  // The flags `s` (synchronous I/O) and `x` may come first.
   const name = (given ?? 'r').replace('s', '').replace('xa', 'ax').replace('xw', 'wx')
   const flags = FLAGS[name]
   if (flags === undefined)
     throw Object.assign(new TypeError(`The argument 'flags' is invalid. Received '${given}'`), {
       code: 'ERR_INVALID_ARG_VALUE',
     })
-  return flags
+  return given?.includes('s') ? flags | O_SYNC : flags
 }
 
 const OUTPUTS: Readonly<Record<string, number>> = { '/dev/stdin': 0, '/dev/stdout': 1, '/dev/stderr': 2 }
@@ -126,6 +128,7 @@ export class OpenFiles {
     if (at > file.size) file.append(new Uint8Array(at - file.size))
     if (at === file.size) file.append(bytes)
     else file.write(at, bytes)
+    if ((open.flags & (O_SYNC | O_DSYNC)) !== 0) file.persist()
     if (position === null || isAppended) open.position = at + bytes.length
     this.overlay.touch(open.path)
     return bytes.length
@@ -145,11 +148,14 @@ export class OpenFiles {
   }
 }
 
-/** Runs a call, and turns an error of the simulated disk into one of the operating system. */
+/** Turns an error of the simulated disk into one of the operating system. */
+export const asFileError = (error: unknown, call: string): unknown =>
+  error instanceof DiskError ? fileError(error.code, call) : error
+
 export function withDiskErrors<T>(call: string, code: () => T): T {
   try {
     return code()
   } catch (error) {
-    throw error instanceof DiskError ? fileError(error.code, call) : error
+    throw asFileError(error, call)
   }
 }
