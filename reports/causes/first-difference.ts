@@ -17,6 +17,7 @@ import { mayBeOf, mayHaveChanged, type Work, workLog, writerOf } from '../story/
 import { differenceText, nameOfWrite, quoted, shownResult, vainWrite, writesLike } from './difference-text.ts'
 import { claim } from './proofs.ts'
 import type { Detector, FoundCause, Scene } from './scene.ts'
+import { changelogsIn } from './state-store.ts'
 
 /** Detects a redelivery that repeated the write of an earlier delivery, and so changed the final state. */
 export const repeatedWrite: Detector = scene => {
@@ -82,9 +83,7 @@ export const firstDifferenceCause: Detector = scene => {
   // The cache of a state store suppresses different sends in each run, so a missing send does not explain a wrong
   // value.
   const mayBeCached =
-    write.kind === 'send' &&
-    stateEvidenceOf(scene.finding)?.difference === 'changed' &&
-    workLog(scene).works.some(({ place }) => place.endsWith('-changelog'))
+    write.kind === 'send' && stateEvidenceOf(scene.finding)?.difference === 'changed' && changelogsIn(scene).length > 0
   if (kind === 'missing' && reason === undefined && mayBeCached) return []
   const vain = vainWrite(difference, workLog(scene))
   const decisive = reason?.work ?? (kind === 'missing' ? vain : write)

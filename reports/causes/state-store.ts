@@ -6,6 +6,7 @@ import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import type { ChangedValue } from '../../checkers/sinks.ts'
 import { parseSink } from '../../src/base/sink-name.ts'
+import { isChangelog } from '../../src/base/streams-topics.ts'
 import type { WriterDelivery } from '../story/deliveries.ts'
 import { accessStep, deliverySteps } from '../story/state-steps.ts'
 import { factsOf, isSameProcess } from '../story/user-facts.ts'
@@ -22,14 +23,22 @@ interface Reprocessing {
   readonly update: Work
 }
 
+/** The sinks of the run that are changelogs of Kafka Streams. */
+export function changelogsIn(scene: Scene): readonly string[] {
+  const groups = factsOf('service-joins', 'call', scene.timeline, scene.trace).map(({ data }) => data.groupId)
+  const topics = new Set(workLog(scene).works.flatMap(({ kind, place }) => (kind === 'send' ? place : [])))
+  return [...topics].filter(sink => isChangelog(parseSink(sink).name, groups))
+}
+
 /** @param hasKey whether a record, given as text, has the key of the wrong result */
 export function findReprocessing(
   { deliveries, works }: WorkLog,
+  changelogs: readonly string[],
   textOf: (delivery: WriterDelivery) => string,
   hasKey: (text: string) => boolean,
 ): Reprocessing | undefined {
   const stored = works.filter(({ kind, effect }) => kind === 'send' && effect === 'done')
-  const updates = stored.filter(({ place, contents }) => place.endsWith('-changelog') && contents.some(hasKey))
+  const updates = stored.filter(({ place, contents }) => changelogs.includes(place) && contents.some(hasKey))
   const updatesAfter = ({ start }: WriterDelivery) =>
     updates.filter(one => one.index > start.index && isSameProcess(one, start))
   for (const again of deliveries) {
@@ -82,7 +91,7 @@ export const storeUpdatedTwice: Detector = scene => {
   const textOf = ({ record }: WriterDelivery): string =>
     (record && timeline.partitions[record.partition]?.records[record.offset]) ?? ''
   const hasKey = (text: string): boolean => row['key'] === undefined || text.startsWith(`${row['key']}: `)
-  const found = findReprocessing(workLog(scene), textOf, hasKey)
+  const found = findReprocessing(workLog(scene), changelogsIn(scene), textOf, hasKey)
   if (found === undefined) return []
   const { deliveries, sends, update } = found
   const [{ writer, record }] = deliveries

@@ -50,6 +50,8 @@ export interface BackwardCommit {
 }
 
 export class OperationLog {
+  /** The consumer groups that the services have asked to join, or to commit offsets for. */
+  readonly groups = new Set<string>()
   readonly writes: SinkWrite[] = []
   readonly errors: SinkError[] = []
   readonly backwardCommits: BackwardCommit[] = []

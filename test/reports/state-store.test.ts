@@ -21,6 +21,7 @@ function sendsIn(events: string): readonly number[] | undefined {
   }
   return findReprocessing(
     { deliveries, works },
+    ['topic s-changelog', 'topic t-changelog'],
     () => 'k',
     key => key === 'k',
   )?.sends.map(({ index }) => index)

@@ -216,7 +216,7 @@ function topics({ observed }: Symptoms): readonly Advice[] {
   const { feeds, writes = [] } = observed.service.definition
   const unread = inputsOf(observed).topics.filter(topic => !reads.has(topic))
   const others = [...(reads.size > 0 ? reads : lookedUp)].filter(
-    topic => !isOwnTopic(topic) && ![...feeds, ...writes].some(({ name }) => name === topic),
+    topic => !isOwnTopic(topic, observed.topics.groups) && ![...feeds, ...writes].some(({ name }) => name === topic),
   )
   if (others.length === 0) return []
   const [topic = ''] = others
@@ -279,7 +279,7 @@ function input({ observed }: Symptoms): readonly Advice[] {
   const { feeds, writes = [] } = observed.service.definition
   const { lookedUp, reads, writes: written } = observed.topics
   const isKnown = (topic: string) => reads.has(topic) || written.has(topic) || writes.some(({ name }) => name === topic)
-  const missing = [...lookedUp].filter(topic => !isKnown(topic) && !isOwnTopic(topic))
+  const missing = [...lookedUp].filter(topic => !isKnown(topic) && !isOwnTopic(topic, observed.topics.groups))
   const working = workingTopics(observed)
   const topic = inputsOf(observed).topics.find(one => !working.includes(one))
   const { route, response } =

@@ -163,7 +163,9 @@ export class SystemStart extends CommandStart {
       (records.some(({ topic }) => !topic) || records.length + routes.length === 0)
     this.hasChosenFeeds ||= choosesFeeds
     const added = choosesFeeds
-      ? [...reads].filter(topic => !isForFailures(topic) && !isOwnTopic(topic) && !isNamed(topic))
+      ? [...reads].filter(
+          topic => !isForFailures(topic) && !isOwnTopic(topic, observed.topics.groups) && !isNamed(topic),
+        )
       : []
     const feeds = [...draft.feeds, ...added.map(topic => ({ topic, fields: {} }))].filter(
       ({ topic }) => isNamed(topic) || !writes.has(topic),
@@ -173,7 +175,7 @@ export class SystemStart extends CommandStart {
     const isAtWork = workingTopics(observed).length > 0 && observed.process?.verdict === 'valid'
     // One program may work while the next lacks its output topic, and some producers never ask for a topic by name.
     const wanted = isAtWork ? [] : [...lookedUp, ...(reads.size > 0 ? this.programs.flatMap(topicsInSettings) : [])]
-    const missing = [...reads, ...wanted].filter(topic => !isKnown(topic) && !isOwnTopic(topic))
+    const missing = [...reads, ...wanted].filter(topic => !isKnown(topic) && !isOwnTopic(topic, observed.topics.groups))
     const changed = [...added, ...missing, ...draft.feeds.filter(one => !feeds.includes(one)).map(({ topic }) => topic)]
     if (changed.length === 0) return undefined
     const others = [...new Set([...draft.writes, ...changed])].filter(topic => !feeds.some(one => one.topic === topic))

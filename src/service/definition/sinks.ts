@@ -5,6 +5,7 @@
 import type { SinkRole } from '../../../checkers/sinks.ts'
 import { isRandom } from '../../base/secrets/secret-forms.ts'
 import { parseSink, type SinkName, sinkName } from '../../base/sink-name.ts'
+import { isStreamsTopic } from '../../base/streams-topics.ts'
 import type { SinkDefinition } from './definition.ts'
 import { suggestsDeadLetters } from './released-roles.ts'
 import type { ResolvedService } from './resolved-service.ts'
@@ -135,7 +136,8 @@ export function resultTopicsOf(definition: WithSinks): readonly string[] {
 }
 
 /** Whether a topic is internal to Kafka, or to Kafka Streams, which keeps its state and intermediate records there. */
-export const isOwnTopic = (name: string): boolean => /^__|-(?:changelog|repartition)$/.test(name)
+export const isOwnTopic = (name: string, groups: Iterable<string>): boolean =>
+  name.startsWith('__') || isStreamsTopic(name, groups)
 
 /** Selects the dead-letter sinks by their role, or by their name if roles are guessed. */
 export function namedDeadLetters(definition: WithSinks, names: readonly string[]): readonly string[] {

@@ -6,6 +6,7 @@
 import type { ReadRecord } from '../../../workloads/clients/records.ts'
 import { decodeSubscription } from '../../kafka/protocol/consumer-protocol.ts'
 import { partitionName } from '../../base/partition-name.ts'
+import { isChangelog } from '../../base/streams-topics.ts'
 import type { Frame } from '../../sim-api/network.ts'
 import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
 import { baseOffsetOf } from '../../kafka/protocol/records/record-batch.ts'
@@ -133,7 +134,7 @@ export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
         const ids = this.place(named, data.records, 0)
         const hasRecords = (data.records?.length ?? 0) > 0
         this.process.hasRecords ||= hasRecords
-        if (hasRecords && !isChangelog(this.topic(named))) this.add('fetch', `Fetch ${this.topic(named)}`, ids)
+        if (hasRecords && this.hasPoints(named)) this.add('fetch', `Fetch ${this.topic(named)}`, ids)
       }
     })
   }
@@ -149,7 +150,7 @@ export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
 
   write({ request, onResponse }: TappedExchange<'write'>): void {
     const add = (named: NamedPartition, ids: readonly number[]): void => {
-      if (!isChangelog(this.topic(named)))
+      if (this.hasPoints(named))
         this.add('write', `Produce ${this.topic(named)}`, ids, {
           acks: request.acks,
           timeoutMs: this.produceTimeoutMs,
@@ -225,10 +226,12 @@ export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
     })
   }
 
+  /** A changelog gets no injection points: it is written together with the results, and read only to restore state. */
+  private hasPoints(named: NamedPartition): boolean {
+    return !isChangelog(this.topic(named), this.around.topics.groups)
+  }
+
   private topic({ name, topicId }: NamedPartition): string {
     return name || (this.around.topicOf(topicId) ?? '')
   }
 }
-
-/** A changelog gets no injection points: it is written together with the results, and read only to restore state. */
-const isChangelog = (topic: string): boolean => topic.endsWith('-changelog')

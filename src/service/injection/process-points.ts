@@ -42,6 +42,7 @@ const namesAt = (name: string, places: readonly Place[]): readonly string[] => [
 export class ProcessPoints {
   private readonly context: ClientContext
   private readonly records: InputRecords
+  private readonly topics = noRequestedTopics()
   private readonly kafka: KafkaProcess = { hasConnected: false, isReading: false, inTransaction: new Map() }
   /** By record, how often each point has come since the record was delivered. */
   private readonly counts = new Map<number, Map<string, number>>()
@@ -99,7 +100,7 @@ export class ProcessPoints {
       const topicOf = topicLookup(context.logEnds).nameOf
       return new KafkaMessages(this.kafka, {
         tracker: records,
-        topics: noRequestedTopics(),
+        topics: this.topics,
         topicOf,
         hasApi: records.hasApi,
       })

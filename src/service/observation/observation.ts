@@ -104,6 +104,8 @@ export interface RunObservation {
   /** Sinks that were written, but are no part of `state`, because the definition does not name them. */
   readonly undeclared: readonly string[]
   readonly backwardCommits?: readonly BackwardCommit[]
+  /** The consumer groups of the services, after which Kafka Streams names its internal topics. */
+  readonly groups?: readonly string[]
   readonly subscribedTopics?: readonly string[]
   readonly expiredSegments?: readonly ExpiredSegment[]
   readonly gotInput: boolean

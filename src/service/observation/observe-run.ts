@@ -30,7 +30,7 @@ export function observeRun(definition: ResolvedService, run: EndedRun): RunObser
   const { history, outside, isDrained } = run
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const { neverRead = [], wasRebalancing = false, readTopics = new Set<string>(), reads = 0 } = traffic ?? {}
-  const groupIds = traffic?.groupIds ?? []
+  const groups = [...OPERATIONS.in(outside).groups]
   const isStuck = !isDrained || neverRead.length > 0 || activity.failedPrograms.length > 0 || wasRebalancing
   const { backlog, fullBatches, keyBursts } = CONDITIONS.in(outside)
   const intervals = STEP_INTERVALS.in(outside)
@@ -43,12 +43,15 @@ export function observeRun(definition: ResolvedService, run: EndedRun): RunObser
     ...FINAL_STATE.in(outside),
     ...operationsIn(definition, outside),
     intermediate: new Set(intermediate.map(topic => sinkName('topic', topic))),
-    unreadPartitions: intermediate.flatMap(topic => (isOwnTopic(topic) ? [] : OPERATIONS.in(outside).unreadIn(topic))),
+    unreadPartitions: intermediate.flatMap(topic =>
+      isOwnTopic(topic, groups) ? [] : OPERATIONS.in(outside).unreadIn(topic),
+    ),
     backwardCommits: OPERATIONS.in(outside).backwardCommits,
+    groups,
     subscribedTopics: OPERATIONS.in(outside).subscribedTopics,
     expiredSegments: EXPIRED_SEGMENTS.in(outside),
     gotInput: reads > 0,
-    hasCommits: groupIds.length > 0,
+    hasCommits: traffic !== undefined && traffic.groupIds.length > 0,
     fetchBytes: traffic?.settings.fetchBytes,
     hasConditions: Object.keys(CONDITIONS.in(outside)).length > 0,
     hasAddedBatches: (backlog ?? fullBatches ?? keyBursts) !== undefined,

@@ -104,6 +104,10 @@ export class BrokerConnection implements Subscriber {
     onResponse(({ errorCode }) => void (this.traffic.rereads.wasExpelled ||= errorCode === ErrorCode.UNKNOWN_MEMBER_ID))
   }
 
+  joinGroup({ request }: TappedExchange<'joinGroup'>): void {
+    this.traffic.operations.groups.add(request.groupId)
+  }
+
   endTxn(): void {
     this.traffic.works()
   }
@@ -157,6 +161,7 @@ export class BrokerConnection implements Subscriber {
       const log = this.traffic.names.partition(asked)
       if (log !== undefined) this.traffic.ownOffsets.commits(groupId, keyOf(log), asked.offset)
     }
+    this.traffic.operations.groups.add(groupId)
     const noteStored = this.traffic.operations.beginCommit(groupId)
     onResponse(({ stored }) => {
       for (const committed of stored) {

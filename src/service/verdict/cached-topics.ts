@@ -3,6 +3,8 @@
  * each key, so an id may be missing or repeated there without any fault. The state comparison checks these topics.
  */
 import { WRONG_STATE } from '../../../checkers/sinks.ts'
+import { parseSink } from '../../base/sink-name.ts'
+import { isChangelog } from '../../base/streams-topics.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 import {
   columnsOf,
@@ -21,12 +23,13 @@ import type { CheckedStep } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
 import { type CachedTopic, hasFailed, type TrialReferences } from './trial-references.ts'
 
-const isChangelog = (sink: string): boolean => sink.endsWith('-changelog')
 const keyOf = ({ source }: StateRow): unknown => source.fields?.['key']
 const isOff = ({ outcome, repeats }: CheckedStep): boolean => outcome !== 'handled' || repeats.length > 0
 const haveSameLength = ([a, b]: RowsPair): boolean => a.length === b.length
-const storeUpdatesIn = ({ writes }: RunObservation): number =>
-  writes.reduce((sum, { sink, recordCount = 1 }) => sum + (isChangelog(sink) ? recordCount : 0), 0)
+const storeUpdatesIn = ({ writes, groups = [] }: RunObservation): number =>
+  writes
+    .filter(({ sink }) => isTopic(sink) && isChangelog(parseSink(sink).name, groups))
+    .reduce((sum, { recordCount = 1 }) => sum + recordCount, 0)
 
 /**
  * Two runs without faults must differ in the number of records, both in such a topic and in the changelogs. If only the

@@ -47,7 +47,7 @@ export function countSinks(
   const filled = new Set([...written, ...run.writes.map(({ sink }) => sink)])
   const unfed = (run.subscribedTopics ?? []).filter(
     topic =>
-      !isOwnTopic(topic) &&
+      !isOwnTopic(topic, run.groups ?? []) &&
       !filled.has(sinkName('topic', topic)) &&
       !definition.feeds.some(({ name }) => name === topic),
   )

@@ -33,6 +33,7 @@ import type { InputDefinition } from '../input/generate-entity.ts'
 import type { VariedService } from '../variants/varied-service.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { isOwnTopic } from '../definition/sinks.ts'
+import { OPERATIONS } from '../operation-log.ts'
 import { suggestsDeadLetters } from '../definition/released-roles.ts'
 import { REAL_TIME_END } from '../observation/observation.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
@@ -191,7 +192,7 @@ function withWrites(definition: ResolvedService, outside: ReadonlyOutside): Reso
   const further = [...writtenTopics].filter(
     name =>
       !writes.some(one => one.name === name) &&
-      !isOwnTopic(name) &&
+      !isOwnTopic(name, OPERATIONS.in(outside).groups) &&
       (isResult(name) || suggestsDeadLetters(sinkName('topic', name))),
   )
   return { ...definition, writes: [...writes, ...further.sort().map(name => ({ name, isObserved: true }))] }

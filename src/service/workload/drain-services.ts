@@ -94,11 +94,7 @@ export function* drainServices(
 function outputTopics(traffic: ServiceTraffic): readonly TopicSpec[] {
   const partitionsOf = (name: string): number =>
     1 + Math.max(...[...traffic.ends()].flatMap(({ topic, partition }) => (topic === name ? partition : [])))
-  // Kafka Streams names its topics after the group and a store. Another topic may end with the same word.
-  const isInternal = (name: string): boolean =>
-    isOwnTopic(name) &&
-    (name.startsWith('__') || traffic.groupIds.some(id => name.replace(/-[^-]*$/, '').startsWith(`${id}-`)))
   return [...traffic.writtenTopics]
-    .filter(name => !isInternal(name))
+    .filter(name => !isOwnTopic(name, traffic.operations.groups))
     .map(name => ({ name, partitions: partitionsOf(name), replicationFactor: 1, configs: {} }))
 }

@@ -8,8 +8,8 @@ import type { RequestedTopics } from '../../service/traffic/requested-topics.ts'
 import { isOwnTopic } from '../../service/definition/sinks.ts'
 
 /** The topics that the service reads and has not written. */
-export const inputTopics = ({ reads, lookedUp, writes }: RequestedTopics): readonly string[] =>
-  [...(reads.size > 0 ? reads : lookedUp)].filter(name => !writes.has(name) && !isOwnTopic(name))
+export const inputTopics = ({ reads, lookedUp, writes, groups }: RequestedTopics): readonly string[] =>
+  [...(reads.size > 0 ? reads : lookedUp)].filter(name => !writes.has(name) && !isOwnTopic(name, groups))
 
 /** Leaves out topics that are named like retry or dead-letter topics, unless the service reads no others. */
 export function guessedFeeds(topics: RequestedTopics): readonly string[] {

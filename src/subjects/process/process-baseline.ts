@@ -107,11 +107,12 @@ export function processBaselineOf(
     const commit = passed.findIndex(({ point }) => point.startsWith('before OffsetCommit'))
     return commit >= 0 && commit < passed.findLastIndex(({ kind }) => kind === 'write')
   })
+  const groups = [...tracker.readers.values()].flatMap(readers => [...readers])
   const expected = new Expectations(tracker, tracker.ids)
   const commitMs = tracker.hasCommits ? commitMsOf(tracker, targets) : undefined
   return {
     points,
-    ...(tracker.hasStreams && { points: withStreamsRanks(points), hasStreams: true }),
+    ...(tracker.hasStreams && { points: withStreamsRanks(points, groups), hasStreams: true }),
     namesFeeds,
     // A write that has waited in the cache of Kafka Streams may wait for a whole commit interval the next time.
     lateMs: tracker.hasStreams && lateMs > LATE_MS ? Math.max(lateMs, commitMs ?? 0) : lateMs,

@@ -173,7 +173,7 @@ function needsReferences(
   if (isSurvey !== true) return true
   // An id in an internal topic is no result, so only the comparison can check an aggregate that is made from it.
   const writes = messages.map(passed =>
-    passed.filter(({ kind, point }) => kind === 'write' && !isAtInternalTopic(point)),
+    passed.filter(({ kind, point }) => kind === 'write' && !isAtInternalTopic(point, cluster.topics.groups)),
   )
   return checksState && writes.some(own => own.length > 0 && own.every(({ isByTime }) => isByTime))
 }

@@ -44,7 +44,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
   const baseline = run?.baseline
   const failure = run && failuresOf(run)[0]
   const { places = [], state = [] } = (run && placeCountsOf(run.result.results)) ?? {}
-  const { reads = new Set<string>(), writes = [] } = run?.topics ?? {}
+  const { reads = new Set<string>(), writes = [], groups = [] } = run?.topics ?? {}
   const rejections = run ? [...rejectedFeeds(run.checkedRecords, SIDE_EFFECTS.in(run.outside))] : []
   const rejected = rejections.map(([feed]) => feed)
   const [rejection] = rejections.map(
@@ -61,8 +61,10 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     failedSink: serviceEvidence(failure ?? {}).place,
     idle,
     reads: run === undefined ? [] : guessedFeeds(run.topics),
-    writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),
-    lastTopics: [...writes].filter(name => run?.lastTopics?.includes(name) && !feeds.includes(name)),
+    writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name, groups)),
+    lastTopics: [...writes].filter(
+      name => run?.lastTopics?.includes(name) && !feeds.includes(name) && !isOwnTopic(name, groups),
+    ),
     places: isRejected ? [] : [...new Set([...withIds, ...compared])],
     instances: runner.instances,
     output: run?.output ?? [],

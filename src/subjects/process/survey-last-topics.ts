@@ -1,6 +1,5 @@
 /** Finds the topics that a program of the service reads without doing any visible work on their records. */
 import { groupBy } from '../../base/group-by.ts'
-import { isOwnTopic } from '../../service/definition/sinks.ts'
 import type { Passed } from './record-tracker.ts'
 
 type Message = Pick<Passed, 'point' | 'kind' | 'protocol' | 'program'>
@@ -23,6 +22,6 @@ export function lastTopics(records: readonly (readonly Message[])[], workers: Re
     }),
   )
   return [...groupBy(fetches, ({ topic }) => topic)].flatMap(([topic, own]) =>
-    isOwnTopic(topic) || own.some(({ leadsOn }) => leadsOn) ? [] : topic,
+    own.some(({ leadsOn }) => leadsOn) ? [] : topic,
   )
 }

@@ -179,6 +179,16 @@ const CORRECTIONS: Corrections = {
       concernsExperiments: true,
       rule: 'a service that commits without faults is not reported as one that never commits',
     },
+    {
+      concerns: plan => isUsers(plan) && plan.faults.length > 0,
+      rule: 'what a service writes to a file with O_SYNC or O_DSYNC survives a power failure',
+    },
+    ...['never-handled', 'wrong-state', 'handled-twice'].map(anomaly => ({
+      anomaly,
+      concerns: ({ served }: Plan) => served !== undefined,
+      concernsExperiments: true,
+      rule: 'the topics of a foreign-key join in Kafka Streams are internal, so they are neither fed nor results',
+    })),
   ],
 }
 

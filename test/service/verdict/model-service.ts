@@ -194,6 +194,7 @@ function observe(model: Model, all: readonly Timed[], variant: number, hasWaited
     endedAt,
     clocks: [{ from: EPOCH_MS, until: EPOCH_MS + usToMs(endedAt) }],
     increments: [],
+    groups: ['app'],
     intermediate: new Set(
       intermediateTopics(resolveService({ name: 'model', feeds: [], ...model }), new Set(model.reads)).map(
         name => `topic ${name}`,

@@ -6,7 +6,7 @@ import { planSweep } from '../../../src/plan/sweep/plan-sweep.ts'
 import { processBaselineOf } from '../../../src/subjects/process/process-baseline.ts'
 import { RecordTracker } from '../../../src/subjects/process/record-tracker.ts'
 
-const [WRITE, READ, OUTPUT] = ['Produce a-repartition', 'Fetch a-repartition', 'Produce totals (no id)']
+const [WRITE, READ, OUTPUT] = ['Produce a-key-repartition', 'Fetch a-key-repartition', 'Produce totals (no id)']
 const TRANSACTION = ['TxnOffsetCommit', 'EndTxn']
 
 /** The record comes 20 s after the join, and waits for 10 s in the cache before its output. */
