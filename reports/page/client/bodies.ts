@@ -1,4 +1,4 @@
-/** Bodies of messages, unpacked a line at a time when one of them is needed. */
+/** Provides the bodies of Kafka requests and responses. They are compressed in chunks, which are unpacked on demand. */
 import { BODIES_PER_LINE } from '../packed.ts'
 import { unpackText } from '../unpack.ts'
 
@@ -6,14 +6,14 @@ export class MessageBodies {
   readonly #lines: readonly string[]
   readonly #unpacked = new Map<number, readonly string[]>()
 
-  /** @param text of the element `bodies` */
+  /** @param text the content of the `#bodies` element, with one chunk on each line */
   constructor(text: string) {
     this.#lines = text.split('\n')
   }
 
   /**
-   * @param onRead called when the text has been unpacked, if this call is the first that needs its line
-   * @returns '' until then, and when the page does not hold the text
+   * Returns a message's body, or an empty string if it is not unpacked yet or not in the report. If this call starts
+   * the unpacking, it calls `onRead` when that is done.
    */
   textOf(message: number, onRead: () => void): string {
     const number = Math.floor(message / BODIES_PER_LINE)
@@ -30,7 +30,7 @@ export class MessageBodies {
   }
 }
 
-/** JSON with a line for each field of the first levels. */
+/** Pretty-prints the outer levels of a JSON body, and keeps the deeper levels on one line. */
 function readable(body: string): string {
   try {
     return JSON.stringify(JSON.parse(body), null, 1).replace(/\n {4,}/g, ' ')

@@ -1,4 +1,4 @@
-/** The rest of the cluster at the cursor: metadata quorum or ZooKeeper, groups, transactions and clocks. */
+/** Shows the metadata quorum or ZooKeeper, the groups, the transactions and the clocks at the selected time. */
 import type { ComponentChildren } from 'preact'
 import { sessionWords } from '../../../src/trace/timeline/sessions.ts'
 import type { GroupTimeline, Timeline } from '../../../src/trace/timeline/timeline.ts'
@@ -12,11 +12,10 @@ interface Line {
   readonly name: string
   readonly text: string
   readonly isWrong?: boolean
-  /** Colour of the dot before it; absent: none. */
+  /** The colour of the status dot before the line, if it has one. */
   readonly level?: string
 }
 
-/** Lines below a title; nothing when there are none. */
 function Lines({ title, lines, children }: { title?: string; lines: readonly Line[]; children?: ComponentChildren }) {
   if (lines.length === 0 && children === undefined) return null
   return (
@@ -68,7 +67,7 @@ export function Cluster({ state }: { state: ExplorerState }) {
   )
 }
 
-/** What holds at a time, for each name that has a value then. Null: it is gone. */
+/** Returns each name with its value at this time, without those that do not exist then. */
 function valuesAt<T extends object>(
   tracks: { readonly [name: string]: Track<T | null> },
   time: number,
@@ -91,7 +90,7 @@ function quorumLines(timeline: Timeline, time: number): Line[] {
   return active === undefined ? [...lines, { name: '', text: 'no active controller', isWrong: true }] : lines
 }
 
-/** Only in ZooKeeper mode, where the controller is one of the brokers. */
+/** Lists the brokers' ZooKeeper sessions, and marks the broker that is the controller. It is empty in KRaft mode. */
 function sessionLines(timeline: Timeline, time: number): Line[] {
   const active = valueAt(timeline.activeController, time)
   return timeline.hosts.flatMap((host, index) => {

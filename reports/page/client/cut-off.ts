@@ -1,4 +1,6 @@
-/** Decides which hosts a network fault has cut off. A cut link has two ends, and mostly only one of them is isolated. */
+/**
+ * Decides which hosts a network fault has isolated. A cut link has two ends, but usually only one of them is isolated.
+ */
 import type { HostTimeline, Timeline } from '../../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../../src/trace/timeline/track.ts'
 
@@ -7,14 +9,16 @@ interface Cut {
   readonly detail: string
 }
 
-/** Undefined: the host is not cut off, and reaches every host that is not. */
+/** Returns undefined if the host is not isolated, and can reach every other host that is not isolated. */
 export function cutOf({ hosts, faults }: Timeline, index: number, time: number): Cut | undefined {
   const isCut = (from: HostTimeline, to: HostTimeline): boolean =>
     valueAt(from.cannotReach, time)?.includes(to.name) === true
   const lostBy = (one: HostTimeline): HostTimeline[] => hosts.filter(other => isCut(one, other) || isCut(other, one))
   const isTarget = ({ name }: HostTimeline): boolean =>
     faults.some(({ hosts: hit, from, to }) => hit[0] === name && from <= time && time < (to ?? Infinity))
-  /** It has lost most of its servers. Between two hosts that have lost equally many, the fault decides. */
+  /**
+   * A host is isolated if it has lost most servers. If both ends have lost equally many, only the fault's target is.
+   */
   const isCutOff = (one: HostTimeline): boolean => {
     const lost = lostBy(one)
     const servers = hosts.filter(

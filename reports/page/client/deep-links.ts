@@ -1,6 +1,6 @@
 /**
- * Keeps the address of the page (`#t=3044900`) in step with the cursor. Following a link adds to the history of the
- * browser; moving the cursor only changes the address.
+ * Keeps the URL fragment (`#t=3044900`) in sync with the time cursor. Following a link adds an entry to the browser's
+ * history, whereas moving the cursor only replaces the URL.
  */
 import { hashOf, parseHash } from './moment-link.ts'
 import type { TimeView } from './time-view.ts'
@@ -19,7 +19,7 @@ export function linkToAddress(view: TimeView, element: HTMLElement, messageCount
     follow()
     if (parseHash(location.hash) !== null) reveal(element)
   })
-  // The browser reports no change when the address already is that of the link.
+  // The browser fires no `hashchange` event for a link to the current fragment.
   addEventListener('click', event => {
     const link = event.target instanceof Element ? event.target.closest('a[href^="#t="]') : null
     if (link === null || link.getAttribute('href') !== location.hash) return
@@ -27,23 +27,23 @@ export function linkToAddress(view: TimeView, element: HTMLElement, messageCount
     reveal(element)
   })
   view.onChange(() => {
-    // An address that still waits belongs to a moment that the reader has left.
+    // Cancel the pending URL update, which is for a position that the reader has left.
     clearTimeout(waiting)
     const hash = hashOf({ time: view.cursor, message: view.message })
-    // The address of a section of the page, such as `#environment`, stays, even when the cursor moves.
+    // Keep a fragment that names a section, such as `#environment`, even when the cursor moves.
     if (hash !== location.hash && (location.hash === '' || parseHash(location.hash) !== null)) replaceHash(hash)
   })
 }
 
 const WAIT_MS = 200
 let waiting: ReturnType<typeof setTimeout> | undefined
-/** The address that the page has last followed or written. */
+/** The fragment that the page last followed or wrote. */
 let knownHash = ''
 
-/** Browsers refuse more than some hundred changes in half a minute. */
+/** Delays the update, because browsers limit the rate of `replaceState` calls. */
 function replaceHash(hash: string): void {
   waiting = setTimeout(() => {
-    // Another address comes from a click on a link that the browser has not reported yet.
+    // A different fragment means that the reader clicked a link whose `hashchange` event has not fired yet.
     if (location.hash !== knownHash) return
     history.replaceState(null, '', hash)
     knownHash = hash

@@ -5,19 +5,19 @@ import type { StoryStep } from '../../story/story.ts'
 import type { PageData } from '../page-data.ts'
 
 export interface DrawnStep {
-  /** From 1, as in the list of steps. */
+  /** The step's number, counted from 1 as in the list of steps. */
   readonly number: number
-  /** A step without a time stands beside the step before it. */
+  /** A step without a time of its own takes that of the previous step. */
   readonly time: number
   readonly isTimed: boolean
-  /** Index in the timeline's hosts; -1: the step is about no single host. */
+  /** The index in the timeline's hosts, or -1 if the step is not about a single host. */
   readonly host: number
   readonly label: string
   readonly text: string
   readonly isDecisive: boolean
 }
 
-/** These say more than the event that happens at the same time, if there is any. */
+/** These labels take precedence over that of the step's event, because they are more informative. */
 const LABELS: Readonly<Partial<Record<StoryStep['code'], string>>> = {
   acknowledged: 'acknowledged',
   'final-read': 'final read',

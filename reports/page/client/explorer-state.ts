@@ -2,7 +2,7 @@
 import { hostsOfStory, orderPartitions, type Run } from './run.ts'
 import { TimeView } from './time-view.ts'
 
-/** Keys of `unfolded` that no partition has. */
+/** These keys of `unfolded` contain spaces, so that they cannot clash with a partition's name. */
 export const REPLICAS = 'all replicas'
 export const QUORUM = 'the quorum'
 
@@ -12,16 +12,14 @@ export class ExplorerState extends TimeView {
   partition = ''
   api = ''
   withRoutine = false
-  /** Names of hosts without a row. */
+  /** The names of the hosts that the diagram hides. */
   hidden: ReadonlySet<string>
-  /** Index of the event whose causes are listed; -1: none. */
+  /** The index of the event whose causes are listed, or -1. */
   explained = -1
   isMessageOpen = false
   /** Names of the partitions with open logs, and of the lists and panels that are open. */
   unfolded: ReadonlySet<string>
-  /**
-   * The first offset in view after the reader has scrolled the logs of a partition. Void once the cursor has moved on.
-   */
+  /** The first visible offset after the reader has scrolled a partition's logs. It applies only at that cursor time. */
   scrolled: { readonly partition: string; readonly time: number; readonly from: number } | null = null
 
   /** Names of partitions, in the order in which they are shown. */

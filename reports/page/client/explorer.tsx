@@ -1,4 +1,4 @@
-/** The explorer of a simulated run: diagram, the moment in words, and the state of the cluster at the cursor. */
+/** The interactive view of a simulated run: its diagram, and the events and cluster state at the selected time. */
 import { Component } from 'preact'
 import type { MessageBodies } from './bodies.ts'
 import { Cluster } from './cluster.tsx'
@@ -29,7 +29,7 @@ export function Explorer({ state, bodies, showKeys }: Props) {
 
 const MAX_AT_ONCE = 30
 
-/** Drawn again only when it changes, not while the reader pans and zooms the diagram. */
+/** Shows the cluster's state at the cursor. It is not redrawn while the reader only pans or zooms the diagram. */
 export class StateAtCursor extends Component<{ readonly state: ExplorerState }> {
   #drawn: readonly unknown[] = []
 

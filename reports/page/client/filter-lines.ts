@@ -1,4 +1,6 @@
-/** Lets the lists of the tabs follow the cursor: they end at its moment, and mark what is new since the step before. */
+/**
+ * Filters the lists in the tabs to the entries up to the selected time, and highlights those since the previous step.
+ */
 import { firstAtLeast } from '../search-sorted.ts'
 import { shownTime } from '../shown-time.ts'
 import { element, tabOf, type Tabs } from './tabs.ts'
@@ -50,6 +52,6 @@ function scrollTo(line: HTMLElement | undefined, panel: HTMLElement): void {
     panel.scrollTop += Math.min(own.top - room.top, own.bottom - room.bottom + 8)
 }
 
-/** The list that has a line for this very moment, such as the statement of a step. */
+/** Returns the id of a panel that has an entry at exactly this time, such as the statement of a step. */
 export const panelWithLineAt = ({ panels }: Tabs, time: number, ids: readonly string[]): string | undefined =>
   panels.find(panel => ids.includes(panel.id) && linesIn(panel).some(line => timeOf(line) === time))?.id

@@ -1,4 +1,4 @@
-/** How a host is at a time, in a few words and as a colour. */
+/** Describes a host's status at a given time, with a few words and a colour. */
 import { fencedWord } from '../../../src/trace/timeline/sessions.ts'
 import type { Timeline } from '../../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../../src/trace/timeline/track.ts'
@@ -6,7 +6,7 @@ import { cutOf } from './cut-off.ts'
 
 export interface HostStatus {
   readonly level: 'none' | 'good' | 'warn' | 'bad'
-  /** Short enough for the column beside the diagram. */
+  /** A label that is short enough for the column beside the diagram. */
   readonly word: string
   readonly detail: string
 }
@@ -28,7 +28,7 @@ export function hostStatus(timeline: Timeline, host: number, time: number): Host
 export interface Trouble {
   readonly from: number
   readonly to: number
-  /** The process was down or paused; false: a fault hit the host. */
+  /** True if the process was down or paused, and false if this is the period of a fault on the host. */
   readonly isDown: boolean
   readonly text: string
 }
@@ -44,7 +44,7 @@ export function troubleOf({ hosts, faults, end }: Timeline, host: number): Troub
   return [...injected, ...down]
 }
 
-/** What is wrong with a host at a time; empty: nothing. */
+/** Describes what is wrong with a host at this time, or returns an empty string. */
 export function troubleAt(timeline: Timeline, host: number, time: number): string {
   const now = troubleOf(timeline, host).filter(({ from, to }) => from <= time && to > time)
   return now.map(({ text }) => text).join('\n')

@@ -1,4 +1,4 @@
-/** Keys of the explorer, and the list that explains them. */
+/** Handles the keyboard shortcuts of the HTML report, and renders the dialog that lists them. */
 import type { Tabs } from './tabs.ts'
 import type { TimeView } from './time-view.ts'
 
@@ -30,7 +30,7 @@ export function listenToKeys(view: TimeView, showKeys: () => void, tabs: Tabs | 
       '?': showKeys,
     }
     const act = actions[key.length === 1 ? key.toLowerCase() : key]
-    // The tabs have taken the arrow keys if one of them has the focus.
+    // If a tab has the focus, the tab list has already handled the arrow keys.
     if (act === undefined || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return
     if (target instanceof Element && target.closest(key === ' ' ? TAKES_SPACE : TAKES_KEYS) !== null) return
     event.preventDefault()

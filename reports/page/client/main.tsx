@@ -1,7 +1,6 @@
 /**
- * The script of the report page. The static HTML around it is complete without it (`render-page.ts`). Here the packed
- * run becomes an explorer with one cursor, the operations a table, and runs without a fault stand beside the failing
- * run.
+ * The entry point of the HTML report's browser script. The static HTML (`render-page.ts`) is complete without it. The
+ * script adds an interactive diagram with a time cursor, a table of operations, and the "what if" comparisons.
  */
 import { render, type VNode } from 'preact'
 import type { PageContents } from '../page-data.ts'
@@ -80,7 +79,7 @@ function fillTabs(state: ExplorerState, tabs: Tabs): void {
   const source = (): VNode => <SourcePanel state={state} code={user?.code ?? {}} />
   draw(document.getElementById('code-at-cursor'), <Live view={state} draw={source} />)
   filterLines(tabs, state)
-  // The first tab that is open is the one that shows most of the decisive step.
+  // Start on the tab that best shows the decisive step. The last selection that names an existing tab wins.
   tabs.select('logs')
   if (involved?.replicas === false) tabs.select('code')
   tabs.select(panelWithLineAt(tabs, state.cursor, ['database', 'http']) ?? '')
@@ -93,7 +92,7 @@ function draw(element: Element | null, content: VNode): void {
   render(content, element)
 }
 
-/** Puts the explorer at the top. On the page of a history it folds the static picture, which shows the same. */
+/** Inserts the interactive view at the top. For a history, it collapses the static picture of the same operations. */
 function placeExplorer(): HTMLElement {
   const app = document.getElementById('app')!
   const element = document.createElement('div')

@@ -1,4 +1,4 @@
-/** A message in words. */
+/** Describes a network message and its delivery in words. */
 import { shownTime } from '../shown-time.ts'
 import type { Run } from './run.ts'
 import { messageName } from './diagram/scene.ts'
@@ -7,14 +7,14 @@ import { messageName } from './diagram/scene.ts'
 const HELD = 1
 const LOST = 2
 
-/** `Fetch from broker-1 to broker-2` */
+/** Returns a phrase such as `Fetch from broker-1 to broker-2`. */
 export function messageTitle(run: Run, message: number): string {
   const { hosts, messages } = run.timeline
   const [from, to] = [hosts[messages.from[message]!]!.name, hosts[messages.to[message]!]!.name]
   return `${messageName(run, message)} from ${from} to ${to}`
 }
 
-/** `sent 3.0448 s, arrived 3.0449 s` */
+/** Returns a phrase such as `sent 3.0448 s, arrived 3.0449 s`. */
 export function messageFate({ timeline: { messages } }: Run, message: number): string {
   const [sentAt, arrivedAt, fate] = [messages.sentAt[message]!, messages.arrivedAt[message]!, messages.fate[message]!]
   const sent = `sent ${shownTime(sentAt)}`

@@ -1,8 +1,8 @@
-/** Addresses of moments: `#t=3044900`, in microseconds, and `&m=17` for a chosen message. */
+/** Parses and formats URL fragments such as `#t=3044900&m=17`: a time in microseconds, and a selected message. */
 
 export interface CursorPosition {
   readonly time: number
-  /** -1: none. */
+  /** The index of the selected message, or -1. */
   readonly message: number
 }
 

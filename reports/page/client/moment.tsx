@@ -1,4 +1,4 @@
-/** What happens at the cursor, in words; the message behind it, and the causes back to the fault. */
+/** Shows the events at the selected time, the message that triggered them, and their chain of causes. */
 import { shownTime } from '../shown-time.ts'
 import type { MessageBodies } from './bodies.ts'
 import type { ExplorerState } from './explorer-state.ts'

@@ -1,4 +1,4 @@
-/** Makes the buttons of the static page work: light and dark, and copying. Opens all details for printing. */
+/** Handles the theme and copy buttons of the HTML report, and expands all details for printing. */
 
 /** Matches if the system prefers dark pages. */
 export const DARK = matchMedia('(prefers-color-scheme: dark)')
@@ -22,7 +22,7 @@ function copyOnClick(button: HTMLButtonElement): void {
   let timer: ReturnType<typeof setTimeout> | undefined
   button.addEventListener('click', async () => {
     const text = document.getElementById(button.dataset['copy']!)?.textContent ?? ''
-    // The buttons beside it must not move while it says something shorter.
+    // Fix the width, so that the neighbouring buttons do not move while this one has a shorter label.
     button.style.minWidth = `${button.getBoundingClientRect().width}px`
     button.textContent = (await copyText(text)) ? 'Copied' : 'Not allowed'
     clearTimeout(timer)
@@ -35,7 +35,7 @@ async function copyText(text: string): Promise<boolean> {
     await navigator.clipboard.writeText(text)
     return true
   } catch {
-    // Pages from a disk have no clipboard in some browsers; the old command works there.
+    // Some browsers deny the Clipboard API to local files, but `execCommand` still works there.
     const area = document.createElement('textarea')
     area.value = text
     document.body.append(area)

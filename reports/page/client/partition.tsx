@@ -1,4 +1,4 @@
-/** A partition at the cursor: its registration in one line, and on demand the logs of its replicas. */
+/** Shows a partition's leader, ISR and high watermark at the selected time, and on demand its replicas' logs. */
 import type { PartitionTimeline } from '../../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../../src/trace/timeline/track.ts'
 import { type ExplorerState, REPLICAS } from './explorer-state.ts'
@@ -42,9 +42,9 @@ export function Partition({ state, name }: Props) {
 }
 
 const MAX_CELL = 190
-/** For the names of the hosts and the high watermarks, in pixels. */
+/** The width in pixels that is reserved for the host names and the high watermarks. */
 const NAMES = 178
-/** For what only a wide page shows: longer names, and the column with the state of the cluster beside the logs. */
+/** The extra width that a wide page reserves for longer names, and for the cluster's state beside the logs. */
 const CLUSTER = 326
 const NARROW = 680
 
@@ -73,7 +73,7 @@ function Logs({ state, name, partition }: Props & { partition: PartitionTimeline
   const time = state.cursor
   const isNarrow = state.width < NARROW
   const width = state.width - (isNarrow ? NAMES : NAMES + CLUSTER)
-  // How many offsets fit, at the least width of a cell in pixels.
+  // This many offsets fit if each cell has its minimum width.
   const room = Math.max(2, Math.floor(width / (isNarrow ? 62 : 82)))
   const { start, end } = shownBounds(state, name, partition)
   const { scrolled } = state
@@ -116,7 +116,7 @@ function LogRows({ state, name, table, width }: Props & { table: LogTable; width
   const cellWidth = Math.min(MAX_CELL, Math.floor(width / Math.max(1, table.to - table.from)) - 6)
   const { timeline, data } = state.run
   const focus = data.focus?.partition === name ? data.focus.offset : null
-  // What is wrong with a replica is never folded away.
+  // The followers are always shown if any replica has a problem.
   const isWhole = state.unfolded.has(REPLICAS) || table.problems.length > 0 || !table.rows.some(row => row.isLeader)
   const rows = table.rows.filter(({ isLeader }) => isWhole || isLeader)
   const groups = Object.entries(timeline.groups).flatMap(([id, { committed }]) => {

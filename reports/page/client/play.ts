@@ -1,4 +1,4 @@
-/** Moves the cursor from moment to moment, until the story ends. */
+/** Plays the run by advancing the time cursor from event to event, up to the last step of the story. */
 import type { TimeView } from './time-view.ts'
 
 const PAUSE_MS = 700
@@ -17,7 +17,7 @@ export function playWith(view: TimeView): void {
     timer = undefined
     if (!view.isPlaying) return
     timer = setInterval(advance, PAUSE_MS)
-    // From the end of the story, playing begins anew.
+    // If the cursor is already at the end of the story, restart from its beginning.
     if (view.cursor >= last) view.go(storyTimes[0] ?? moments[0]!)
   })
 }

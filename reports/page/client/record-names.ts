@@ -1,13 +1,13 @@
-/** What a cell of a log shows of its record: the id by which the story knows it. */
+/** Shortens a record to its id, for display in the table of replica logs. */
 
-/** The payload of the workloads that ship, `v12|k3|xxx`, which may be cut. */
+/** Matches the payload of the built-in workloads, such as `v12|k3|xxx`, even if it is truncated. */
 const PAYLOAD = /\bv(\d+)\|[^|]*(?:\|x*)?…?/
 /** In what a user's code wrote: the id of a record fed to a service, or a field of JSON such as `orderId`. */
 const FED_ID = /(?<!\d)1\d{6}(?!\d)/
 const ID_FIELD = /"(?:\w*(?:_id|Id|ID)|id)":\s*"?([^\s",}\]]+)/
 
-/** For workloads that ship. The key stays, because compaction goes by it. */
+/** Reduces the payload of a built-in workload to its id. The key is kept, because compaction depends on it. */
 export const withoutPayload = (text: string): string => text.replace(PAYLOAD, '$1')
 
-/** For a record of a user's workload of which the history knows no id. */
+/** Extracts an id from the text of a user's record, for use when the history has none for it. */
 export const idIn = (text: string): string => FED_ID.exec(text)?.[0] ?? ID_FIELD.exec(text)?.[1] ?? text

@@ -1,4 +1,4 @@
-/** Finds in the batches of a replica what its log held at a time, without going through all of them. */
+/** Indexes a replica's batches, to look up what its log contained at any time without scanning them all. */
 import { appendedBatches } from '../../../src/trace/timeline/same-batch.ts'
 import type { BatchCell, PartitionTimeline, ReplicaTimeline } from '../../../src/trace/timeline/timeline.ts'
 import { type Track, valueAt } from '../../../src/trace/timeline/track.ts'
@@ -31,12 +31,12 @@ export class ReplicaIndex {
     return valueAt(this.#ends, time) ?? 0
   }
 
-  /** The batch that the log held at an offset; undefined: none. */
+  /** Returns the batch that the log contained at this offset and time, if any. */
   held(offset: number, time: number): BatchCell | undefined {
     return this.#covering(offset).find(({ from, gone }) => from <= time && (gone === null || gone.time > time))
   }
 
-  /** Of the batches with this offset that the log had lost or removed by this time, the last one; undefined: none. */
+  /** Returns the batch at this offset that was most recently lost or removed by this time, if any. */
   left(offset: number, time: number): GoneBatch | undefined {
     return this.#covering(offset)
       .filter((batch): batch is GoneBatch => batch.gone !== null && batch.gone.time <= time)
@@ -62,7 +62,7 @@ function endsOf({ batches }: ReplicaTimeline): Track<number> {
     if (gone?.how === 'truncated' || gone?.how === 'lost')
       changes.push({ time: gone.time, isCut: true, offset: firstOffset })
   }
-  // What is appended at the time of a truncation comes after it.
+  // If a truncation and an append have the same time, the truncation comes first.
   changes.sort((a, b) => a.time - b.time || Number(b.isCut) - Number(a.isCut))
   let end = 0
   return changes.map(({ time, isCut, offset }) => {
@@ -99,7 +99,7 @@ export class PartitionIndex {
 
 const known = new WeakMap<PartitionTimeline, PartitionIndex>()
 
-/** Made when the partition is first looked at. */
+/** Builds a partition's index on first use, and caches it. */
 export function indexOf(partition: PartitionTimeline): PartitionIndex {
   let index = known.get(partition)
   if (index === undefined) known.set(partition, (index = new PartitionIndex(partition)))

@@ -9,12 +9,12 @@ import { indexOf, type ReplicaIndex } from './replica-index.ts'
 
 export interface OffsetCell {
   readonly offset: number
-  /** `missing`: it was committed, and a replica in the ISR lacks it. `differs`: the leader holds another record. */
+  /** `missing` means that an ISR member lacks a committed record, and `differs` that the leader has another record. */
   readonly kind: 'record' | 'marker' | 'empty' | 'missing' | 'differs'
   readonly text: string
-  /** Leader epoch of the batch; null: no batch. */
+  /** The leader epoch of the batch, or null if there is no batch. */
   readonly epoch: number | null
-  /** Written or removed at this very time. */
+  /** Whether the record was appended or removed at exactly the selected time. */
   readonly isNew: boolean
   readonly title: string
 }
@@ -44,9 +44,7 @@ interface Registered {
 
 const NOT_REGISTERED: Registered = { leader: null, isr: [], replicas: [] }
 
-/**
- * Where the logs begin and end, and up to where records are committed. Quick, as it does not go through the offsets.
- */
+/** Returns the start, the end and the committed end of the logs, without scanning their offsets. */
 export function logBounds(
   partition: PartitionTimeline,
   time: number,
@@ -62,7 +60,7 @@ export function logBounds(
   }
 }
 
-/** Offset at which the logs change at this time; null: they do not. */
+/** Returns the offset at which a log grows or is truncated at this time, or null if none does. */
 export function changedOffset(partition: PartitionTimeline, time: number): number | null {
   for (const index of indexOf(partition).replicas.values()) {
     const [before, now] = [index.end(time - 1), index.end(time)]
@@ -71,7 +69,7 @@ export function changedOffset(partition: PartitionTimeline, time: number): numbe
   return null
 }
 
-/** @param from first offset shown. @param to the offset after the last one. @param ids only for a user's code */
+/** Builds the table for the offsets from `from` up to, but excluding, `to`. `ids` is given only for a user's code. */
 export function logTable(
   partition: PartitionTimeline,
   time: number,
@@ -135,7 +133,7 @@ function emptyCell(context: Context, host: string, replica: ReplicaIndex, offset
   const { committed, registered, time, replicas } = context
   const left = replica.left(offset, time)
   const isExpected = offset >= (valueAt(replica.replica.logStart, time) ?? 0)
-  // A replica that copies the log after another has compacted it gets it with the gaps.
+  // A replica that fetches an already compacted log inherits its gaps.
   const isGap = offset < replica.end(time) && [...replicas.values()].some(one => isCompacted(one, offset, time))
   const wasCleaned = left?.gone.how === 'deleted' || isGap
   const isMissing = offset < committed && registered.isr.includes(host) && isExpected && !wasCleaned
@@ -155,7 +153,7 @@ const isCompacted = (replica: ReplicaIndex, offset: number, time: number): boole
 function nameOf({ partition, ids }: Context, batch: BatchCell, offset: number): string {
   const text = contentOf(partition, batch, offset)
   if (ids === undefined) return withoutPayload(text)
-  // A record that was truncated is not the one that readers found at its offset.
+  // `ids` describes the records that survived, so it does not apply to a truncated record at the same offset.
   return String((text === partition.records[offset] ? ids[offset] : null) ?? idIn(text))
 }
 
@@ -166,7 +164,7 @@ function contentOf({ contents, records }: PartitionTimeline, batch: BatchCell, o
   return records[offset] ?? (batch.sequence < 0 ? '•' : `#${batch.sequence + offset - batch.firstOffset}`)
 }
 
-/** If the leader holds nothing at this offset, the first replica that does takes its place. */
+/** If the leader has nothing at this offset, this compares with the first replica that has something. */
 function differsFromLeader(context: Context, batch: BatchCell, offset: number): boolean {
   const { registered, replicas, time } = context
   const leader = replicas.get(registered.leader ?? '')?.held(offset, time)

@@ -1,4 +1,7 @@
-/** The data of the page with what the explorer derives from it once: weights of events and messages, key moments. */
+/**
+ * Precomputes what the interactive view needs of a run: the importance of events, and the times at which the cursor
+ * stops.
+ */
 import { hasName } from '../../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../../src/trace/timeline/timeline.ts'
 import type { PageContents } from '../page-data.ts'
@@ -11,9 +14,9 @@ export interface Run extends Times {
   readonly timeline: Timeline
   readonly steps: readonly DrawnStep[]
   readonly eventTimes: Float64Array
-  /** Weight of each event; 3: the story tells of it. */
+  /** The importance of each event, from 0 for routine events to 3 for those in the story. */
   readonly eventWeights: Uint8Array
-  /** Index in the timeline's hosts; -1: none. */
+  /** For each event, the index of its host in the timeline's hosts, or -1. */
   readonly eventHosts: Int16Array
   /** Longest time that a message was on its way. */
   readonly longestFlight: number
@@ -67,8 +70,8 @@ function longestFlight({ messages }: Timeline): number {
 }
 
 /**
- * Hosts that have a part in the story. If replicas have one, and the cluster is small, these are at least all hosts
- * but the clients of the harness.
+ * Returns the hosts that the diagram shows initially, which are those involved in the story. If replication matters and
+ * the cluster is small, it includes every host except the harness's own clients.
  */
 export function hostsOfStory({ data, timeline, eventWeights, steps }: Run): ReadonlySet<string> {
   const all = timeline.hosts.map(({ name }) => name)
@@ -80,7 +83,7 @@ export function hostsOfStory({ data, timeline, eventWeights, steps }: Run): Read
     if (eventWeights[event]! >= 3) parts.add(host)
   })
   for (const { host } of steps) if (host >= 0) parts.add(all[host]!)
-  // A client's request needs the lane of its broker.
+  // Also show the brokers that these clients send requests to, or the requests could not be drawn.
   const { from, to, length } = timeline.messages
   const ofSteps = new Set(steps.map(({ host }) => host))
   for (let message = 0; message < length; message++)

@@ -1,4 +1,4 @@
-/** The user's code at the cursor: the line that it has reached. */
+/** Shows the line that the user's code has reached at the selected time. */
 import { type CodeExcerpts, frameOf, placeOf } from '../code-frame.ts'
 import { shownTime } from '../shown-time.ts'
 import type { ExplorerState } from './explorer-state.ts'

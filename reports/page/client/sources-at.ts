@@ -1,4 +1,4 @@
-/** Which lines of the user's code belong to a moment. */
+/** Finds the lines of the user's code to show for the selected time. */
 import { firstAtLeast } from '../search-sorted.ts'
 import type { Run } from './run.ts'
 
@@ -6,13 +6,13 @@ export interface Sources {
   readonly host: string
   /** When these lines ran. */
   readonly time: number
-  /** Empty: no line is known until then. */
+  /** The source locations. The list is empty if none is known up to this time. */
   readonly sources: readonly string[]
 }
 
 /**
- * The lines of the steps of the story at this time. Without one, the last line before it: of the host of such a step
- * if it has run one, which shows how far a process had come when it was killed; or else of any host.
+ * Returns the source lines of the story's steps at this time. If they have none, it returns the last line that the
+ * step's host ran, which shows how far a killed process got. Failing that, it returns the last line of any host.
  */
 export function sourcesAt({ data, timeline: { events }, eventTimes }: Run, time: number): Sources {
   const steps = data.story.filter(step => step.time === time)

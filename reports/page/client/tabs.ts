@@ -4,14 +4,14 @@ export interface Tabs {
   /** Does nothing if the page has no such panel. */
   select(id: string): void
   onSelect(listener: (panel: HTMLElement) => void): void
-  /** Stands between the tabs and their panels. */
+  /** The toolbar between the tabs and their panels. */
   readonly bar: HTMLElement
   readonly panels: readonly HTMLElement[]
 }
 
 export const tabOf = (panel: Element): HTMLElement => document.getElementById(`tab-${panel.id}`)!
 
-/** @returns null: the page has no panels */
+/** @returns null if the page has no panels */
 export function makeTabs(): Tabs | null {
   const panels = [...document.querySelectorAll<HTMLElement>('.panel')]
   if (panels.length === 0) return null

@@ -7,13 +7,13 @@ export type View = readonly [from: number, to: number]
 
 export interface Times {
   readonly end: number
-  /** Times at which something worth a stop happens, in order; at least one. */
+  /** The times at which the cursor stops, in ascending order. There is at least one. */
   readonly moments: Float64Array
   /** Times of the steps of the story, in order. */
   readonly storyTimes: Float64Array
-  /** Time of the decisive step; absent: the page opens at the last step. */
+  /** The time of the decisive step, where the cursor starts. By default it starts at the last step. */
   readonly opensAt?: number | undefined
-  /** True: the times are indices of events, because the history has no clock times that can be shown. */
+  /** Whether the times are event indices, because the history has no clock times that can be shown. */
   readonly isOrder?: boolean
 }
 
@@ -24,11 +24,11 @@ export class TimeView {
   view: View = [0, 1]
   isToScale = false
   isPlaying = false
-  /** Index of the chosen message; -1: none. */
+  /** The index of the selected message, or -1. */
   message = -1
   /** Width of the explorer in pixels. */
   width = 0
-  /** Grows with every change. */
+  /** A counter that increases with every change. */
   version = 0
   readonly #axes: readonly [shortened: TimeAxis, whole: TimeAxis]
   readonly #listeners: (() => void)[] = []
@@ -69,7 +69,7 @@ export class TimeView {
     this.#listeners.push(listener)
   }
 
-  /** Moves the cursor, and the diagram along when the cursor leaves it. */
+  /** Moves the cursor, and pans the diagram if the cursor would be out of view. */
   go(time: number): void {
     this.cursor = Math.min(Math.max(Math.round(time), 0), this.times.end)
     const { axis, cursor } = this
@@ -101,7 +101,7 @@ export class TimeView {
     this.change({})
   }
 
-  /** @param factor below 1: closer. @param around time that stays in its place */
+  /** A `factor` below 1 zooms in. The time `around` keeps its position on the screen. */
   zoom(factor: number, around = this.cursor): void {
     const { axis } = this
     const [from, to] = this.edges()
@@ -124,7 +124,7 @@ export class TimeView {
     return [this.axis.position(view[0]), this.axis.position(view[1])]
   }
 
-  /** Place of a time in a diagram of this width. */
+  /** Returns the x coordinate of a time in a diagram of this width. */
   x(time: number, width: number): number {
     const [from, to] = this.edges()
     return ((this.axis.position(time) - from) / (to - from || 1)) * width

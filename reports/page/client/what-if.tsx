@@ -1,4 +1,4 @@
-/** Runs without one fault or operation, each beside the failing run. */
+/** Compares the failing run side by side with runs that each omit one fault or operation. */
 import { Component } from 'preact'
 import type { AlignedEvent, Variant, WhatIf } from '../page-data.ts'
 import { foldEvents } from '../fold-events.ts'

@@ -3,17 +3,17 @@ import { Component } from 'preact'
 import { PointerControl } from './pointer.ts'
 import type { TimeView } from '../time-view.ts'
 
-/** What is at a point. */
+/** The item under the pointer, with the text of its tooltip. */
 export interface PointerTarget {
   readonly text: string
-  /** Absent: a click moves the cursor to the time of the point. */
+  /** Handles a click. By default, a click moves the time cursor to that point. */
   readonly choose?: () => void
 }
 
 interface Props {
   readonly view: TimeView
   readonly height: number
-  /** For screen readers. */
+  /** The description for screen readers. */
   readonly label: string
   readonly paint: (canvas: HTMLCanvasElement) => void
   readonly targetAt: (x: number, y: number, time: number) => PointerTarget | null

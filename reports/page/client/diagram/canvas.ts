@@ -1,4 +1,4 @@
-/** What all diagrams draw alike: an empty sheet in the colours of the page, the ruler and the cursor. */
+/** Provides the drawing code that all diagrams share: the canvas setup, the time ruler and the cursor. */
 import { rulerTicks } from './ruler.ts'
 import { RULER } from './scene.ts'
 import type { TimeView } from '../time-view.ts'
@@ -7,7 +7,7 @@ const COLOURS = ['ink', 'dim', 'line', 'card', 'accent', 'bad', 'warn'] as const
 
 export interface Sheet {
   readonly context: CanvasRenderingContext2D
-  /** As the page has them now, light or dark. */
+  /** The colours of the current theme, which is light or dark. */
   readonly colours: Readonly<Record<(typeof COLOURS)[number], string>>
   readonly width: number
   readonly height: number
@@ -31,7 +31,7 @@ export function textWidth(text: string, isStrong: boolean): number {
   return width
 }
 
-/** Clears the canvas, makes it as sharp as the screen, and draws the ruler. */
+/** Clears the canvas, scales it to the device's pixel ratio, and draws the ruler. */
 export function openSheet(canvas: HTMLCanvasElement, view: TimeView): Sheet {
   const style = getComputedStyle(canvas)
   const colours = Object.fromEntries(

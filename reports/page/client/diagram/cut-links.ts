@@ -1,6 +1,6 @@
 /**
- * Links that faults cut at a time, bundled by host: first the host with most cut links, with the hosts that it does not
- * reach and those that do not reach it, and then the same for the links that are left.
+ * Groups the network links that are cut at a given time by host. The host with the most cut links takes its incoming
+ * and outgoing links first, and this repeats for the remaining links.
  */
 import type { Timeline } from '../../../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../../../src/trace/timeline/track.ts'
@@ -9,7 +9,7 @@ import { valueAt } from '../../../../src/trace/timeline/track.ts'
 export interface CutLink {
   readonly host: number
   readonly others: readonly number[]
-  /** True: `host` sends, and `others` do not receive. False: the other way round. */
+  /** Whether the cut direction is from `host` to `others`, rather than the reverse. */
   readonly isOutgoing: boolean
 }
 

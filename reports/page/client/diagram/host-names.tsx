@@ -31,7 +31,7 @@ export function HostNames({ state, rowHeight, isNarrow }: Props) {
   )
 }
 
-/** Which partitions of users the host leads, as far as there is room. */
+/** Describes which non-internal partitions the host leads, briefly enough to fit the column. */
 function leads({ run, cursor }: ExplorerState, host: string, isNarrow: boolean): string {
   const led = Object.entries(run.timeline.partitions).flatMap(([name, { registration }]) =>
     !name.startsWith('__') && valueAt(registration, cursor)?.leader === host ? [name] : [],

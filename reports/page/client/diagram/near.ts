@@ -5,7 +5,7 @@ import type { StepMark } from './step-marks.ts'
 const MARK_REACH = 11
 const LINE_REACH = 6
 
-/** @returns null: nothing is near enough */
+/** @returns null if nothing is near enough */
 export function nearest(
   { steps, marks, lines }: DiagramLayout,
   x: number,

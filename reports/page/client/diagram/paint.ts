@@ -1,4 +1,4 @@
-/** Draws a scene on a canvas. */
+/** Draws the diagram that `scene.ts` has laid out on a canvas. */
 import { drawCursor, drawLine, fontOf, openSheet, type Sheet, textWidth } from './canvas.ts'
 import { cutLinksAt } from './cut-links.ts'
 import type { ExplorerState } from '../explorer-state.ts'
@@ -68,7 +68,7 @@ function paintFaintLines({ context, colours }: Sheet, lines: readonly MessageLin
   context.globalAlpha = 1
 }
 
-/** Bit of `fate`: a fault held the message back. */
+/** This bit of a message's `fate` is set if a fault delayed the message. */
 const HELD = 1
 
 function paintMessage(sheet: Sheet, state: ExplorerState, { message, weight, x0, y0, x1, y1 }: MessageLine): void {

@@ -1,6 +1,6 @@
 /**
- * Finds room for the labels of the diagram. A label is placed only where it covers no other label, no mark and not the
- * frame; of the places left, one that crosses no line is better. A label without room is left out: hovering shows it.
+ * Positions the labels of the diagram. A label must stay inside the frame and cover no other label or mark. Among such
+ * positions, the one that crosses the fewest lines wins. A label that does not fit is shown only on hover.
  */
 
 export interface Box {
@@ -20,7 +20,7 @@ export interface Line {
 export interface Label {
   readonly width: number
   readonly height: number
-  /** Upper left corners at which it may stand, best first. */
+  /** The candidate positions of its upper left corner, with the best first. */
   readonly places: readonly (readonly [x: number, y: number])[]
 }
 
@@ -37,7 +37,7 @@ export function isInside(box: Box, frame: Box): boolean {
   )
 }
 
-/** Whether a line touches the box: cuts the line down to the part inside, at one side after another. */
+/** Returns whether a line touches the box, by clipping the line against each side in turn. */
 export function crosses({ x0, y0, x1, y1 }: Line, { x, y, width, height }: Box): boolean {
   let [from, to] = [0, 1]
   const sides = [
@@ -63,7 +63,7 @@ export interface LabelBounds {
   readonly lines: readonly Line[]
 }
 
-/** @param labels the most important first. @returns for each label its box; null: no room */
+/** Places the labels in the given order of priority. Returns the box of each, or null if it does not fit. */
 export function placeLabels(labels: readonly Label[], { frame, marks, lines }: LabelBounds): (Box | null)[] {
   const taken = [...marks]
   return labels.map(({ width, height, places }) => {

@@ -2,7 +2,7 @@
 import { RULER } from './scene.ts'
 import type { TimeView, View } from '../time-view.ts'
 
-/** Movement that still counts as a click. */
+/** A movement of up to this many pixels still counts as a click. */
 const CLICK = 4
 
 type Point = readonly [x: number, y: number]
@@ -10,7 +10,7 @@ type Point = readonly [x: number, y: number]
 export class PointerControl {
   readonly #view: TimeView
   readonly #pointers = new Map<number, Point>()
-  /** Where the pointer went down; two fingers zoom by their distance. */
+  /** The state at the start of the gesture. `distance` is the gap between the two fingers of a pinch. */
   #start: { readonly point: Point; readonly view: View; readonly distance: number } | null = null
   #isMoved = false
 
@@ -63,7 +63,7 @@ export class PointerControl {
     this.#start = null
   }
 
-  /** With Ctrl it zooms; sideways, or with Shift, it pans. */
+  /** The wheel zooms with Ctrl, and pans when it scrolls sideways or with Shift. */
   wheel(event: WheelEvent): void {
     const view = this.#view
     const { deltaX, deltaY, shiftKey, offsetX } = event
@@ -79,7 +79,7 @@ export class PointerControl {
     event.preventDefault()
   }
 
-  /** Distance of two fingers. */
+  /** Returns the horizontal distance between the two fingers of a pinch. */
   #spread(): number {
     const [a, b] = [...this.#pointers.values()]
     return b === undefined ? 0 : Math.max(Math.abs(a![0] - b[0]), 10)

@@ -1,4 +1,4 @@
-/** Times for the ruler above a diagram: round ones, with more digits where the axis is finer. */
+/** Chooses round times for the ticks of a diagram's ruler, with more digits where the scale is finer. */
 import type { TimeView } from '../time-view.ts'
 
 export interface Tick {
@@ -16,7 +16,7 @@ export function rulerTicks(view: TimeView, width: number): Tick[] {
   let last = -LEAST_GAP
   for (let x = EDGE; x <= width - EDGE; x += 10) {
     if (x - last < LEAST_GAP) continue
-    // The time, or the number of events, that the 80 pixels around x show: it decides how far a tick may be rounded.
+    // The time span (or number of events) in the 80 pixels around x decides how coarsely a tick may be rounded.
     const span = view.timeAt(Math.min(width, x + 40), width) - view.timeAt(Math.max(0, x - 40), width)
     const zeros = Math.min(6, Math.floor(Math.log10(Math.max(span / 2, isOrder ? 1 : 10))))
     const time = Math.round(view.timeAt(x, width) / 10 ** zeros) * 10 ** zeros

@@ -1,4 +1,4 @@
-/** What the diagram shows of a stretch of time: where each line, mark and label stands. Drawn by `paint.ts`. */
+/** Lays out the lines, marks and labels of the diagram for the visible time range. `paint.ts` draws the result. */
 import type { ExplorerState } from '../explorer-state.ts'
 import { type Box, type Label, type Line, placeLabels } from './place-labels.ts'
 import type { Run } from '../run.ts'
@@ -30,13 +30,13 @@ export interface PlacedText {
   readonly box: Box
   readonly text: string
   readonly isStrong: boolean
-  /** Index of the message that it names; -1: it names an event. */
+  /** The index of the message that it labels, or -1 if it labels an event or a step. */
   readonly message: number
   readonly isDecisive: boolean
 }
 
 export interface DiagramLayout {
-  /** Index of a host -> the height of its line; undefined: it is hidden. */
+  /** Maps the index of each visible host to the y coordinate of its lane. */
   readonly lanes: ReadonlyMap<number, number>
   readonly lines: readonly MessageLine[]
   readonly marks: readonly EventMark[]
@@ -68,7 +68,7 @@ export function buildScene(state: ExplorerState, layout: Layout): DiagramLayout 
   return { lanes, lines, marks, steps, texts: placeTexts(state, layout, { lanes, lines, marks, steps }) }
 }
 
-/** The mark of a step would cover the head of an arrow that ends at it. */
+/** Shortens an arrow that ends at a step's mark, which would otherwise cover the arrowhead. */
 function endBefore(steps: readonly StepMark[], line: MessageLine): MessageLine {
   const { x0, y0, x1, y1 } = line
   if (!steps.some(({ x, y }) => y === y1 && Math.abs(x - x1) < STEP_RADIUS)) return line
@@ -99,7 +99,7 @@ function messageLines(state: ExplorerState, lanes: DiagramLayout['lanes'], width
       isFaint: index < faint.length,
       x0,
       y0,
-      // A lost message ends on its way.
+      // The line of a lost message stops before it reaches the receiver.
       x1: isLost ? x0 + 12 : state.x(arrivedAt[message]!, width),
       y1: isLost ? y0 + (y1 - y0) * 0.45 : y1,
     }
@@ -114,7 +114,7 @@ function eventMarks(state: ExplorerState, lanes: DiagramLayout['lanes'], width: 
   for (let event = first; event < last; event++) {
     const weight = eventWeights[event]!
     const y = lanes.get(eventHosts[event]!)
-    // An event of the story has the mark of its step.
+    // An event of the story (weight 3) is already drawn as a numbered step.
     if (weight < least || weight >= 3 || y === undefined) continue
     const { about } = timeline.events[event]!
     if (state.partition !== '' && about.length > 0 && !about.includes(state.partition)) continue
@@ -159,7 +159,7 @@ function boxOf({ x, y }: { x: number; y: number }, radius: number): Box {
   return { x: x - radius, y: y - radius, width: radius * 2, height: radius * 2 }
 }
 
-/** Above or below a mark, at this distance. */
+/** Returns candidate label positions above and below a mark, at this distance. */
 const placesAround = (x: number, y: number, width: number, distance: number): Label['places'] =>
   [x - width / 2, x - 3, x - width + 3].flatMap(left =>
     [y - distance - TEXT_HEIGHT, y + distance].map(top => [left, top] as const),
@@ -179,7 +179,7 @@ function stepWishes({ textWidth }: Layout, steps: readonly StepMark[]): Wish[] {
 function eventWishes({ run, cursor }: ExplorerState, { textWidth }: Layout, marks: readonly EventMark[]): Wish[] {
   const kindOf = ({ event }: EventMark): string => run.timeline.events[event]!.kind
   const stops = marks.filter(mark => kindOf(mark) === 'stopped')
-  // `crashes` says what the fault `crash` would say again.
+  // Do not label a fault that coincides with a process stop, because both labels would say the same.
   const named = marks.filter(
     mark => kindOf(mark) !== 'fault' || !stops.some(({ x, y }) => x === mark.x && y === mark.y),
   )
@@ -193,10 +193,10 @@ function eventWishes({ run, cursor }: ExplorerState, { textWidth }: Layout, mark
   })
 }
 
-/** The request for records that are not there yet, and bytes of another protocol than Kafka's. */
+/** A crowded diagram does not label Fetch requests or non-Kafka traffic (`Data`), because these say little. */
 const SAY_LITTLE: ReadonlySet<string> = new Set(['Fetch', 'Data'])
 
-/** Names of messages stand beside the middle of their lines. */
+/** Proposes a label near the middle of each message's line. */
 function messageWishes(state: ExplorerState, { textWidth }: Layout, lines: readonly MessageLine[]): Wish[] {
   const isCrowded = lines.length > FEW_MARKS
   const matters = ({ weight, message }: MessageLine): boolean =>

@@ -45,7 +45,7 @@ export function chooseMessages(
   }
 }
 
-/** Evenly chosen ones, when there are more than can be drawn. */
+/** Takes an evenly spaced sample if there are more messages than can be drawn. */
 function thinned(messages: number[], most: number): number[] {
   const stride = Math.ceil(messages.length / most)
   return stride <= 1 ? messages : messages.filter((_, index) => index % stride === 0)

@@ -1,4 +1,4 @@
-/** Places the numbered marks of the story's steps. Marks that would cover each other stand side by side. */
+/** Places the numbered marks of the story's steps, and moves overlapping marks apart. */
 import type { DrawnStep } from '../drawn-steps.ts'
 
 export const STEP_RADIUS = 9

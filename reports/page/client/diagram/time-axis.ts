@@ -11,7 +11,7 @@ export interface TimeAxis {
   time(position: number): number
 }
 
-/** A gap of this length adds 1 to LEAST_DISTANCE. In long gaps, twice the time adds 1 more. */
+/** A gap of this length adds 1 to LEAST_DISTANCE. For long gaps, each doubling of the time adds 1 more. */
 const SHORT_US = 1_500
 const LEAST_DISTANCE = 0.25
 
@@ -21,9 +21,8 @@ export const trueAxis = (end: number): TimeAxis => axisThrough([0, end], [0, end
 const STEP_DISTANCE = 5
 
 /**
- * @param times of events: what lies between two of them counts by its logarithm
- * @param steps times of the story, in order. Each gets about the same room, whether a millisecond or a minute of
- *   timeouts and retries lies before it.
+ * Builds an axis on which the gaps between the event `times` are scaled logarithmically. `steps` are the sorted times
+ * of the story's steps. They are spaced about evenly, whether a millisecond or a minute lies between them.
  */
 export function shortenedAxis(times: ArrayLike<number>, end: number, steps: ArrayLike<number> = []): TimeAxis {
   const stops = Float64Array.from(new Set([0, ...Array.from(times), ...Array.from(steps), end])).sort()
@@ -50,7 +49,7 @@ function axisThrough(stops: ArrayLike<number>, positions: ArrayLike<number>): Ti
   }
 }
 
-/** The value in `to` that lies where `value` lies in `from`. */
+/** Maps a value from the scale `from` to the scale `to` by linear interpolation. */
 function between(from: ArrayLike<number>, to: ArrayLike<number>, value: number): number {
   if (from.length < 2) return to[0]!
   const index = Math.min(Math.max(firstAtLeast(from, value), 1), from.length - 1)

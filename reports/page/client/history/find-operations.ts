@@ -4,7 +4,7 @@ import type { PageOperation } from '../../page-data.ts'
 export type OperationColumn = 'from' | 'took' | 'host' | 'f' | 'outcome'
 
 export interface OperationQuery {
-  /** Words that all must occur; with `!` before it, a word must not. */
+  /** All these words must occur, except those prefixed with `!`, which must not. */
   readonly search: string
   /** An outcome, `marked` for operations that the finding relies on, or empty for all. */
   readonly show: string
@@ -14,7 +14,7 @@ export interface OperationQuery {
 
 const texts = new WeakMap<PageOperation, string>()
 
-/** What the search looks at. */
+/** Returns the text that the search is matched against. */
 function textOf(operation: PageOperation): string {
   let text = texts.get(operation)
   if (text === undefined) {

@@ -7,7 +7,7 @@ export interface Bar {
   readonly x: number
   readonly y: number
   readonly width: number
-  /** Room for the text of the bar: it may go on until the next bar of the row. */
+  /** The width available for the bar's text, which may extend to the next bar in the row. */
   readonly room: number
 }
 
@@ -17,7 +17,7 @@ const MAX_PROCESSES = 40
 
 export interface ProcessRow {
   readonly process: string
-  /** In the order in which the process invoked them. */
+  /** The operations in the order in which the process invoked them. */
   readonly operations: readonly PageOperation[]
 }
 

@@ -1,6 +1,6 @@
 /**
- * The operations of a history that no simulated run made, as bars in time. The operation that no order explains is
- * marked. Numbers give an order that explains the others.
+ * Draws the operations of an imported history as bars over time. The operation that cannot be linearized is marked, and
+ * the numbers give a valid order for the others.
  */
 import { operationText } from '../../operation-text.ts'
 import { CanvasBox } from '../diagram/canvas-box.tsx'
@@ -69,7 +69,7 @@ function paintBar({ context, colours }: Sheet, { operation, x, y, width, room }:
   context.fillText(text, Math.max(x, 0) + 4, y + BAR_HEIGHT / 2 + 0.5)
 }
 
-/** As much of the text as there is room for; nothing when that would not tell anything. */
+/** Shortens the text to fit the width. Returns an empty string if too little of it would remain. */
 function shortened(text: string, room: number, isStrong: boolean): string {
   const width = textWidth(text, isStrong)
   if (width <= room) return text

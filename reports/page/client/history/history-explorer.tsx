@@ -1,4 +1,4 @@
-/** The explorer of a history that comes from elsewhere, of which only the operations are known. */
+/** The interactive view of an imported history, of which only the operations are known. */
 import type { PageData, PageOperation } from '../../page-data.ts'
 import { operationText } from '../../operation-text.ts'
 import { Controls } from '../controls.tsx'
