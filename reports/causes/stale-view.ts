@@ -1,4 +1,4 @@
-/** Finds that an instance answered a call from a view which lagged behind the log. */
+/** Detects an instance that responded to an API call from a local view that lagged behind the log. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import type { CallEvidence } from '../../checkers/evidence/of-services.ts'
 import { endAt, positionsAt, responseTo } from '../story/call-steps.ts'

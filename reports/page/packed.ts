@@ -1,6 +1,6 @@
 /**
- * How the data of the report page travels. `pack` turns plain data into JSON of columns, which is much smaller and is
- * parsed faster than a list of objects; `unpack.ts` gives the same data back. In the page it stands as gzip in base64:
+ * Encodes the data that is embedded in the HTML report. `pack` turns it into columnar JSON, which is much smaller and
+ * parses faster than a list of objects, and `unpack.ts` reverses that. The report stores it gzipped, in base64:
  *
  * - `<script type="text/plain" id="data">` holds `PageContents`.
  * - `<script type="text/plain" id="bodies">` holds the bodies of messages, unpacked on demand. Each line is a list of

@@ -169,9 +169,9 @@ const nounBefore = (name: string, words: readonly string[]): string =>
   words[words.indexOf(name) - 1]?.toLowerCase() ?? ''
 
 /**
- * The record whose text fits best by `fitOf`; null when none fits. Of several that fit equally, it is the first if the
- * name is their id or whole value, as after a repeated send; otherwise the name is ambiguous, and the answer is null.
- * Records of a topic that the title names, such as `orders` for an order, come before all others.
+ * Returns the record with the best `fitOf` score, or null if none matches. In a tie, the earliest record wins if the
+ * name is their id or whole value, as after a repeated send. Any other tie is ambiguous, and gives null. Records of a
+ * topic that the title names, such as `orders` for an order, take precedence.
  */
 function findRecord(name: string, noun: string, { partitions }: Timeline): PartitionOffset | null {
   let best: PartitionOffset | null = null

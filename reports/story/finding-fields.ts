@@ -12,8 +12,8 @@ import type { Attempt } from './attempts.ts'
 import { isInSink } from './row-match.ts'
 
 /**
- * The entry of `sinks` that would accept a failure, or an empty text if it would hide a loss. A status that a lost
- * write has left unchanged looks like any column that differs, so only the cause tells the two apart.
+ * Returns the `sinks` setting that would accept a failure, or an empty string if that would hide a loss. A column that
+ * a lost write left unchanged looks like any other differing column, so only the cause reveals the loss.
  */
 export function acceptingEntry(finding: Finding, causes: readonly Cause[] = []): string | undefined {
   const entry = finding.status === 'bad' ? builtInEvidence(finding).accept : undefined

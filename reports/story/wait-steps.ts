@@ -47,7 +47,7 @@ function pendingSteps(works: readonly Work[], run: ServiceRun): StoryStep[] | un
   )
   if (pending === undefined || timeAfter(pending, run) < LONG_US) return undefined
   if (works.some(({ index, detail }) => index > pending.index && detail === pending.detail)) return undefined
-  // The program that should respond may have met an error.
+  // The program that should respond may itself have got an error.
   const failed = workLog(run).works.find(
     one => one.index > pending.index && one.error !== undefined && one.ids.some(id => pending.ids.includes(id)),
   )

@@ -2,7 +2,7 @@
 
 /** Matches the payload of the built-in workloads, such as `v12|k3|xxx`, even if it is truncated. */
 const PAYLOAD = /\bv(\d+)\|[^|]*(?:\|x*)?…?/
-/** In what a user's code wrote: the id of a record fed to a service, or a field of JSON such as `orderId`. */
+/** These match the id of a generated input record, and a JSON field such as `orderId`. */
 const FED_ID = /(?<!\d)1\d{6}(?!\d)/
 const ID_FIELD = /"(?:\w*(?:_id|Id|ID)|id)":\s*"?([^\s",}\]]+)/
 
