@@ -24,7 +24,11 @@ async function bill({ topic, partition, message }) {
   if (variant === 'commits-first') await (done(), commit())
   const table = variant.startsWith('outbox') ? 'outbox' : 'bills'
   const error = variant === 'logs-errors' ? 'expected a number' : null
-  await pool.query(`INSERT INTO ${table} VALUES ($1, $2) ON CONFLICT DO NOTHING`, [id, error])
+  await pool.query(`INSERT INTO ${table} VALUES ($1, $2) ON CONFLICT DO NOTHING`, [id, error]).catch(async failure => {
+    if (variant !== 'gives-up') throw failure
+    await producer.connect()
+    await producer.send({ topic: 'failed', messages: [{ value: message.value }] })
+  })
   if (variant === 'adds-again') await pool.query('UPDATE totals SET cents = cents + 12')
   done()
   if (variant !== 'commits-rarely') await commit()

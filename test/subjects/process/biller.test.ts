@@ -71,6 +71,16 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
     expect(replayed.code, replayed.stderr).toBe(1)
   })
 
+  it('fails for a dead letter beyond its `limits`', { timeout: 600_000 }, async () => {
+    const experiments = [[{ fault: 'cut', point: 'before postgres INSERT bills' } as const]]
+    const token = experimentToken({ workload: 'biller', anomaly: 'limit-exceeded', instances: 1, experiments })
+    const sinks = `writes: [{ name: 'failed' }], sinks: { 'topic failed': { role: 'dead-letter' } }`
+    const folder = project('gives-up', `${sinks}, limits: { deadLetters: 0 }`)
+    const { code, stdout, stderr } = await trial(folder, 'replay', token, ...CONFIG, '--no-report')
+    expect(code, stderr).toBe(1)
+    expect(stdout + stderr).toContain('limits.deadLetters')
+  })
+
   it("passes a user's check, although it ends whenever it is idle", NIGHTLY, async () => {
     const { code, stderr, passes } = await run('ends-when-idle', `instances: 2, ${CHECK}`, '--rounds', '1')
     expect(code, stderr).toBe(0)
