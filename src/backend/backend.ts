@@ -1,6 +1,7 @@
 /**
- * What a trial runs on. Every backend has the simulation, with its clients, network and nemesis. Backends differ in the
- * processes that stand for servers, in the faults that they can inject, and in the driver that knows their topics.
+ * A backend is the cluster that a trial runs on, simulated or real. Every backend uses the simulator for its clients,
+ * network and nemesis. Backends differ in the processes that act as servers, in the faults that they can inject, and in
+ * their driver, which supplies the topics and guarantees of a trial.
  */
 import type { GuaranteeSet } from '../../checkers/guarantees.ts'
 import type { DrainResult } from '../../workloads/contract.ts'
@@ -21,13 +22,13 @@ import { SIMULATED } from './simulated/simulated-backend.ts'
 import type { World, WorldOptions } from './simulated/world.ts'
 
 export interface Backend {
-  /** The ports that faults may use. */
+  /** The parts of the system that faults may act on, such as processes or the network. */
   readonly capabilities: readonly Capability[]
-  /** True: the same plan gives the same run, so one rerun with a fix decides whether a known issue is the cause. */
+  /** Whether the same plan always gives the same run. If so, one rerun with a fix can confirm a known issue. */
   readonly isDeterministic: boolean
-  /** True: clients and faults come from outside while the trial runs. The plan has only a recording of them. */
+  /** Whether client requests and faults come from outside the simulator. The plan then only has their recording. */
   readonly hasRealClients: boolean
-  /** The kinds of events on servers for which a fault can wait; absent: all. */
+  /** The kinds of server event that can trigger a fault. By default, all can. */
   readonly visibleKinds?: ReadonlySet<ObservationKind>
   /** Starts a server as the process of a simulated machine. */
   startServer(env: Env, cluster: ClusterConfig, spec: ServerSpec): ServerHandle
@@ -38,7 +39,7 @@ export function backendOf(plan: Plan, options: { readonly backend?: Backend | un
   return options.backend ?? (plan.served === undefined ? SIMULATED : plan.clients.length > 0 ? REAL_SERVICE : SERVED)
 }
 
-/** Does one run of a changed plan tell what the change does? Real clients would have sent other requests. */
+/** Whether one run shows the effect of a change to the plan. Recorded clients cannot react to such a change. */
 export const canVaryPlans = (backend: Backend): boolean => backend.isDeterministic && !backend.hasRealClients
 
 /** What a backend sees of a trial. `driver` and `world` exist only once the driver has created the world. */
@@ -57,22 +58,22 @@ export interface Driver extends SurvivalBudget {
   /** The topics that the trial waits for and reads back. */
   readonly topics: readonly TopicSpec[]
   readonly guarantees: GuaranteeSet
-  /** Absent, or undefined for a topic: `guarantees` apply. */
+  /** Returns the guarantees of one topic. If it is absent or returns undefined, `guarantees` applies. */
   readonly guaranteesOf?: (topic: string) => GuaranteeSet | undefined
-  /** Why the run has checked nothing; absent: it has. */
+  /** If set, the run has checked nothing, for this reason. */
   readonly whyUnchecked?: string | undefined
-  /** Absent: the brokers get some heartbeats to register, and the cluster is up when the topics are. */
+  /** By default, brokers get a few heartbeat intervals to register, and the cluster is up once its topics are. */
   readonly setup?: Setup
   createWorld(options: WorldOptions): World
-  /** Brings virtual time to this point at the pace of real time; absent: the trial runs as fast as it can. */
+  /** Advances virtual time at the pace of real time. Without this method, the trial runs as fast as it can. */
   advance?(until: Micros): Promise<void>
   /** Yields the time of each recorded input, from the start of the fault phase, and applies it when resumed. */
   replayInputs?(): Iterable<Micros>
-  /** Called when everything has ended, before the history is checked. `drain` undefined: it did not end in time. */
+  /** Called just before the history is checked. `drain` is undefined if the final read did not finish in time. */
   completeHistory?(drain: DrainResult | undefined): void
 }
 
-/** What the client that creates the topics does before and after that. */
+/** The steps that the setup client takes before and after it creates the topics. */
 export interface Setup {
   /** The time that the cluster may take to come up. */
   readonly limitUs: Micros

@@ -1,4 +1,4 @@
-/** Derives the configuration of the guarantees from a plan. If producers differ, the weakest configuration decides. */
+/** Extracts the settings of a plan that decide what Kafka must guarantee. Of several producers, the weakest counts. */
 import type { Expiry } from '../../checkers/contract.ts'
 import type { GuaranteeConfig } from '../../checkers/guarantees.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
@@ -69,10 +69,10 @@ const nemesisCrashes = ({ nemesis, cluster }: Plan): number =>
   nemesis?.families.includes('crash') === true ? brokersOf(cluster).length : 0
 
 /**
- * Number of brokers that may have lost unsynced data at the same time without the loss of an acknowledged record: one
- * less than min.insync.replicas with ELR. Without ELR it is 0, because the last ISR member stays in the ISR, and may
- * become leader again without the lost records. ZooKeeper mode has no ELR, but gets its budget: what is lost there
- * must be attributed to the known issue `last-replica-standing`.
+ * Returns how many brokers may lose unsynced data at the same time without the loss of an acknowledged record. With
+ * eligible leader replicas (ELR, KIP-966), it is one less than min.insync.replicas. Without ELR it is 0, because the
+ * last ISR member stays in the ISR, and may become leader again without the lost records. ZooKeeper mode has no ELR but
+ * gets the same limit, so a loss there must be attributed to the known issue `last-replica-standing`.
  */
 export function lossyBudget(plan: Plan): number {
   const minIsr = plan.topics.map(topic => Math.min(topic.replicationFactor, smallestMinIsr(plan, topic)))
@@ -116,7 +116,7 @@ export function expiryOf({ cluster: { server } }: Plan): Expiry {
   return Object.fromEntries(Object.entries(settings).filter(([, ms]) => ms < NEVER_MS))
 }
 
-/** Whether retention may delete records of the topic during a trial with right clocks. */
+/** Whether retention may delete records of the topic during a trial without clock skew. */
 const expires = (plan: Plan, { name, configs }: Plan['topics'][number]): boolean =>
   canExpire(Number(configs['retention.ms'] ?? plan.cluster.server.logRetentionMs)) ||
   Number(configs['retention.bytes'] ?? plan.cluster.server.logRetentionBytes) >= 0 ||
@@ -127,10 +127,7 @@ const expires = (plan: Plan, { name, configs }: Plan['topics'][number]): boolean
     ({ action }) => action.kind === 'alter-config' && action.topic === name && action.name.startsWith('retention.'),
   )
 
-/**
- * Whether the wall clocks of the run have differed by more than the retention of a topic that keeps its records
- * otherwise.
- */
+/** Whether clock skew has exceeded the retention of a topic whose records would not otherwise have expired. */
 export function expiresByClocks(plan: Plan, partition: string, clockSpanMs: Millis): boolean {
   const topic = plan.topics.find(({ name }) => name === partition.slice(0, partition.lastIndexOf('-')))
   if (topic === undefined || expires(plan, topic)) return false
@@ -139,9 +136,9 @@ export function expiresByClocks(plan: Plan, partition: string, clockSpanMs: Mill
 }
 
 /**
- * The log starts that the drain found when it read everything at the end, as far as the configuration and the
- * operations permit them. A topic without retention may lack only records that an operation has deleted. Other missing
- * records below its log start count as lost.
+ * Caps the log start offsets that the final read has found at what the configuration and the operations permit. A topic
+ * without retention may lack only records that an operation has deleted. Other missing records below its log start
+ * offset count as lost.
  */
 export function permittedLogStart(
   plan: Plan,

@@ -1,6 +1,6 @@
 /**
- * Turns a plan into one that real servers can carry out, and that the simulation runs in the same way: times are
- * longer, settings are within Kafka's limits, and all that reaches inside a server is left out.
+ * Adapts a plan so that real Kafka servers can run it, and the simulation can run it the same way. Times are made
+ * longer, settings are kept within Kafka's limits, and faults that need access to a server's internals are removed.
  */
 import { type ClusterConfig, DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
 import { shareSettings } from '../../config/share.ts'
@@ -20,8 +20,9 @@ const MIN_SHARE_LOCK_MS = 1_000
 const MIN_SHARE_LOCKS = 100
 
 /**
- * What Kafka cannot be told, or only in minutes; the metadata log, which is followed from its first record; and the
- * expiry of groups, which the checkers could not tell from a loss.
+ * These settings keep their defaults. Kafka cannot configure some of them, or only in whole minutes. The metadata log
+ * must stay complete, because it is read from its first record. Offsets must not expire, because the checkers would
+ * take that for a loss.
  */
 const AS_IN_KAFKA = [
   'quorumFetchMaxWaitMs',
@@ -67,7 +68,7 @@ export function fitToKafka(plan: Plan, stretch = stretchOf(plan)): Plan {
   }
 }
 
-/** What `fitToKafka` takes from the faults of a plan, in words. */
+/** Describes the faults and features that `fitToKafka` removes from a plan. */
 export function leftOutOf(plan: Plan): string[] {
   const { faults, choices } = fitToKafka(plan, 1)
   const kinds = plan.faults.filter(({ id, isMoment }) => isMoment !== true && !faults.some(kept => kept.id === id))
@@ -103,7 +104,7 @@ function fitCluster(cluster: ClusterConfig): ClusterConfig {
   }
 }
 
-/** A topic keeps the small segments with which it was created, whatever is set later. */
+/** Raises `segment.bytes` above Kafka's minimum. A topic that was created with small segments still keeps them. */
 function withLegalSegments<T extends { readonly name: string; readonly value: string }>(change: T): T {
   return change.name === 'segment.bytes' ? { ...change, value: legalSize(change.value) } : change
 }

@@ -1,6 +1,6 @@
 /**
- * The backend whose servers are JVMs of Apache Kafka on loopback. The simulation follows real time, and still has the
- * clients, the network and the nemesis. One object serves one trial, which no second run repeats exactly.
+ * The backend whose servers are real Apache Kafka JVMs on loopback. The simulator runs in real time, and still provides
+ * the clients, the network and the nemesis. Each instance runs one trial, which is not deterministic.
  */
 import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'
@@ -35,7 +35,7 @@ export class KafkaBackend implements Backend {
   readonly isDeterministic = false
   readonly hasRealClients = false
   readonly visibleKinds = VISIBLE_KINDS
-  /** What has gone wrong beside the plan, so that the run may not show what the plan would do. */
+  /** Unplanned problems, such as a server that exited by itself. With any, the run may not reflect the plan. */
   readonly troubles: string[] = []
   private readonly plan: Plan
   private readonly listeners: ReadonlyMap<string, readonly Listener[]>
@@ -45,7 +45,7 @@ export class KafkaBackend implements Backend {
   private readonly clock = new RealClock()
   private hasBegun = false
 
-  /** @param plan one that fits Kafka (fit-plan.ts). Call `close` afterwards. */
+  /** Call `close` after the trial. @param plan must have been adapted by fit-plan.ts */
   static async open(plan: Plan, group: JvmGroup, placement: LearnedPlacement): Promise<KafkaBackend> {
     const listeners = new Map<string, readonly Listener[]>()
     for (const spec of plan.cluster.servers) listeners.set(spec.host, listenersOf(spec, await reservePorts(4)))
@@ -66,7 +66,7 @@ export class KafkaBackend implements Backend {
     this.listeners = listeners
   }
 
-  /** The furthest that the harness was behind real time since the faults began. */
+  /** The harness's largest lag behind real time since the fault phase began. */
   get lateUs(): Micros {
     return this.clock.lateUs
   }
@@ -102,7 +102,7 @@ export class KafkaBackend implements Backend {
       advance: until => {
         const { simulation } = trial.world
         if (!this.hasBegun) clock.lateUs = 0
-        // Neither a relay nor the setup has a user's code.
+        // Relays and the setup client run no user code, so a crash there is an error of the harness.
         const crash = simulation.crashes.find(({ node }) => !this.hasBegun || servers.has(node))
         if (crash !== undefined) throw crash.error
         this.hasBegun = trial.nemesis !== undefined
@@ -156,7 +156,7 @@ export class KafkaBackend implements Backend {
     await jvm.format()
   }
 
-  /** All JVMs connect from one address, but each client id of a server has its node id: `broker-2-fetcher-0`. */
+  /** All JVMs connect from one address, so the sender is identified by its client id, such as `broker-2-fetcher-0`. */
   private accept(socket: Socket, host: string, port: number): void {
     let send: ((bytes: Uint8Array) => void) | undefined
     this.sockets.add(socket.on('close', () => this.sockets.delete(socket)))
@@ -172,7 +172,7 @@ export class KafkaBackend implements Backend {
     })
   }
 
-  /** A cluster that is in trouble before any fault would only let the trial wait. */
+  /** Records a problem. Before the fault phase it aborts the trial, which would otherwise wait in vain. */
   private trouble(sentence: string): void {
     if (!this.troubles.includes(sentence)) this.troubles.push(sentence)
     if (!this.hasBegun) this.abort(new TrialError('usage', sentence))
@@ -189,7 +189,7 @@ export class KafkaBackend implements Backend {
   }
 }
 
-/** Faults reach processes and disks through this port. */
+/** Applies pauses and disk replacements to the real server as well as to its simulated machine. */
 class KafkaWorld extends World {
   private readonly servers: ReadonlyMap<string, RealServer>
 
@@ -226,7 +226,7 @@ class KafkaWorld extends World {
   }
 }
 
-/** As on a simulated disk: what the choices of the plan list, or else all, nothing or a part, at random. */
+/** Decides how much unsynced data survives, as a simulated disk does: as the plan lists, or else at random. */
 function keptBytes({ choices, rootKey }: Plan, host: string, incarnation: number): KeptBytes {
   return (unsynced, partition) => {
     if (choices.mode === 'explicit') {

@@ -1,17 +1,17 @@
 /**
- * Lets virtual time follow real time, for a trial with real servers. Their timers do not wait for this process, so
- * unlike the clock of `trial serve` this one never slips: when it is late it catches up. Nothing is then sent before
- * its virtual time or received before its real time, and each operation of the history spans what really happened.
+ * Keeps virtual time in step with real time, for a trial with real servers. Their timers do not wait for this process,
+ * so this clock catches up when it is late, unlike that of `trial serve`. No message is sent before its virtual time or
+ * received before its real time, so the interval of each operation in the history contains its real execution.
  */
 import { type Micros, US_PER_MS } from '../../base/time.ts'
 import type { Env } from '../../sim-api/env.ts'
 import type { Simulation } from '../../sim/simulation.ts'
 
-/** Longest virtual time without a look at the sockets. */
+/** The longest stretch of virtual time that is simulated in one step. */
 const SLICE_US = 50 * US_PER_MS
 
 export class RealClock {
-  /** The furthest that virtual time was behind. Set it to 0 to measure from now on. */
+  /** The largest lag of virtual time behind real time. Set it to 0 to restart the measurement. */
   lateUs: Micros = 0
   /** The wall clock at virtual time 0. */
   epochMs = 0
@@ -30,7 +30,7 @@ export class RealClock {
     this.epochMs = Date.now()
   }
 
-  /** Makes something that has come from outside an event of this process, unless that has ended. */
+  /** Schedules an external event in a simulated process at its arrival time, unless the process has ended. */
   enter(env: Env, action: () => void): void {
     const arrived = this.now
     this.inbox.push(() => env.isAlive && env.timer(Math.max(0, arrived - env.now()), action))

@@ -1,4 +1,4 @@
-/** One server of a plan as a JVM, through all its incarnations: what happens to its simulated machine happens to it. */
+/** Runs one server of a plan as a JVM, and applies the crashes, pauses and restarts of its simulated machine to it. */
 import type { ServerHandle } from '../../kafka/broker/start-server.ts'
 import type { Env } from '../../sim-api/env.ts'
 import type { KafkaServer, Settings } from './jvm/kafka-server.ts'
@@ -9,7 +9,7 @@ import { WARM_UP } from './warm-up.ts'
 
 export interface RealServerOptions extends Omit<RelayOptions, 'observer'>, Pick<ObservedServer, 'nodeId' | 'metadata'> {
   readonly jvm: KafkaServer
-  /** The JVM has ended although nothing has told it to. */
+  /** Called if the JVM exits unexpectedly. */
   readonly onExit: (reason: string) => void
 }
 
@@ -18,7 +18,7 @@ export class RealServer {
   /** Undefined while no JVM runs. */
   relay: Relay | undefined = undefined
   private readonly options: RealServerOptions
-  /** Settles when the last JVM is gone, and its files are as the fault leaves them. */
+  /** Resolves when the previous JVM has exited and the fault's changes to its files are complete. */
   private isDown: Promise<void> = Promise.resolve()
 
   constructor(options: RealServerOptions) {
@@ -59,7 +59,7 @@ export class RealServer {
     if (this.relay !== undefined) this.jvm.signal(isPaused ? 'SIGSTOP' : 'SIGCONT')
   }
 
-  /** Its simulated process has ended. @param kept after a power failure, what stays of unsynced writes */
+  /** Kills the JVM when its simulated process ends. @param kept the unsynced data that survives a power failure */
   kill(kept?: KeptBytes): void {
     const killed = this.jvm.stop('SIGKILL')
     this.relay?.close()
@@ -74,7 +74,7 @@ export class RealServer {
     this.afterwards(() => this.jvm.format())
   }
 
-  /** Kills it, and deletes its files. */
+  /** Kills the server, and deletes its files. */
   async remove(): Promise<void> {
     this.kill()
     await this.isDown

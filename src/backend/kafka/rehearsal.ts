@@ -1,6 +1,6 @@
 /**
- * The simulated cluster, made to behave as real servers do in a trial: it has the same setup, faults see no more of it,
- * and a restart takes seconds. A run on it is a rehearsal, which costs a hundredth of a real run.
+ * The backend for dry runs: a simulated cluster with the constraints of real servers. It has the same setup, faults can
+ * wait only for the same events, and a restart takes seconds. A dry run costs a hundredth of a real run.
  */
 import type { Micros } from '../../base/time.ts'
 import { type ServerHandle, startServer } from '../../kafka/broker/start-server.ts'

@@ -1,6 +1,6 @@
 /**
- * The simulated process that stands for one incarnation of a real server. Every frame to and from the JVM crosses the
- * simulated network, also those between servers, so network faults act as in any other trial.
+ * A simulated process that acts as the proxy of a real server until its JVM exits. Every frame to and from the JVM
+ * crosses the simulated network, including those between servers, so network faults work as in any other trial.
  */
 import { connect, type Socket } from 'node:net'
 import type { Env } from '../../sim-api/env.ts'
@@ -19,14 +19,14 @@ import {
 } from './relayed-frames.ts'
 import type { Listener } from './server-settings.ts'
 
-/** A server that sends nothing may still append or truncate. */
+/** The log files are also polled, because a server that sends nothing may still append or truncate. */
 const SCAN_EVERY_MS = 50
 
 export interface RelayOptions {
   readonly clock: RealClock
   readonly observer: ServerObserver
   readonly listeners: readonly Listener[]
-  /** Of all servers, by advertised port. */
+  /** Maps the advertised port of each real server to the port that a simulated server would use. */
   readonly usualPorts: ReadonlyMap<number, number>
   readonly isServer: (host: string) => boolean
   /** Sees each request before the JVM does, and may replace it. */
@@ -34,7 +34,7 @@ export interface RelayOptions {
   readonly onResponse: (response: Frame) => void
 }
 
-/** Calls back with each frame of a socket. Bytes that are no frames end the connection, as they do in Kafka. */
+/** Calls `onFrame` for each frame from a socket. Invalid framing closes the connection, as it does in Kafka. */
 export function readFrames(socket: Socket, onFrame: (bytes: Uint8Array) => void): void {
   const splitter = new FrameSplitter()
   socket.on('error', () => {})
@@ -61,7 +61,7 @@ export class Relay {
     this.scanLater()
   }
 
-  /** The JVM has connected to a server. @returns what takes its requests */
+  /** Relays a connection from this JVM to another server. @returns a function that forwards one request */
   connect(socket: Socket, host: string, port: number): (bytes: Uint8Array) => void {
     const { observer } = this.options
     let connection: Connection
@@ -93,7 +93,7 @@ export class Relay {
     for (const socket of this.sockets) socket.destroy()
   }
 
-  /** In real time, so that a clock that has to catch up finds no backlog of scans. */
+  /** Uses a real timer, so that scans do not pile up while virtual time is catching up. */
   private scanLater(): void {
     this.scanTimer = setTimeout(() => this.enter(() => this.scanLater()), SCAN_EVERY_MS)
   }
@@ -105,7 +105,7 @@ export class Relay {
     this.join(socket, connection)
     connection.onFrame = request =>
       this.guard(() => {
-        // From a client such bytes are the end of its stream, or another protocol.
+        // Undecodable bytes from a client are the end of its stream, or belong to another protocol.
         if (request.apiKey === CHUNK && !isServer(connection.peer)) return void socket.end(bytesOf(request))
         const bytes = bytesOf(onRequest(request))
         requests.set(correlationOfRequest(bytes), request)
@@ -126,7 +126,7 @@ export class Relay {
     )
   }
 
-  /** Each ends with the other. */
+  /** Closes the real socket when the simulated connection closes, and vice versa. */
   private join(socket: Socket, connection: Connection): void {
     const closed = (): void => {
       this.sockets.delete(socket)

@@ -1,11 +1,12 @@
 /**
- * Turns the bytes of JVMs into frames of the simulated network, and back. Between servers a message stays bytes unless
- * it would be encoded exactly as it came, since a build of the user's may have versions and fields that 4.3.1 lacks.
+ * Converts between the bytes of real servers and the frames of the simulated network. A message between servers is
+ * passed on as raw bytes unless it re-encodes identically, because a user's build of Kafka may have versions and fields
+ * that 4.3.1 lacks.
  */
 import { CHUNK, type Chunk, chunkFrame, type Frame } from '../../sim-api/network.ts'
 import { decodeRequest, decodeResponse, encodeFrame } from '../../kafka/protocol/frame-bytes.ts'
 
-/** Behind the length of a request come its API key, its version, its correlation id and its client id. */
+/** A request begins with its length, API key, API version, correlation id and client id. */
 const CORRELATION_AT = 8
 const CLIENT_ID_AT = 12
 
@@ -38,7 +39,7 @@ export function responseOf(bytes: Uint8Array, { apiKey, apiVersion }: Frame, isF
   return apiKey === CHUNK ? chunkFrame(bytes) : isForServer ? exactly(bytes, decode) : decode()
 }
 
-/** Clients know brokers by the ports of simulated ones: only there does the runtime of services expect Kafka. */
+/** Rewrites broker ports in a response to the simulated ones, the only ports on which services can reach Kafka. */
 export function replacePorts(message: object, ports: ReadonlyMap<number, number>): void {
   for (const [name, value] of Object.entries(message)) {
     if (name === 'port') Reflect.set(message, name, ports.get(value) ?? value)

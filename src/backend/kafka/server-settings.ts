@@ -1,6 +1,4 @@
-/**
- * The server.properties and the features of a real server, from the cluster of a plan that fits Kafka (fit-plan.ts).
- */
+/** Builds the server.properties and feature flags of a real server, from a plan that fit-plan.ts has adapted. */
 import { BROKER_PORT, type ClusterConfig, CONTROLLER_PORT, type ServerSpec } from '../../config/cluster.ts'
 import { changedSettings } from '../../config/server-properties.ts'
 import { LOOPBACK } from './jvm/jvm-group.ts'
@@ -8,11 +6,11 @@ import type { Settings } from './jvm/kafka-server.ts'
 
 export interface Listener {
   readonly name: 'PLAINTEXT' | 'CONTROLLER'
-  /** That of a simulated server. */
+  /** The port of this listener in the simulated network. */
   readonly usualPort: number
-  /** Belongs to the harness, so that other JVMs reach the server through the simulated network. */
+  /** The harness listens on this port, so that other JVMs reach the server through the simulated network. */
   readonly advertisedPort: number
-  /** Belongs to the JVM. */
+  /** The port on which the JVM itself listens. */
   readonly boundPort: number
 }
 
@@ -38,9 +36,9 @@ const ALWAYS: Settings = {
   'group.share.min.record.lock.duration.ms': 1_000,
   'group.share.max.record.lock.duration.ms': 3_600_000,
   'group.share.assignment.interval.ms': 0,
-  // Retention and checkpoints would begin only 30 s after each start.
+  // By default, retention and checkpoints begin only 30 s after each start.
   'log.initial.task.delay.ms': 1_000,
-  // A broker that restarts behind a network partition would give up.
+  // With the default, a broker that restarts during a network partition would give up and exit.
   'initial.broker.registration.timeout.ms': 3_600_000,
 }
 

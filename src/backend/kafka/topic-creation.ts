@@ -1,7 +1,7 @@
 /**
- * The only request that the relay changes: CreateTopics. A real controller places replicas at random, so a topic gets
- * the replicas that it had in the simulation. And segments may be small only by `internal.segment.bytes`, which Kafka's
- * own tests use.
+ * Rewrites CreateTopics requests, the only ones that the relay changes. A real controller places replicas at random, so
+ * each topic is given the assignment that it had in the simulation. Small segments are requested through
+ * `internal.segment.bytes`, as in Kafka's own tests, because `segment.bytes` has a minimum of 1 MiB.
  */
 import type { Frame } from '../../sim-api/network.ts'
 import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'
@@ -54,7 +54,7 @@ function withSmallSegments(configs: NewTopic['configs'], standard: number): NewT
   return [...configs.filter(({ name }) => name !== 'segment.bytes'), { name: INTERNAL_SEGMENT_BYTES, value }]
 }
 
-/** @returns what Kafka has said against the configuration of a new topic */
+/** @returns Kafka's error message if it has rejected the configuration of a new topic */
 export function refusalIn({ apiKey, body }: Frame): string | undefined {
   if (apiKey !== ApiKey.CreateTopics) return undefined
   const { topics } = body as ResponseOf<typeof ApiKey.CreateTopics>

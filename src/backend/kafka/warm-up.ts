@@ -1,7 +1,7 @@
 /**
- * Brings a cluster into operation before the faults begin. A JVM takes up to seconds for its first request of a kind,
- * in which it loads classes. So a client writes to every broker, commits a transaction and joins a group, on a topic of
- * its own that the trial does not see.
+ * Warms up a real cluster before the faults begin. A JVM can take seconds for the first request of each kind, because
+ * it loads classes. A client therefore writes to every broker, commits a transaction and joins a group, using a
+ * separate topic that is hidden from the trial.
  */
 import type { Task } from '../../base/task.ts'
 import { US_PER_MS } from '../../base/time.ts'
@@ -22,7 +22,7 @@ import type { Env } from '../../sim-api/env.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { DrivenTrial, Setup } from '../backend.ts'
 
-/** Of the topic, the group and the transactional id. */
+/** The name of the warm-up topic, group and transactional id. */
 export const WARM_UP = 'trial-warm-up'
 
 const POLL_MS = 50
@@ -55,7 +55,7 @@ function* warmUp(env: Env, plan: Plan): Task<void> {
   const replicaAssignments = ids.map((_, first) => [...ids.slice(first), ...ids.slice(0, first)].slice(0, 3))
   const topic = { name: WARM_UP, numPartitions: -1, replicationFactor: -1, replicaAssignments }
   yield* admin.createTopics([{ ...topic, configs: { 'retention.ms': '-1', 'segment.bytes': '1048576' } }])
-  // Both internal topics are created at once.
+  // This creates `__consumer_offsets` while the transaction below creates `__transaction_state`.
   env.spawn('offsets-topic', ignoring(admin.groups.listOffsets(WARM_UP)))
   yield* writeEverywhere(
     env,
@@ -65,7 +65,7 @@ function* warmUp(env: Env, plan: Plan): Task<void> {
   yield* readAsGroup(env, common, ids.length)
   const shareGroups = new Set(plan.clients.flatMap(client => (client.kind === 'share' ? client.config.groupId : [])))
   if (shareGroups.size > 0) {
-    // Kafka has these settings only for each group.
+    // In Kafka these are group configs, which cannot be set on the broker.
     const { shareAutoOffsetReset, shareIsolationLevel } = shareSettings(plan.cluster.server)
     const isolation = { name: 'share.isolation.level', value: shareIsolationLevel }
     const reset = { name: 'share.auto.offset.reset', value: shareAutoOffsetReset }
@@ -73,7 +73,7 @@ function* warmUp(env: Env, plan: Plan): Task<void> {
     yield* admin.alterGroupConfigs(`${WARM_UP}-share`, [{ ...reset, value: 'earliest' }])
     yield* readAsShareGroup(env, common)
   }
-  // A service that subscribes to a pattern would read it.
+  // The topic is deleted, because a service that subscribes to a pattern could read it.
   yield* admin.deleteTopics([WARM_UP])
   admin.close()
 }

@@ -1,17 +1,17 @@
 /**
- * Finds out that the temporary folder is full. Each program reports that in its own way, or only fails a write, which
- * would be blamed on the service. So the owner of a folder asks the file system, before it removes its files.
+ * Detects a full temporary folder. Programs report that in different ways, or just fail a write, which would be blamed
+ * on the service. The owner of a folder therefore checks the free space before it removes its files.
  */
 import { statfsSync } from 'node:fs'
 import { TrialError } from '../../base/trial-error.ts'
 
 const MIB = 2 ** 20
-/** A database extends its files by up to 1 MiB, and takes none of it if that does not fit. */
+/** A database extends a file by up to 1 MiB at once, so it can fail while that much is still free. */
 const MIN_FREE_BYTES = MIB
-/** A server that cannot create all of its files removes the others before it ends. */
+/** A server that cannot create all its files deletes the others before it exits, which frees space again. */
 const MIN_FREE_BYTES_AFTER_FAILURE = 64 * MIB
 
-/** @returns the error that takes the place of a run's verdict or failure; undefined: the folder has room */
+/** @returns the error that replaces the run's verdict or failure, or undefined if the folder has enough space */
 export function fullFolderError(folder: string, hasServerFailed = false): TrialError | undefined {
   const free = freeBytes(folder)
   if (free >= (hasServerFailed ? MIN_FREE_BYTES_AFTER_FAILURE : MIN_FREE_BYTES)) return undefined
@@ -22,7 +22,7 @@ export function fullFolderError(folder: string, hasServerFailed = false): TrialE
   )
 }
 
-/** Infinite if the file system does not tell. */
+/** Returns Infinity if the file system does not report its free space. */
 function freeBytes(folder: string): number {
   try {
     const { bsize, blocks, bfree, bavail, files, ffree } = statfsSync(folder)

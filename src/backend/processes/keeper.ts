@@ -1,6 +1,7 @@
 /**
- * A shell that cleans up after the harness. It reads from a pipe, which the system closes however the harness ends,
- * also by SIGKILL. Then it kills the process groups that were on its last line, and removes its private folder.
+ * A watchdog shell that cleans up after the harness. It reads lists of process groups from a pipe, which closes
+ * whenever the harness exits, even on SIGKILL. It then kills the groups in the last list, and removes the temporary
+ * folder.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 
@@ -11,6 +12,6 @@ while read -r line; do groups=$line; done
 for group in $groups; do kill -s KILL -- "-$group" 2>/dev/null; done
 rm -rf "$1" || { sleep 1; rm -rf "$1"; }`
 
-/** It writes a line when the folder is there. In a session of its own, signals to the harness do not reach it. */
+/** The shell prints a line once the folder exists. It is detached, so signals to the harness do not reach it. */
 export const spawnKeeper = (folder: string): ChildProcessWithoutNullStreams =>
   spawn('/bin/sh', ['-c', KEEP, 'trial-keeper', folder], { detached: true, cwd: '/' })

@@ -1,4 +1,4 @@
-/** Lists the servers of this machine from the tables of the system, without connecting to any of them. */
+/** Lists the listening sockets of this machine from the kernel's tables, without connecting to any of them. */
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 
@@ -11,7 +11,7 @@ export function listeningPorts(): ReadonlySet<number> {
   return new Set(rows.filter(row => row[3] === TCP_LISTEN).map(row => Number.parseInt(row[1]!.split(':')[1]!, 16)))
 }
 
-/** The paths at which Unix sockets are bound. Only Linux tells them. */
+/** Returns the paths of all bound Unix sockets. This works only on Linux. */
 export function boundSocketPaths(): readonly string[] {
   return [...new Set(socketTable('unix').flatMap(line => / (\/.*)$/.exec(line)?.[1] ?? []))]
 }

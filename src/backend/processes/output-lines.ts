@@ -21,7 +21,7 @@ export function readLines(output: Readable, onLine: (line: string) => void): voi
     if (line === null) return
     line += text
     if (line.length <= MAX_READ_LENGTH) return
-    // Removing colours can move this cut into the shown part. Before an ellipsis, the start of a secret is masked too.
+    // Stripping colours can make the cut visible. The ellipsis makes `masked` hide a secret that was cut short.
     report(`${line.slice(0, MAX_READ_LENGTH)}…`)
     line = null
   }

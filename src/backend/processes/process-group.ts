@@ -1,6 +1,6 @@
 /**
- * One run of a real command, with all that it starts. Like a container it gets signals as a whole, and ends as a whole.
- * A keeper (./keeper.ts) kills what is left when the harness ends.
+ * Runs a real command and tracks all its descendants. As in a container, they receive signals together and end
+ * together. A watchdog (keeper.ts) kills any that remain when the harness exits.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -29,18 +29,18 @@ export interface CommandOptions {
   /** A program with arguments that replaces itself with the command, such as `nsenter`. */
   readonly wrapper?: readonly string[]
   readonly cwd: string
-  /** All variables: none is inherited. */
+  /** The complete environment. No variable is inherited. */
   readonly env: Readonly<Record<string, string>>
   /** Gets each line of standard output and standard error, with secrets masked. */
   readonly onLine?: ((line: string) => void) | undefined
-  /** True: its standard input is a pipe, for `write`. */
+  /** If true, standard input is a pipe that `write` writes to. */
   readonly hasInput?: boolean
-  /** True: it starts no other process, so the table of processes need not be read. */
+  /** Set this if the command starts no other process, so that the process table need not be scanned. */
   readonly isSingle?: boolean
 }
 
 export interface ProcessExit {
-  /** `exit code 1`, `SIGKILL` */
+  /** For example `exit code 1` or `SIGKILL`. */
   readonly reason: string
   /** The command could not be started at all. */
   readonly error?: TrialError
@@ -82,7 +82,7 @@ export class Processes {
     return started
   }
 
-  /** The harness may end without `close`. */
+  /** Lets the harness exit without calling `close`. */
   unref(): this {
     const { keeper } = this
     for (const one of [keeper, keeper.stdin, keeper.stdout, keeper.stderr]) (one as { unref(): void }).unref()
@@ -99,7 +99,7 @@ export class Processes {
     if (full !== undefined) throw full
   }
 
-  /** Also when a group is gone: the system may give its number to a process that is not ours. */
+  /** Sends the watchdog the current groups. Ended ones must be dropped, because the system may reuse their ids. */
   private tellKeeper(): void {
     this.keeper.stdin.write(`${[...this.running].flatMap(({ groups }) => [...groups]).join(' ')}\n`)
   }
@@ -108,7 +108,7 @@ export class Processes {
 export class ProcessGroup {
   /** Resolves when all of its processes are gone and their output has been read. Never rejects. */
   readonly ended: Promise<ProcessExit>
-  /** Its own, and those that its descendants have made. */
+  /** The ids of the command's process group, and of those that its descendants have created. */
   groups: ReadonlySet<number> = new Set()
   private readonly onGroups: () => void
   private readonly isSingle: boolean
@@ -125,9 +125,9 @@ export class ProcessGroup {
     }))
   }
 
-  /** Reaches all of its processes. No-op when they are gone. */
+  /** Signals the command and all its descendants, if any are still running. */
   signal(signal: NodeJS.Signals): void {
-    // A process that runs on while the table is read could send one more request.
+    // The processes are stopped first, or they could send another request while the process table is scanned.
     const known = this.groups
     const isFreezing = signal === 'SIGKILL' || signal === 'SIGSTOP'
     if (isFreezing) for (const group of known) signalGroup(group, 'SIGSTOP')
@@ -136,7 +136,7 @@ export class ProcessGroup {
     for (const group of this.groups) signalGroup(group, signal)
   }
 
-  /** Only with `hasInput`. What a process that has ended cannot read is dropped. */
+  /** Writes to standard input, which requires `hasInput`. The text is dropped if the process has exited. */
   write(text: string): void {
     this.input?.write(text)
   }

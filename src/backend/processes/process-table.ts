@@ -21,20 +21,20 @@ export function livingGroups(groups: ReadonlySet<number>): Set<number> {
 export const processesOf = (groups: ReadonlySet<number>): readonly number[] =>
   descendants(livingProcesses() ?? [], groups).map(({ pid }) => pid)
 
-/** The effective user ids of those processes. Only Linux tells them. */
+/** Returns the effective user ids of these groups and their descendants. This works only on Linux. */
 export const usersOf = (groups: ReadonlySet<number>): ReadonlySet<number> =>
   new Set(
     processesOf(groups).flatMap(pid => {
       try {
         return Number(/^Uid:\t\d+\t(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))![1])
       } catch {
-        // It has just ended.
+        // The process has just exited.
         return []
       }
     }),
   )
 
-/** On Linux, what this process and its descendants use. The processor time includes descendants that have ended. */
+/** On Linux, returns the CPU time and memory of this process and its descendants. The time includes exited ones. */
 export function ownUse(): { readonly processorMs: number; readonly bytes: number } | undefined {
   const rows = process.platform === 'linux' ? livingProcesses() : undefined
   if (rows === undefined) return undefined
@@ -47,7 +47,7 @@ export function ownUse(): { readonly processorMs: number; readonly bytes: number
       for (const ticks of statOf(pid).split(' ').slice(12, 16)) use.processorMs += Number(ticks) * MS_PER_TICK
       use.bytes += 1024 * Number(/^VmRSS:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? 0)
     } catch {
-      // It has just ended.
+      // The process has just exited.
     }
   return use
 }
@@ -74,7 +74,7 @@ export function signalGroup(group: number, signal: NodeJS.Signals | 0): boolean 
   }
 }
 
-/** Without zombies, which stay for ever in a container that has no init process. Undefined: it cannot be known. */
+/** Lists all processes but zombies, which a container without init never reaps. Returns undefined on failure. */
 function livingProcesses(): readonly Row[] | undefined {
   try {
     return (process.platform === 'linux' ? linesOfProc() : linesOfPs()).flatMap(line => {
@@ -91,20 +91,20 @@ const linesOfPs = (): readonly string[] =>
     encoding: 'utf8',
   }).split('\n')
 
-/** The line lacks the name of the program, which may contain spaces. */
+/** Reads /proc/PID/stat without the program name, which may contain spaces. */
 function statOf(pid: number): string {
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
   return `${pid}${stat.slice(stat.lastIndexOf(')') + 1)}`
 }
 
-/** Small images have no `ps`. */
+/** Reads /proc directly, because small container images have no `ps`. */
 function linesOfProc(): readonly string[] {
   return readdirSync('/proc').flatMap(pid => {
     if (!/^\d+$/.test(pid)) return []
     try {
       return statOf(Number(pid))
     } catch {
-      // It has just ended.
+      // The process has just exited.
       return []
     }
   })

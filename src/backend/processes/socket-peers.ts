@@ -11,7 +11,7 @@ interface Peer {
 
 type Ends = Pick<Socket, 'localAddress' | 'localPort' | 'remoteAddress' | 'remotePort'>
 
-/** A table is read in pieces, and may skip a row if other sockets close meanwhile. */
+/** Each table is tried three times, because a read is not atomic and may skip a row if other sockets close. */
 const READS = ['tcp', 'tcp6', 'tcp', 'tcp6', 'tcp', 'tcp6']
 
 /** @returns undefined if the peer has closed its socket, or the system does not list it */
@@ -28,7 +28,7 @@ export function peerOf({ localAddress, localPort, remoteAddress, remotePort }: E
   return undefined
 }
 
-/** @param listed such as `0100007F:1538`, with each four bytes of the address in the order of the processor */
+/** @param listed such as `0100007F:1538`, where each 32-bit word of the address is in host byte order */
 function isEnd(listed: string, address: string | undefined, port: number | undefined): boolean {
   if (Number.parseInt(listed.slice(-4), 16) !== port) return false
   const bytes = Buffer.from(listed.slice(0, -5), 'hex')
@@ -41,7 +41,7 @@ function isEnd(listed: string, address: string | undefined, port: number | undef
 
 let isListed: Promise<boolean> | undefined
 
-/** Tries it with a connection, because an emulation of Linux may leave the tables empty. */
+/** Whether `peerOf` works here. It is tested with a connection, as an emulated Linux may leave the tables empty. */
 export const knowsPeers = async (): Promise<boolean> => process.platform === 'linux' && (isListed ??= listsOwnSocket())
 
 async function listsOwnSocket(): Promise<boolean> {

@@ -1,4 +1,4 @@
-/** The state of a served cluster, as the control port shows it. */
+/** The state of the cluster of `trial serve`, as its HTTP control port reports it. */
 import { brokersOf, controllersOf, ensembleOf } from '../../config/cluster.ts'
 import type { DrivenTrial } from '../backend.ts'
 
@@ -8,11 +8,11 @@ export interface ClusterState {
   /** All servers are up, and every partition has a leader and all of its replicas in sync. */
   readonly healthy: boolean
   readonly brokers: readonly { readonly host: string; readonly address: string; readonly state: MachineState }[]
-  /** In ZooKeeper mode only the broker that is the controller. */
+  /** In ZooKeeper mode, this lists only the broker that is the active controller. */
   readonly controllers: readonly { readonly host: string; readonly state: MachineState; readonly active: boolean }[]
-  /** Only in ZooKeeper mode. */
+  /** The ZooKeeper servers. This is absent in KRaft mode. */
   readonly ensemble?: readonly { readonly host: string; readonly state: MachineState; readonly leader: boolean }[]
-  /** Names by which faults can aim at the network of a client. */
+  /** The host names of the clients, which network faults can target. */
   readonly clients: readonly string[]
   readonly partitions: readonly {
     readonly topic: string
@@ -21,7 +21,7 @@ export interface ClusterState {
     readonly isr: readonly string[]
     readonly replicas: readonly string[]
   }[]
-  /** The faults that last now. */
+  /** The faults that are currently active. */
   readonly faults: readonly { readonly hosts: readonly string[]; readonly text: string }[]
 }
 

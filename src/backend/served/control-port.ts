@@ -10,12 +10,12 @@ import { definitionOf, CLUSTER_KINDS } from '../../nemesis/fault.ts'
 import { LOOPBACK } from './broker-port.ts'
 import type { ClusterState } from './cluster-state.ts'
 
-/** The cluster, as requests change it. */
+/** The operations that the control port performs on the cluster. */
 export interface Controlled {
   state(): ClusterState
-  /** `fields`: of the fault, by name. Returns what happened, or why nothing did. */
+  /** Injects a fault with these fields. Returns what happened, or why the fault was refused. */
   inject(kind: string, fields: ReadonlyMap<string, string>): Injected
-  /** Ends the faults that last, on one host or on all. */
+  /** Ends the active faults, on one host or on all. */
   heal(host?: string): void
 }
 
@@ -87,7 +87,7 @@ export class ControlPort {
   }
 
   private async answer(request: IncomingMessage): Promise<Answer> {
-    // Browsers name the page that sends a request. No page of the web has a say here.
+    // Browsers send an `Origin` header, and web pages must not be able to control the cluster.
     if (request.headers.origin !== undefined) return { status: 403, body: { error: 'not for pages in a browser' } }
     if (!OWN_HOST.test(request.headers.host ?? ''))
       return { status: 403, body: { error: 'the host of a request must be 127.0.0.1, localhost or [::1]' } }
@@ -157,7 +157,7 @@ function targetOf(text: string): { readonly url: URL; readonly path: readonly st
   }
 }
 
-/** The methods that a path takes; none: there is no such path. */
+/** Returns the HTTP methods that a path supports, or none if the path does not exist. */
 function methodsOf([first, name, ...more]: readonly string[]): readonly string[] {
   if (more.length > 0) return []
   if (first === 'heal' || (name !== undefined && (first === 'faults' || first === 'start'))) return ['POST']

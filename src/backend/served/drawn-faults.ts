@@ -1,6 +1,7 @@
 /**
- * Draws faults for a session of unknown length: one part after another, each from the seed and its number. A part has
- * as many faults as a trial of `trial run`, over as many session timeouts of a broker.
+ * Generates random faults for `trial serve`. The length of its run is unknown, so the run is divided into parts, whose
+ * faults are derived from the seed and the part's number. A part has as many faults as a trial of `trial run`, and
+ * lasts about as many broker session timeouts.
  */
 import fc from 'fast-check'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
@@ -26,21 +27,20 @@ export interface DrawnFaults {
   readonly seed: string
 }
 
-/** In session timeouts of a broker. */
+/** The length of a part, in broker session timeouts. */
 const LENGTH = 8
 
-/** Kinds that need no prepared cluster. */
+/** Returns the kinds of fault in a family that need no special cluster configuration. */
 const kindsOf = (family: FaultFamily): readonly FaultKind[] =>
   FAULT_FAMILIES[family].filter(kind => definitionOf(kind).schedule === 'general')
 
-/** Families from which faults are drawn while real clients work. */
+/** The fault families that can be generated while real clients are connected. */
 export const DRAWN_FAMILIES = (Object.keys(FAULT_FAMILIES) as FaultFamily[]).filter(
   family => kindsOf(family).length > 0,
 )
-/** Without clocks: those of real clients do not step with them. */
+/** Clock faults are off by default, because they cannot change the clocks of real clients. */
 export const USUAL_FAMILIES = DRAWN_FAMILIES.filter(family => family !== 'clock')
 
-/** Length of a part of the session. */
 export const partUs = ({ brokerSessionTimeoutMs }: ServerConfig): Micros => LENGTH * brokerSessionTimeoutMs * US_PER_MS
 
 export interface ServedTopology {
@@ -63,7 +63,7 @@ export function drawFaults(
   const schedule = faultSchedule({
     kinds: chosen,
     chaosUs: partUs(server),
-    // Before clients have created a topic, faults are about the offsets topic, which they create first.
+    // Until clients have created a topic, faults target the offsets topic.
     topics: topics.length > 0 ? topics : [{ name: '__consumer_offsets', partitions: server.offsetsTopicNumPartitions }],
     minFaults: 1,
     maxFaults: MAX_FAULTS[rate],
@@ -78,7 +78,7 @@ export function drawFaults(
   return drawOne(schedule, random).map(sparingClients)
 }
 
-/** The process of a real client is not ours to stop: a broker takes its place. */
+/** Redirects crashes and pauses from a client to a broker, because the harness does not control real clients. */
 function sparingClients(fault: Fault): Fault {
   const { kind } = fault.action
   if (kind !== 'crash' && kind !== 'pause') return fault

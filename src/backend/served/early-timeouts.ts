@@ -1,6 +1,6 @@
 /**
- * Lets the sessions and transactions of a dead or paused client time out at once. It learns on the wire which member
- * ids and transactional ids belong to which process. It is part of the simulation, so a replay does the same.
+ * Expires the group sessions and transactions of a dead or paused client at once. The member ids and transactional ids
+ * of each process are read from its traffic. This is part of the simulation, so a replay does the same.
  */
 import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
 import { US_PER_MS, US_PER_SECOND } from '../../base/time.ts'
@@ -8,7 +8,7 @@ import type { Env } from '../../sim-api/env.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import type { World } from '../simulated/world.ts'
 
-/** Once is not enough: a parked JoinGroup counts as a heartbeat, and a new coordinator starts all timers again. */
+/** The expiration is repeated: a pending JoinGroup counts as a heartbeat, and a new coordinator resets all timers. */
 const REPEAT_US = 25 * US_PER_MS
 /** Longer than the default session, after which the timers have fired by themselves. */
 const MAX_REPEAT_US = 60 * US_PER_SECOND
@@ -25,10 +25,10 @@ interface Membership {
 
 type Servers = Pick<World, 'simulation'> & { timeOut(client: ClientIds): void }
 
-/** By process, not by machine: its successor has other member ids. */
+/** The ids are kept per process, not per machine, because a restarted process has new member ids. */
 const CLIENT_IDS = new OutsideKey('client-ids', () => new Map<Env, ClientIds>())
 
-/** For the taps of all connections of a process to brokers. */
+/** Returns a subscriber that collects the ids of a process from all its broker connections. */
 export function followClientIds(outside: Outside, process: Env): Subscriber {
   const all = CLIENT_IDS.of(outside)
   const own: ClientIds = { members: new Map(), transactionalIds: new Set() }
@@ -53,7 +53,7 @@ export function followClientIds(outside: Outside, process: Env): Subscriber {
   }
 }
 
-/** For the processes of this machine that are dead, and for a paused one until it resumes. */
+/** Expires the ids of this machine's dead processes, and those of a paused process until it resumes. */
 export function timeOutEarly(world: Servers, outside: Outside, host: string): void {
   const { simulation } = world
   const all = CLIENT_IDS.of(outside)

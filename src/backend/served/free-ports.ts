@@ -1,19 +1,16 @@
-/** Chooses the ports of a served cluster before it starts, so that a port in use is told at once. */
+/** Chooses the ports of `trial serve` before the cluster starts, so that a port conflict is reported at once. */
 import { createServer } from 'node:net'
 import { threadId } from 'node:worker_threads'
 import { TrialError } from '../../base/trial-error.ts'
 import { LOOPBACK } from './broker-port.ts'
 
-/**
- * Free ports are looked for here: above them the system chooses ports of outgoing connections, which could take the
- * port of a broker while that is down.
- */
+/** This range is below the ephemeral ports, so no outgoing connection takes a broker's port while it is down. */
 const FIRST = 20_000
 const LAST = 32_000
 const PORTS_PER_THREAD = 1_100
 
 /**
- * A block of ports. `first` 0: the first block that is free and has none of the ports in `taken`.
+ * Returns `count` consecutive ports from `first`. If `first` is 0, it finds a free block that avoids `taken`.
  * @throws TrialError('usage') when a port is in use, or may not be opened
  */
 export async function portsFrom(
@@ -45,7 +42,7 @@ export async function portsFrom(
   throw new TrialError('usage', `there are no ${count} free ports from ${FIRST} on`, 'name one with --port')
 }
 
-/** Code of the error with which a port cannot be opened. */
+/** Tries to listen on a port. Returns the error code, or undefined if the port is free. */
 export function problemWith(port: number, address = LOOPBACK): Promise<string | undefined> {
   return new Promise(resolve => {
     const server = createServer()

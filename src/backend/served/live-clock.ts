@@ -1,20 +1,20 @@
 /**
- * Lets virtual time follow real time. It slips when this process did not get the processor, or could not keep up: so
- * timeouts of the cluster do not expire while requests of real clients wait to be read.
+ * Keeps virtual time in step with real time. If this process is starved of CPU or cannot keep up, the lost time is
+ * skipped, so that the cluster's timeouts do not expire while requests of real clients wait to be read.
  *
- * Answers need not wait for a timer: what a request leads to within `HOP_US` of the event before happens at once, as
- * long as virtual time is at most `LEAD_US` ahead.
+ * To keep responses fast, an event that is due within `HOP_US` of the previous one runs at once, without a timer, as
+ * long as virtual time stays at most `LEAD_US` ahead.
  */
 import type { Micros } from '../../base/time.ts'
 import type { Simulation } from '../../sim/simulation.ts'
 
-/** Longest virtual time without a look at the sockets. */
+/** The most that virtual time advances before the sockets are read again. */
 const SLICE_US = 50_000
 const LEAD_US = 5_000
 const HOP_US = 1_000
-/** Without traffic, events wait for each other for this long, in ms: waking up costs more than most events. */
+/** Without traffic, events are run in batches at this interval, because waking up costs more than most events. */
 const IDLE_MS = 20
-/** After traffic, events come at their times for this long. */
+/** For this long after traffic, events are run on time instead of in batches. */
 const BUSY_MS = 20
 
 export interface ClockListener {
@@ -35,7 +35,7 @@ export class LiveClock {
   private isStopped = true
   private timer: NodeJS.Timeout | undefined = undefined
   private isAnswering = false
-  /** Virtual time that was left out, because the process did not get the processor. */
+  /** The real time that virtual time has not followed, because the process was starved of CPU. */
   slippedUs: Micros = 0
 
   constructor(simulation: Simulation, listener: ClockListener) {
@@ -51,13 +51,13 @@ export class LiveClock {
   }
 
   stop(): void {
-    // What the last input has woken still belongs to the session.
+    // The events that the last input has triggered are still part of the run.
     this.guard(() => this.simulation.run(this.simulation.now))
     this.isStopped = true
     clearTimeout(this.timer)
   }
 
-  /** Passes on something from outside at the right time. No-op once the clock has stopped. */
+  /** Brings virtual time up to date, and applies an external input. Does nothing once the clock has stopped. */
   enter(input: () => void): void {
     this.guard(() => {
       this.catchUp()
@@ -65,7 +65,7 @@ export class LiveClock {
       this.busyUntil = this.readAt + BUSY_MS
       if (this.isAnswering) return
       this.isAnswering = true
-      // Later, because more may have come with it.
+      // Processing is deferred, because more input may have arrived at the same time.
       setImmediate(() => {
         this.isAnswering = false
         this.turn()
@@ -97,7 +97,7 @@ export class LiveClock {
     this.readAt += passed / 1_000
     this.due += step
     this.slippedUs += passed - step
-    // Also without a step: what the last input has woken runs before the next one, as in a replay.
+    // Even if no time has passed, the events of the last input must run before the next input, as in a replay.
     this.simulation.run(Math.max(this.due, this.simulation.now))
   }
 

@@ -1,13 +1,13 @@
 /**
- * The topics of a served cluster, as the active controller creates, changes and deletes them: their ids, and the
- * weakest settings that they had, because a record may be lost while these were in force.
+ * Tracks the topics of `trial serve` as the active controller creates, changes and deletes them. It keeps their ids and
+ * the weakest settings that they ever had, because a record may have been lost while those were in force.
  */
 import type { ServerConfig } from '../../config/cluster.ts'
 import { isCompacted, resolveTopicConfig, type TopicConfig } from '../../config/topic.ts'
 import { topicDefaults } from '../../kafka/metadata/effective-config.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../../sim-api/observation.ts'
 
-/** What the durability of a topic depends on, at its weakest. */
+/** The weakest values that the durability settings of a topic have had. */
 export interface TopicSettings {
   readonly replicationFactor: number
   readonly minInsyncReplicas: number
@@ -28,9 +28,9 @@ export class ObservedTopics implements Observer {
   private readonly server: ServerConfig
   private readonly topics = new Map<string, ObservedTopic>()
   private readonly names = new Map<string, string>()
-  /** The own settings by name. In ZooKeeper mode a topic has them before it is created. */
+  /** The config overrides of each topic. In ZooKeeper mode they are written before the topic is created. */
   private readonly own = new Map<string, ReadonlyMap<string, string>>()
-  /** Names that any topic had, and those that several had. */
+  /** All topic names seen so far, and those that were created more than once. */
   private readonly known = new Set<string>()
   private readonly recreated = new Set<string>()
   /** The dynamic defaults of topics for the whole cluster, and those of single brokers by id. */
@@ -70,7 +70,7 @@ export class ObservedTopics implements Observer {
     }
   }
 
-  /** Also of a deleted topic. */
+  /** This also works for a deleted topic. */
   nameOf(topicId: string): string | undefined {
     return this.names.get(topicId)
   }

@@ -1,6 +1,6 @@
 /**
- * The clients outside that `trial serve` lets in. Whatever comes from outside passes through here, live and when the
- * session runs again, so both give the same events. Clients with the same client id share one simulated machine.
+ * Connects the real clients of `trial serve` to the simulation. All external input passes through here, both live and
+ * in a replay, so that both give the same events. Clients with the same client id share one simulated machine.
  */
 import { BROKER_PORT, type MetadataMode } from '../../config/cluster.ts'
 import type { Env } from '../../sim-api/env.ts'
@@ -25,7 +25,7 @@ export class OutsideClients {
   private readonly nemesis: () => Nemesis | undefined
   private readonly connections = new Map<number, GatewayConnection>()
   private readonly machines = new Map<string, Env>()
-  /** Where clients reach the brokers; only while the cluster is served. */
+  /** Returns the real address of a broker. There is none in a replay. */
   addressOf: AddressOf = NO_ADDRESSES
   onUnsupported: ((request: UnsupportedVersion) => void) | undefined = undefined
 
@@ -41,7 +41,7 @@ export class OutsideClients {
     return this.machines.size > 0
   }
 
-  /** `socketOf`: the client's end of a new connection; absent in a replay. */
+  /** @param socket the client's end of a new connection. It is absent in a replay. */
   apply(input: SessionInput, socket?: ClientSocket): void {
     const [, what] = input
     switch (what) {

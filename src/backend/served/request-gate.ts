@@ -14,7 +14,7 @@ import { isBadRequest } from '../../kafka/wire/gateway-connection.ts'
  */
 const MAX_IN_FLIGHT = 5
 
-/** Behind the length of a request. */
+/** The API key follows the four-byte length of a request. */
 const API_KEY_AT = 4
 
 export class RequestGate {
@@ -59,7 +59,7 @@ export class RequestGate {
   }
 }
 
-/** Only a Produce request with acks=0 has none. */
+/** Every request gets a response, except Produce with acks=0. */
 function hasResponse(request: Uint8Array): boolean {
   try {
     if (new DataView(request.buffer, request.byteOffset).getInt16(API_KEY_AT) !== ApiKey.Produce) return true

@@ -5,12 +5,12 @@ import { TrialError } from '../../base/trial-error.ts'
 import { windowsCommandLine } from './windows-command.ts'
 
 export interface CommandEnd {
-  /** As a shell gives it: 128 and the number of the signal for a command that a signal ended. */
+  /** The exit code. As in a shell, it is 128 plus the signal number if a signal ended the command. */
   readonly code: number
   readonly signal: NodeJS.Signals | undefined
 }
 
-/** Signals that end a command. The terminal sends SIGINT to the command itself. */
+/** These signals are forwarded to the command, except SIGINT on a terminal, which delivers it directly. */
 const PASSED_ON: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP']
 const SIGNALLED = 128
 

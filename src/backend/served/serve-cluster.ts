@@ -26,7 +26,7 @@ const CLOCK_ERROR_MS = 1_000
 type Rest<T> = T extends readonly [unknown, ...infer R] ? R : never
 
 export interface ServeOptions {
-  /** Faults that are drawn all the time. */
+  /** If set, random faults are injected throughout the run. */
   readonly faults: DrawnFaults | undefined
   /** The port of the first broker; those of the others follow. */
   readonly firstPort: number
@@ -34,7 +34,7 @@ export interface ServeOptions {
   readonly users: Users
   /** Gets every input, in order. */
   readonly record: (input: SessionInput) => void
-  /** Called with an error of the simulation itself, which ends the session. */
+  /** Called with an error of the simulation itself, which ends the run. */
   readonly onError: (error: unknown) => void
   /** Called once for each API and version that a client sends and the cluster does not serve. */
   readonly warn?: (sentence: string) => void
@@ -48,7 +48,7 @@ export class ServedCluster implements Controlled {
   private readonly sockets = new Map<number, Socket>()
   private readonly ports = new Map<string, BrokerPort>()
   private connections = 0
-  /** Parts of the session for which faults were drawn. */
+  /** The number of periods for which random faults have been generated (drawn-faults.ts). */
   private parts = 0
 
   constructor(trial: DrivenTrial, options: ServeOptions) {
@@ -83,12 +83,12 @@ export class ServedCluster implements Controlled {
     this.followBrokers()
   }
 
-  /** Addresses of the brokers, as clients take them. */
+  /** The addresses of the brokers, for `bootstrap.servers`. */
   get addresses(): readonly string[] {
     return [...this.ports.values()].map(({ port }) => `${LOOPBACK}:${port}`)
   }
 
-  /** Virtual time that was left out, because the process did not get the processor. */
+  /** The real time that virtual time has not followed, because the process was starved of CPU. */
   get slippedUs(): Micros {
     return this.clock.slippedUs
   }
@@ -102,7 +102,7 @@ export class ServedCluster implements Controlled {
     return stateOf(this.trial, host => `${LOOPBACK}:${this.ports.get(host)!.port}`)
   }
 
-  /** @throws TrialError('usage') for a fault that there is not */
+  /** @throws TrialError('usage') for an unknown or unsupported fault */
   inject(kind: string, fields: ReadonlyMap<string, string>): Injected {
     const { world, nemesis } = this.trial
     const wanted = askedFault(kind, fields, [...world.hosts, ...world.clients])
@@ -114,7 +114,7 @@ export class ServedCluster implements Controlled {
         'crash or replace-disk with target=ensemble-follower hit a ZooKeeper server',
       )
     const { action } = faultFor(cluster, { when: { at: 0 }, action: wanted })
-    // Drawn faults may fire or be skipped at the same moment.
+    // The fault is looked up by its id, because random faults may fire or be skipped at the same time.
     const asked = nemesis!.nextId
     this.input(['fault', action])
     const injected = nemesis!.fired.find(({ id }) => id === asked)
@@ -126,7 +126,7 @@ export class ServedCluster implements Controlled {
     this.input(host === undefined ? ['heal'] : ['heal', host])
   }
 
-  /** Passes something from outside on, and records it. No-op once the session is over. */
+  /** Records an external input, and applies it to the simulation. Does nothing once the run is over. */
   input(input: Rest<SessionInput>, socket?: ClientSocket): void {
     this.clock.enter(() => {
       const dated = [this.trial.world.now - this.start, ...input] as unknown as SessionInput
@@ -135,7 +135,7 @@ export class ServedCluster implements Controlled {
     })
   }
 
-  /** Ends the session: closes all connections and ports. */
+  /** Ends the run, and closes all connections and ports. */
   stop(): void {
     for (const port of this.ports.values()) port.set(false)
     for (const connection of this.sockets.keys()) this.input(['close', connection])
@@ -165,7 +165,7 @@ export class ServedCluster implements Controlled {
     })
   }
 
-  /** Undefined: the client sent what is no request, and Kafka closes the connection. */
+  /** Returns undefined if the client sent a malformed request, for which Kafka closes the connection. */
   private requestsIn(authentication: Authentication, chunk: Uint8Array): readonly Uint8Array[] | undefined {
     try {
       return authentication.push(chunk)
@@ -178,7 +178,7 @@ export class ServedCluster implements Controlled {
   private followBrokers(): void {
     for (const [host, port] of this.ports) {
       const { process, isPowered } = this.trial.world.simulation.machine(host)
-      // A machine without power does not refuse connections, it is silent.
+      // The port stays open after a power failure, because such a machine is silent instead of refusing connections.
       port.set(!isPowered || process?.network.acceptor(BROKER_PORT) !== undefined)
     }
   }

@@ -1,4 +1,4 @@
-/** The backend of `trial serve`: simulated servers for real clients, live or from the recording of their session. */
+/** The backend of `trial serve`: simulated servers for real clients, either live or replayed from a recording. */
 import type { GuaranteeSet } from '../../../checkers/guarantees.ts'
 import type { DrainResult } from '../../../workloads/contract.ts'
 import { invariant } from '../../base/assert.ts'
@@ -38,7 +38,7 @@ class ServedDriver implements Driver {
     this.guarantees = new SessionGuarantees(trial, this.observedTopics)
   }
 
-  /** All that clients have created by now. */
+  /** The non-internal topics that currently exist. */
   get topics(): readonly TopicSpec[] {
     const { view } = this.trial
     const partitions = new Map<string, number>()
@@ -52,7 +52,7 @@ class ServedDriver implements Driver {
     }))
   }
 
-  /** Clients may create a weaker topic at any time. */
+  /** How many brokers may lose data at once. It can drop at any time, when a client creates a less durable topic. */
   get maxLossy(): number {
     return this.trial.plan.cluster.server.eligibleLeaderReplicasEnable ? this.observedTopics.fewestCopies - 1 : 0
   }

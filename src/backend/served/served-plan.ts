@@ -1,4 +1,4 @@
-/** The plan of a cluster that `trial serve` runs: what a user would start for tests, and Kafka's defaults beyond. */
+/** Builds the plan of the cluster that `trial serve` runs. It has Kafka's defaults, with a few changes for tests. */
 import { served } from '../../../workloads/served.ts'
 import {
   type ClusterConfig,
@@ -19,11 +19,11 @@ import { type Millis, US_PER_MS } from '../../base/time.ts'
 
 export interface ClusterRequest {
   readonly brokers: number
-  /** Absent: `kraft`. */
+  /** The default is `kraft`. */
   readonly metadata?: MetadataMode | undefined
-  /** `partitions` undefined: num.partitions. */
+  /** If `partitions` is undefined, `num.partitions` applies. */
   readonly topics: readonly { readonly name: string; readonly partitions: number | undefined }[]
-  /** Settings that differ from those below. */
+  /** The user's overrides of the settings in `serverConfigOf`. */
   readonly server: Partial<ServerConfig>
   readonly seed: string
   readonly beyondBudget: boolean
@@ -32,13 +32,11 @@ export interface ClusterRequest {
 const REPLICAS = 3
 const CONTROLLERS = [101, 102, 103]
 const RACKS = ['a', 'b', 'c']
-/** Of a network and a disk that are never in the way. */
+/** A negligible latency, for the network and the disks. */
 const QUICK: LatencyModel = { kind: 'constant', minUs: 50, maxUs: 50 }
-/** Longest waits of the client that reads everything at the end. */
+/** The request timeout and delivery timeout that are assumed for the final read of all partitions. */
 const CLIENT_MS = 30_000
-/**
- * The clocks of the cluster begin this long ago: it starts within this time, and then they are set to the real time.
- */
+/** The cluster's clocks start this far in the past. Once the cluster is up, they step forward to the real time. */
 const BEFORE_START_MS = 60_000
 
 export function servedPlan(cluster: ClusterRequest, nowMs: number): Plan {
@@ -81,14 +79,14 @@ function clusterOf(request: ClusterRequest): ClusterConfig {
   const cluster = { clusterId: 'kafkaTrialClusterAAAAA', servers: serversOf(request, server), server }
   if (request.metadata !== 'zookeeper') return cluster
   const { sessionTimeoutMs, tickTimeMs: usualTickMs } = zookeeperSettings(server)
-  // The ensemble grants a session of 2 to 20 ticks, and must notice a failure of its own within one.
+  // ZooKeeper allows session timeouts of 2 to 20 ticks, and must detect a failed server within one session timeout.
   const tickTimeMs = Math.max(Math.min(usualTickMs, Math.ceil(sessionTimeoutMs / 9)), Math.ceil(sessionTimeoutMs / 20))
   // The times of faults are derived from the broker's session timeout in both modes.
   const brokers = { ...cluster, server: { ...server, brokerSessionTimeoutMs: sessionTimeoutMs } }
   return inZooKeeperMode(brokers, CONTROLLERS.length, { ...server.zookeeper, tickTimeMs })
 }
 
-/** Kafka's defaults, but for what tests need. docs/kafka/serve.md lists the differences. */
+/** Returns Kafka's defaults, except where tests need other values. docs/kafka/serve.md lists the differences. */
 function serverConfigOf({ brokers, server }: ClusterRequest): ServerConfig {
   const replicas = Math.min(REPLICAS, brokers)
   const minIsr = Math.min(2, replicas)
@@ -112,7 +110,7 @@ function serverConfigOf({ brokers, server }: ClusterRequest): ServerConfig {
   }
 }
 
-/** With a shorter session brokers have to tell sooner that they live. */
+/** A shorter broker session timeout needs more frequent heartbeats. */
 function heartbeatMs({ brokerSessionTimeoutMs = Infinity }: Partial<ServerConfig>): Millis {
   return Math.max(1, Math.min(DEFAULT_SERVER_CONFIG.brokerHeartbeatIntervalMs, Math.floor(brokerSessionTimeoutMs / 4)))
 }

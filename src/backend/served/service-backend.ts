@@ -1,6 +1,6 @@
 /**
- * The backend of a service whose instances are real processes: live, or from the recording of their session. Unlike
- * `trial serve` it has the plan's own clients, and the workload takes what the processes do.
+ * The backend for a service that runs as real processes, either live or replayed from a recording. Unlike that of
+ * `trial serve`, it also runs the plan's simulated clients, and passes the events of the processes to the workload.
  */
 import type { GuaranteeSet } from '../../../checkers/guarantees.ts'
 import type { Workload } from '../../../workloads/contract.ts'

@@ -1,6 +1,7 @@
 /**
- * What a served cluster owes. Its clients differ, and so do its topics, which they create: each topic is checked by its
- * own settings, by the weakest producer that wrote to it, and by the faults that fired.
+ * Derives the guarantees that the cluster of `trial serve` must provide. Real clients choose their own settings and
+ * create their own topics, so each topic is checked according to its settings, the weakest producer that wrote to it,
+ * and the faults that fired.
  */
 import { type GuaranteeConfig, type GuaranteeSet, guaranteesFor } from '../../../checkers/guarantees.ts'
 import type { OwedTopics } from '../../../checkers/kafka-log/owed-by-topic.ts'
@@ -14,7 +15,7 @@ type Writers = Pick<GuaranteeConfig, 'acks' | 'idempotence'>
 
 const STRONGEST: Writers = { acks: -1, idempotence: true }
 
-/** The guarantees of the cluster itself, for its groups, transactions and metadata. They follow the faults. */
+/** The guarantees for the cluster's groups, transactions and metadata. They depend on the faults injected so far. */
 export class SessionGuarantees implements GuaranteeSet {
   private readonly trial: DrivenTrial
   private readonly topics: ObservedTopics
@@ -45,8 +46,9 @@ export class SessionGuarantees implements GuaranteeSet {
   }
 
   /**
-   * Topics with equal guarantees together. `history`: names the producers of each topic. `logStart`: from the drain,
-   * which reads everything at the end.
+   * Groups the topics that have the same guarantees.
+   * @param history shows the producers of each topic
+   * @param logStart the log start offsets that the final read has found
    */
   groupTopics(topics: readonly string[], history: Iterable<Operation>, logStart: OwedTopics['logStart']): OwedTopics[] {
     const writers = writersOf(history)
@@ -94,7 +96,7 @@ export class SessionGuarantees implements GuaranteeSet {
   }
 }
 
-/** By topic: the weakest of its producers. */
+/** Returns, for each topic, the weakest `acks` and idempotence among its producers. */
 function writersOf(history: Iterable<Operation>): ReadonlyMap<string, Writers> {
   const writers = new Map<string, Writers>()
   for (const { f, type, value, acks, idempotent } of history) {

@@ -1,13 +1,13 @@
 /**
- * The history of a served session, as checkers need it. While the session lasts, logs have the ids of their topics,
- * transactions begin without their records, and records of equal content have the same name.
+ * Prepares the history of `trial serve` for the checkers. It removes topic ids from partition names, adds the records
+ * of each transaction to its invocation, and numbers records with equal content so that they can be told apart.
  */
 import { OWED, type OwedTopics } from '../../../checkers/kafka-log/owed-by-topic.ts'
 import { numberEqualRecords } from '../../history/number-equal-records.ts'
 import type { Json, Operation, Process } from '../../history/operation.ts'
 import type { TopicIds } from '../../kafka/wire/tap/log-names.ts'
 
-/** `topics`: those that exist at the end. Logs of topics that were deleted keep their ids. */
+/** @param topics the topics that exist at the end. Partitions of deleted topics keep the topic id in their names. */
 export function sessionHistory(recorded: Iterable<Operation>, topics: TopicIds): Iterable<Operation> {
   const names = new Map<string, string>()
   const nameOf = (log: string): string => {
@@ -24,7 +24,7 @@ export function sessionHistory(recorded: Iterable<Operation>, topics: TopicIds):
   })
 }
 
-/** Puts what the cluster owed before the history. `drained`: every partition was read to its end. */
+/** Prepends the required guarantees to the history. @param drained whether every partition was read to its end */
 export function* withOwed(
   owed: readonly OwedTopics[],
   drained: boolean,
@@ -43,7 +43,7 @@ function finalName(log: string, topics: TopicIds): string {
     : log
 }
 
-/** By place of the invocation of a transaction: its sends, from its completion. */
+/** Maps the index of each transaction's invocation to the sends that its completion lists. */
 function sendsOfTransactions(recorded: Iterable<Operation>): ReadonlyMap<number, Json> {
   const sends = new Map<number, Json>()
   const open = new Map<Process, number>()
@@ -63,7 +63,7 @@ function withoutOffset(send: Json): Json {
   return Array.isArray(value) ? [f, key, (value as readonly Json[])[1]!] : send
 }
 
-/** Replaces the names of logs, which are keys of objects and the second part of sends. */
+/** Renames the partitions in an operation. They appear as object keys, and as the second element of a send. */
 function withLogs(operation: Operation, value: Json, nameOf: (log: string) => string): Operation {
   const { f } = operation
   if (f === 'seek') return { ...operation, value: withKeys(value, nameOf) }
@@ -83,7 +83,7 @@ function withKeys(value: Json, nameOf: (log: string) => string): Json {
     : value
 }
 
-/** The value of an operation of a consumer group, which names logs in one of these fields. */
+/** Renames the partitions in the value of a consumer group operation. */
 function withGroupLogs(value: Json, nameOf: (log: string) => string): Json {
   if (typeof value !== 'object' || value === null) return value
   const { partitions, partition, offsets, ...rest } = value as {

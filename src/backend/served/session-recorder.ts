@@ -1,6 +1,6 @@
 /**
- * Writes a session to disk while it goes on, in a folder that `trial replay` can read at any time: nothing is lost when
- * this process is killed.
+ * Writes the recording of a run to disk as it goes on. `trial replay` can read the folder at any time, even if this
+ * process is killed.
  */
 import { closeSync, mkdirSync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import type { Plan } from '../../plan/plan.ts'
 import type { SessionInput } from '../../plan/served-session.ts'
 import { StoredRecording } from './stored-session.ts'
 
-/** Bytes of inputs that are written at once. */
+/** Buffered inputs are written once they reach this size. */
 const PART = 1 << 16
 /** Longest time that inputs wait to be written, in ms. */
 const DELAY_MS = 500
@@ -21,12 +21,12 @@ export class SessionRecorder {
   private lines: string[] = []
   private length = 0
   private isClosed = false
-  /** Why the record is not complete, for example because the disk is full. */
+  /** Why the recording is incomplete, for example because the disk is full. */
   failure: Error | undefined = undefined
 
   /**
-   * @param planFile name and content of the plan file, for the plan with its stored session
-   * @throws Error of the system
+   * @param planFile returns the name and content of the plan file, for a plan that refers to the recording
+   * @throws the file system's error if the files cannot be created
    */
   constructor(folder: string, plan: Plan, planFile: (plan: Plan) => readonly [name: string, text: string]) {
     this.folder = folder
@@ -52,7 +52,7 @@ export class SessionRecorder {
     if (this.length >= PART) this.flush()
   }
 
-  /** Ends the record, which stays until `remove`. */
+  /** Ends the recording. Its files stay until `remove` is called. */
   readonly close = (): void => {
     if (this.isClosed) return
     this.isClosed = true

@@ -1,6 +1,6 @@
 /**
- * The inputs of a served session in a file beside the plan file: one input on each line, as JSON. They may be hundreds
- * of megabytes, so they are read part by part, each time that the plan runs.
+ * Reads the recorded inputs of a run from a JSON Lines file next to the plan file. A recording may have hundreds of
+ * megabytes, so it is parsed in chunks each time that the plan runs.
  */
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
 import { basename } from 'node:path'
@@ -9,13 +9,13 @@ import { checkLimit, withinDepth } from '../../base/input-limits.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { isSessionInput, type SessionInput } from '../../plan/served-session.ts'
 
-/** In a folder of a run. */
+/** The name of the recording in a run folder. */
 export const SESSION_FILE = 'session.jsonl.gz'
 const PART = 1 << 20
 const NEW_LINE = 10
 
 export class StoredRecording implements Iterable<SessionInput> {
-  /** Private, so that two copies of a session count as the same plan. */
+  /** A private field is ignored by comparisons, so plans with two copies of one recording are equal. */
   readonly #path: string
 
   constructor(path: string) {
@@ -26,12 +26,12 @@ export class StoredRecording implements Iterable<SessionInput> {
     return this.#path
   }
 
-  /** Plan files name the file. */
+  /** A plan file stores only the file name of the recording. */
   toJSON(): string {
     return basename(this.#path)
   }
 
-  /** A last line without its end is left out: the process that wrote it was killed. */
+  /** An incomplete last line is skipped, because it means that the writing process was killed. */
   *[Symbol.iterator](): Generator<SessionInput> {
     let number = 0
     let rest: Buffer[] = []

@@ -1,4 +1,4 @@
-/** Notices a real client that asks for what the cluster does not have, and would retry in silence for ever. */
+/** Detects a real client that uses a protocol which the cluster lacks, and would otherwise retry silently forever. */
 import { TrialError } from '../../base/trial-error.ts'
 import type { Observer } from '../../sim-api/observation.ts'
 

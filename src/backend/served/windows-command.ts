@@ -2,16 +2,14 @@
 
 const PLAIN = /^[\w@+./:\\-]+$/
 
-/**
- * Within quotes, `cmd.exe` gives a meaning only to the quote and to `%`; programs also to backslashes before a quote.
- */
+/** Inside quotes, only `"` and `%` are special to `cmd.exe`. Programs also interpret backslashes before a quote. */
 function quoted(word: string): string {
   // A script such as npm.cmd does not find its own folder when its bare name is quoted.
   if (PLAIN.test(word)) return word
   const escaped = word
     .replace(/\\+(?="|$)/g, '$&$&')
     .replaceAll('"', '""')
-    // An empty part of the variable `cd` keeps `%NAME%` from being expanded.
+    // Inserting an empty substring of the variable `cd` keeps `%NAME%` from being expanded.
     .replaceAll('%', '%%cd:~,%')
   return `"${escaped}"`
 }

@@ -1,4 +1,4 @@
-/** Sends the requests of an administrator that faults ask for, each kind from a client machine of its own. */
+/** Sends the admin requests that faults need. Each kind of request comes from a separate simulated machine. */
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import { BROKER_PORT, brokersOf, type ClusterConfig, CONTROLLER_PORT, controllersOf } from '../../config/cluster.ts'
@@ -17,7 +17,7 @@ export class Administrator implements AdminPort {
   private readonly simulation: Simulation
   private readonly cluster: ClusterConfig
   private readonly controllers: readonly string[]
-  /** The machines that were added, each with whether its operator is at work. */
+  /** For each admin machine that has been added, whether a task is running on it. */
   private readonly isBusy = new Map<string, boolean>()
   /** Changes of topics, quotas and replicas that the administrator has yet to request. */
   private readonly configChanges: PlannedConfigChange[] = []
@@ -106,7 +106,7 @@ export class Administrator implements AdminPort {
     this.alterConfigs()
   }
 
-  /** While the operator is at work, the latest value may still be on its way. */
+  /** Topic configs are restored only when no change is pending, since the latest value may still be in flight. */
   private get mustRestoreTopics(): boolean {
     const isIdle = this.isBusy.get(CONFIG_HOST) === false && this.configChanges.length === 0
     return this.isHealed && isIdle && this.topicConfigs.hasUndone
@@ -121,7 +121,7 @@ export class Administrator implements AdminPort {
     this.operate(CONFIG_HOST, env => alterConfigs(env, brokers, this.configChanges), again)
   }
 
-  /** Runs a task as the process of a machine, unless one is at work there. The process stops when the task is done. */
+  /** Runs a task as the process of a machine, unless one is already running. The process stops when the task ends. */
   private operate(host: string, task: (env: Env) => Task<void>, stopped?: () => void): void {
     const { simulation, isBusy } = this
     if (isBusy.get(host) === true) return

@@ -1,4 +1,4 @@
-/** The administrator that forces the election of a controller in ZooKeeper mode: `zookeeper-shell.sh delete /controller`. */
+/** Forces a controller election in ZooKeeper mode, as `zookeeper-shell.sh delete /controller` does. */
 import type { Task } from '../../base/task.ts'
 import { type ClusterConfig, ensembleOf } from '../../config/cluster.ts'
 import { zookeeperSettings } from '../../config/zookeeper.ts'

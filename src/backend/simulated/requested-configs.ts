@@ -1,11 +1,11 @@
-/** The topic settings that the administrator has requested, and which of them an earlier request has undone. */
+/** Tracks the requested topic configs, and detects when a delayed earlier request overwrites the latest value. */
 import type { ObservationOf } from '../../sim-api/observation.ts'
 import type { PlannedConfigChange } from './config-operator.ts'
 
 type TopicChange = Extract<PlannedConfigChange, { topic: string; name: string }>
 
 export class RequestedConfigs {
-  /** By topic and name: the requests, the latest first. */
+  /** The requests for each topic and config name, with the latest first. */
   private readonly requests = new Map<string, readonly TopicChange[]>()
   private readonly undone = new Map<string, TopicChange>()
 

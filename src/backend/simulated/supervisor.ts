@@ -1,7 +1,7 @@
 /**
- * Starts a server again that has exited by its own decision, as systemd or Kubernetes does. In ZooKeeper mode a broker
- * exits if the znode of its previous session is still there. A server that a disk error or a bug has ended stays down:
- * the first waits for the end of its fault, the second is a finding.
+ * Restarts a server that has exited by itself, as systemd or Kubernetes would. In ZooKeeper mode, a broker exits if the
+ * znode of its previous session still exists. A server that has stopped on a disk error stays down until that fault
+ * ends. One that has crashed on a bug stays down, and the crash is reported.
  */
 import type { Micros } from '../../base/time.ts'
 import type { Observation, ObservationKind, Observer } from '../../sim-api/observation.ts'

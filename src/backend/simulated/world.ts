@@ -1,6 +1,6 @@
 /**
- * Builds the world of a plan: a simulation with one machine for each server and each client, servers that can
- * restart, and the ports through which the nemesis acts.
+ * Builds the simulated system of a plan: one machine for each server and each client, servers that can restart, and the
+ * interfaces through which the nemesis injects faults.
  */
 import { draw32 } from '../../base/random.ts'
 import type { Task } from '../../base/task.ts'
@@ -32,12 +32,12 @@ import { Supervisor } from './supervisor.ts'
 export interface WorldOptions {
   readonly backend: Backend
   readonly observers: readonly Observer[]
-  /** The wall clock at the start; absent: that of all simulated trials. */
+  /** The wall clock at the start. It defaults to the fixed start time of simulated trials. */
   readonly epochMs?: Millis
   readonly trace?: TraceSink
   /** Switches fixes on in the middle of the run, beside those of the plan. */
   readonly lateFixes?: { switches(always: Fixes, simulation: () => Simulation): Fixes } | undefined
-  /** For tests of the digest: inverts one bit of the n-th frame hash, disk write or draw. */
+  /** Flips one bit of the nth frame hash, disk write or random value, to test that the run's digest detects it. */
   readonly flip?: { readonly kind: 'frame' | 'disk' | 'draw'; readonly nth: number }
 }
 
@@ -67,7 +67,7 @@ export class World implements WorldPort {
     const { cluster, redraw = 0 } = plan
     this.backend = options.backend
     this.capabilities = options.backend.capabilities
-    // Shrinking may run a plan again with other random draws, which `redraw` numbers.
+    // Shrinking sets `redraw` to run the same plan with other random values.
     const rootKey = redraw === 0 ? plan.rootKey : draw32(plan.rootKey, 'redraw', redraw, 0)
     // Plans of earlier versions lack newer settings.
     const server = { ...DEFAULT_SERVER_CONFIG, ...cluster.server }
@@ -112,7 +112,7 @@ export class World implements WorldPort {
       ...(options.trace === undefined ? {} : { trace: options.trace }),
       ...(options.flip === undefined ? {} : { flip: options.flip }),
       epochMs: options.epochMs ?? EPOCH_MS,
-      // Clients that are not ours rely on their operating system to end connections that stay silent.
+      // Third-party clients rely on the operating system to time out unresponsive connections.
       connectionsTimeOut: options.backend.hasRealClients || server.exactResponses === true,
     })
     if (options.trace !== undefined)
@@ -125,7 +125,7 @@ export class World implements WorldPort {
     this.strays = new StrayClient(this.simulation, this.cluster)
   }
 
-  /** True: file systems have checksums of their own, so a damaged file cannot be read. */
+  /** Whether file systems have their own checksums, so that reading a corrupted file fails. */
   get checksFiles(): boolean {
     return this.fixes.has('served-beyond-crc')
   }

@@ -1,4 +1,4 @@
-/** Adds errors of a service's dependencies to plans with the full range of cluster faults, as with `--exotic`. */
+/** Adds errors of a service's dependencies to the plans that do not use the default cluster for services. */
 import fc, { type Random } from 'fast-check'
 import { drawOne } from '../seed-random.ts'
 import { failingDependencies } from '../service/failing-dependencies.ts'

@@ -1,4 +1,4 @@
-/** Adds deploys of a service to plans with the full range of cluster faults, as with `--exotic`. */
+/** Adds deploys of a service to plans with the full range of cluster faults (see `GenerateOptions.exotic`). */
 import fc, { type Random } from 'fast-check'
 import { drawOne } from '../seed-random.ts'
 import { DEPLOY_SHARE, deployChain, timeForSteps } from '../service/deploy-chains.ts'

@@ -1,4 +1,4 @@
-/** Starts JVMs with the classes of Kafka, and has a private folder for their files. Neither outlives the harness. */
+/** Starts JVMs with Kafka's class path, and owns a private folder for their files. Neither outlives the harness. */
 import { existsSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { delimiter, join } from 'node:path'
@@ -8,9 +8,9 @@ import type { KafkaInstall } from './kafka-install.ts'
 
 export const LOOPBACK = '127.0.0.1'
 
-/** The optimizing compiler costs more than it gives in runs of minutes. */
+/** The optimizing JIT compiler is off, because it does not pay off in a run of a few minutes. */
 const SMALL_JVM = ['-Xmx384m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-XX:-UsePerfData', '-Xshare:auto']
-/** Classes that print every setting, or every change of a partition several times. */
+/** These classes log too much at the level `info`, such as every setting. */
 const TALKATIVE = ['org.apache.kafka.common.config.AbstractConfig', 'org.apache.kafka.common.utils.AppInfoParser']
 const SHOWN_LINES = 8
 
@@ -21,7 +21,7 @@ export interface JvmOptions {
   readonly flags?: readonly string[]
   /** Folders with further classes. */
   readonly classes?: readonly string[]
-  /** Absent: only localhost can be resolved. See `writeHosts`. */
+  /** By default, only the names of this machine can be resolved. See `writeHosts`. */
   readonly hostsFile?: string
   /** @default 'warn' */
   readonly logLevel?: 'info' | 'warn' | 'error' | 'off'
@@ -36,7 +36,7 @@ export function writeHosts(file: string, names: readonly string[]): void {
 
 export class JvmGroup {
   readonly kafka: KafkaInstall
-  /** Classes that JVMs map instead of loading them. The file need not exist. */
+  /** The class data sharing (CDS) archive that speeds up the start of a JVM. The file need not exist. */
   archive: string | undefined = undefined
   private readonly processes: Processes
 

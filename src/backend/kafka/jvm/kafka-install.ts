@@ -23,7 +23,7 @@ export interface InstallOptions {
   /** A distribution, a built checkout, or a folder of jars. Absent: Maven fetches `version`. */
   readonly home?: string | undefined
   readonly version?: string
-  /** Is told before something slow. */
+  /** Called with a progress message before a slow step. */
   readonly note?: ((text: string) => void) | undefined
 }
 
@@ -94,7 +94,7 @@ const pomOf = (version: string): string => `<project xmlns="http://maven.apache.
 </project>
 `
 
-/** The folder appears as a whole, so an interrupted or concurrent download leaves no half of it. */
+/** Downloads into a temporary folder and renames it, so an interrupted or concurrent run leaves no partial cache. */
 function fetchJars(version: string, note: InstallOptions['note']): string {
   const folder = join(cacheFolder(), `kafka-${version}`)
   if (versionOf(jarsIn(folder)) !== undefined) return folder

@@ -1,4 +1,4 @@
-/** A server of Apache Kafka in KRaft mode as a JVM on loopback, with its folder, its signals and its log. */
+/** Runs one Apache Kafka server in KRaft mode as a JVM on loopback, and manages its files, signals and log output. */
 import { randomBytes } from 'node:crypto'
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { type JvmGroup, type JvmOptions, writeHosts } from './jvm-group.ts'
 export type Settings = Readonly<Record<string, string | number | boolean>>
 
 const CLUSTER_ID = 'kafkaTrialClusterAAAAA'
-/** With these Kafka needs less of the machine. */
+/** These settings reduce Kafka's use of memory, disk space and threads. */
 const SMALL: Settings = {
   'log.cleaner.dedupe.buffer.size': 4_194_304,
   'log.index.size.max.bytes': 65_536,
@@ -18,11 +18,11 @@ const SMALL: Settings = {
 const MAX_LOG_LINES = 20_000
 
 export interface ServerOptions {
-  /** Those of server.properties. `node.id` and `process.roles` are needed; `log.dirs` is set here. */
+  /** The contents of server.properties. `node.id` and `process.roles` are required, and `log.dirs` is overridden. */
   readonly settings: Settings
   /** Arguments of `kafka-storage format` for a controller, such as `--feature transaction.version=1`. */
   readonly formatFlags?: readonly string[]
-  /** Names that it resolves to loopback. */
+  /** The host names that the server resolves to loopback. */
   readonly hosts?: readonly string[]
   /** @default CLUSTER_ID */
   readonly clusterId?: string
@@ -31,15 +31,15 @@ export interface ServerOptions {
   readonly onLine?: (line: string) => void
 }
 
-/** Folders that the storage tool has written, by its arguments: it takes as long as the start of a server. */
+/** Caches the output of `kafka-storage format` by its arguments, because the tool is as slow as a server's start. */
 const formatted = new WeakMap<JvmGroup, Map<string, Promise<string>>>()
 
 export class KafkaServer {
-  /** Its only log directory. */
+  /** The server's only log directory. */
   readonly data: string
-  /** The last lines of all its incarnations. */
+  /** The last lines of the server's output, across restarts. */
   readonly log: string[] = []
-  /** Of the latest incarnation. */
+  /** Resolves when the most recently started JVM has exited. */
   ended: Promise<ProcessExit> = Promise.resolve({ reason: 'not started' })
   private readonly group: JvmGroup
   private readonly options: ServerOptions
@@ -62,19 +62,19 @@ export class KafkaServer {
     return this.process !== undefined
   }
 
-  /** Applies from the next start. */
+  /** Changes settings, with effect from the next start. */
   configure(changes: Settings): void {
     this.settings = { ...this.settings, ...changes }
     const lines = Object.entries(this.settings).map(([name, value]) => `${name}=${value}\n`)
     writeFileSync(join(this.folder, 'server.properties'), lines.join(''))
   }
 
-  /** Applies at once: from now on it cannot connect to a host that is left out. */
+  /** Replaces the server's hosts file. From now on, it cannot connect to a host that is not listed. */
   resolve(names: readonly string[]): void {
     writeHosts(join(this.folder, 'hosts'), names)
   }
 
-  /** Gives it an empty disk with a new directory id. Only a controller needs more than meta.properties. */
+  /** Creates an empty log directory with a new directory id. Only a controller needs more than meta.properties. */
   async format(): Promise<void> {
     const { clusterId = CLUSTER_ID } = this.options
     rmSync(this.data, { recursive: true, force: true })
@@ -105,7 +105,7 @@ export class KafkaServer {
     })
   }
 
-  /** No-op unless it runs. */
+  /** Does nothing if the server is not running. */
   signal(signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void {
     this.process?.signal(signal)
   }
@@ -115,7 +115,7 @@ export class KafkaServer {
     return this.ended
   }
 
-  /** Kills it, and deletes its files. */
+  /** Kills the server, and deletes its files. */
   async remove(): Promise<void> {
     await this.stop('SIGKILL')
     rmSync(this.folder, { recursive: true, force: true })

@@ -1,6 +1,6 @@
 /**
- * Gets everything ready for real servers: Java, the jars, and an archive of their classes, with which a server starts
- * in half the processor time. One server writes the archive when it ends in order; the cache keeps it.
+ * Prepares Java, Kafka's jars and a class data sharing (CDS) archive, which halves the CPU time of a server's start.
+ * The archive is created by starting one server and shutting it down cleanly, and is then cached.
  */
 import { createHash } from 'node:crypto'
 import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs'
@@ -32,7 +32,7 @@ export async function openKafka(options: InstallOptions = {}): Promise<JvmGroup>
 
 const hashOf = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12)
 
-/** A folder for each place of jars, and in it a file for their present state. */
+/** Returns the archive's path. Each Kafka installation has a folder, and the file name changes with its jars. */
 function archiveOf({ jars, javaVersion }: KafkaInstall): string {
   const states = jars.map(jar => statSync(jar)).map(({ size, mtimeMs }) => [size, mtimeMs])
   return join(cacheFolder(), `classes-${hashOf(dirname(jars[0]!))}`, `${hashOf([javaVersion, jars, states])}.jsa`)
@@ -60,12 +60,12 @@ async function writeArchive(group: JvmGroup): Promise<string> {
   return file
 }
 
-/** Without an archive, servers only start more slowly. */
+/** Copies the archive into the cache. Errors are ignored, since servers only start more slowly without it. */
 function keep(written: string, archive: string): void {
   const draft = `${archive}-${process.pid}`
   try {
     mkdirSync(dirname(archive), { recursive: true })
-    // Each build of a user's Kafka would leave 100 MB.
+    // Older archives are deleted, or each rebuild of a user's Kafka would leave 100 MB behind.
     for (const name of readdirSync(dirname(archive)))
       if (!name.startsWith(basename(archive))) rmSync(join(dirname(archive), name), { force: true })
     copyFileSync(written, draft)

@@ -1,14 +1,14 @@
 /**
- * Takes from the files of a killed server what a power failure may take. The kernel keeps all that a process has
- * written, so this removes what Kafka has not synced: of each partition's log, a suffix of the batches from its
- * recovery point on. The metadata log is synced before it is acknowledged, and stays whole.
+ * Simulates a power failure on the files of a killed server. Killing a process loses none of its writes, so this
+ * truncates each partition's log somewhere after its recovery point, where Kafka has not synced it. The metadata log is
+ * synced before writes are acknowledged, and stays intact.
  */
 import { existsSync, readdirSync, readFileSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 
 const BATCH_HEADER_BYTES = 12
 
-/** @returns how many of these unsynced bytes at the end of a log, such as `orders-0`, stay */
+/** @returns how many of the unsynced bytes at the end of a partition's log, such as `orders-0`, survive */
 export type KeptBytes = (unsynced: number, partition: string) => number
 
 /** @returns the number of bytes that were lost */
@@ -18,7 +18,7 @@ export function cutPower(logDir: string, kept: KeptBytes = () => 0): number {
   let lost = 0
   for (const partition of partitions) {
     const folder = join(logDir, partition)
-    // Kafka syncs a segment when it rolls, and checkpoints the recovery point only later.
+    // Only the active segment is truncated, since Kafka syncs a rolled one before the checkpoint shows it.
     const active = readdirSync(folder)
       .filter(name => /^\d+\.log$/.test(name))
       .sort()

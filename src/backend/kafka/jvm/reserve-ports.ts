@@ -3,11 +3,11 @@ import { createServer } from 'node:net'
 import { TrialError } from '../../../base/trial-error.ts'
 import { LOOPBACK } from './jvm-group.ts'
 
-/** Below the ports that the system gives to outgoing connections, and those of `trial serve`. */
+/** This range lies below the ephemeral ports and those of `trial serve`. */
 const FIRST = 10_000
 const COUNT = 10_000
 
-/** Processes that run at the same time begin far apart. No process gets the same port twice in a long while. */
+/** A random start keeps concurrent processes apart, and counting upwards avoids reusing a port soon. */
 let next = Math.floor(Math.random() * COUNT)
 
 export async function reservePorts(count: number): Promise<number[]> {

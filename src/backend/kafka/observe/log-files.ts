@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { batchPositions } from '../../../kafka/protocol/records/record-batch.ts'
 import { type BatchHeader, readBatchHeader } from '../../../kafka/storage/batch-header.ts'
 
-/** File systems stamp changes with a coarse clock, so a folder may change again and keep its time. */
+/** File timestamps are coarse, so a folder can change again within this time without a new modification time. */
 const COARSE_MS = 50
 
 export interface StoredBatch extends BatchHeader {
@@ -58,7 +58,7 @@ export class LogFiles {
     const isOld = Date.now() - mtimeMs > COARSE_MS
     const files = readdirSync(folder).sort()
     const names = files.filter(name => /^\d+\.log$/.test(name))
-    // The cleaner has taken old segments away, and not yet given their replacement its name.
+    // The log cleaner has deleted old segments, but has not renamed their replacement yet.
     if (names.length === 0 || files.some(name => name.endsWith('.swap'))) return undefined
     const read = names.map(name => [name, isKnown(name) ? segments.get(name)! : this.segment(name)] as const)
     const isSame = read.length === segments.size && read.every(([name, one]) => segments.get(name) === one)
@@ -80,12 +80,12 @@ export class LogFiles {
 }
 
 export interface LogChange {
-  /** The offset from which known batches are gone; undefined: none is. */
+  /** The offset to which the log was truncated, or undefined if it was not. */
   readonly truncatedTo: number | undefined
   readonly appended: readonly StoredBatch[]
 }
 
-/** Compaction and retention also remove batches, but never put another leader epoch at their offsets. */
+/** Detects truncation by a lower end offset or a changed leader epoch. Compaction and retention cause neither. */
 export function changeOf(before: LogOnDisk, after: LogOnDisk): LogChange {
   const epochs = new Map(after.batches.map(({ baseOffset, leaderEpoch }) => [baseOffset, leaderEpoch]))
   const gone = before.batches.find(

@@ -22,9 +22,9 @@ export interface CopiedPartition {
 }
 
 export class MetadataCopy {
-  /** By topic id and index. */
+  /** The partitions, keyed by topic id and partition index. */
   readonly partitions = new Map<string, CopiedPartition>()
-  /** The offset of the server's last registration as a broker; -1: it has none. */
+  /** The offset of this server's latest RegisterBrokerRecord, or -1 if there is none. */
   registeredAt = -1
   private readonly nodeId: number
   private readonly files: LogFiles
@@ -33,7 +33,7 @@ export class MetadataCopy {
   private log: LogOnDisk = { batches: [], startOffset: 0, endOffset: 0 }
   private isActive = false
 
-  /** What the folder has now was written by an earlier incarnation, and is not reported. */
+  /** Records that are already in the folder predate this start of the server, and are not reported. */
   constructor(nodeId: number, folder: string, observe: (event: Observation) => void) {
     this.nodeId = nodeId
     this.files = new LogFiles(folder)

@@ -48,7 +48,7 @@ export class ReplicaObserver {
     return this.image?.leader === this.brokerId
   }
 
-  /** For a log that is there when the broker starts. */
+  /** Reports a log that already exists when the broker starts. */
   load(cleanShutdown: boolean): void {
     const { batches, startOffset: logStartOffset, endOffset } = (this.log = this.files.read() ?? EMPTY)
     this.findOpenTransactions(endOffset)
@@ -68,7 +68,7 @@ export class ReplicaObserver {
     if (!this.isLeader) this.raiseWatermark(Math.min(this.leadersWatermark, this.log.endOffset))
   }
 
-  /** The broker's copy of the metadata log has this state of the partition. */
+  /** Called with the state of the partition in the broker's copy of the metadata log. */
   assign(image: PartitionImage): void {
     const { image: before, replica, observe } = this
     if (before === image) return
@@ -92,19 +92,19 @@ export class ReplicaObserver {
     } else observe({ kind: 'became-follower', ...replica, leaderEpoch, leader, logEndOffset })
   }
 
-  /** The broker asks the controller for this ISR. */
+  /** Called when the broker proposes this ISR to the controller. */
   proposed(leaderEpoch: number, isr: readonly number[]): void {
     const committed = this.image?.isr ?? []
     const change = isr.length < committed.length ? 'shrink' : 'expand'
     this.observe({ kind: 'isr-proposed', ...this.replica, leaderEpoch, isr, committed, change })
   }
 
-  /** The broker has put this high watermark into a response. */
+  /** Called when the broker has sent this high watermark in a response. */
   sentWatermark(offset: number): void {
     if (this.isLeader) this.raiseWatermark(offset)
   }
 
-  /** The broker has acknowledged the batch at this offset with `acks=all`. */
+  /** Called when the broker has acknowledged the batch at this offset with `acks=all`. */
   acknowledged(offset: number): void {
     const batch = this.log.batches.findLast(({ baseOffset }) => baseOffset === offset)
     if (batch !== undefined) this.sentWatermark(batch.lastOffset + 1)

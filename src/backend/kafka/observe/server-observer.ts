@@ -1,8 +1,8 @@
 /**
- * Tells the trial what one incarnation of a real server does, so that faults find their roles and moments, and the page
- * shows logs and leaders. Kafka is not instrumented: all is read from its files, and from the frames that pass its
- * relay. The files are read before each frame goes on, so an append is reported before the response that acknowledges
- * it.
+ * Reports what a real server does between one start and its exit, so that faults can find their targets and triggers,
+ * and the HTML report can show logs and leaders. Kafka is not instrumented: everything is read from its files and from
+ * the frames that pass through its relay. The files are read before each frame is forwarded, so an append is reported
+ * before the response that acknowledges it.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ import { ReplicaObserver } from './replica-observer.ts'
 const METADATA_LOG = '__cluster_metadata-0'
 const PARTITION_FOLDER = /^(.+)-(\d+)$/
 
-/** The events of servers for which a fault can wait: these, and those that the simulated machine and network report. */
+/** The events that can trigger a fault on real servers. The simulated machines and network report the last six. */
 export const VISIBLE_KINDS: ReadonlySet<ObservationKind> = new Set([
   'broker-registered',
   'broker-fenced',
@@ -46,7 +46,7 @@ export const VISIBLE_KINDS: ReadonlySet<ObservationKind> = new Set([
 export interface ObservedServer {
   readonly nodeId: number
   readonly logDir: string
-  /** Shared by all servers: the highest end that any copy of the metadata log has had. */
+  /** The highest end offset that any copy of the metadata log has reached. All servers share this object. */
   readonly metadata: { endOffset: number }
   readonly observe: (event: Observation) => void
 }
@@ -56,9 +56,9 @@ type NamedTopic = { readonly topicId: string; readonly topic?: string; readonly 
 export class ServerObserver {
   private readonly server: ObservedServer
   private readonly metadata: MetadataCopy
-  /** By the name of the folder. */
+  /** The replicas, keyed by the name of their folder. */
   private readonly replicas = new Map<string, ReplicaObserver>()
-  /** A broker takes roles only when it has caught up with its own registration, which lies at this offset or later. */
+  /** A broker leads or follows only after it has read its own registration, which is at this offset or later. */
   private readonly startedAt: number
 
   /** Call it before the JVM starts. */
@@ -122,7 +122,7 @@ export class ServerObserver {
     const { metadata, server } = this
     server.metadata.endOffset = Math.max(server.metadata.endOffset, metadata.endOffset)
     if (metadata.registeredAt < this.startedAt) return
-    // What was appended before belongs to the former role.
+    // Earlier appends are reported first, because they happened in the replica's previous role.
     for (const replica of this.replicas.values()) replica.scan()
     for (const [name, { replica }] of this.replicas) {
       const known = metadata.partitions.get(`${replica.topicId}-${replica.partition}`)

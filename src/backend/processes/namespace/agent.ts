@@ -28,14 +28,14 @@ const names = new NameServer()
 const connectedNames = new Set<string>()
 const servers = new Map<number, Server>()
 let setup: NamespaceSetup
-/** Set once its rules are in place. */
+/** The path of nft. It is set once the nftables rules are installed. */
 let nft: string | undefined
 
 const send = (message: AgentMessage, socket?: Socket): void => void process.send!(message, socket, {}, () => {})
 
 function accept(socket: Socket): void {
   const destination = originalDestination(socket.on('error', () => {}))
-  // A connection into the namespace that arrives here again would go round for ever.
+  // One of the agent's own connections must not be forwarded to the harness again, or it would loop forever.
   if (destination === undefined || socket.remoteAddress!.endsWith(AGENT_ADDRESS)) return void socket.destroy()
   const { address, port } = destination
   const isOwn = ['127.0.0.1', '::1', OWN_ADDRESS].includes(address)
@@ -46,7 +46,7 @@ function accept(socket: Socket): void {
   send({ connection: { host, port } }, socket)
 }
 
-/** It listens for every address, and all of them are on the loopback link of the namespace. */
+/** Listening on all addresses is safe here, because the namespace has only a loopback interface. */
 const listenOn = (port: number): Server => createServer({ pauseOnConnect: true, noDelay: true }, accept).listen(port)
 
 const methods: AgentMethods = {
@@ -77,12 +77,12 @@ const methods: AgentMethods = {
 
   async hideSockets(paths) {
     hideSockets(paths, setup)
-    // This precedes each start. Connections that an earlier process has left in a backlog reach the harness first.
+    // This runs before each process starts. The wait lets an earlier process's queued connections arrive first.
     await sleep(1)
   },
 
   async connect(port) {
-    // Bytes that the agent read would be lost.
+    // The socket is paused, because any bytes that the agent read would never reach the harness.
     const socket = connect({ host: '127.0.0.1', port, localAddress: AGENT_ADDRESS, noDelay: true }).pause()
     await once(socket, 'connect')
     return socket
@@ -98,7 +98,7 @@ const methods: AgentMethods = {
 }
 
 process.on('disconnect', () => process.exit())
-// Node holds that event back while a socket is on its way to the harness, so it never comes if the harness is killed.
+// Node delays `disconnect` while a socket is being sent, forever if the harness is killed. So the agent also polls.
 const harness = process.ppid
 setInterval(() => process.ppid !== harness && process.exit(), 1_000).unref()
 process.on('message', ({ id, method, argument }: AgentRequest) => {

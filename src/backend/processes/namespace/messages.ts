@@ -17,14 +17,14 @@ export interface NamespaceOptions {
 export interface NamespaceSetup extends NamespaceOptions {
   /** The namespaces of the harness, which the agent must never change. */
   readonly outerNamespaces: readonly string[]
-  /** For the files that replace those in /etc. */
+  /** The folder for the files that replace those in /etc. */
   readonly folder: string
   /** The user's line for /etc/passwd. */
   readonly user: string | undefined
   readonly tools: { readonly ip: string; readonly mount: string; readonly nft: string | undefined }
 }
 
-/** What the processes of a namespace have tried, as far as the harness has not seen it. */
+/** The connection attempts in a namespace that did not reach the harness. */
 export interface MissedConnections {
   /** Ports of `localhost` on which nothing ever listened. They are known only with nft. */
   readonly refusedPorts: readonly number[]
@@ -33,7 +33,7 @@ export interface MissedConnections {
 }
 
 export interface AgentMethods {
-  /** @returns whether connections to any port arrive; otherwise only those to the ports of `listen` do */
+  /** @returns true if connections to all ports reach the harness, and false if only those passed to `listen` do */
   setUp(setup: NamespaceSetup): Promise<boolean>
   /** Listens on exactly these ports, for all addresses of the namespace. */
   listen(ports: readonly number[]): Promise<void>

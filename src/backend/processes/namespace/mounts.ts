@@ -1,4 +1,4 @@
-/** The mounts inside a namespace. They lead name lookups to its DNS server, and hide the machine's Unix sockets. */
+/** Sets up the mounts of a namespace, which send name lookups to its DNS server and hide the host's Unix sockets. */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ export function mountFiles(setup: NamespaceSetup): void {
     'resolv.conf': 'nameserver 127.0.0.1\nsearch .\n',
     'nsswitch.conf': 'passwd: files\ngroup: files\nhosts: files dns\nservices: files\nprotocols: files\n',
     hosts: `127.0.0.1 localhost ${hostname()}\n`,
-    // A directory service such as SSSD is asked through a socket, which is hidden.
+    // The user is added to /etc/passwd, because the socket of a directory service such as SSSD is hidden.
     ...(user !== undefined && { passwd: `${readFileSync('/etc/passwd', 'utf8').trimEnd()}\n${user}\n` }),
   }
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
@@ -53,7 +53,7 @@ function isSocket(path: string): boolean {
   }
 }
 
-/** With a table, one process makes all mounts. A desktop has dozens of sockets. */
+/** Uses an fstab file so that one `mount` process suffices, since a desktop has dozens of sockets to hide. */
 function mountAll(mounts: readonly Mount[], { folder, tools }: NamespaceSetup): void {
   const escaped = (field: string): string =>
     field.replace(/[ \t\n\\]/g, character => `\\${character.charCodeAt(0).toString(8).padStart(3, '0')}`)

@@ -10,7 +10,7 @@ const FIRST_NUMBER = 256
 const NUMBERS = 2 ** 16 - FIRST_NUMBER
 
 export class NameServer {
-  /** The names that were asked for. The owner removes names from it. */
+  /** The names that have been looked up since the agent last cleared this set. */
   readonly asked = new Set<string>()
   private readonly addresses = new Map<string, string>()
   private readonly names = new Map<string, string>()

@@ -1,4 +1,4 @@
-/** Keeps namespaces for reuse, since each costs the start of a Node process, and tells whether the system has any. */
+/** Pools network namespaces, since each needs a new Node process, and checks whether the system supports them. */
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Processes } from '../process-group.ts'
@@ -20,7 +20,7 @@ const RESTRICTIONS = [
 export class NamespacePool {
   private readonly options: NamespaceOptions
   private idle: Namespace[] = []
-  /** Its folder lasts as long as the harness. */
+  /** Owns the temporary folder of the namespaces, which is removed when the harness exits. */
   private keeper: Promise<Processes> | undefined = undefined
   private probed: Promise<NamespaceSupport> | undefined = undefined
 
@@ -38,7 +38,7 @@ export class NamespacePool {
     return this.idle.pop() ?? Namespace.create(this.options, await this.newFolder())
   }
 
-  /** Its processes must have ended. */
+  /** Returns a namespace to the pool. All commands in it must have exited. */
   async release(namespace: Namespace): Promise<MissedConnections> {
     if (!namespace.isAlive) return { refusedPorts: [], unusedNames: [] }
     const missed = await namespace.reset()

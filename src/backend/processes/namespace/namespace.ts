@@ -1,4 +1,7 @@
-/** A Linux network and mount namespace in which commands can be started. Their connections arrive at the harness. */
+/**
+ * A Linux network and mount namespace for running commands. A helper process inside it (agent.ts) hands their outgoing
+ * connections to the harness.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { userInfo } from 'node:os'
@@ -28,7 +31,7 @@ export interface NamespaceListener {
 }
 
 export class Namespace {
-  /** False without nft: then only the connections to the ports of `listen` arrive. */
+  /** False without nftables. Only connections to the ports passed to `listen` then reach the harness. */
   acceptsAnyPort = false
   listener: NamespaceListener | undefined = undefined
   private readonly agent: ChildProcess
@@ -51,7 +54,7 @@ export class Namespace {
     this.hasUserNamespace = hasUserNamespace
     const flags = [...(hasUserNamespace ? ['--map-root-user'] : []), '--net', '--mount', '--propagation=slave']
     const { NODE_OPTIONS: _options, NODE_EXTRA_CA_CERTS: _certificates, ...env } = process.env
-    // In a process group of its own it survives Ctrl-C, and serves the processes while they are stopped.
+    // The agent is detached so that it survives Ctrl-C, and keeps serving the processes while they shut down.
     this.agent = spawn(tool('unshare'), [...flags, process.execPath, AGENT], {
       detached: true,
       cwd: '/',
@@ -71,30 +74,30 @@ export class Namespace {
     return this.failure === undefined
   }
 
-  /** Connections to exactly these ports of `localhost` arrive, beside those to the redirected ports. */
+  /** Sets the ports of `localhost` whose connections reach the harness, in addition to the redirected ports. */
   listen(ports: readonly number[]): Promise<void> {
     return this.ask('listen', ports)
   }
 
-  /** Connects to a server inside. */
+  /** Connects to a server inside the namespace. */
   connect(port: number): Promise<Socket> {
     return this.ask('connect', port) as Promise<Socket>
   }
 
   /**
-   * Hides these Unix sockets, and returns the words that start a command inside. The command keeps its process id.
-   * @param cwd must be entered afterwards, since entering a mount namespace changes the working directory
+   * Hides these Unix sockets, and returns the prefix that runs a command in the namespace without forking.
+   * @param cwd is set by the prefix, because entering a mount namespace changes the working directory
    */
   async wrapper(cwd: string, hiddenSockets: readonly string[]): Promise<readonly string[]> {
     await this.ask('hideSockets', hiddenSockets)
     const enter = [tool('nsenter'), `--target=${this.agent.pid}`, '--net', '--mount']
     if (!this.hasUserNamespace) return [...enter, tool('unshare'), `--wd=${cwd}`, '--']
-    // A second user namespace gives the command its user's id again.
+    // A nested user namespace maps root back to the user's own ids.
     const ids = [`--map-user=${process.getuid!()}`, `--map-group=${process.getgid!()}`]
     return [...enter, '--user', '--preserve-credentials', tool('unshare'), ...ids, `--wd=${cwd}`, '--']
   }
 
-  /** Closes its ports, so that another set of processes can use it. */
+  /** Closes the namespace's listeners, so that another set of processes can use it. */
   reset(): Promise<MissedConnections> {
     this.listener = undefined
     return this.ask('reset', null)
@@ -124,7 +127,7 @@ export class Namespace {
       if (this.failure !== undefined) return reject(this.failure)
       this.pending.set(id, { resolve, reject })
       this.keepHarnessAlive()
-      // If the agent has ended, its output says why.
+      // A send error is ignored: if the agent has exited, the `close` handler reports why.
       this.agent.send({ id, method, argument }, () => {})
     }) as ReturnType<AgentMethods[Method]>
   }
@@ -143,7 +146,7 @@ export class Namespace {
     this.keepHarnessAlive()
   }
 
-  /** Only while a response is awaited: a namespace is never closed, and ends with the harness. */
+  /** Keeps Node running only while a response is pending. A namespace is never closed, and ends with the harness. */
   private keepHarnessAlive(): void {
     const { agent, pending } = this
     for (const handle of [agent, agent.channel, agent.stderr as Socket]) handle?.[pending.size > 0 ? 'ref' : 'unref']()

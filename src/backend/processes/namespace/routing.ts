@@ -1,6 +1,6 @@
 /**
- * The routes and packet rules inside a namespace. Its only link is loopback, so no packet can leave it. Every IPv4
- * address is local there, and nft leads the connections to all ports of other hosts to one listener.
+ * Sets up the routes and nftables rules of a namespace. Its only interface is loopback, so no packet can leave it.
+ * Every IPv4 address is local there, and connections to any port of another host are redirected to one listener.
  */
 import { writeFileSync } from 'node:fs'
 import type { Socket } from 'node:net'

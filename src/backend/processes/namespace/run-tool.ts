@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { basename } from 'node:path'
 
-/** @returns its standard output. @throws Error with the first line that the tool has complained with */
+/** @returns the tool's standard output. @throws Error with the first line of its standard error */
 export function runTool(path: string, args: readonly string[], input = ''): string {
   const { status, stdout, stderr, error } = spawnSync(path, args, { input, encoding: 'utf8' })
   if (status === 0) return stdout

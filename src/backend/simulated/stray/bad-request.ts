@@ -1,31 +1,32 @@
 /**
- * A bad request is a good one with a flaw, for which Kafka must refuse it in every state of the cluster. The good one
- * is a copy of what a server or client has just sent, so that all else in it is current, or it is made from a template.
+ * Defines invalid requests. Each is a valid request with one flaw, for which Kafka must reject it in every state of the
+ * cluster. The valid request is built from a template, or is a copy of one that a server or client has just sent, so
+ * that its other fields are up to date.
  */
 import { ApiKey, type ApiName, type KeyOf, type RequestOf } from '../../../kafka/protocol/api-keys.ts'
 import type { Draft } from '../../../kafka/protocol/codec.ts'
 
 type Body<Api extends ApiName> = RequestOf<KeyOf<Api>>
 
-/** What templates may name: a topic of the plan. */
+/** An existing topic that templates can refer to. */
 export interface Known {
   readonly topic: string
   readonly topicId: string
 }
 
 /**
- * New values by the name of their field, at the highest level of the request that has such a field. A function gets the
- * old value. `version` is the version in which the request is sent.
+ * Maps field names to new values. Each is set at the outermost level of the request that has such a field, and a
+ * function is called with the old value. `version` is the API version with which the request is sent.
  */
 export type Flaw = { readonly version?: number } & { readonly [field: string]: unknown }
 
 export interface BadRequests {
   readonly api: ApiName
-  /** The request that is copied. Absent: these go to every broker when the fault begins. */
+  /** The API whose requests are copied. Without it, the requests go to every broker when the fault begins. */
   readonly copies?: ApiName
-  /** Only requests to this port are copied; absent: all. */
+  /** If set, only requests to this port are copied. */
   readonly port?: number
-  /** Absent: the copy itself. */
+  /** Builds the valid request. By default, the copied request is used. */
   readonly template?: (known: Known, copy: never) => object
   /** A good request that goes before each bad one, on the same connection. */
   readonly before?: (copy: never) => readonly [ApiName, object]
@@ -46,7 +47,7 @@ export function made<Api extends ApiName>(
   return { api, template, flaws }
 }
 
-/** With ids from a request of another API. */
+/** Builds the request from a template, with ids that are copied from a request of another API. */
 export function derived<Api extends ApiName, From extends ApiName>(
   [api, copies]: readonly [Api, From],
   template: (known: Known, copy: Body<From>) => Draft<Body<Api>>,
@@ -55,16 +56,16 @@ export function derived<Api extends ApiName, From extends ApiName>(
   return { api, copies, template, flaws }
 }
 
-/** The template is the flaw. */
+/** Changes nothing, for a template that is already invalid. */
 export const AS_IT_IS: Flaw = {}
 /** No member, group, topic or transactional id has this name. */
 export const STRANGER = 'stranger'
 export const NO_SUCH_ID = 'c3RyYW5nZXJzdHJhbmdlcg'
-/** No trial has so many partitions, brokers, epochs or producers. */
+/** This is larger than any partition index, broker id, epoch or producer id in a trial. */
 export const FAR = 30_000
 export const twice = <T>(list: readonly T[]): T[] => [...list, ...list]
 
-/** The API whose traffic or name brings these requests about. */
+/** Returns the API key that selects these requests: that of the copied API if there is one, or else their own. */
 export const keyOf = ({ api, copies = api }: BadRequests): number => ApiKey[copies]
 
 export function withFlaw(body: object, { version: _, ...fields }: Flaw): object {

@@ -1,4 +1,4 @@
-/** Bad requests (bad-request.ts) of administrators, and of servers to controllers. */
+/** Invalid admin requests, and invalid requests from servers to controllers (see bad-request.ts). */
 import { CONTROLLER_PORT } from '../../../config/cluster.ts'
 import {
   AS_IT_IS,
@@ -31,7 +31,7 @@ const described = (resourceType: number) => ({
 const ADMINISTRATION: readonly BadRequests[] = [
   made(
     'CreateTopics',
-    // Only validates, since one of two colliding topics is good.
+    // This uses `validateOnly`, because one of two topics with colliding names would otherwise be created.
     () => ({ ...TIMEOUT, validateOnly: true, topics: [{ name: STRANGER, numPartitions: 1, replicationFactor: 1 }] }),
     named(STRANGER, STRANGER),
     named('?'),
@@ -119,7 +119,7 @@ const ADMINISTRATION: readonly BadRequests[] = [
 ]
 
 const WRONG_BROKER = [{ brokerId: FAR }, { brokerEpoch: 1_000 * FAR }, { brokerEpoch: 0 }]
-/** The state of the partition once the request that was copied has changed it. */
+/** Uses the partition epoch that results from the original request, so that the copy is not simply stale. */
 const NEXT = { partitionEpoch: (epoch: number) => epoch + 1 }
 const WRONG_QUORUM = [{ clusterId: STRANGER }, { topicName: STRANGER }, { partitionIndex: 1 }]
 

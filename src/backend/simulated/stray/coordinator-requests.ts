@@ -17,7 +17,7 @@ const WRONG_PRODUCER = [{ transactionalId: '' }, { transactionalId: STRANGER }, 
 const PROTOCOLS = [{ name: STRANGER, metadata: new Uint8Array(0) }]
 const JOIN = { sessionTimeoutMs: 1_000, memberId: STRANGER, protocolType: 'consumer', protocols: PROTOCOLS }
 
-/** Of a member with an epoch that no group reaches. */
+/** Builds an offset commit with a member epoch that no group reaches. */
 const commit = ({ topic, topicId }: Known, { groupId }: { readonly groupId: string }) => ({
   groupId,
   generationIdOrMemberEpoch: FAR,
@@ -143,7 +143,7 @@ const SHARES: readonly BadRequests[] = [
     { shareSessionEpoch: 0 },
   ),
   {
-    // A stranger with a session of its own acknowledges what it does not hold.
+    // An unknown member opens its own share session, and acknowledges records that it has not acquired.
     ...derived(
       ['ShareAcknowledge', 'ShareFetch'],
       ({ topicId }, { groupId }) => {

@@ -9,7 +9,7 @@ const batch = (given: Partial<BatchInput> = {}): Uint8Array => buildBatch({ reco
 const inTransaction = (producerId: number): Uint8Array =>
   batch({ isTransactional: true, producerId, producerEpoch: 0, baseSequence: 0 })
 
-/** By name, which the newest versions have replaced by ids. */
+/** This version identifies topics by name. Newer ones use topic ids. */
 const NAMED = { version: 12 }
 
 export const LOG_REQUESTS: readonly BadRequests[] = [

@@ -18,7 +18,7 @@ import { LOG_REQUESTS } from './log-requests.ts'
 
 export const BAD_REQUESTS = [...LOG_REQUESTS, ...COORDINATOR_REQUESTS, ...CONTROLLER_REQUESTS]
 
-/** Each copy meets another state of its receiver, but most of the traffic is not to be copied. */
+/** A few requests of each API are copied, some time apart, so that the receiver is tested in different states. */
 const MAX_COPIES = 3
 const GAP_US = 300_000
 
