@@ -1,4 +1,7 @@
-/** Draws a plan for a running cluster: its brokers, only operations on the trial's own data, and faults of clients. */
+/**
+ * Generates a plan for a user's running cluster. The plan uses that cluster's brokers, operates only on the trial's own
+ * data, and injects faults only into the clients and their connections.
+ */
 import { below, draw32 } from '../../base/random.ts'
 import { US_PER_MS } from '../../base/time.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../config/cluster.ts'
@@ -13,16 +16,16 @@ import { stretched } from '../../plan/stretch.ts'
 import { TIMEOUT_MS } from './broker-connection.ts'
 import { type ClusterSurvey, lackedBy } from './survey.ts'
 
-/** The timeouts of generated plans suit a simulated network. */
+/** All times are multiplied by this factor, because generated timeouts are too short for a real network. */
 const STRETCH = 3
-/** A broker that the user restarts has so long to return. */
+/** The recovery time is long enough for a broker that the user has restarted to come back. */
 const SETTLE_US = 90_000 * US_PER_MS
 const DEFAULT_CHAOS_MS = 15_000
 const DEFAULT_OPERATIONS = 500
 const FAULTS = { low: 2, normal: 5, high: 12 }
 const MAX_FAULT_US = 3_000 * US_PER_MS
 
-/** The others change topics or move their replicas. */
+/** Only these operations are kept. Others could change topics or move their replicas. */
 const OPERATIONS: readonly PlanOperation['f'][] = [
   'send',
   'consume',
@@ -44,7 +47,7 @@ export const CLIENT_FAULT_FAMILIES = ['partition', 'network', 'crash'] as const
 
 export const brokerHost = (nodeId: number): string => `broker-${nodeId}`
 
-/** The settings of its topics are added when the cluster has created them. */
+/** The topics of the plan have no configs yet. `prepareTrial` adds them once the cluster has created the topics. */
 export function planForCluster(
   seed: string,
   options: GenerateOptions,
@@ -82,7 +85,7 @@ export function planForCluster(
     clients,
     operations: kept.filter(({ client }) => hosts.includes(client)),
     choices: { mode: 'drawn', delay: hasNetworkFaults ? 0.002 : 0, delayMaxUs: MAX_FAULT_US, break: 0, tornWrite: 0 },
-    // The real network has the latency, which the report plots.
+    // The simulated latency is negligible, so that the report plots that of the real network.
     latency: { kind: 'constant', minUs: 50, maxUs: 50 },
     timing: { startUs: 0, chaosUs: drawn.timing.chaosUs, settleUs: SETTLE_US },
     buggify: [],

@@ -8,17 +8,17 @@ import type { Plan } from '../../plan/plan.ts'
 import { BrokerError } from './broker-connection.ts'
 import type { RunningCluster } from './running-cluster.ts'
 
-/** The user may be restarting a broker. */
+/** How long requests are retried. It allows for a broker that the user is restarting. */
 const PATIENCE_MS = 30_000
 const RETRY_MS = 250
 const TIMEOUT_MS = 8_000
 const [TOPIC, BROKER] = [2, 4]
 const [GROUP, TRANSACTION] = [0, 1]
 
-/** With these, every record that is missing at the end was lost. All other settings are the cluster's. */
+/** These configs rule out retention and compaction, so a missing record was lost. Others keep the cluster's values. */
 const KEEPS_RECORDS = { 'cleanup.policy': 'delete', 'retention.ms': '604800000', 'retention.bytes': '-1' }
 const GUARANTEE_SETTINGS = ['min.insync.replicas', 'unclean.leader.election.enable']
-/** After these times, in milliseconds for each unit, a broker forgets committed offsets and producers. */
+/** The settings that expire committed offsets and producers, each with the length of its unit in milliseconds. */
 const EXPIRY_SETTINGS = new Map([
   ['offsets.retention.minutes', 60_000],
   ['producer.id.expiration.ms', 1],
@@ -35,7 +35,7 @@ class Refusal extends TrialError {
   }
 }
 
-/** Repeats work that has failed for a reason that may pass. */
+/** Retries `work` after transient errors, for up to `PATIENCE_MS`. */
 export async function patiently<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   for (const end = Date.now() + PATIENCE_MS; ; await sleep(RETRY_MS)) {
     signal?.throwIfAborted()
@@ -60,9 +60,9 @@ async function controllerOf(cluster: RunningCluster): Promise<number | undefined
 }
 
 export interface PreparedTrial {
-  /** Its topics have the settings that the cluster has given them. */
+  /** The plan, with the topic configs that the cluster has reported. */
   readonly plan: Plan
-  /** The shortest time after which the cluster forgets offsets or producers, if it tells. */
+  /** The shortest expiration time of offsets or producers, if the cluster reports its settings. */
   readonly expiry: { readonly name: string; readonly ms: number } | undefined
 }
 
@@ -105,7 +105,7 @@ async function withSettings(cluster: RunningCluster, prefix: string, topic: Topi
   return { ...topic, configs: { ...KEEPS_RECORDS, ...Object.fromEntries(given.map(one => [one.name, one.value!])) } }
 }
 
-/** A new cluster creates its internal topics at the first such request, which would take up the time of the trial. */
+/** Makes a new cluster create its internal topics now, so that this does not use up the time of the trial. */
 async function findCoordinator(cluster: RunningCluster, key: string, keyType: number): Promise<void> {
   const connection = await cluster.connection()
   const body = connection.versionOf(ApiKey.FindCoordinator)! < 4 ? { key } : { coordinatorKeys: [key] }
@@ -113,7 +113,7 @@ async function findCoordinator(cluster: RunningCluster, key: string, keyType: nu
   expect(`name a coordinator of ${keyType === GROUP ? 'groups' : 'transactions'}`, [found, ...found.coordinators])
 }
 
-/** A user who may not describe brokers gets no settings. Kafka's defaults are days. */
+/** Returns undefined if the user may not describe broker configs. Kafka's defaults are at least a day. */
 async function shortestExpiry(cluster: RunningCluster): Promise<PreparedTrial['expiry']> {
   const { nodeId } = (await cluster.metadata([])).brokers[0]!
   const resource = {
@@ -129,9 +129,9 @@ async function shortestExpiry(cluster: RunningCluster): Promise<PreparedTrial['e
 }
 
 /**
- * Removes all topics with this prefix, and with them the committed offsets of their groups.
- * @param created names that a broker may not list yet
- * @returns why some may be left
+ * Deletes all topics with this prefix, and with them their committed offsets.
+ * @param created the names of new topics, which a broker may not list yet
+ * @returns the error message if some topics may be left
  */
 export function removeTopics(
   cluster: RunningCluster,

@@ -1,6 +1,6 @@
 /**
- * Our clients hold numbers as JavaScript does, but a broker may choose producer ids of 63 bits. Clients get a small
- * alias for each such number, and the broker gets its own number back.
+ * Maps large producer ids to aliases and back. A broker may choose ids of 63 bits, but the trial's clients store them
+ * as JavaScript numbers, which are exact only up to 53 bits.
  */
 import { putInt32 } from '../../kafka/protocol/big-endian.ts'
 import type { Primitives } from '../../kafka/protocol/frame-bytes.ts'

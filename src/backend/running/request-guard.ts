@@ -1,6 +1,7 @@
 /**
- * Decides which requests may reach a user's cluster: those that only read, and with a prefix also those that concern
- * only topics, groups and transactional ids with this prefix. Every other request is refused, whoever has made it.
+ * Decides which requests may reach a user's cluster. Requests for metadata and for authentication are always allowed.
+ * If a prefix is set, so are those that name only topics, groups and transactional ids with this prefix. Every other
+ * request is refused, whichever part of the harness has made it.
  */
 import { TrialError } from '../../base/trial-error.ts'
 import { apiDescription, ApiKey, apiName, type ResponseOf } from '../../kafka/protocol/api-keys.ts'
@@ -37,12 +38,12 @@ const BY_NAME: readonly number[] = [
   ApiKey.DescribeTransactions,
 ]
 
-/** The fields of those requests whose texts are not the names of topics, groups or transactional ids. */
+/** The string values in these fields are not names of topics, groups or transactional ids. */
 const NO_NAMES = ['configs', 'memberId', 'groupInstanceId', 'committedMetadata', 'rackId']
-/** An earlier version may create the topics that it asks for. */
+/** Earlier versions of Metadata cannot turn off the automatic creation of topics. */
 const METADATA_WITHOUT_CREATION = 4
 
-/** The body of a request in which each name, and each topic id, is replaced. Absent fields count with their default. */
+/** Returns the request body with `change` applied to each name and topic id, including defaults of absent fields. */
 export function mapNames({ apiKey, apiVersion, body }: Frame, change: (text: string, isId: boolean) => string): object {
   const { fields, structs } = messageTable(apiDescription(apiKey).request)
   const mapValue = (value: unknown, field: FieldTable): unknown => {
@@ -67,18 +68,18 @@ export class RequestGuard {
   private readonly prefix: string | undefined
   private readonly topicIds = new Set([ZERO_UUID])
 
-  /** @param prefix absent: only requests that read may pass */
+  /** @param prefix if absent, only read-only requests are allowed */
   constructor(prefix?: string) {
     this.prefix = prefix
   }
 
-  /** @throws TrialError('internal'), since no input of a user makes such a request */
+  /** @throws TrialError('internal') for a forbidden request, which only a bug of the harness can cause */
   check(request: Frame): void {
     if (!this.allows(request))
       throw new TrialError('internal', `a request ${apiName(request.apiKey)} was not sent: it could change the cluster`)
   }
 
-  /** Newer requests name a topic by its id, which only a response tells. */
+  /** Learns the ids of the trial's topics from a response, because newer requests identify topics by id. */
   learn({ apiKey, body }: Frame): void {
     if (this.prefix === undefined || (apiKey !== ApiKey.Metadata && apiKey !== ApiKey.CreateTopics)) return
     for (const { name, topicId } of (body as ResponseOf<typeof ApiKey.Metadata | typeof ApiKey.CreateTopics>).topics)

@@ -1,6 +1,7 @@
 /**
- * The backend whose brokers are those of a user's cluster. As with `--backend kafka`, clients, network and nemesis are
- * simulated in real time. Each simulated server only relays to its broker, and gives all names the prefix of the trial.
+ * The backend whose brokers are those of a user's running cluster. As with `--backend kafka`, the clients, network and
+ * nemesis are simulated in real time. Each simulated server is a proxy for one broker, and adds the trial's prefix to
+ * all topic names, group ids and transactional ids.
  */
 import { US_PER_MS } from '../../base/time.ts'
 import type { ClusterConfig, ServerSpec } from '../../config/cluster.ts'
@@ -23,7 +24,7 @@ import { TRIAL } from '../../../checkers/recorded/trial-header.ts'
 
 const CLIENT_PORT = 9092
 const LOOK_EVERY_US = 500 * US_PER_MS
-/** A trial needs none of these to see that the cluster has recovered. */
+/** Placeholders for the partition state that is not read from Metadata. Detecting recovery needs none of it. */
 const NOT_IN_METADATA = {
   leaderEpoch: 0,
   partitionEpoch: 0,
@@ -35,7 +36,7 @@ const NOT_IN_METADATA = {
 }
 const SETUP_LIMIT_US = 30_000 * US_PER_MS
 
-/** A copy of a message in which `change` has seen every value, the innermost first. */
+/** Copies a message, applying `change` to its values from the innermost outwards. */
 function mapValues(value: unknown, change: (value: unknown) => unknown): unknown {
   if (Array.isArray(value)) return value.map(one => mapValues(one, change))
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return change(value)
@@ -53,7 +54,7 @@ export class RunningBackend implements Backend {
   private readonly cluster: RunningCluster
   private readonly prefix: string
 
-  /** @param plan one that fits the cluster, and whose topics exist there with this prefix */
+  /** @param plan comes from `planForCluster`. Its topics must already exist on the cluster, with this prefix. */
   constructor(plan: Plan, cluster: RunningCluster, prefix: string) {
     this.plan = plan
     this.cluster = cluster
@@ -75,7 +76,7 @@ export class RunningBackend implements Backend {
       setup: {
         limitUs: SETUP_LIMIT_US,
         hasTopics: true,
-        // Keeps the first place of the history for its header, which is known only at the end.
+        // Reserves the first entry of the history for its header, which is known only at the end.
         *awaitBrokers() {
           trial.recorder.note(TRIAL, null)
         },
@@ -95,7 +96,7 @@ export class RunningBackend implements Backend {
     }
   }
 
-  /** Metadata stands in for the observations of servers, by which a trial knows that the cluster has recovered. */
+  /** Reads leaders and ISRs from Metadata, so that the trial can tell when the cluster has recovered. */
   private async observeLeaders({ view }: DrivenTrial): Promise<void> {
     const { topics } = await this.cluster.metadata(this.plan.topics.map(({ name }) => this.prefix + name))
     for (const { name, topicId, partitions } of topics)
@@ -110,7 +111,7 @@ export class RunningBackend implements Backend {
     const address = cluster.brokers.get(nodeId)
     if (address === undefined) return client.close()
     const broker = cluster.connect(address)
-    // If the login fails, the connection ends, and with it that of the client.
+    // A failed login needs no handler here, because it closes this connection and then the client's.
     const whenReady = (action: () => unknown): void =>
       void broker.ready.then(action, () => {}).catch(error => clock.fail(error))
     void broker.closed.then(error => {
@@ -123,7 +124,7 @@ export class RunningBackend implements Backend {
       whenReady(() => {
         const own = request.apiKey === ApiKey.ApiVersions ? broker.versions : undefined
         const { apiKey, apiVersion, correlationId } = request
-        // An answer that needs no broker must not overtake the responses to earlier requests.
+        // The cached ApiVersions response must not overtake the responses to earlier requests.
         const answered = (own === undefined ? this.forward(request, broker) : last.then(() => own)).then(body =>
           clock.enter(env, () =>
             client.send({ apiKey, apiVersion, correlationId, isResponse: true, clientId: null, body }),

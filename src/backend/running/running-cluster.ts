@@ -1,4 +1,4 @@
-/** A user's cluster that already runs: finds its brokers, and keeps the connections to them. */
+/** Discovers the brokers of a user's running cluster, and manages the connections to them. */
 import { ApiKey, type RequestOf, type ResponseOf } from '../../kafka/protocol/api-keys.ts'
 import type { Draft } from '../../kafka/protocol/codec.ts'
 import { BrokerConnection, BrokerError } from './broker-connection.ts'
@@ -9,18 +9,18 @@ import { RequestGuard } from './request-guard.ts'
 type Metadata = ResponseOf<typeof ApiKey.Metadata>
 
 export class RunningCluster {
-  /** Every broker that a response has named, by node id. One that has stopped since stays. */
+  /** Every broker that a Metadata response has listed, by node id, including those that have stopped since. */
   readonly brokers = new Map<number, Metadata['brokers'][number]>()
   readonly producerIds = new ProducerIdAliases()
   private readonly access: ClusterAccess
   private readonly guard: RequestGuard
   private readonly connections = new Set<BrokerConnection>()
-  /** By node id; undefined: whichever broker has answered first. */
+  /** The shared connections by node id. The key `undefined` holds the one to whichever broker responded first. */
   private readonly kept = new Map<number | undefined, Promise<BrokerConnection>>()
 
   /**
    * Call `close` afterwards.
-   * @param prefix of the names that requests may change; absent: they may only read
+   * @param prefix requests may change only resources with this prefix. Without it, they may only read.
    */
   constructor(access: ClusterAccess, prefix?: string) {
     this.access = access
@@ -52,7 +52,10 @@ export class RunningCluster {
     return (await this.connection(nodeId)).ask(apiKey, body)
   }
 
-  /** @param topics null: all that the user may see @throws BrokerError */
+  /**
+   * @param topics null for all topics that the user may describe
+   * @throws BrokerError
+   */
   async metadata(topics: readonly string[] | null): Promise<Metadata> {
     const body = { topics: topics && topics.map(name => ({ name })), allowAutoTopicCreation: false }
     const metadata = await this.ask(ApiKey.Metadata, body)
@@ -64,7 +67,7 @@ export class RunningCluster {
     for (const connection of this.connections) connection.destroy()
   }
 
-  /** Tries all addresses at once, so that those which do not answer cost one timeout together. */
+  /** Tries all addresses in parallel, so that unresponsive ones cost only one timeout in total. */
   private async openAny(nodeId: number | undefined): Promise<BrokerConnection> {
     const known = [...this.brokers.values()].filter(one => nodeId === undefined || one.nodeId === nodeId)
     const tried = [...(nodeId === undefined ? this.access.bootstrap : []), ...known].map(one => this.connect(one))

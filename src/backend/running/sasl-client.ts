@@ -2,12 +2,12 @@
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto'
 import type { SaslLogin } from './client-settings.ts'
 
-/** ScramMechanism#minIterations and #maxIterations. With fewer, a false broker could guess the password faster. */
+/** Kafka's ScramMechanism#minIterations and #maxIterations. Fewer would help a rogue broker to crack the password. */
 const ITERATIONS = { min: 4_096, max: 16_384 }
 
 /**
- * @param exchange sends a message, and returns the broker's answer
- * @returns false if the broker has not proved that it knows the password, too
+ * @param exchange sends a message, and returns the broker's response
+ * @returns false if, under SCRAM, the broker has not proved that it knows the password too
  */
 export async function authenticate(login: SaslLogin, exchange: (message: string) => Promise<string>): Promise<boolean> {
   const { mechanism, username, password } = login

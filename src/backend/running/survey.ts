@@ -27,7 +27,7 @@ export const CLUSTER_WORKLOADS: Readonly<Record<string, BrokerFeature>> = {
 
 export interface ClusterSurvey {
   readonly nodeIds: readonly number[]
-  /** The APIs of which some broker has no version that our clients know. */
+  /** The APIs for which some broker has no version in common with the trial's clients. */
   readonly lacked: readonly ApiName[]
 }
 
@@ -35,7 +35,7 @@ export interface ClusterSurvey {
 export const lackedBy = ({ lacked }: ClusterSurvey, feature: BrokerFeature): ApiName | undefined =>
   FEATURES[feature].find(name => lacked.includes(name))
 
-/** Also finds a broker whose advertised address cannot be reached from here. @throws BrokerError */
+/** Connects to every broker, so that an unreachable advertised address is reported early. @throws BrokerError */
 export async function surveyCluster(access: ClusterAccess): Promise<ClusterSurvey> {
   const cluster = new RunningCluster(access)
   try {
