@@ -15,6 +15,7 @@ sasl.jaas.config=a.PlainLoginModule required username="me" password="${PASSWORD}
 
 it.each([
   ['a closed port', '', 'a.json', 'ECONNREFUSED'],
+  ['a closed port after a warning', `ssl.other=${PASSWORD}`, 'a.json', 'ssl.other'],
   ['IAM', 'sasl.mechanism=AWS_MSK_IAM', 'a.json', 'AWS_MSK_IAM'],
   ['a JKS truststore', 'ssl.truststore.location=store', 'a.json', 'JKS'],
   ['a JKS keystore', 'ssl.keystore.location=store', 'a.json', 'JKS'],

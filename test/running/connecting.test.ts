@@ -28,7 +28,10 @@ describe('the login', () => {
     const [file, jaasFile] = [join(folder, 'client.properties'), join(folder, 'jaas.conf')]
     writeFileSync(file, `security.protocol=sasl_plaintext\nsasl.mechanisms=PLAIN\n${settings}`)
     writeFileSync(jaasFile, jaas)
-    return { jaasFile, ...clusterAccess('127.0.0.1:1', file, `-Xmx1g '-Djava.security.auth.login.config=${jaasFile}'`) }
+    return {
+      jaasFile,
+      ...clusterAccess('127.0.0.1:1', file, `-Xmx1g -Dpw=a=b '-Djava.security.auth.login.config=${jaasFile}'`),
+    }
   }
 
   it.each([
@@ -43,6 +46,15 @@ describe('the login', () => {
   it('is not taken from another section, or completed from another source', () => {
     expect(() => accessWith('', OTHER_SECTION)).toThrow(trialError('input'))
     expect(() => accessWith('sasl.username=kcat')).toThrow(trialError('input'))
+  })
+
+  it('has the system properties of KAFKA_OPTS filled in, but only in a JAAS file', () => {
+    const login = 'a.Module required username="${{pw}}" password="<${pw}>";'
+    expect(accessWith('', `KafkaClient { ${login} };`).sasl).toMatchObject({ username: '${{pw}}', password: '<a=b>' })
+    expect(accessWith(`sasl.jaas.config=${login}`).sasl).toMatchObject({ password: '<${pw}>' })
+    const undefinedProperty = () => accessWith('', 'KafkaClient { a.Module required username=a password="${Zq7}"; };')
+    expect(undefinedProperty).toThrow(trialError('input', 'password', 'KAFKA_OPTS'))
+    expect(undefinedProperty).not.toThrow('Zq7')
   })
 
   it('has files that no output may replace', () => {

@@ -176,6 +176,15 @@ describe('a broker with TLS and SASL', NIGHTLY, () => {
     ["only the broker's certificate as PKCS12", [...scram(512), ...store('truststore', 'broker.p12')]],
     ['a folder of authorities', [...kcat('PLAIN'), 'ssl.ca.location=authorities']],
     ['an encrypted key', [...KCAT_TLS, 'ssl.key.location=encrypted.key', `ssl.key.password=${PASSWORD}`]],
+    [
+      'protocols and cipher suites of Java',
+      [
+        ...scram(512),
+        'ssl.enabled.protocols=TLSv1.2,TLSv1.1,TLSv1',
+        'ssl.cipher.suites=TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384',
+      ],
+      PUBLIC,
+    ],
     ['an elliptic key', [SSL, ...store('keystore', 'ec.p12')], PUBLIC],
     ['the ciphers of Java 8', [SSL, ...store('keystore', 'legacy.p12')], PUBLIC],
   ])('accepts %s', (_, lines, variable) => expectSnapshot(lines, variable))

@@ -16,6 +16,11 @@ import { authenticate } from './sasl-client.ts'
 /** Limits each request, and the whole login. It is the default of `socket.connection.setup.timeout.ms`. */
 export const TIMEOUT_MS = 10_000
 const CHECK_PROTOCOL = 'check that security.protocol in the file of --command-config is that of this listener'
+const CHECK_REVOCATION_LISTS =
+  'that file needs a current list from each authority of the chain, and the root authority must be trusted'
+const CHECK_ALGORITHMS =
+  'check that the broker supports ssl.enabled.protocols, ssl.protocol, ssl.cipher.suites, ssl.curves.list and ' +
+  'ssl.sigalgs.list, and whether it requires a client certificate'
 
 export type ConnectionProblem = 'unreachable' | 'tls' | 'login' | 'closed' | 'timeout' | 'unsupported' | 'unreadable'
 
@@ -193,6 +198,14 @@ export class BrokerConnection {
     const code = error?.code ?? ''
     if (error instanceof BrokerError) return error
     if (socket instanceof TLSSocket && socket.authorizationError) {
+      if (code === 'CERT_REVOKED') {
+        const sentence = `the certificate of ${name}, or of its authority, is revoked according to ssl.crl.location`
+        return new BrokerError('tls', sentence, 'the broker needs a new certificate')
+      }
+      if (code.includes('CRL')) {
+        const sentence = `the certificate of ${name} cannot be checked against ssl.crl.location (${code})`
+        return new BrokerError('tls', sentence, CHECK_REVOCATION_LISTS)
+      }
       const isOfHost = code === 'ERR_TLS_CERT_ALTNAME_INVALID'
       const hint = isOfHost ? 'connect by a name that it has' : 'name its authority in ssl.truststore.location'
       const what = isOfHost ? 'is for another host' : `is not trusted (${code})`
@@ -200,6 +213,9 @@ export class BrokerConnection {
     }
     if (/ALERT.*(?:CERTIFICATE|UNKNOWN_CA)/.test(code))
       return new BrokerError('tls', `${name} wants a client certificate that it trusts`, 'check ssl.keystore.location')
+    // If a write is pending, the code is EPROTO, and only the message has OpenSSL's reason.
+    if (/alert (?:protocol version|handshake failure)|unsupported protocol/.test(error?.message ?? ''))
+      return new BrokerError('tls', `the TLS handshake with ${name} has failed`, CHECK_ALGORITHMS)
     if (error?.syscall === 'connect' || error?.syscall === 'getaddrinfo' || error instanceof AggregateError)
       return new BrokerError('unreachable', `cannot connect to ${name} (${code})`, 'check that a broker listens there')
     const what = error instanceof RangeError ? 'has not answered as a broker does' : 'has closed the connection'

@@ -11,9 +11,10 @@ import type Forge from 'node-forge'
  * @throws if the password is wrong, or the store is damaged or has an unknown cipher
  */
 export function pkcs12ToPem(store: Buffer, password: string, use: 'truststore' | 'keystore'): string {
-  const { asn1, pkcs12, pki } = createRequire(import.meta.url)('node-forge') as typeof Forge
+  const forge = createRequire(import.meta.url)('node-forge') as typeof Forge
+  const { asn1, pki } = forge
   const derOf = (value: Forge.asn1.Asn1): Buffer => Buffer.from(asn1.toDer(value).getBytes(), 'latin1')
-  const { safeContents } = pkcs12.pkcs12FromAsn1(asn1.fromDer(store.toString('latin1')), password)
+  const { safeContents } = decrypt(forge, store, password)
   const bags = safeContents.flatMap(({ safeBags }) => safeBags)
   // The library decodes only RSA, and leaves other keys and certificates as ASN.1.
   const certificates = bags
@@ -31,4 +32,21 @@ export function pkcs12ToPem(store: Buffer, password: string, use: 'truststore' |
     next = certificates.find(one => chain.at(-1)!.checkIssued(one))
   }
   return [key.export({ format: 'pem', type: 'pkcs8' }), ...chain].join('')
+}
+
+type CipherFactory = (oid: string, parameters: unknown, password: string, ...rest: unknown[]) => unknown
+
+/**
+ * A store uses its password as UTF-16 for the integrity check and the older ciphers, but as UTF-8 for PBES2. The
+ * library omits the UTF-8 encoding and takes only one password, so its function is wrapped during this call.
+ */
+function decrypt({ asn1, pkcs12, pki, util }: typeof Forge, store: Buffer, password: string): Forge.pkcs12.Pkcs12Pfx {
+  const { pbe } = pki as unknown as { pbe: { getCipherForPBES2: CipherFactory } }
+  const original = pbe.getCipherForPBES2
+  pbe.getCipherForPBES2 = (oid, parameters, _, ...rest) => original(oid, parameters, util.encodeUtf8(password), ...rest)
+  try {
+    return pkcs12.pkcs12FromAsn1(asn1.fromDer(store.toString('latin1')), password)
+  } finally {
+    pbe.getCipherForPBES2 = original
+  }
 }

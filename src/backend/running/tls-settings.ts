@@ -1,4 +1,4 @@
-/** Reads the certificates and keys that the settings of Kafka's Java client or of librdkafka name. */
+/** Reads the certificates, keys and revocation lists that the settings of the Java client or of librdkafka name. */
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { readWithin } from '../../base/read-file.ts'
@@ -13,22 +13,52 @@ export type FirstSetting = (...names: readonly string[]) => PlacedValue | undefi
 
 type StoreUse = 'truststore' | 'keystore'
 
+export const TRUST_SETTINGS = [
+  'ssl.truststore.certificates',
+  'ssl.truststore.location',
+  'ssl.ca.pem',
+  'ssl.ca.location',
+]
+
 const PEM_BLOCK = /-----BEGIN ([A-Z\d ]+)-----([^]*?)-----END \1-----/g
 const JAVA_STORES: Readonly<Record<string, string>> = { feedfeed: 'JKS', cececece: 'JCEKS' }
 const ASN1_SEQUENCE = 0x30
 
 /** @throws TrialError */
-export const tlsContextOf = (get: FirstSetting): SecureContextOptions => ({ ...trustOf(get), ...keyOf(get) })
+export const tlsContextOf = (get: FirstSetting): SecureContextOptions => ({
+  ...trustOf(get),
+  ...revocationOf(get),
+  ...keyOf(get),
+})
 
 /** Without a truststore, and with librdkafka's value `probe`, Node's certificate authorities are trusted. */
 function trustOf(get: FirstSetting): SecureContextOptions {
-  const given = get('ssl.truststore.certificates', 'ssl.truststore.location', 'ssl.ca.pem', 'ssl.ca.location')
+  const given = get(...TRUST_SETTINGS)
   if (given === undefined || (given.label === 'ssl.ca.location' && given.text() === 'probe')) return {}
   const ca = readPem(given, get, 'truststore')
   if (!ca.includes('BEGIN CERTIFICATE'))
     throw errorAt(given.place, `${given.label} has no certificate`, 'it takes PEM, or a PKCS12 file')
   // Java trusts every certificate of a truststore, even a broker certificate or an intermediate certificate.
   return { ca, allowPartialTrustChain: true }
+}
+
+function revocationOf(get: FirstSetting): SecureContextOptions {
+  const given = get('ssl.crl.location')
+  if (given === undefined || given.text() === '') return {}
+  // Node reads only the first list of a string.
+  const crl = readStore(given)
+    .toString('latin1')
+    .match(/-----BEGIN X509 CRL-----[^-]*(?:-----END X509 CRL-----)?/g)
+  const hint = 'it takes PEM; convert a DER file with `openssl crl -inform DER -in FILE -out crl.pem`'
+  const refusal = errorAt(given.place, 'ssl.crl.location cannot be read as a certificate revocation list', hint)
+  if (crl === null) throw refusal
+  try {
+    createSecureContext({ crl })
+  } catch {
+    throw refusal
+  }
+  // OpenSSL ends a partial chain at the first trusted certificate, and then cannot verify the list of its issuer.
+  return { crl, allowPartialTrustChain: false }
 }
 
 function keyOf(get: FirstSetting): SecureContextOptions {
@@ -52,6 +82,8 @@ function keyOf(get: FirstSetting): SecureContextOptions {
 /** The content decides the format. Java, too, reads a PKCS12 file whose type is given as JKS. */
 function readPem(setting: PlacedValue, get: FirstSetting, use: StoreUse): string {
   const { place, label, text } = setting
+  // The type needs no warning, because the store is either opened or refused.
+  get(`ssl.${use}.type`)
   if (!label.endsWith('.location')) return pemBlocks(text())
   const store = readStore(setting)
   const pem = pemBlocks(store.toString('latin1'))

@@ -44,6 +44,7 @@ async function snapshot({ bootstrapServer, commandConfig, out }: SnapshotFlags, 
   if (access.files?.some(file => isSameFile(file, out)))
     throw new TrialError('usage', `--out would replace '${out}', which is needed to connect`, 'name another file')
   checkWritable(out)
+  for (const warning of access.warnings ?? []) output.warn(`warning: ${warning}`)
   const cluster = new RunningCluster(access)
   const missing = new Map<string, string[]>()
   const taken = await takeSnapshot(cluster, (what, why) => {

@@ -74,6 +74,7 @@ export async function withRunningCluster(given: RunRequest, hasDefaultSeeds: boo
 /** Runs the campaign, and removes the topics that its trials could not remove. */
 export async function aroundCampaign<T>({ kafka }: RunRequest, output: CliOutput, run: () => Promise<T>): Promise<T> {
   const { access, survey, prefix } = kafka!.running!
+  for (const warning of access.warnings ?? []) output.warn(`warning: ${warning}`)
   const where = `${count(survey.nodeIds.length, 'broker')} at ${addressText(access.bootstrap[0]!)}`
   output.note(`${where}; the topics, groups and transactional ids of this run begin with ${prefix}`)
   const cluster = new RunningCluster(access, prefix)
