@@ -206,7 +206,7 @@ export interface GenerateOptions {
   readonly experiments?: readonly ExperimentFault[]
   /** The only faults of each trial of a user's workload or service. */
   readonly scenario?: Experiment
-  /** The only conditions of each trial of a service. Absent: a campaign chooses them for each trial. */
+  /** If set, every trial of a service has exactly these conditions. Otherwise the campaign chooses them. */
   readonly conditions?: Conditions
   /** The input variant of each trial of a service. A violation under it is a failure. */
   readonly variant?: string

@@ -2,10 +2,10 @@
  * Removes one search technique from a plan and keeps everything else. The additional trials needed to find a defect
  * show the value of the technique.
  *
- *   pct        tasks run in their plain order, without the drawn changes of priorities
+ *   pct        tasks run in their plain order, without random changes of priority
  *   buggify    rare but legal choices are not forced
- *   triggers   faults that wait for an event happen at drawn times of the fault phase instead
- *   follow-ups the plan stays, but no monitor guides the search (src/trial/follow)
+ *   triggers   faults that wait for an event happen at random times of the fault phase instead
+ *   follow-ups the plan is unchanged, but no monitor guides the search (src/trial/follow)
  *
  * Also removes the faults that a backend cannot inject.
  */

@@ -86,7 +86,7 @@ export interface Plan {
   readonly conditions?: Conditions
   /** The plan has the operations and faults that its conditions add; see `applyConditions`. */
   readonly isApplied?: true
-  /** The name of a service's input variant; absent: its input as the definition gives it. */
+  /** The name of a service's input variant. Without one, the input is as the service definition gives it. */
   readonly variant?: string
   /** If set, a service that refused its last input gets more, generated from `rootKey`, to check its recovery. */
   readonly checksRecovery?: true
@@ -106,10 +106,10 @@ export interface Plan {
   readonly mends: readonly KnownIssueId[]
   /** Only in a plan that failed for another reason when it ran again with the fix of a known issue. */
   readonly lateFixes?: readonly LateFix[]
-  /** Rare but legal choices that are forced; absent: none. */
+  /** The rare but legal behaviours that the trial forces. */
   readonly buggify?: readonly BuggifySite[]
   readonly unusual?: readonly UnusualSetting[]
-  /** What shrinking has found out about the settings. It has no effect on a run. Absent: they were not tested. */
+  /** The settings that the failure needs, if shrinking has tested them. This has no effect on a run. */
   readonly needs?: {
     /** The anomaly for which the settings were tested. */
     readonly anomaly: string
@@ -122,7 +122,7 @@ export interface Plan {
     /** Not all operations and faults were tested. */
     readonly mayBeSmaller?: true
   }
-  /** Shrinking has limited the condition `clockSkew` to these hosts. Absent: the condition chooses them. */
+  /** The hosts to which shrinking has limited the condition `clockSkew`. By default, the condition chooses them. */
   readonly skewedHosts?: readonly string[]
   /**
    * Records that the run with this event digest showed this anomaly, and that the plan passed with correct clocks.
@@ -131,7 +131,7 @@ export interface Plan {
   readonly needsWrongClock?: { readonly anomaly: string; readonly digest: string }
   /** Do connections carry messages as objects, or as bytes in Kafka's wire format? */
   readonly wire: 'objects' | 'bytes'
-  /** True: faults may take down more brokers than the configuration survives. */
+  /** Whether faults may take down more brokers than the configuration tolerates. */
   readonly beyondBudget: boolean
   /** What real clients sent to the cluster. Only in plans that `trial serve` has recorded. */
   readonly served?: ServedSession

@@ -39,7 +39,7 @@ export type SessionInput =
 export const RECORDING_FORMAT = 6
 
 export interface ServedSession {
-  /** The format of `inputs`, whether they are in the plan or in a file beside it. Absent: 1. */
+  /** The format version of `inputs`, whether they are in the plan or in a separate file. The default is 1. */
   readonly format?: number
   /** The wall clock time at virtual time 0. Real clients do not work with a cluster whose date is far off. */
   readonly epochMs: Millis

@@ -1,4 +1,4 @@
-/** One connection to a broker of a user's cluster. TLS and SASL end here, and every request passes the guard. */
+/** One connection to a broker of a user's cluster, with TLS and SASL. request-guard.ts checks every request. */
 import { connect as connectTcp, isIP, type Socket } from 'node:net'
 import { connect as connectTls, TLSSocket } from 'node:tls'
 import { TrialError } from '../../base/trial-error.ts'
@@ -38,7 +38,7 @@ export interface ConnectionOptions extends Omit<ClusterAccess, 'bootstrap'> {
   readonly primitives: Primitives
 }
 
-/** Kafka refuses a version of ApiVersions in the format of version 0. Of other formats, only the error is read. */
+/** Kafka rejects an unsupported ApiVersions request with a v0 response. Of any other format, only the error is kept. */
 function decodeRefusal(bytes: Uint8Array, request: Frame, primitives: Primitives): Frame {
   try {
     return decodeResponse(bytes, request.apiKey, 0, primitives)
@@ -48,7 +48,7 @@ function decodeRefusal(bytes: Uint8Array, request: Frame, primitives: Primitives
 }
 
 export class BrokerConnection {
-  /** The broker's answer to ApiVersions. Set when `ready` resolves. */
+  /** The broker's ApiVersions response. It is set when `ready` resolves. */
   versions!: ResponseOf<typeof ApiKey.ApiVersions>
   /** Resolves after the login. @throws BrokerError */
   readonly ready: Promise<BrokerConnection>
@@ -70,7 +70,7 @@ export class BrokerConnection {
         : connectTls({
             ...address,
             ...tls.context,
-            // A variable of the environment could otherwise switch the verification off.
+            // NODE_TLS_REJECT_UNAUTHORIZED could otherwise disable certificate verification.
             rejectUnauthorized: true,
             ...(isIP(address.host) === 0 && { servername: address.host }),
             ...(!tls.verifiesHost && { checkServerIdentity: () => undefined }),
@@ -87,7 +87,7 @@ export class BrokerConnection {
       this.socket.on('error', error => resolve(this.explain(error))).on('close', () => resolve(this.explain()))
     })
     this.ready = this.within(this.open())
-    // The owner may wait only for `closed`.
+    // This avoids an unhandled rejection if the caller waits only for `closed`.
     this.ready.catch(() => {})
   }
 
@@ -98,7 +98,7 @@ export class BrokerConnection {
     return version < Math.max(ours.min, theirs?.minVersion ?? 0) ? undefined : version
   }
 
-  /** Sends a request as it is. The promise stays pending if no response comes. @throws the refusal of the guard */
+  /** Sends a request unchanged. The promise stays pending without a response. @throws if `RequestGuard` forbids it */
   send(request: Frame): Promise<Frame> {
     this.options.guard.check(request)
     const correlationId = this.nextId++
@@ -118,7 +118,7 @@ export class BrokerConnection {
     return (await this.within(this.send({ ...request, body: body as object }))).body as ResponseOf<Key>
   }
 
-  /** Requests that were sent still reach the broker. */
+  /** Closes the connection after all buffered requests have been written. */
   end(): void {
     this.socket.end()
   }
@@ -136,7 +136,7 @@ export class BrokerConnection {
         const sentence = `${this.name} has refused ApiVersions v${version} with ${errorName(this.versions.errorCode)}`
         throw new BrokerError('unsupported', sentence, CHECK_PROTOCOL)
       }
-      // An older broker names the versions of ApiVersions that it knows (KIP-511), or at least knows the first.
+      // An older broker lists the ApiVersions versions that it supports (KIP-511). If it does not, v0 is tried.
       version = Math.min(version - 1, this.versionOf(ApiKey.ApiVersions) ?? 0)
     }
     if (this.options.sasl !== undefined) await this.logIn(this.options.sasl)
@@ -151,7 +151,7 @@ export class BrokerConnection {
       throw refused(`does not accept SASL ${login.mechanism}`, hint)
     }
     const isMutual = await authenticate(login, async message => {
-      // Some brokers close the connection instead of answering.
+      // Some brokers close the connection instead of responding.
       const answer = await this.ask(ApiKey.SaslAuthenticate, { authBytes: Buffer.from(message) }).catch(error =>
         error instanceof BrokerError && error.problem === 'closed' ? undefined : Promise.reject(error),
       )
@@ -166,7 +166,7 @@ export class BrokerConnection {
     const sentence = `${this.name} has not answered within ${TIMEOUT_MS / 1_000} s`
     const late = (): void => void this.socket.destroy(new BrokerError('timeout', sentence, 'check the address'))
     const timer = setTimeout(late, TIMEOUT_MS)
-    // A login that fails says more than the end of the connection that it has noticed, so it gets a turn first.
+    // The rejection is deferred, so that a login error wins over the less informative error of a closed connection.
     const ended = this.closed.then(error => new Promise<never>((_, reject) => setImmediate(reject, error)))
     const result = Promise.race([work, ended])
     result.catch(() => this.socket.destroy())

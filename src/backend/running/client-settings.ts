@@ -1,6 +1,6 @@
 /**
- * Reads `--bootstrap-server` and `--command-config` as Kafka's tools do, and also the names of librdkafka. No message
- * quotes a value of a secret.
+ * Reads `--bootstrap-server` and `--command-config` as Kafka's tools do, and also accepts librdkafka's setting names.
+ * Error messages never quote a secret.
  */
 import type { SecureContextOptions } from 'node:tls'
 import { TrialError } from '../../base/trial-error.ts'
@@ -31,7 +31,7 @@ export interface ClusterAccess {
   readonly bootstrap: readonly BrokerAddress[]
   readonly tls?: { readonly context: SecureContextOptions; readonly verifiesHost: boolean } | undefined
   readonly sasl?: SaslLogin | undefined
-  /** The file of settings, the stores that it names, and the JAAS file. No output may replace them. */
+  /** The config file, its keystores and truststores, and the JAAS file. No output may overwrite them. */
   readonly files?: readonly string[]
   /** One sentence for each security setting that is ignored. These may be printed. */
   readonly warnings?: readonly string[]

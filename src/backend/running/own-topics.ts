@@ -66,7 +66,7 @@ export interface PreparedTrial {
   readonly expiry: { readonly name: string; readonly ms: number } | undefined
 }
 
-/** @throws TrialError('input') if the cluster refuses, or does not answer */
+/** @throws TrialError('input') if the cluster refuses a request, or does not respond */
 export async function prepareTrial(
   cluster: RunningCluster,
   prefix: string,

@@ -1,6 +1,6 @@
 /**
- * Converts a PKCS12 store to PEM. Node's own reader refuses a store without a key and the ciphers of Java 8, and it
- * would trust the authorities in a keystore for the certificates of brokers.
+ * Converts a PKCS12 store to PEM. Node's own reader rejects stores that have no key or use the ciphers of Java 8, and
+ * it would trust a keystore's CA certificates when it verifies a broker.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { createRequire } from 'node:module'

@@ -79,7 +79,7 @@ function keyOf(get: FirstSetting): SecureContextOptions {
   }
 }
 
-/** The content decides the format. Java, too, reads a PKCS12 file whose type is given as JKS. */
+/** Detects the format from the content. Java also reads a PKCS12 file whose type is given as JKS. */
 function readPem(setting: PlacedValue, get: FirstSetting, use: StoreUse): string {
   const { place, label, text } = setting
   // The type needs no warning, because the store is either opened or refused.
@@ -107,7 +107,7 @@ function derCertificate(bytes: Buffer): string | undefined {
   }
 }
 
-/** The commands ask for the password, which may not be printed. */
+/** Suggests a keytool command. It prompts for the password, which must not be printed. */
 function conversionOf({ label, text }: PlacedValue, use: StoreUse): string {
   const quoted = (ending = ''): string => shellWord(text() + ending)
   const command =
@@ -117,7 +117,7 @@ function conversionOf({ label, text }: PlacedValue, use: StoreUse): string {
   return `convert it with \`${command}\`, and name the new file in ${label}`
 }
 
-/** A value of several lines has lost its line breaks in a file of properties. */
+/** Extracts the PEM blocks and restores their line breaks, which a properties file removes from a value. */
 const pemBlocks = (text: string): string =>
   [...text.matchAll(PEM_BLOCK)]
     .map(([block, label, body]) =>

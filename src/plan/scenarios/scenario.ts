@@ -74,7 +74,7 @@ export interface PlanContext {
   readonly isChaosFixed: boolean
   /** The base duration of faults, which is twice the broker session timeout. */
   readonly maxOutageUs: Micros
-  /** True: a crash may take down the whole machine, which then loses unsynced writes. */
+  /** Whether a crash may take down the whole machine, which then loses unsynced writes. */
   readonly machineCrashes: boolean
   readonly clocksFail: boolean
   readonly cluster: ClusterConfig

@@ -20,7 +20,7 @@ export interface KafkaInstall {
 }
 
 export interface InstallOptions {
-  /** A distribution, a built checkout, or a folder of jars. Absent: Maven fetches `version`. */
+  /** The path of a distribution, a built checkout or a folder of jars. Without it, Maven fetches `version`. */
   readonly home?: string | undefined
   readonly version?: string
   /** Called with a progress message before a slow step. */
