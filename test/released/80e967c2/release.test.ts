@@ -1,0 +1,51 @@
+/**
+ * Tests that the tokens, files, recordings and interface of the released commit 80e967c2 go on working. Its command
+ * line made the plans, the run folder and the snapshot in `project`. `received.json` has the records and requests that
+ * the services logged when the release replayed those plans.
+ */
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
+import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { resolveToken } from '../../../src/trial/input/resolve-token.ts'
+import { releaseOfBuild } from '../../../src/trial/released/releases.ts'
+import { removeFolders, trial } from '../../cli/run-cli.ts'
+import { LONG } from '../../long.ts'
+import { itKeepsInterface, itReplays } from '../compatibility.ts'
+import { releasedProject, runAll } from '../project.ts'
+import released from './interface.json' with { type: 'json' }
+import received from './received.json' with { type: 'json' }
+import tokens from './tokens.json' with { type: 'json' }
+
+afterAll(removeFolders)
+
+const cwd = releasedProject('80e967c2')
+
+itReplays(cwd, tokens.runs)
+itKeepsInterface(cwd, released, LONG)
+
+it('tokens and recordings are recognised as those of the release', async () => {
+  for (const { run } of tokens.runs.filter(token => token.run.startsWith('t5')))
+    expect((await resolveToken(run, [])).release).toBe('80e967c2')
+  const { build, plan } = readPlanFile(`${cwd}/runs/real/repro.trial.json`)
+  expect([releaseOfBuild(build), plan.served?.format]).toEqual(['80e967c2', 6])
+})
+
+// These services fail with any input, so their anomalies alone would not show that the input has changed.
+for (const [name, expected] of Object.entries(received))
+  it(`${name}.trial.json keeps its input`, LONG, async () => {
+    const { code, stderr } = await trial(cwd, 'replay', `${name}.trial.json`, '--exact', '--no-report')
+    // The order and the redeliveries depend on the timing of the cluster, which may change.
+    expect([...new Set(stderr.match(/(?<= {2}received ).*/g))].sort()).toEqual(expected)
+    expect(code).toBe(1)
+  })
+
+it('the pins pass once the workloads are fixed', LONG, async () => {
+  vi.stubEnv('FIXED', '1')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const lines = [...Object.keys(received), 'nemesis'].map(name => `replay ${name}.trial.json --no-report`)
+  expect(await runAll(cwd, ...lines)).toMatchObject(lines.map(() => ({ code: 0 })))
+})
+
+it('a program that uses the new exports and options compiles and runs', LONG, async () => {
+  const { workload } = await import('./program.ts')
+  expect(workload.name).toBe('own')
+})
