@@ -19,11 +19,13 @@ export function parseSink(sink: string): SinkName {
   return kind === undefined ? { kind: 'call', name: sink } : { kind, name: sink.slice(kind.length + 1) }
 }
 
-/** Statements name a table without its file, and often without its schema: `table shop.Bills in a.db` is `bills`. */
+/** A write names its table without file, schema or quotes: `table shop."Bills" in a.db` is `bills`. */
 function comparable(sink: string): string {
   const { kind, name } = parseSink(sink)
   const isTable = kind === 'table' || kind === 'collection'
-  return (isTable ? sinkName('table', name.replace(/^(?:\S+\.)?(\S+).*/, '$1')) : sink).toLowerCase()
+  if (!isTable) return sink.toLowerCase()
+  const qualified = name.replace(/ (?:in |\().*/, '').replace(/["`[\]]/g, '')
+  return sinkName('table', qualified.slice(qualified.lastIndexOf('.') + 1)).toLowerCase()
 }
 
 export const isSameSink = (one: string, other: string): boolean => comparable(one) === comparable(other)

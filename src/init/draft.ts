@@ -163,6 +163,8 @@ export interface RunOptions {
   readonly given?: ReadonlyOutside
   /** How long the service may take after the last record; default: 30 s. */
   readonly settleMs?: number
+  /** These topics get further records after a pause. Only a simulated try sends them. */
+  readonly laterTopics?: readonly string[]
   /** The service is started again when it ends. */
   readonly restarts?: boolean
 }

@@ -23,6 +23,9 @@ export interface Entry {
   readonly built?: string
 }
 
+/** True if a script or a container file starts the entry. */
+export const isStarted = ({ because }: Entry): boolean => because.endsWith('starts it')
+
 /** Matches the names of scripts that may start a service. `FIRST` lists the likeliest names in order. */
 const SCRIPTS =
   /^(?:start(?::prod(?:uction)?)?|serve|worker|consumer|consume|dev|start:dev|develop|.*(?:start|work|consum|dev|service|listen|subscri|process|kafka).*)$/

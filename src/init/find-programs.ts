@@ -1,6 +1,6 @@
 /** Lists the Node.js programs in all packages of a project, so that `trial init` can look for Kafka clients in them. */
 import { posix } from 'node:path'
-import { type Entry, findEntries } from './find-entries.ts'
+import { type Entry, findEntries, isStarted } from './find-entries.ts'
 import { CONSUMER_APIS } from './kafka-clients.ts'
 import { nearestFolder, packagesOf } from './packages.ts'
 import { ProgramCode } from './parsers/code/program-code.ts'
@@ -68,7 +68,7 @@ export function findPrograms(sources: Sources, below: string): readonly Program[
     )
   const candidates = [...started, ...apps]
   const isLibrary = ({ entry }: Program): boolean =>
-    !entry.because.endsWith('starts it') &&
+    !isStarted(entry) &&
     candidates.some(({ entry: { file } }) => file !== entry.file && sources.reachable(file).includes(entry.file))
   const programs = candidates.filter(program => !isLibrary(program))
   const reached = new Set(programs.flatMap(({ entry }) => sources.reachable(entry.file)))

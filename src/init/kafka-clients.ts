@@ -61,5 +61,9 @@ export const CONSUMER_APIS = {
   ],
 }
 
+/** Matches the types and factories through which clients, Kafka Streams, Spring and NestJS write to topics. */
+export const PRODUCER_API =
+  /kafka|producer|^(?:TopicPartition|KStream|KTable|StreamsBuilder|StreamBridge|ClientProxy)$/i
+
 /** Among programs that are otherwise equal, one with such a name is tried first. */
 export const isNamedLikeConsumer = (name: string): boolean => /consum|worker|listen|subscri|process|handler/i.test(name)

@@ -3,7 +3,8 @@
  * passes the draft with the learners for this runtime to the main loop of `trial init` (learn.ts).
  */
 import { sinkName } from '../base/sink-name.ts'
-import type { Draft, Learner } from './draft.ts'
+import { withoutIds } from '../service/side-effects.ts'
+import type { Draft, Learner, ObservedRecord } from './draft.ts'
 import { sqliteFileOf, usesPostgres, usesSqlite } from './find-database.ts'
 import { findMigrations } from './find-migrations.ts'
 import { storesIn } from './find-stores.ts'
@@ -18,6 +19,7 @@ import { VariablesLearner } from './learners/variables-learner.ts'
 import { absentSystems, type Obstacle, obstacleOf } from './obstacles.ts'
 import { isReading } from './progress.ts'
 import { withSinks } from './propose-sinks.ts'
+import { isForFailures } from './records/outcome.ts'
 import { RecordsLearner } from './records/records-learner.ts'
 import { subjectsLearner } from './records/schemas.ts'
 import { learnRequests } from './requests/learn-requests.ts'
@@ -139,11 +141,23 @@ export async function learnService(
   return { ...learned, withRequests: async () => (isSearched ? learnRequests(learned, ofRequests) : learned) }
 }
 
+const sinksOf = ({ sideEffects }: ObservedRecord): readonly string[] =>
+  sideEffects.map(({ place, seeded }) => seeded?.sink ?? place)
+
+/** A service that rejects its input reports every record. A sink that only some records reach may hold its results. */
+const failureSinks = (records: readonly ObservedRecord[]): readonly string[] =>
+  records.flatMap(record => {
+    const ofTopic = records.filter(({ topic }) => topic === record.topic)
+    return sinksOf(record).filter(
+      sink => isForFailures(sink) || ofTopic.every(one => sinksOf(one).map(withoutIds).includes(withoutIds(sink))),
+    )
+  })
+
 /** Returns the draft that goes into the config file, with its `sinks`. */
 export function finalDraft({ service, draft, observed, hasSideEffects }: LearnedService): Draft {
   const { records = [], written = [], tables = [], topics } = observed ?? {}
   const reads = [...(topics?.reads ?? [])]
-  const withIds = records.flatMap(({ sideEffects }) => sideEffects.map(({ place, seeded }) => seeded?.sink ?? place))
+  const withIds = records.flatMap(sinksOf)
   // A topic that the service also reads is no result. If a retry topic counted as one, a later loss would be hidden.
   const ends = written.filter(sink => !reads.some(topic => sinkName('topic', topic) === sink))
   // A config without a checked feed does not load. So the feeds are checked even if their records only led to failures.
@@ -153,7 +167,7 @@ export function finalDraft({ service, draft, observed, hasSideEffects }: Learned
     project: service.sources.project,
     files: ownFiles(service),
     results: hasSideEffects ? [...withIds, ...ends] : [],
-    failures: onlyFails ? withIds : [],
+    failures: onlyFails ? failureSinks(records) : [],
     reads,
     observed,
     known: [...written, ...tables, ...[...(topics?.lookedUp ?? [])].map(topic => sinkName('topic', topic))],

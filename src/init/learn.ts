@@ -55,6 +55,8 @@ export interface Learned {
   readonly observed: Observed | undefined
   /** True if the requests, or the records of some topic, have side effects. */
   readonly hasSideEffects: boolean
+  /** The topics whose last records have no side effects until further records arrive. */
+  readonly bufferedTopics?: readonly string[]
   /** The files of the user's samples that had no side effect. */
   readonly failedSamples: readonly string[]
   readonly assumes: readonly string[]
@@ -155,7 +157,8 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   ]
   return {
     draft,
-    observed: { ...observed, written: [...observed.written, ...checks.lateSinks] },
+    observed: checks.withLateWork(observed),
+    bufferedTopics: checks.bufferedTopics,
     hasSideEffects: working.length + others.length > 0,
     failedSamples: [...new Set(failed.map(({ plans }) => plans[0]!.from))],
     assumes: told.flatMap(one => one.assumes ?? []),

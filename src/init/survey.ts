@@ -4,13 +4,14 @@
  */
 import { posix } from 'node:path'
 import { BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
-import type { Entry } from './find-entries.ts'
+import { type Entry, isStarted } from './find-entries.ts'
 import { findPrograms, type Program, readsTopics } from './find-programs.ts'
 import { isNamedLikeConsumer } from './kafka-clients.ts'
 import { packagesOf } from './packages.ts'
 import { ProgramCode } from './parsers/code/program-code.ts'
 import { calleeOf, dottedName } from './parsers/code/syntax.ts'
 import { insertsRows } from './parsers/sql.ts'
+import { type CandidateProgram, isUnused } from './program-choice.ts'
 import { checkManifest, isBelow, type Project, readJson } from './project.ts'
 import { Sources } from './sources.ts'
 
@@ -51,7 +52,8 @@ export function findServices(project: Project, below = ''): readonly FoundServic
     return client === undefined ? [] : serviceAt(sources, program, client)
   })
   const services = found.length > 0 ? found : servicesByDependency(sources, programs, below)
-  const ranks = new Map(services.map(service => [service, likelihood(service)]))
+  const all = services.map(candidateOf)
+  const ranks = new Map(services.map(service => [service, likelihood(service, all)]))
   return withUniqueNames(services.toSorted((a, b) => ranks.get(b)! - ranks.get(a)!))
 }
 
@@ -106,12 +108,20 @@ export const writesData = (code: ProgramCode, ...calls: readonly string[]): bool
   code.calls.some(call => ['insert', 'save', ...calls].includes(calleeOf(call).toLowerCase())) ||
   code.strings.some(insertsRows)
 
+export const candidateOf = ({ entry, home, isConsumer }: FoundService): CandidateProgram => ({
+  main: entry.file,
+  folder: home,
+  isConsumer,
+  isStarted: isStarted(entry),
+})
+
 /** Scores a service. A trial fills topics, so consumers rank first, and programs that write data break a tie. */
-function likelihood(service: FoundService): number {
+function likelihood(service: FoundService, all: readonly CandidateProgram[]): number {
   const { isConsumer, entry, name } = service
   const own = codeOf(service, ownFiles(service))
   return (
-    (isConsumer ? 16 : 0) +
+    (isConsumer ? 32 : 0) +
+    (isUnused(candidateOf(service), all) ? 0 : 16) +
     (entry.because.startsWith('no script') ? 0 : 4) +
     (readsTopics(own) || own.calls.some(call => /^(?:run|start|create)\w*Consumer/.test(calleeOf(call))) ? 8 : 0) +
     (isNamedLikeConsumer(`${name} ${posix.basename(entry.file)} ${entry.because}`) ? 2 : 0) +

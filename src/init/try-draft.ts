@@ -24,6 +24,9 @@ const SETTLE_MS = 30_000
 /** The service has joined its group by this time, so it gets the records even if it starts at the latest offset. */
 const FIRST_SEND_US = msToUs(12_000)
 const BETWEEN_SENDS_US = msToUs(50)
+/** The later records of a topic are enough to reach each partition, and come after the usual flush intervals. */
+const LATER_RECORDS = 24
+const PAUSE_US = msToUs(65_000)
 
 export interface ConfigPlace {
   /** The future path of the config file. A try does not write the file. */
@@ -45,7 +48,7 @@ export async function workloadOf(draft: Draft, { file, root, here, switches }: C
 export async function tryDraft(
   draft: Draft,
   place: ConfigPlace,
-  { given, settleMs = SETTLE_MS, restarts = false }: RunOptions = {},
+  { given, settleMs = SETTLE_MS, restarts = false, laterTopics = [] }: RunOptions = {},
 ): Promise<Observed> {
   const hasInput = draft.feeds.length > 0 || ('requests' in draft.fields && draft.writes.length > 0)
   const feeds: readonly DraftFeed[] = hasInput ? draft.feeds.map(checked) : [{ topic: NO_TOPIC, fields: {} }]
@@ -54,7 +57,7 @@ export async function tryDraft(
     const workload = await workloadOf({ ...draft, feeds, fields }, place)
     const names = feeds.map(({ topic }) => topic)
     const each = Math.max(...feeds.map(recordsNeeded), RECORDS_PER_TOPIC)
-    return await observeSimulated(workload, planOf(workload, names, each, settleMs), given)
+    return await observeSimulated(workload, planOf(workload, names, each, settleMs, laterTopics), given)
   } catch (error) {
     return refused(error as TrialError)
   }
@@ -68,19 +71,29 @@ const recordsNeeded = ({ records }: DraftFeed): number =>
 export const checked = ({ fields: { checked: _, ...fields }, ...feed }: DraftFeed): DraftFeed => ({ ...feed, fields })
 
 /** Each topic gets the same number of records, one topic after the other. */
-function planOf(workload: Workload, topics: readonly string[], each: number, settleMs: number): Plan {
-  const plan = baselinePlan(workload, each * Math.max(topics.length, 1))
+function planOf(
+  workload: Workload,
+  topics: readonly string[],
+  each: number,
+  settleMs: number,
+  laterTopics: readonly string[],
+): Plan {
+  const first = each * Math.max(topics.length, 1)
+  const plan = baselinePlan(workload, first + LATER_RECORDS * laterTopics.length)
+  const timeOf = (index: number): number =>
+    FIRST_SEND_US + index * BETWEEN_SENDS_US + (index >= first && laterTopics.length > 0 ? PAUSE_US : 0)
   const sends = plan.operations
     .filter(operation => operation.f === 'send')
     .map((send, index) => {
-      const size = Math.floor(index / each) % topics.length
-      return { ...send, topic: topics[size]!, size, at: FIRST_SEND_US + index * BETWEEN_SENDS_US }
+      const later = laterTopics[Math.floor((index - first) / LATER_RECORDS)]
+      const size = later === undefined ? Math.floor(index / each) % topics.length : topics.indexOf(later)
+      return { ...send, topic: topics[size]!, size, at: timeOf(index) }
     })
   const requests = requestsOf(workload, plan).map((request, index) => ({
     ...request,
-    at: FIRST_SEND_US + (sends.length + index) * BETWEEN_SENDS_US,
+    at: timeOf(sends.length + index),
   }))
-  const chaosUs = FIRST_SEND_US + (sends.length + requests.length + 1) * BETWEEN_SENDS_US
+  const chaosUs = timeOf(sends.length + requests.length + 1)
   return {
     ...plan,
     operations: [...plan.operations.filter(({ f }) => f !== 'send' && f !== 'request'), ...sends, ...requests],

@@ -101,10 +101,10 @@ it('says what to write for a service that subscribes to nothing, without the val
   expect(code).toBe(2)
 })
 
-it('tells the failure of the program that the project starts, even if another gets further', NIGHTLY, async () => {
+it('tells the failure of the program that the project starts, and does not run another file', NIGHTLY, async () => {
   const cwd = installed({ 'main.js': program({ before: 'process.exit(1)' }), 'src/worker.js': program({}) })
   const { code, stdout, stderr } = await trial(cwd, 'init', '--verbose')
-  expect(stdout + stderr).toContain('with topic parcels')
+  expect(stdout + stderr).toMatch(/not run .*src\/worker.js/)
   expect(configIn(cwd)).toContain("entry: './main.js'")
   expect(code).toBe(2)
 })

@@ -9,6 +9,7 @@ import { learnCommand, surmiseCommand } from '../../init/command/learn-command.t
 import type { Run } from '../../init/draft.ts'
 import type { Learned } from '../../init/learn.ts'
 import { commandIn } from '../../init/obstacles.ts'
+import { mayReplace } from '../../init/program-choice.ts'
 import { wordsOf } from '../../init/progress.ts'
 import { sinkAssumptions } from '../../init/propose-sinks.ts'
 import { commandTries } from '../../init/try-command.ts'
@@ -42,6 +43,7 @@ export async function initCommand(
   for (const found of candidates.filter((one, at) => at === 0 || one.isConsumer).slice(0, MAX_PROGRAMS)) {
     const { name, main, isBuilt, build } = found
     if (best !== undefined && !(isBuilt && isTried)) break
+    if (best !== undefined && !mayReplace(best[0].found, best[1].observed!, found)) break
     if (!isBuilt) {
       const why = `it is not built. Run ${commandIn(build.command, build.folder)}, ${AGAIN}, or add -- COMMAND`
       return refuse(name, main, why, request, output)

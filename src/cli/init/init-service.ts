@@ -14,13 +14,14 @@ import { givenEnv, givenEnvFile, givenRecords, givenRoutes, givenSetup } from '.
 import { finalDraft, type LearnedService, learnService, surmiseService } from '../../init/learn-service.ts'
 import { addOnOf } from '../../init/obstacles.ts'
 import { composeWarnings } from '../../init/parsers/compose.ts'
+import { mayReplace } from '../../init/program-choice.ts'
 import { progressOf } from '../../init/progress.ts'
 import { openProject } from '../../init/project.ts'
 import { repositoryOf } from '../../service/project-files.ts'
 import { ON_PURPOSE } from '../../service/service-finding.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { takesRequests, withRequests, withResponders } from '../../init/requests/complete-service.ts'
-import { findServices, type FoundService, NATIVE_CLIENT, serviceOfFile } from '../../init/survey.ts'
+import { candidateOf, findServices, type FoundService, NATIVE_CLIENT, serviceOfFile } from '../../init/survey.ts'
 import { tryDraft, workloadOf } from '../../init/try-draft.ts'
 import { type TriedService, tryService } from '../../init/try-service.ts'
 import { checkedParts, placeLines } from '../../trial/users/place-counts.ts'
@@ -142,7 +143,7 @@ async function writeAndTell(first: LearnedService, request: PlacedRequest, outpu
     : draft.feeds.length > 0
       ? 'records and requests'
       : 'requests'
-  const outcome = tried === undefined ? withoutTrial(learned, isTried) : confirmed(tried, inputs, output)
+  const outcome = tried === undefined ? withoutTrial(learned, isTried) : confirmed(tried, learned, inputs, output)
   writeDraft(draft, outcome.isReady && learned.failedSamples.length === 0, request)
   const facts = [...assumptionsOf({ ...learned, draft }), ...outcome.facts]
   return conclude({ ...learned, draft }, { ...outcome, main: learned.service.entry.file, facts }, request, output)
@@ -189,7 +190,10 @@ async function bestOf(
   const further = (best: LearnedService | undefined, other: LearnedService): LearnedService =>
     best === undefined || other.hasSideEffects || isWorthMore(other, best) ? other : best
   let best: LearnedService | undefined
+  const mayTry = (service: FoundService): boolean =>
+    best === undefined || mayReplace(candidateOf(best.service), best.observed!, candidateOf(service))
   for (const service of consumers.slice(0, MAX_PROGRAMS)) {
+    if (!mayTry(service)) continue
     const learned = await learn(service)
     best = further(best, learned)
     if (isFinal(learned)) break
@@ -201,6 +205,7 @@ async function bestOf(
   const others = best?.obstacle === undefined ? candidates.filter(({ isConsumer }) => !isConsumer) : []
   for (const service of others.slice(0, best === undefined ? MAX_PROGRAMS : 1)) {
     if (best !== undefined && isFinal(best)) break
+    if (!mayTry(service)) continue
     const learned = await withRequests(await learn(service))
     if (consumers.length === 0 || learned.hasSideEffects) best = further(best, learned)
   }
@@ -215,7 +220,7 @@ function isWorthMore(one: LearnedService, other: LearnedService): boolean {
 }
 
 /** Says how the whole trial went. */
-function confirmed(tried: TriedService, inputs: string, output: CliOutput) {
+function confirmed(tried: TriedService, { bufferedTopics = [] }: LearnedService, inputs: string, output: CliOutput) {
   const { verdict, records, finding, reason, isReferenceStuck } = tried
   // Only the trials of a run have entities, and so an order to compare.
   const sideEffects = tried.sideEffects && without(tried.sideEffects, ['orderedPairs'])
@@ -224,15 +229,19 @@ function confirmed(tried: TriedService, inputs: string, output: CliOutput) {
   const loops = verdict === 'invalid' && 'livelock' in serviceEvidence(finding ?? {})
   const repeats = verdict === 'invalid' && ['handled-twice', 'commit-off-by-one'].includes(finding?.anomaly ?? '')
   const stalls = verdict === 'unknown' && isReferenceStuck
-  // With a reason, the trial would be unknown even without its duplicates.
-  const works = verdict === 'valid' || loops || stalls || isRace(finding) || (repeats && reason === undefined)
   // Not done for the user: a loss without faults may be the worst finding of all.
   const topic = finding?.anomaly === 'never-handled' ? serviceEvidence(finding).topic : undefined
+  const buffers = verdict === 'invalid' && bufferedTopics.some(one => one === topic)
+  // With a reason, the trial would be unknown even without its duplicates.
+  const works =
+    verdict === 'valid' || loops || stalls || buffers || isRace(finding) || (repeats && reason === undefined)
   const problem = loops
     ? 'already fails, in an endless loop'
     : isRace(finding)
       ? 'works, but ends in a wrong state'
-      : 'works, but does its work twice'
+      : buffers
+        ? 'works, but its last records have no result'
+        : 'works, but does its work twice'
   const answer =
     verdict === 'valid'
       ? `${start}: all ${records} ${inputs} were processed`
@@ -247,7 +256,7 @@ function confirmed(tried: TriedService, inputs: string, output: CliOutput) {
   ])
   const evidence = [
     ...(sideEffects !== undefined && hasDetails ? placeLines(sideEffects).map(line => `  ${line}`) : []),
-    ...(topic === undefined ? [] : [ON_PURPOSE]),
+    ...(topic === undefined || buffers ? [] : [ON_PURPOSE]),
   ]
   return { isReady: works, answer, reason: reason ?? finding?.title, facts, evidence }
 }

@@ -7,6 +7,7 @@ import { isNamedLikeConsumer } from '../kafka-clients.ts'
 import { ProgramCode, sourceOf } from '../parsers/code/program-code.ts'
 import { shellCommandsIn } from '../parsers/shell.ts'
 import { startLinesOf } from '../parsers/start-lines.ts'
+import { isUnused } from '../program-choice.ts'
 import { isBelow } from '../project.ts'
 import { type FoundService, writesData } from '../survey.ts'
 import { findGoPrograms } from './find-go.ts'
@@ -26,20 +27,23 @@ const partsOf = (path: string): string => ` ${path.split(/\W/).join(' ')} `
  */
 export function findCommands(checkout: Checkout, below = '', needsClient = true): readonly FoundCommand[] {
   const { project } = checkout
-  const found = [findJvmPrograms, findGoPrograms, findPythonPrograms]
-    .flatMap(find => find(checkout, needsClient))
-    .filter(({ main }) => isBelow(below, main))
   const starts = startLinesOf(project)
     .flatMap(({ command }) => shellCommandsIn(command))
     .flatMap(({ words }) => words.map(partsOf))
-  const likelihood = ({ isConsumer, isBuilt, main, folder, name, files }: FoundCommand): number =>
-    (isConsumer ? 32 : 0) +
+  const hasStartLine = ({ folder, main }: FoundCommand): boolean =>
+    starts.some(word => word.includes(partsOf(wayFrom(folder, main).replace(/(?:\/main)?\.\w+$/, ''))))
+  const found = [findJvmPrograms, findGoPrograms, findPythonPrograms]
+    .flatMap(find => find(checkout, needsClient))
+    .filter(({ main }) => isBelow(below, main))
+    .map(one => ({ ...one, isStarted: hasStartLine(one) }))
+  const likelihood = ({ isConsumer, isBuilt, isStarted, main, name, files }: FoundCommand): number =>
+    (isConsumer ? 64 : 0) +
     (isBuilt ? 16 : 0) +
     (AUXILIARY_FOLDER.test(wayFrom(below, main)) ? 0 : 8) +
-    (starts.some(word => word.includes(partsOf(wayFrom(folder, main).replace(/(?:\/main)?\.\w+$/, '')))) ? 4 : 0) +
+    (isStarted ? 4 : 0) +
     (isNamedLikeConsumer(`${name} ${posix.basename(main)}`) ? 2 : 0) +
     (writesData(new ProgramCode(project, files), 'add', 'send', 'produce', 'post') ? 1 : 0)
-  const ranks = new Map(found.map(one => [one, likelihood(one)]))
+  const ranks = new Map(found.map(one => [one, likelihood(one) + (isUnused(one, found) ? 0 : 32)]))
   const taken = new Set<string>()
   return found
     .toSorted((a, b) => ranks.get(b)! - ranks.get(a)! || b.files.length - a.files.length)

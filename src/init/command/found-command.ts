@@ -45,6 +45,8 @@ export interface FoundCommand {
   readonly build: BuildCommand
   readonly isBuilt: boolean
   readonly isConsumer: boolean
+  /** True if a container file or a Procfile names the program. */
+  readonly isStarted?: boolean
   readonly project: Project
 }
 

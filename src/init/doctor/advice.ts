@@ -60,19 +60,35 @@ export interface Symptoms {
 const MAX_VARIABLES = 3
 const MAX_STATEMENT = 200
 
-/** Returns the likeliest advice first: what an error has named, or else what is usually missing at the failed stage. */
+/**
+ * Returns advice in the order of its evidence: what a server has refused, and what an error has named, or else what is
+ * usually missing at the failed stage.
+ */
 export function adviceFor(symptoms: Symptoms): readonly Advice[] {
   const { stage } = symptoms
-  const named = [...servers(symptoms), ...tables(symptoms), ...namedVariables(symptoms)]
-  if (named.length > 0 || stage === undefined || stage === 'committed') return named
+  const [ofServers, ofTopics] = [[...servers(symptoms), ...tables(symptoms)], refusedTopics(symptoms)]
+  const named = namedVariables(symptoms)
+  if (ofServers.length + named.length > 0 || stage === undefined || stage === 'committed')
+    return [...ofServers, ...ofTopics, ...named]
   if (stage === 'wrote') {
-    const seeds = rows(symptoms)
-    return [...seeds, ...unsetVariables(symptoms), ...responses(symptoms), ...(seeds.length > 0 ? [] : input(symptoms))]
+    // A missing topic explains why a table such as an inbox has stayed empty.
+    const seeds = rows(ofTopics.length > 0 ? { ...symptoms, readWhileEmpty: [] } : symptoms)
+    return [
+      ...ofTopics,
+      ...seeds,
+      ...unsetVariables(symptoms),
+      ...responses(symptoms),
+      ...(seeds.length > 0 ? [] : input(symptoms)),
+    ]
   }
   if (stage === 'set up') return unsetVariables(symptoms)
   // A feature flag that is off does not make a program crash, so flags are suggested only if there was no crash.
   const hasCrashed = symptoms.observed.ends.some(end => end !== CLEAN_EXIT)
-  const likely = [...topics(symptoms), ...(hasCrashed ? [] : switches(symptoms))]
+  const likely = [
+    ...ofTopics,
+    ...otherFeeds(symptoms, symptoms.observed.topics.reads, 'reads'),
+    ...(hasCrashed ? [] : switches(symptoms)),
+  ]
   return likely.length > 0 ? likely : [...environment(symptoms), ...(hasCrashed ? [] : start(symptoms))]
 }
 
@@ -211,21 +227,34 @@ function start({ observed, stage }: Symptoms): readonly Advice[] {
   return envAdvice('It must take its port from PORT, or from a variable of yours:', [['NAME', '{port}']])
 }
 
-function topics({ observed }: Symptoms): readonly Advice[] {
-  const { reads, lookedUp } = observed.topics
+function undeclared({ observed }: Symptoms, topics: Iterable<string>): readonly string[] {
   const { feeds, writes = [] } = observed.service.definition
-  const unread = inputsOf(observed).topics.filter(topic => !reads.has(topic))
-  const others = [...(reads.size > 0 ? reads : lookedUp)].filter(
+  return [...topics].filter(
     topic => !isOwnTopic(topic, observed.topics.groups) && ![...feeds, ...writes].some(({ name }) => name === topic),
   )
-  if (others.length === 0) return []
-  const [topic = ''] = others
-  if (reads.size === 0 && unread.some(one => lookedUp.has(one))) return missingTopics(others)
+}
+
+/** Suggests the topics that the service has asked the brokers for, and has then neither read nor written. */
+function refusedTopics(symptoms: Symptoms): readonly Advice[] {
+  const { reads, writes, lookedUp } = symptoms.observed.topics
+  const missing = undeclared(symptoms, lookedUp).filter(topic => !reads.has(topic) && !writes.has(topic))
+  if (missing.length === 0) return []
+  const hasFoundInput =
+    symptoms.stage === 'wrote' || reads.size > 0 || inputsOf(symptoms.observed).topics.some(one => lookedUp.has(one))
+  return hasFoundInput ? missingTopics(missing) : otherFeeds(symptoms, missing, 'asks for')
+}
+
+function otherFeeds(symptoms: Symptoms, topics: Iterable<string>, verb: string): readonly Advice[] {
+  const { observed } = symptoms
+  const unread = inputsOf(observed).topics.filter(topic => !observed.topics.reads.has(topic))
+  const others = undeclared(symptoms, topics)
+  const [topic] = others
+  if (topic === undefined) return []
   const instead = unread.length === 0 ? '' : `, and not ${listed(unread)}`
   return [
     {
       field: 'feeds',
-      text: `It ${reads.size > 0 ? 'reads' : 'asks for'} ${shortList(others)}${instead}.`,
+      text: `It ${verb} ${shortList(others)}${instead}.`,
       line: `feeds: [{ name: ${quoted(topic)}, samples: './SAMPLE.json' }],`,
       flag: `--record ${topic}=FILE`,
     },
@@ -276,10 +305,7 @@ function responses({ observed }: Symptoms): readonly Advice[] {
 }
 
 function input({ observed }: Symptoms): readonly Advice[] {
-  const { feeds, writes = [] } = observed.service.definition
-  const { lookedUp, reads, writes: written } = observed.topics
-  const isKnown = (topic: string) => reads.has(topic) || written.has(topic) || writes.some(({ name }) => name === topic)
-  const missing = [...lookedUp].filter(topic => !isKnown(topic) && !isOwnTopic(topic, observed.topics.groups))
+  const { feeds } = observed.service.definition
   const working = workingTopics(observed)
   const topic = inputsOf(observed).topics.find(one => !working.includes(one))
   const { route, response } =
@@ -308,5 +334,5 @@ function input({ observed }: Symptoms): readonly Advice[] {
               `The fields in \`ids\` of the samples of ${topic} get a new value in each record. ` +
               'Remove those that must stay as they are, and list one that the service keeps or passes on.',
           }
-  return [...(missing.length > 0 ? missingTopics(missing) : []), ofInput]
+  return [ofInput]
 }

@@ -6,7 +6,7 @@ import { relative, sep } from 'node:path'
 import { listed } from '../../base/words.ts'
 import type { Checkout } from '../command/found-command.ts'
 import type { Observed } from '../draft.ts'
-import { workingTopics } from '../progress.ts'
+import { hasSideEffects, workingTopics } from '../progress.ts'
 import { openProject } from '../project.ts'
 import { failedStage, inputsOf, passedStages, type Stage } from '../stages.ts'
 import { masked } from '../../base/secrets/secrets.ts'
@@ -152,10 +152,14 @@ function whyFailed(stage: Stage | undefined, observed: Observed, reason = ''): s
       return `it fetched no record of ${listed(inputs.topics)}`
     case 'wrote': {
       const idle = [...inputs.topics, ...inputs.routes].filter(one => !workingTopics(observed).includes(one))
+      const sent = observed.records.filter(({ topic }) => idle.includes(topic))
+      const done = sent.filter(hasSideEffects).length
       const own =
         idle.length === 0
           ? 'its statements fail'
-          : `the input of ${listed(idle)} left no row, record or call with its ids`
+          : done > 0
+            ? `only ${done} of ${sent.length} inputs of ${listed(idle)} left a row, record or call with their ids`
+            : `the input of ${listed(idle)} left no row, record or call with its ids`
       const crash = end === undefined ? '' : `, and it ended with ${end}`
       // The check knows better if the service wrote something else, such as dead letters.
       return (observed.written.length > 0 || idle.length === 0) && ofCheck !== '' && end === undefined

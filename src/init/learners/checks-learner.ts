@@ -5,8 +5,8 @@
 import { timeSpan } from '../../base/words.ts'
 import type { CommandSurvey } from '../../subjects/process/command-survey.ts'
 import { quoted } from '../config-text.ts'
-import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
-import { isReading, named, workingTopics } from '../progress.ts'
+import type { Draft, DraftFeed, Learner, Observed, ObservedRecord, Proposal } from '../draft.ts'
+import { hasSideEffects, isReading, named, workingTopics } from '../progress.ts'
 import { withRepeatsAllowed } from '../propose-sinks.ts'
 import { isForFailures } from '../records/outcome.ts'
 import { hasLooped, recordsFor, type Repetitions, repetitionsIn, timeOfRecord } from '../repetitions.ts'
@@ -19,6 +19,8 @@ const PATIENT_MS = 200_000
 export class ChecksLearner implements Learner {
   /** The topics whose side effects come later than a normal try waits. */
   private readonly late = new Set<string>()
+  /** The records that got their side effects only when further records arrived, by topic. */
+  private readonly buffered = new Map<string, readonly ObservedRecord[]>()
   private readonly unfed: string[] = []
   /** The result of the one longer try, which waits `PATIENT_MS` for late side effects. */
   private patient: Observed | undefined = undefined
@@ -48,6 +50,8 @@ export class ChecksLearner implements Learner {
       this.patient = await run(draft, { settleMs: PATIENT_MS })
       const later = workingTopics(this.patient)
       for (const { topic } of idleFeeds()) if (later.includes(topic)) this.late.add(topic)
+      const laterTopics = idleFeeds().map(({ topic }) => topic)
+      if (laterTopics.length > 0) this.noteBuffered(laterTopics, observed, await run(draft, { laterTopics }))
     }
     // A topic whose records are retried or only partly handled is dropped, or a trial would blame the faults for that.
     const working = this.working(draft, observed)
@@ -61,6 +65,21 @@ export class ChecksLearner implements Learner {
           draft,
           failing.map(({ topic }) => topic),
         )
+  }
+
+  /**
+   * Finds the topics whose records all have side effects once further records follow. Such input is good, so it stays
+   * checked. That only some records have side effects proves less: the service may rightly skip the rest as duplicates.
+   */
+  private noteBuffered(topics: readonly string[], before: Observed, after: Observed): void {
+    for (const topic of topics) {
+      const ids = new Set(before.records.flatMap(one => (one.topic === topic ? one.id : [])))
+      const done = after.records.filter(one => one.topic === topic && ids.has(one.id) && hasSideEffects(one))
+      const hasFailures = done.some(({ sideEffects }) => sideEffects.every(({ place }) => isForFailures(place)))
+      if (ids.size === 0 || done.length < ids.size || hasFailures) continue
+      this.late.add(topic)
+      this.buffered.set(topic, done)
+    }
   }
 
   /** Adapts the checks for a real process. There is no extra wait for late work, and a new try confirms each change. */
@@ -105,9 +124,15 @@ export class ChecksLearner implements Learner {
     return [...workingTopics(observed).filter(isChecked), ...this.late]
   }
 
-  /** The sinks that the service wrote in the longer try. */
-  get lateSinks(): readonly string[] {
-    return this.patient?.written ?? []
+  get bufferedTopics(): readonly string[] {
+    return [...this.buffered.keys()]
+  }
+
+  /** Adds to a try what the service only wrote after a longer wait, or after further records. */
+  withLateWork(observed: Observed): Observed {
+    const others = observed.records.filter(({ topic }) => !this.buffered.has(topic))
+    const written = [...observed.written, ...(this.patient?.written ?? [])]
+    return { ...observed, records: others.concat(...this.buffered.values()), written }
   }
 
   /** Returns the draft that goes into the config file. These last changes need no further try. */
@@ -138,7 +163,7 @@ export class ChecksLearner implements Learner {
   }
 
   private longest(observed: Observed): Observed {
-    return this.patient === undefined || this.patient.isStuck ? observed : this.patient
+    return this.withLateWork(this.patient === undefined || this.patient.isStuck ? observed : this.patient)
   }
 
   tell({ feeds }: Draft, observed: Observed) {
@@ -150,6 +175,7 @@ export class ChecksLearner implements Learner {
       assumes: [
         ...line(unchecked, 'in the baseline run, not all records have a side effect'),
         ...line(this.unfed, 'gets no records, since the service fails on those that were tried'),
+        ...this.bufferedTopics.map(topic => `buffers   ${topic}: the last records have no result until others arrive`),
         ...[...times]
           .filter(([topic]) => feeds.some(feed => feed.topic === topic && 'times' in feed.fields))
           .flatMap(([topic, counts]) =>
