@@ -2,6 +2,7 @@
 import type { Operation } from '../src/history/operation.ts'
 import type { GuaranteeId, GuaranteeSet } from './guarantees.ts'
 import type { Checker, CheckContext, CheckResult, Finding, OverallResult, Verdict } from './contract.ts'
+import { withVerdict } from './verdict.ts'
 
 const RANK: Readonly<Record<Verdict, number>> = { valid: 0, unknown: 1, invalid: 2 }
 
@@ -62,8 +63,7 @@ export function allowAnomalies(result: CheckResult, allowed: readonly string[]):
   const findings = result.findings.map((finding): Finding =>
     finding.status === 'bad' && allowed.includes(finding.anomaly) ? { ...finding, status: 'allowed' } : finding,
   )
-  const anyBad = Object.values(bad).some(count => count > 0)
-  return { ...result, bad, findings, verdict: anyBad ? 'invalid' : result.reason === undefined ? 'valid' : 'unknown' }
+  return withVerdict({ ...result, bad, findings })
 }
 
 /**
@@ -81,7 +81,7 @@ export function requireGuarantees(
     finding.status === 'bad' ? { ...finding, status: 'allowed', guarantee: missing } : finding,
   )
   const bad = Object.fromEntries(Object.keys(badOf(result)).map(anomaly => [anomaly, 0]))
-  return { ...result, bad, findings, verdict: result.reason === undefined ? 'valid' : 'unknown' }
+  return withVerdict({ ...result, bad, findings })
 }
 
 function badOf(result: CheckResult): { readonly [anomaly: string]: number } {

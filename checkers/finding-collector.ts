@@ -7,6 +7,7 @@ import type { EvidenceByAnomaly } from './evidence/evidence.ts'
 import { type AnomalyId, statusOf } from './anomalies.ts'
 import type { CheckResult, ExplanationStep, Finding } from './contract.ts'
 import type { GuaranteeId, GuaranteeSet } from './guarantees.ts'
+import { withVerdict } from './verdict.ts'
 
 export const KEPT_INSTANCES = 8
 
@@ -110,15 +111,8 @@ export class FindingCollector {
       counts[anomaly] = kind.count
       bad[anomaly] = kind.bad
     }
-    const verdict = this.anyBad ? 'invalid' : reason === undefined ? 'valid' : 'unknown'
-    return {
-      checker: this.checker,
-      verdict,
-      findings: this.findings(),
-      counts,
-      bad,
-      ...(reason === undefined ? {} : { reason }),
-    }
+    const { checker } = this
+    return withVerdict({ checker, findings: this.findings(), counts, bad, ...(reason !== undefined && { reason }) })
   }
 }
 

@@ -21,6 +21,7 @@ import { compareRun, type Likeness } from './compare-run.ts'
 import { describeRun, type ReportRequest, type TracedRun, traceRun } from './failure-report.ts'
 import type { Home } from './reproduce-lines.ts'
 import { reportedViolation, type Reproduction } from './reproduction.ts'
+import { unknownResult, withTrialVerdict } from '../../checkers/verdict.ts'
 
 export interface ReplayRequest {
   readonly home: Home
@@ -103,12 +104,7 @@ export const isPin = ({ plan, workload, isWitness, isGenerated, realKafka }: Rep
   !isShipped(workload) && plan.served === undefined && !isWitness && isGenerated !== true && realKafka === undefined
 
 function asUnknown(result: TrialResult, reason: string): TrialResult {
-  const pin = { checker: 'pin', verdict: 'unknown', findings: [], counts: {}, reason } as const
-  return {
-    ...result,
-    verdict: result.verdict === 'valid' ? 'unknown' : result.verdict,
-    results: [pin, ...result.results],
-  }
+  return withTrialVerdict({ ...result, results: [unknownResult('pin', { reason }), ...result.results] })
 }
 
 function reportRequestOf(reproduction: Reproduction, { home, fixes = [], anomaly }: ReplayRequest): ReportRequest {

@@ -26,6 +26,7 @@ import type { RunningTrial } from './running-trial.ts'
 import { seenBreaches } from './users/seen-breaches.ts'
 import type { TrialResult } from './trial-result.ts'
 import { wordFaults } from './word-faults.ts'
+import { unknownResult } from '../../checkers/verdict.ts'
 
 /** The phase after healing, with the drain: a fresh reader reads every partition to its end. */
 export interface Recovery {
@@ -55,7 +56,7 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
   }
   const results = [...checkHistory(trial, context), ...invariants.results()]
   const limit = EXCEEDED_LIMIT.in(outside)
-  if (limit !== undefined) return [unknown(workload.name, limit), ...results]
+  if (limit !== undefined) return [unknownResult(workload.name, { reason: limit }), ...results]
   const liveness = checkers.liveness ? [recovery.liveness ?? checkRecovery(trial, recovery)] : []
   // When no checker is selected, nothing is checked, not even by the workload's own check.
   if (workload.check !== undefined && checkers.names.size > 0) {
@@ -68,7 +69,7 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
     results.push(withSteps(own, clientEvents.steps))
   }
   const reason = trial.driver.whyUnchecked ?? trial.userNemesis?.whyUnchecked
-  if (reason !== undefined) liveness.push(unknown(workload.name, reason))
+  if (reason !== undefined) liveness.push(unknownResult(workload.name, { reason }))
   return [...results, ...liveness]
 }
 
@@ -80,10 +81,6 @@ function logStartsOf({ plan, outside, simulation }: RunningTrial, { drain }: Rec
     logStart: { ...permitted, ...Object.fromEntries(early.map(key => [key, drain!.logStart[key]!])) },
     expiredByClocks: Object.fromEntries(early.map(key => [key, permitted[key]!])),
   }
-}
-
-function unknown(checker: string, reason: string): CheckResult {
-  return { checker, verdict: 'unknown', findings: [], counts: {}, reason }
 }
 
 /** The times of delayed messages, broken connections and forced choices are not known. */

@@ -13,6 +13,7 @@ import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
 import { CommittedTruncation } from '../kafka/raft/metadata-log.ts'
 import type { ProcessCrash } from '../sim/options.ts'
 import { isError } from '../base/kinds.ts'
+import { withVerdict } from '../../checkers/verdict.ts'
 
 const textOf = (error: unknown): string => (isError(error) ? error.message : String(error))
 
@@ -81,11 +82,5 @@ export function ownErrors(
     counts[anomaly] = (counts[anomaly] ?? 0) + 1
     if (status === 'bad') bad[anomaly] = (bad[anomaly] ?? 0) + 1
   }
-  return {
-    checker: 'broker-assertion',
-    verdict: Object.keys(bad).length > 0 ? 'invalid' : 'valid',
-    findings: findings.slice(0, 8),
-    counts,
-    bad,
-  }
+  return withVerdict({ checker: 'broker-assertion', findings: findings.slice(0, 8), counts, bad })
 }

@@ -5,7 +5,6 @@
  * is not reported as a failure of a script.
  */
 import type { Arbitrary } from 'fast-check'
-import { mergeVerdicts } from '../../checkers/compose.ts'
 import type { CheckContext, CheckResult } from '../../checkers/contract.ts'
 import type { GuaranteeId } from '../../checkers/guarantees.ts'
 import type { Task } from '../../src/base/task.ts'
@@ -45,6 +44,7 @@ import { runUserCheck, runUserCheckers, userVerdict } from './scripts/user-check
 import type { ArbitraryOf, Generated, RecordData, RecordHeaders } from './input/record-parts.ts'
 import { workloadInput, workloadPayload } from './input/workload-records.ts'
 import { isError } from '../../src/base/kinds.ts'
+import { unknownResult, withReason } from '../../checkers/verdict.ts'
 
 /** The argument of `defineWorkload`. */
 export interface WorkloadDefinition {
@@ -301,21 +301,14 @@ function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
 
 function userResult(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
   const { name: checker, requires = ['read-stays'], allowed = [] } = definition
-  const unknownResult = (reason: string): CheckResult => ({
-    checker,
-    verdict: 'unknown',
-    findings: [],
-    counts: {},
-    reason,
-  })
-  if (!context.drained) return unknownResult('the final read did not reach the end, so the log is not known')
+  const unknown = (reason: string): CheckResult => unknownResult(checker, { reason })
+  if (!context.drained) return unknown('the final read did not reach the end, so the log is not known')
   const activity = SCRIPT_ACTIVITY.in(outside)
   const [endless] = activity.endless
   if (endless !== undefined) {
     const [client, isIdle] = endless
-    if (isIdle)
-      return unknownResult(`client '${client}' waits for something outside the simulation, such as a real timer`)
-    return unknownResult(`client '${client}' never returned: end its loop when \`context.isStopping\` is true`)
+    if (isIdle) return unknown(`client '${client}' waits for something outside the simulation, such as a real timer`)
+    return unknown(`client '${client}' never returned: end its loop when \`context.isStopping\` is true`)
   }
   const { findings, isOfLog, reason } = userVerdict(outside)
   const result = checkFindings(
@@ -325,9 +318,8 @@ function userResult(definition: WorkloadDefinition, context: CheckContext, outsi
   )
   const { topics, hasRecords } = DRAINED_LOG.in(outside)
   const emptiness = activity.emptiness(topics, hasRecords, isOfLog)
-  if (emptiness === undefined)
-    return reason === undefined ? result : { ...result, verdict: mergeVerdicts([result.verdict, 'unknown']), reason }
-  return Object.keys(result.counts).length === 0 ? unknownResult(emptiness) : becauseOf(emptiness, result)
+  if (emptiness === undefined) return reason === undefined ? result : withReason(result, { reason })
+  return withReason(becauseOf(emptiness, result), { reason: emptiness })
 }
 
 /** Adds to the findings of the check why the clients did nothing, which is the likely cause. */

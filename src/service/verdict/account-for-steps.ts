@@ -8,8 +8,9 @@ import { groupBy } from '../../base/group-by.ts'
 import { withoutHarmlessRepeats } from '../observation/call-effects.ts'
 import type { Absence } from './absences.ts'
 import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
-import type { CheckedRun } from './id-findings.ts'
+import { type CheckedRun, reportedSteps } from './id-findings.ts'
 import { NEW_GROUP } from './record-findings.ts'
+import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 
 export interface AccountedStep extends CheckedStep {
   /** The exception that excuses the step. It is `checked` if none is needed, and `unexcused` if none applies. */
@@ -87,8 +88,9 @@ export function countSteps(steps: readonly AccountedStep[]): Pick<PlaceCounts, '
   return { steps: Object.fromEntries(counts), ...(copies > 0 && { copies }) }
 }
 
-/** Returns why a trial without findings is unknown: it has a step that no exception excuses. */
-export function whyUnexcused(steps: readonly AccountedStep[]): string | undefined {
-  const step = steps.find(({ account }) => account === 'unexcused')
+/** Returns why the trial is unknown: it has a step that no exception excuses, and that no finding reports. */
+export function whyUnexcused(steps: readonly AccountedStep[], findings: readonly UserFinding[]): string | undefined {
+  const reported = reportedSteps(findings)
+  const step = steps.find(({ id, account }) => account === 'unexcused' && !reported.has(id))
   return step && `step ${step.id} of ${step.source} lacks a result or has one twice, and no exception covers that`
 }

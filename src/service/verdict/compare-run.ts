@@ -14,7 +14,7 @@ import { checkIds } from './check-ids.ts'
 import { compareState, findAllowedLosses } from './compare-state.ts'
 import type { IdExceptions, ServiceComparison } from './comparison.ts'
 import { findExceptions } from './id-exceptions.ts'
-import { idFindings } from './id-findings.ts'
+import { idFindings, reportedSteps } from './id-findings.ts'
 import { NEW_GROUP } from './record-findings.ts'
 import { repeatedUpdates } from './repeated-updates.ts'
 import { findShortfalls } from './topic-shortfalls.ts'
@@ -86,15 +86,19 @@ async function compare(
   if (stateCheck === 'none' || stateCheck === 'unconfirmed-ids') return byIds
   const checked = checkIds(trial, byIds, sinks)
   const found = idFindings({ definition, run: trial, steps: checked, baseline, sinks })
-  const hasFailed = found.some(({ anomaly }) => anomaly !== NEW_GROUP && !allowed.includes(anomaly))
-  if (hasFailed || trial.isStuck || trial.realTime?.unknownReason !== undefined) return byIds
-  const state = await compareState(references, sinks, definition, stateCheck === 'full')
-  const isSettled = allowed.includes('never-handled') || (checksState && state.differences.length > 0)
-  const shortfalls = isSettled || stateCheck !== 'full' ? [] : await findShortfalls(checked, references, sinks)
-  const isPassing = stateCheck === 'full' && state.differences.length === 0
-  const lateRepeat = isPassing ? await findLateRepeat(checked, references, byIds, sinks) : undefined
-  const allowedLosses = isPassing && state.hasAllowedLoss ? await findAllowedLosses(references, sinks, definition) : []
-  const rejections = isPassing ? await wrongRejections(references, checked, baseline, state) : []
+  // If a known bug explains a stall, the control run that proves this makes the remaining checks.
+  if ((trial.isStuck && !allowed.includes('no-progress')) || trial.realTime?.unknownReason !== undefined) return byIds
+  // A known bug may yet excuse these findings, so the results of all other steps are still compared.
+  const reported = reportedSteps(found.filter(({ anomaly }) => anomaly !== NEW_GROUP && !allowed.includes(anomaly)))
+  const isFull = stateCheck === 'full'
+  // Each further reference run of real processes would delay the report of a failure by seconds.
+  const confirms = isFull && (reported.size === 0 || trial.realTime === undefined)
+  const state = await compareState(references, sinks, definition, { confirms, reported })
+  const shortfalls =
+    isFull && !allowed.includes('never-handled') ? await findShortfalls(checked, references, sinks) : []
+  const lateRepeat = isFull ? await findLateRepeat(checked, references, byIds, sinks) : undefined
+  const allowedLosses = isFull && state.hasAllowedLoss ? await findAllowedLosses(references, sinks, definition) : []
+  const rejections = isFull ? await wrongRejections(references, checked, baseline, state) : []
   return {
     ...byIds,
     state,

@@ -25,15 +25,22 @@ import { learnPositions } from './stored-positions.ts'
 /** The most differences that are reported for one sink. */
 const MAX_REPORTED = 20
 
-/** @param confirms if false, differences are reported without the search for a harmless explanation */
+interface ComparisonOptions {
+  /** If false, differences are reported without the search for a harmless explanation. */
+  readonly confirms: boolean
+  /** The steps that the id check has reported. Their rows are left out, and other differences may follow from them. */
+  readonly reported?: ReadonlySet<number>
+  readonly acceptsLoss?: boolean
+}
+
 export async function compareState(
   references: TrialReferences,
   sinks: Sinks,
   definition: ResolvedService,
-  confirms: boolean,
+  options: ComparisonOptions,
 ) {
   const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }
-  return new StateComparison(references, sinks, definition, runs).run(confirms)
+  return new StateComparison(references, sinks, definition, runs, options).run(options.confirms)
 }
 
 /**
@@ -41,8 +48,7 @@ export async function compareState(
  * loss were allowed, so that another order or a batch is not mistaken for a loss.
  */
 export async function findAllowedLosses(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
-  const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }
-  const { differences } = await new StateComparison(references, sinks, definition, runs, false).run(true)
+  const { differences } = await compareState(references, sinks, definition, { confirms: true, acceptsLoss: false })
   return differences
     .filter(({ difference, drift }) => difference === 'missing' || (difference === 'changed' && drift !== 'surplus'))
     .map(({ writers }) => writers.map(({ id }) => id))
@@ -57,10 +63,11 @@ class StateComparison {
   /** Earlier releases did not compare clock times, so these only cause a warning for a definition of such a release. */
   private readonly warnsOfTimes: boolean
   private readonly acceptsLoss: boolean
+  private readonly hasFindings: boolean
   private hasAllowedLoss = false
   private readonly comparer: SinkComparer
   private readonly baseline: RunObservation
-  /** The ids of the optional and unchecked steps, whose rows may hold anything. */
+  /** The ids of the optional, reported and unchecked steps, whose rows may hold anything. */
   private readonly excused: ReadonlySet<number>
   private actual: RunObservation
   /** The reference run in the order of the commits. */
@@ -76,18 +83,20 @@ class StateComparison {
     sinks: Sinks,
     { allowed, severities }: ResolvedService,
     runs: { readonly baseline: RunObservation; readonly first: RunObservation },
-    acceptsLoss = true,
+    { acceptsLoss = true, reported = new Set() }: ComparisonOptions,
   ) {
     const { trial, selection } = references
     this.references = references
     this.sinks = sinks
     this.allowed = allowed
     this.acceptsLoss = acceptsLoss
+    this.hasFindings = reported.size > 0
     this.warnsOfTimes = severities.wrongTime !== severities.wrongState
     this.comparer = new SinkComparer(sinks, trial, runs.baseline)
     this.baseline = runs.baseline
     this.excused = new Set([
       ...selection.optional,
+      ...reported,
       ...trial.steps.flatMap(one => (one.checks === 'none' ? one.id : [])),
     ])
     this.actual = trial
@@ -298,7 +307,8 @@ class StateComparison {
       })
       for (const difference of found.slice(0, MAX_REPORTED)) {
         const evidence = evidenceOf(sink, difference, this.behaviourOf(sink), { trial, reference })
-        const code = uncertain(difference) ?? (this.batched.get(sink)?.(difference) ? 'batch-unknown' : undefined)
+        const ofBatch = this.batched.get(sink)?.(difference) ? 'batch-unknown' : undefined
+        const code = this.hasFindings ? 'after-finding' : (uncertain(difference) ?? ofBatch)
         if (this.warnsOfTimes && difference.laterMs !== undefined) times.push(...(code === undefined ? [evidence] : []))
         else if (code === undefined) differences.push({ ...evidence, ...this.shortTopics() })
         else unknown ??= { code, text: unknownText(code, evidence, this.sinks) }

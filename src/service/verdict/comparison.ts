@@ -63,6 +63,7 @@ export type StateUnknown =
   | 'batch-unknown'
   | 'indeterminate-step'
   | 'work-pending'
+  | 'after-finding'
 
 /** A step has fewer records in an intermediate topic than without faults. */
 export interface TopicShortfall {
@@ -91,7 +92,7 @@ export interface ServiceComparison {
   readonly goodDeadLetters?: readonly number[]
   /** The requests that took effect and got a 4xx in this trial, but get a 2xx without faults. */
   readonly wrongRejections?: readonly number[]
-  /** Absent if the ids already show a failure, or the services did not finish. */
+  /** Absent if the services did not finish. */
   readonly state?: StateResult
   readonly lateRepeat?: LateRepeat
   /** For each loss in the state that `allowed` accepts, the steps that have written that row without faults. */

@@ -17,12 +17,13 @@ import { countSinks, ownCheckWarnings, sinkWarnings } from './sink-counts.ts'
 import { stateFindings } from './state-findings.ts'
 import { shortfallWarnings, whyTopicIsShort } from './topic-shortfalls.ts'
 import { whyRoleIsNeeded } from './topics-without-role.ts'
-import { type UnknownVerdict, whyBroken, whyIncomplete, whyNothingChecked } from './unknown-reasons.ts'
+import { whyBroken, whyIncomplete, whyNothingChecked } from './unknown-reasons.ts'
 import { accountForSteps, countSteps, whyUnexcused } from './account-for-steps.ts'
 import { findDamage } from './allowed-damage.ts'
 import { whyGuessIsWeak } from './guessed-dead-letters.ts'
 import type { AllowedDamage } from '../../../checkers/exceptions.ts'
 import { lateRepeatVerdict } from './late-repeats.ts'
+import type { UnknownVerdict } from '../../../checkers/verdict.ts'
 
 export interface DefaultVerdict {
   readonly findings: readonly UserFinding[]
@@ -79,10 +80,11 @@ export function defaultVerdict(
     (isDefault
       ? (whyGuessIsWeak(checked, comparison.exceptions) ?? whyUnaccounted(absences, isFaultFree))
       : undefined) ??
-    (found.length === 0 ? whyUnexcused(accounted) : undefined)
+    whyUnexcused(accounted, found)
   const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
   const isStuck = state?.unknown?.code === 'reference-failed'
   const hasValues = checksState && state?.hasComparedValues === true
+  const others = skipped.length > 0 ? found.filter(({ anomaly }) => anomaly !== NEW_GROUP) : found
   return {
     findings: skipped.length > 0 ? skipped : [...found.map(withBaselineEvidence(baseline, run)), ...damage.findings],
     risks: damage.risks,

@@ -66,6 +66,9 @@ export function repeatFindings({ run, steps, sinks }: CheckedRun, isAllowed: boo
   )
 }
 
+export const reportedSteps = (findings: readonly UserFinding[]): ReadonlySet<number> =>
+  new Set(findings.flatMap(finding => serviceEvidence(finding).id ?? []))
+
 /** Returns the finding under another anomaly, which no entry of `sinks` can accept. */
 export function renamed(finding: UserFinding, anomaly: string, because: string): UserFinding {
   const { accept: _, ...evidence } = serviceEvidence(finding)

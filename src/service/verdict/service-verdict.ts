@@ -26,7 +26,7 @@ import { COMPARISON } from './comparison.ts'
 import { ownComparison } from './compare-run.ts'
 import { type DefaultVerdict, defaultVerdict } from './default-verdict.ts'
 import { whyNoneAccepted, whyStepsRefused } from './refused-steps.ts'
-import { type UnknownVerdict, whyNotRun } from './unknown-reasons.ts'
+import { whyNotRun } from './unknown-reasons.ts'
 import { noProgress, provenStalls } from './no-progress.ts'
 import { attribution, breachesById } from './attribution.ts'
 import { Sinks } from '../definition/sinks.ts'
@@ -35,6 +35,8 @@ import { hasNoVerdictOnLarge, REJECTED_LARGE } from './large-records.ts'
 import { neverStarted } from './never-started.ts'
 import { withApiVerdict } from './api-verdict.ts'
 import { withRecovery } from './recovery.ts'
+import { type UnknownVerdict, unknownResult, untrusted, withReason } from '../../../checkers/verdict.ts'
+import { allowAnomalies } from '../../../checkers/compose.ts'
 
 /**
  * Checks the trial, and makes the verdict unknown in two cases. A request that the simulated cluster does not support
@@ -48,10 +50,7 @@ export function serviceVerdict(...given: Parameters<typeof checkService>): Check
   const isRejected = hasNoVerdictOnLarge(definition, result, outside)
   const reason = unsupported ?? (isRejected ? REJECTED_LARGE : undefined)
   if (reason === undefined) return result
-  const { allowed } = definition
-  const fails = result.findings.some(({ status, anomaly }) => status === 'bad' && !allowed.includes(anomaly))
-  if (fails || result.reason !== undefined || isRejected)
-    return { checker: result.checker, verdict: 'unknown', findings: [], counts: {}, reason }
+  if (isRejected || allowAnomalies(result, definition.allowed).verdict !== 'valid') return untrusted(result, { reason })
   return { ...result, notes: [...(result.notes ?? []), { kind: 'version', amount: 1, text: `${unsupported}.` }] }
 }
 
@@ -66,15 +65,10 @@ function checkService(
   const { name, requires, defaultCheck: isDefault } = definition
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const unfinished = REAL_TIME_END.in(outside)?.unknownReason
-  const unknown = (reason: string): CheckResult => ({
-    checker: name,
-    verdict: 'unknown',
-    findings: [],
-    counts: {},
-    reason: activity.refusal ?? unfinished ?? reason,
-  })
-  if (!context.drained) return unknown('the final read did not reach the end, so the log is not known')
-  if (traffic === undefined) return unknown(`no service ever got a record: ${activity.lastOutput}`)
+  const unknown = (why: UnknownVerdict): CheckResult =>
+    unknownResult(name, { ...why, reason: activity.refusal ?? unfinished ?? why.reason })
+  if (!context.drained) return unknown({ reason: 'the final read did not reach the end, so the log is not known' })
+  if (traffic === undefined) return unknown({ reason: `no service ever got a record: ${activity.lastOutput}` })
   const run = observeRun(definition, { history, outside, isDrained: true })
   const comparison = COMPARISON.in(outside) ?? ownComparison(definition, run)
   const [isFaultFree, waitsForLateWork] = [context.faultFreeUntil === Infinity, traffic.deployment !== undefined]
@@ -89,8 +83,9 @@ function checkService(
   const observed = observedBy(definition, verdict, order, [...limits.notes, ...verdict.warnings])
   const refused = whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, !isFaultFree)
   const notRun = whyNotRun(run, baseline, { traffic, activity }, whyNoInput(definition, refused, verdict))
-  const unchecked = neverStarted(run, baseline, outside) ? undefined : whyUnchecked(verdict, notRun, activity)
-  if (unchecked !== undefined) return { ...unchecked, ...unknown(unchecked.reason), ...observed }
+  const unchecked = notRun ?? verdict.unchecked
+  if (unchecked !== undefined && !neverStarted(run, baseline, outside) && !explainsNoWork(verdict, activity))
+    return { ...unknown(unchecked), ...observed }
 
   const stalls = run.isStuck ? [noProgress(traffic, activity)] : []
   const tooEarly = run.isStuck ? traffic.settings.whyTooEarly : undefined
@@ -119,7 +114,10 @@ function checkService(
   }
   const result = { ...markBuiltIn(checkFindings(options, context, outside), builtIn), ...observed }
   const reason = unfinished ?? refused ?? (tooEarly && `${stalls[0]!.title} They may still recover: ${tooEarly}`)
-  return unlessIncomplete(result, reason === undefined ? verdict.incomplete : { reason }, options.allowed)
+  // If the definition allows the stall that explains the lack of work, the trial must not pass with nothing checked.
+  const isStallAllowed = definition.allowed.includes('no-progress') && !verdict.isAllSkipped
+  const incomplete = verdict.incomplete ?? (isStallAllowed ? unchecked : undefined)
+  return withReason(result, reason === undefined ? incomplete : { reason })
 }
 
 /** Returns the counts, notes and risks that accompany the verdict. */
@@ -143,28 +141,11 @@ const isResultOf = (run: RunObservation, sinks: Sinks) => (sink: string) =>
   sinks.of(sink).role === 'result' && !run.intermediate.has(sink)
 
 /**
- * Returns why nothing could be checked. Skipped records and a failed recovery remain findings even then, unless
- * a refused call of a native add-on may have caused them.
+ * Skipped records and a failed recovery explain why nothing else could be checked, so they remain findings, unless a
+ * refused call of a native add-on may have caused them.
  */
-const whyUnchecked = (verdict: DefaultVerdict, notRun: UnknownVerdict | undefined, { refusal }: ServiceActivity) =>
+const explainsNoWork = (verdict: DefaultVerdict, { refusal }: ServiceActivity): boolean =>
   (verdict.isAllSkipped || verdict.findings.some(({ anomaly }) => anomaly === 'no-progress')) && refusal === undefined
-    ? undefined
-    : (notRun ?? verdict.unchecked)
-
-/**
- * Makes an incomplete trial unknown unless it has failed. A failed trial keeps the reason too: if its findings are
- * accepted later, it must become unknown and not valid.
- */
-function unlessIncomplete(
-  result: CheckResult,
-  incomplete: UnknownVerdict | undefined,
-  allowed: readonly string[],
-): CheckResult {
-  const hasFailed = result.findings.some(({ status, anomaly }) => status === 'bad' && !allowed.includes(anomaly))
-  if (incomplete === undefined) return result
-  if (hasFailed) return { ...result, reason: incomplete.reason }
-  return { ...result, ...incomplete, verdict: result.verdict === 'invalid' ? 'invalid' : 'unknown' }
-}
 
 /** A user's check may use the same anomaly names, so a finding is recognized by its evidence object. */
 function markBuiltIn(result: CheckResult, builtIn: readonly Pick<UserFinding, 'evidence'>[]): CheckResult {

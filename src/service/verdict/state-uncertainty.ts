@@ -84,6 +84,7 @@ const REASONS: Readonly<Record<Uncertainty, string>> = {
   'indeterminate-step':
     'a record that was dead-lettered or skipped, or a request that failed, may have written it in part',
   'work-pending': 'the service had not committed all its records when it was stopped',
+  'after-finding': 'it may follow from a loss or a duplicate that is reported separately',
 }
 
 export function unknownText(code: Uncertainty, evidence: StateEvidence, sinks: Sinks): string {

@@ -34,6 +34,7 @@ export function selectSteps(
     deadLetters.length > 0 || (request === undefined ? record === undefined : !isAcknowledged)
   const isOptional = (step: CheckedStep): boolean =>
     hasFailed(step) ||
+    step.isWaiting === true ||
     (step.missedBy ?? step.resetTo) !== undefined ||
     (allowsLoss && step.outcome === 'lost' && followed.has(step.source))
   const isLikely = (step: CheckedStep): boolean =>

@@ -1,5 +1,4 @@
 /** Gives the reasons for an unknown verdict: a trial of a service has run to its end, but has proved nothing. */
-import type { CheckResult } from '../../../checkers/contract.ts'
 import { count } from '../../base/words.ts'
 import { resultTopicsOf } from '../definition/sinks.ts'
 import { storesOf } from '../definition/stores.ts'
@@ -11,8 +10,7 @@ import type { CheckedRun } from './id-findings.ts'
 import { undeclaredNote } from './record-findings.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
-
-export type UnknownVerdict = Pick<CheckResult, 'isHopeless' | 'isReferenceStuck'> & { readonly reason: string }
+import type { UnknownVerdict } from '../../../checkers/verdict.ts'
 
 /**
  * Returns why the services did not get to do their work, in which case no finding counts.

@@ -52,8 +52,10 @@ const plannedInput = ({ batches }: ReferenceSource): ReferenceInput =>
       .map(({ id }) => ({ id: FIRST_ID + id, partition: undefined, at: 0 })),
   )
 
-const isSuspect = (comparison: ServiceComparison | undefined): boolean =>
-  (comparison?.state?.differences[0] ?? comparison?.state?.unknown) !== undefined
+function isSuspect(comparison: ServiceComparison | undefined): boolean {
+  const { differences = [], unknown } = comparison?.state ?? {}
+  return differences.length > 0 || (unknown !== undefined && unknown.code !== 'after-finding')
+}
 
 const sentOrder = ({ steps, writes }: RunObservation): readonly ReferenceStep[] =>
   commitOrder(

@@ -26,6 +26,7 @@ import { LateFixes } from './late-fixes.ts'
 import { runMasked } from '../users/masked-run.ts'
 import { type RunOptions, runUnmasked } from '../run-plan.ts'
 import { sameAnomaly, type TrialResult } from '../trial-result.ts'
+import { trialVerdict } from '../../../checkers/verdict.ts'
 
 export interface AttributedRunOptions extends RunOptions {
   /** Called after each run, including runs with fixes, with the number of its events. */
@@ -73,17 +74,14 @@ export async function attributeRun(
   const findings = await attribution.attribute({ ...run, fixes: run.plan.lateFixes ?? [] })
   if (findings.some(isBad)) return { ...run.result, findings }
   const violationWithFix = await otherViolation(attribution.provingRuns, workload, options)
-  const result = { ...run.result, ...(violationWithFix && { violationWithFix }) }
-  const { unknownCheck } = attribution
-  if (unknownCheck !== undefined) {
-    const results = result.results.map(one =>
-      one.checker === unknownCheck.checker && one.verdict !== 'invalid' ? unknownCheck : one,
-    )
-    return { ...result, results, findings, verdict: 'unknown' }
-  }
-  // A known issue that stops the drain also explains why checkers lack the end of the history, but no other doubt.
-  const isUnknown = result.drained && result.results.some(({ reason }) => reason !== undefined)
-  return { ...result, findings, verdict: isUnknown ? 'unknown' : 'valid' }
+  const { unknownCheck, provingRuns } = attribution
+  const results = run.result.results.map(one =>
+    one.checker === unknownCheck?.checker && one.verdict !== 'invalid' ? unknownCheck : one,
+  )
+  // If the known issue has stopped the drain, only the runs with its fix could make the remaining checks.
+  const checks = run.result.drained ? results : [...provingRuns].flatMap(({ result }) => result.results)
+  const verdict = trialVerdict({ findings, results: unknownCheck === undefined ? checks : [unknownCheck] })
+  return { ...run.result, ...(violationWithFix && { violationWithFix }), results, findings, verdict }
 }
 
 const isBad = ({ status }: Finding): boolean => status === 'bad'

@@ -3,10 +3,10 @@
  * such connections, so the plan must pass without the faults that silenced them. That run is the same up to the first
  * of these faults, which also shows that the stall did not come earlier.
  */
-import { mergeVerdicts } from '../../../checkers/compose.ts'
 import type { CheckResult, Finding, SilentConnection } from '../../../checkers/contract.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { firstBad, type TrialResult } from '../trial-result.ts'
+import { withTrialVerdict, withVerdict } from '../../../checkers/verdict.ts'
 
 /** @param run gives the result of a plan after this attribution: a later fault may silence it again */
 export async function attributeToClients(
@@ -63,12 +63,9 @@ function replace(trial: TrialResult, finding: Finding, by: Finding | undefined, 
     const findings = replaced(result.findings)
     if (by?.status === 'bad') return { ...result, findings }
     const bad = { ...result.bad, [finding.anomaly]: (result.bad?.[finding.anomaly] ?? 1) - 1 }
-    const why = reason ?? result.reason
-    const verdict = Object.values(bad).some(count => count > 0) ? 'invalid' : why === undefined ? 'valid' : 'unknown'
-    return { ...result, findings, bad, verdict, ...(why === undefined ? {} : { reason: why }) }
+    return withVerdict({ ...result, findings, bad, ...(reason !== undefined && { reason }) })
   })
   const findings = replaced(trial.findings)
   const bad = findings.filter(({ status }) => status === 'bad')
-  const verdict = mergeVerdicts(results.map(result => result.verdict))
-  return { ...trial, results, findings: [...bad, ...findings.filter(one => !bad.includes(one))], verdict }
+  return withTrialVerdict({ ...trial, results, findings: [...bad, ...findings.filter(one => !bad.includes(one))] })
 }

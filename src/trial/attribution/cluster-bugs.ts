@@ -9,6 +9,7 @@ import { evidenceOf } from '../../../checkers/evidence/evidence.ts'
 import { MONITORS } from '../../../checkers/invariants/invariants.ts'
 import type { Json } from '../../history/operation.ts'
 import type { TrialResult } from '../trial-result.ts'
+import { deriveVerdict } from '../../../checkers/verdict.ts'
 
 /** What clients see when servers lose records. A client library can cause these too, by reusing a sequence number. */
 const LOSSES = new Set(['lost-write', 'vanished-read', 'inconsistent-offsets', 'offset-regression'])
@@ -68,8 +69,9 @@ export function besideClusterBugs(result: Checked): UserVerdict | undefined {
   const bad = result.findings.filter(isBad)
   if (bad.length === 0 || bad.some(({ isClusterBug }) => isClusterBug !== true)) return undefined
   const why = whyUnchecked(result)
-  if (why === undefined) return { verdict: 'valid' }
-  return { verdict: 'unknown', reason: `the simulated cluster broke a rule (${bad[0]!.anomaly}), and ${why}` }
+  const reason = why && `the simulated cluster broke a rule (${bad[0]!.anomaly}), and ${why}`
+  const findings = result.findings.filter(({ isClusterBug }) => isClusterBug !== true)
+  return { verdict: deriveVerdict({ findings, reason }), ...(reason !== undefined && { reason }) }
 }
 
 function whyUnchecked({ results, drained }: Checked): string | undefined {

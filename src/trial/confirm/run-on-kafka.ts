@@ -12,6 +12,7 @@ import type { Plan } from '../../plan/plan.ts'
 import { ColumnarTrace } from '../../trace/columnar-trace.ts'
 import { runTrial } from '../run-plan.ts'
 import type { TrialResult } from '../trial-result.ts'
+import { unknownResult, withTrialVerdict } from '../../../checkers/verdict.ts'
 
 const LOOK_EVERY_MS = 200
 
@@ -96,7 +97,6 @@ function doubtOf(plan: Plan, result: TrialResult, { troubles, lateUs }: KafkaBac
 export function trusted(result: TrialResult, doubt: string | undefined): TrialResult {
   const isCertain = ({ checker }: Finding): boolean => doubt === undefined || checker !== 'liveness'
   const findings = result.findings.filter(isCertain).map(finding => without(finding, ['isClusterBug']))
-  if (doubt === undefined || findings.some(({ status }) => status === 'bad')) return { ...result, findings }
-  const unknown = { checker: 'real-kafka', verdict: 'unknown', findings: [], counts: {}, reason: doubt } as const
-  return { ...result, verdict: 'unknown', findings, results: [unknown, ...result.results] }
+  const unknown = doubt === undefined ? [] : [unknownResult('real-kafka', { reason: doubt })]
+  return withTrialVerdict({ ...result, findings, results: [...unknown, ...result.results] })
 }
