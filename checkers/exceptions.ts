@@ -54,7 +54,7 @@ export const STEP_EXCEPTIONS = {
   },
   'dead-letter': {
     label: 'dead-lettered',
-    evidence: 'A sink with the role `dead-letter` has the id.',
+    evidence: 'A sink with the role `dead-letter` has the id, or the entity and values of a step without an id.',
     limit: 'The step is a dead letter in the reference run, too. The service must recover after the faults.',
     beyond: 'the risks `deadLetters`, `partialDeadLetters` and `lastingRefusals`; `no-progress`',
   },
@@ -82,6 +82,27 @@ export const STEP_EXCEPTIONS = {
     evidence: 'The result arrives when the same trial waits longer.',
     limit: 'It arrives within the wait for late work, and is not repeated then. A late dead letter is no result.',
     beyond: '`never-handled`; unknown, or a warning if repeats are allowed',
+  },
+  filtered: {
+    label: 'ignored by the service',
+    evidence: 'A step of an input variant has no side effect without faults either.',
+    limit: 'The service got the step, and has no error for it without faults. Another step of its feed has a result.',
+    beyond: '`never-handled`, or unknown if the service rejects the input of the variant',
+  },
+  'incomplete-entity': {
+    label: 'of an entity with a failed step',
+    evidence: 'Another step of its entity was dead-lettered, refused or skipped, and the writes have no ids.',
+    limit:
+      'The row of the entity is that of a reference run with or without the failed steps. Otherwise its numbers lie ' +
+      'between those of these runs, and its other values are fields of a failed step.',
+    beyond: 'unknown, or `wrong-state` if the failed steps do not write that row',
+  },
+  'racing-steps': {
+    label: 'in an order that the writes do not show',
+    evidence: 'The steps of an entity are requests or lie in several partitions, and the writes have no ids.',
+    limit:
+      'The row of the entity is that of a reference run in another order, or has the values of a step that can be last.',
+    beyond: 'unknown, or `wrong-state` if the value does not depend on the order',
   },
   'without-id': {
     label: 'checked only by the final state',

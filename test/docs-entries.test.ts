@@ -36,6 +36,7 @@ it('explains each reason for an unknown verdict that has a code', () => {
     'batch-unknown': true,
     'indeterminate-step': true,
     'work-pending': true,
+    'after-finding': true,
     'failing-write': true,
     'dead-lettered': true,
     'empty-topics': true,

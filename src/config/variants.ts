@@ -3,9 +3,6 @@ import { listed } from '../base/words.ts'
 
 export const VARIANT_KINDS = ['distinct', 'shared', 'entities', 'small-seeds', 'large-amounts', 'value'] as const
 
-/** A count in the result of a trial that has no verdict, because the service rejects its input without faults too. */
-export const REJECTED_VARIANT = 'rejected-variant'
-
 type VariantKind = (typeof VARIANT_KINDS)[number]
 
 /** Written as `KIND`, `shared:FIELD` or `value:FIELD=JSON`. */

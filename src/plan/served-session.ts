@@ -35,8 +35,9 @@ export type SessionInput =
  * From format 5, its plan may have `conditions`, which change the records and responses that the processes get.
  * From format 6, an operator may add partitions or reset offsets beside the processes, and the plan may have an input
  * `variant`, whose records are fed in the order of the plan.
+ * From format 7, its comparison may excuse steps that the service ignores, and the rows of entities.
  */
-export const RECORDING_FORMAT = 6
+export const RECORDING_FORMAT = 7
 
 export interface ServedSession {
   /** The format version of `inputs`, whether they are in the plan or in a separate file. The default is 1. */

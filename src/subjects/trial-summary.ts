@@ -7,7 +7,6 @@ import type { Sweep } from '../plan/sweep/sweep.ts'
 import type { Note, PlaceCounts, Verdict } from '../../checkers/contract.ts'
 import type { ReportedFailure } from '../replay/run-store/report-failure.ts'
 import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
-import { REJECTED_VARIANT } from '../config/variants.ts'
 import type { TrialChoice } from '../plan/generate-options.ts'
 import type { Descent } from '../plan/vary-plan.ts'
 import type { MarkCounts } from '../trial/coverage/coverage.ts'
@@ -87,8 +86,8 @@ export interface TrialSummary extends CampaignJob {
   readonly reported?: ReportedFailure
   /** As in `CheckResult`: the campaign stops. */
   readonly isHopeless?: true
-  /** The service rejects the varied input of this trial without faults, too. */
-  readonly isVariantRejected?: true
+  /** The trial is only unknown because the fault or the condition that the user has named did not happen. */
+  readonly isUntested?: true
   /** An interrupt has ended the trial, which therefore does not count. */
   readonly isAbandoned?: true
   /** Number of follow-ups that ran; absent: none. */
@@ -151,7 +150,5 @@ export function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummar
       ? { isHopeless: true }
       : {}),
     ...(reason === undefined ? {} : { reason }),
-    ...(reason !== undefined &&
-      result.results.some(({ counts }) => REJECTED_VARIANT in counts) && { isVariantRejected: true }),
   }
 }

@@ -72,7 +72,7 @@ function writeTimes(writes: readonly SinkWrite[]): ReadonlyMap<number, readonly 
 }
 
 /** Groups the steps whose order is fixed: the records of a partition, and the requests of an entity. */
-function queuesOf(steps: readonly ObservedStep[]): readonly (readonly ObservedStep[])[] {
+export function queuesOf(steps: readonly ObservedStep[]): readonly (readonly ObservedStep[])[] {
   const queueOf = ({ id, record, request }: ObservedStep) =>
     record === undefined ? (request?.key ?? id) : `${record.topic} ${record.partition}`
   const position = ({ id, record }: ObservedStep): number => record?.offset ?? id

@@ -30,7 +30,19 @@ export interface Seeds {
   readonly ids: ReadonlySet<number>
 }
 
+/** What the trial has done to a record or request of the definition. */
+export interface StepOrigin {
+  /** The step belongs to an input variant, so production may never send it. */
+  readonly isVaried?: true
+  /** The number that the step has in common with the other steps of its entity. */
+  readonly entity?: number
+  /** That number has replaced the step's id in all fields, so no side effect can have the id. */
+  readonly isUnnamed?: true
+}
+
 export interface SeededDefinition extends ServiceDefinition {
+  /** @param source the topic or route */
+  originOf?(source: string, id: number): StepOrigin | undefined
   /** Returns the rows that the records of a plan share. Only the definition of an input variant has this. */
   seedsOfEntities?(plan: readonly PlanOperation[]): readonly Seed[]
   /**

@@ -8,6 +8,7 @@ import type { Sinks } from '../definition/sinks.ts'
 import { idsIn, isStored, type SideEffect } from '../side-effects.ts'
 import { withoutFruitlessCalls } from './call-effects.ts'
 import type { ObservedStep, RunObservation } from './observation.ts'
+import { withStepIds } from './unnamed-dead-letters.ts'
 
 export interface LocatedStep extends ObservedStep {
   /** The step's side effects, by result sink. Each changed column of a seeded row counts as a separate sink. */
@@ -31,10 +32,13 @@ export const isResultRow = (sink: string, sinks: Sinks): boolean =>
 export function locateSteps(run: RunObservation, sinks: Sinks): readonly LocatedStep[] {
   const sent = new Set(run.steps.map(({ id }) => id))
   const sinkOf = ({ place, seeded }: SideEffect) => sinks.of(seeded?.sink ?? place)
-  const named = [...run.effects, ...(run.forwarded ?? []), ...unreadDeadLetters(run, sinks)].flatMap(effect => {
+  const hasId = ({ text }: SideEffect): boolean => [...idsIn(text)].some(id => sent.has(id))
+  const effects = [...run.effects, ...(run.forwarded ?? []), ...unreadDeadLetters(run, sinks)]
+  const letters = effects.filter(effect => sinkOf(effect).role === 'dead-letter' && !hasId(effect))
+  const named = [...effects, ...withStepIds(letters, run)].flatMap(effect => {
     const { role, ignore } = sinkOf(effect)
     const isIgnored = role === 'bookkeeping' || ignore.includes(effect.seeded?.column ?? '')
-    if (isIgnored || ![...idsIn(effect.text)].some(id => sent.has(id))) return []
+    if (isIgnored || !hasId(effect)) return []
     return sinks.areDeclared ? { ...effect, place: sinks.endpointOf(effect.place) } : effect
   })
   const topics = new Set([...run.intermediate].filter(topic => !sinks.isFinal(topic)))

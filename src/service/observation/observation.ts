@@ -17,6 +17,7 @@ import type { Increment } from '../feeds/seeded-rows.ts'
 import type { ExpiredSegment } from '../../../workloads/user/expired-records.ts'
 import type { Repeater } from '../../../checkers/evidence/of-services.ts'
 import type { ApiCall } from '../../../checkers/consistency/calls.ts'
+import type { StepOrigin } from '../feeds/seeds.ts'
 
 /** An input record, as the final read of all partitions (the drain) found it. */
 export interface LoggedInput {
@@ -27,7 +28,7 @@ export interface LoggedInput {
 }
 
 /** A record or a request that the run has sent. */
-export interface ObservedStep {
+export interface ObservedStep extends StepOrigin {
   readonly id: number
   /** The topic of the record, or the route of the request. */
   readonly source: string

@@ -17,6 +17,7 @@ import type { LoggedInput, ObservedStep } from './observation.ts'
 import { EXPIRED_INPUT } from '../../../workloads/user/expired-records.ts'
 import { REPEATED_EVENTS } from '../../../workloads/clients/repeated-events.ts'
 import { FIRST_FINAL_ID } from '../api/service-api.ts'
+import type { SeededDefinition } from '../feeds/seeds.ts'
 
 /** Offsets by `topic-partition`. */
 type Offsets = ReadonlyMap<string, number>
@@ -35,7 +36,7 @@ export interface ReadPositions {
 }
 
 export function observeSteps(
-  definition: ResolvedService,
+  definition: ResolvedService & SeededDefinition,
   history: History,
   outside: ReadonlyOutside,
   positions: ReadPositions,
@@ -48,14 +49,22 @@ export function observeSteps(
     ...recordSteps(definition, history, outside, log, positions),
     ...requestSteps(definition, history, outside, idsBefore(positions.resets, log)),
   ]
-  return steps.map(step => ({
+  const all = steps.map((step): ObservedStep => ({
     ...step,
+    ...definition.originOf?.(step.source, step.id),
     kind: step.request === undefined ? feeds?.stepKinds.get(step.id) : undefined,
     checks: unchecked.has(step.id) ? 'none' : step.checks,
     ...(feeds?.largeSteps.has(step.id) && { isLarge: true }),
     repeatedBy: repeaterOf(step, outside),
     missedBy: byAll.has(step.id) ? 'all' : bySome.has(step.id) ? 'some' : undefined,
   }))
+  return all.map(step => (step.isUnnamed ? { ...step, missedBy: missedByOffset(step, positions) } : step))
+}
+
+function missedByOffset({ record }: ObservedStep, positions: ReadPositions): ObservedStep['missedBy'] {
+  const isBefore = (offsets: Offsets): boolean =>
+    record !== undefined && record.offset < (offsets.get(partitionName(record.topic, record.partition)) ?? 0)
+  return isBefore(positions.beginnings) ? 'all' : isBefore(positions.latestBeginnings) ? 'some' : undefined
 }
 
 function repeaterOf({ id, record, deliveries }: ObservedStep, outside: ReadonlyOutside): ObservedStep['repeatedBy'] {

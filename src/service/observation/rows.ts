@@ -6,7 +6,8 @@ import { groupBy } from '../../base/group-by.ts'
 import { parseSink } from '../../base/sink-name.ts'
 import { isWithin, type Sink, type Sinks } from '../definition/sinks.ts'
 import { idsIn, type SideEffect } from '../side-effects.ts'
-import type { RunObservation } from './observation.ts'
+import type { RunObservation, ObservedStep } from './observation.ts'
+import { entityStepsIn } from './entity-effects.ts'
 
 /** The values of a row by column. A JSON field becomes a column such as `payload.cents`, and nulls are left out. */
 export type Cells = ReadonlyMap<string, string>
@@ -45,6 +46,13 @@ export function cellsOf({ row, fields }: SideEffect): Cells {
   }
   for (const [column, value] of Object.entries(row ?? fields ?? {})) add(column, value)
   return cells
+}
+
+/** The values in a step's record or request, in the form that they would have in cells. */
+export function inputFields({ id, record, request }: ObservedStep): readonly string[] {
+  // The drained log puts the id before a value that does not show it.
+  const value = record?.value?.replace(`${id} in `, '') ?? request?.body
+  return [...cellsOf({ place: '', text: '', fields: { value } }).values()]
 }
 
 export const cellsWithout = (effect: SideEffect, ignore: readonly string[]): Cells =>
@@ -98,15 +106,21 @@ export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'
     state.filter(effect => !isReplaced(effect)),
     ({ place }) => sinks.endpointOf(place),
   )
+  const unnamedIn = entityStepsIn(steps.filter(({ isUnnamed }) => isUnnamed))
+  const isOfStep = ({ ids, source }: StateRow): boolean => ids.length > 0 || unnamedIn(source).length > 0
   return new Map(
-    [...bySink].map(([sink, effects]) => [sink, withoutCopies(lasting(effects).map(rowOf), sinks.of(sink))]),
+    [...bySink].map(([sink, all]) => [sink, withoutCopies(lasting(all).map(rowOf), sinks.of(sink), isOfStep)]),
   )
 }
 
-/** Merges duplicates in an at-least-once sink. Equal records without an id stay, since they may be different events. */
-function withoutCopies(rows: readonly StateRow[], { delivery, ignore }: Sink): readonly StateRow[] {
+/** Merges duplicates in an at-least-once sink. Equal records of no known step may be different events, and stay. */
+function withoutCopies(
+  rows: readonly StateRow[],
+  { delivery, ignore }: Sink,
+  isOfStep: (row: StateRow) => boolean,
+): readonly StateRow[] {
   if (delivery !== 'at-least-once') return rows
-  const same = groupBy(rows, row => (row.ids.length === 0 ? row : `${row.ids} ${contentOf(row.source, ignore)}`))
+  const same = groupBy(rows, row => (isOfStep(row) ? `${row.ids} ${contentOf(row.source, ignore)}` : row))
   const positions = new Map(rows.map((row, at) => [row, at]))
   return [...same.values()].map(all => ({
     ...all[0]!,

@@ -10,13 +10,13 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 import { Sinks } from '../definition/sinks.ts'
 import { encodePart, partOf } from '../feeds/fed-records.ts'
 import { mayVary } from '../feeds/variant-options.ts'
-import { locateSteps } from '../observation/locate-steps.ts'
-import { byStep, type ObservedStep, type RunObservation, writesById } from '../observation/observation.ts'
+import { type ObservedStep, type RunObservation, writesById } from '../observation/observation.ts'
 import { cellsOf, stateOf } from '../observation/rows.ts'
 import { messageOf } from '../registry/codec.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { idsIn, isStored } from '../side-effects.ts'
 import { EXAMINED_IDS } from './template.ts'
+import { stepsWithoutEffect } from '../observation/steps-without-effect.ts'
 
 const MAX_MESSAGE = 120
 
@@ -31,26 +31,22 @@ export function whyNotEncoded({ feeds }: ResolvedService, schemas: TopicSchemas)
 }
 
 /** @param run a run without faults that has sent one record or request at a time */
-export function whyRejected(definition: ResolvedService, run: RunObservation): string | undefined {
+export function whyRejected(
+  definition: ResolvedService,
+  run: RunObservation,
+  isExcused = (_id: number): boolean => false,
+): string | undefined {
   if (run.isStuck) {
     const error = run.errors.at(-1)?.message ?? run.loggedErrors.at(-1)?.text
     return `the service does not finish it without faults${error ? `: ${shortened(error, MAX_MESSAGE)}` : ''}`
   }
   const baseline = learnBaseline(definition, [run], learnEndpoints([run]))
   const sinks = new Sinks(definition, baseline)
-  const changes = run.writes.filter(({ sink, hasChanged }) => hasChanged && sinks.of(sink).role === 'result')
-  const unnamed = changes.filter(({ ids }) => ids.size === 0)
-  const [named, during] = [writesById(changes), byStep(run.intervals, unnamed)]
-  const writesLater = unnamed.some(({ time }) => time > (run.intervals.at(-1)?.until ?? 0))
-  const checked = locateSteps(run, sinks).filter(({ checks }) => checks === 'all')
-  // No check can tell a step that the service skips from a lost one, or find its place in the order of the others.
-  for (const [source, steps] of groupBy(checked, step => step.source)) {
-    if (writesLater && !(source in baseline.usedBy)) continue
-    const { length } = steps.filter(
-      ({ id, results, deadLetters }) =>
-        results.size + deadLetters.length === 0 && !named.has(id) && !during.get(id)?.length,
-    )
-    if (length > 0) return `without faults, ${length} of ${steps.length} inputs of ${source} have no side effect`
+  const idle = stepsWithoutEffect(run, sinks).filter(({ id }) => !isExcused(id))
+  // No check can find the place of a skipped step in the order of the others.
+  for (const [source, { length }] of groupBy(idle, step => step.source)) {
+    const all = run.steps.filter(step => step.source === source && step.checks === 'all')
+    return `without faults, ${length} of ${all.length} inputs of ${source} have no side effect`
   }
   return undefined
 }

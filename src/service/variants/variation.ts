@@ -9,10 +9,10 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 import type { FedTopicDefinition, RecordData, Seed } from '../feeds/definition.ts'
 import { mapFields, type SampleParts } from '../feeds/samples/sample-fields.ts'
 import { dataOf } from '../feeds/samples/sampled-input.ts'
-import { inputOf, type SeededDefinition } from '../feeds/seeds.ts'
+import { inputOf, type SeededDefinition, type StepOrigin } from '../feeds/seeds.ts'
 import type { RequestDefinition, RequestHeaders } from '../requests/definition.ts'
 import { FIRST_ID } from '../side-effects.ts'
-import { renumbered } from './field-values.ts'
+import { renumbered, hasNumber } from './field-values.ts'
 import { mergedRows, rowsOf, seedOfRows } from './seed-rows.ts'
 import { exactData, type Fields, type Template } from './template.ts'
 
@@ -73,6 +73,7 @@ export function variedDefinition(
     ...(variation.seed !== undefined && { seed: variation.seed }),
     ...(isSpared && { isSpared: (source, id) => bySource(isSpared, source, id) === true }),
     ...(orderedEntityOf && { orderedEntityOf: (source, id) => bySource(orderedEntityOf, source, id) }),
+    originOf: (source, id) => bySource(one => originOf(one, id, changes.get(source)!(id)), source, id),
     seedsOfEntities(operations) {
       const entities = operations
         .toSorted((a, b) => a.id - b.id)
@@ -84,6 +85,14 @@ export function variedDefinition(
       })
     },
   }
+}
+
+function originOf(template: Template, id: number, change: RecordChange | undefined): StepOrigin {
+  if (change?.entity === undefined) return { isVaried: true }
+  const { fields, model = id, entity } = change
+  const isReplaced = (path: string): boolean => fields.has(path) && !hasNumber(fields.get(path), id)
+  const isUnnamed = [...template.identitiesOf(model).keys()].every(isReplaced)
+  return { isVaried: true, entity: entity.number, ...(isUnnamed && { isUnnamed }) }
 }
 
 function cached(changeOf: Changes): Changes {

@@ -20,7 +20,6 @@ import { newProblem, whyNotEncoded, whyRejected, whySameEvent } from './rejectio
 import { growingFields, sampledSteps } from './sampled-entities.ts'
 import { distinctEntities } from './shared-entities.ts'
 import { isOfKey, Template } from './template.ts'
-import { unnamedSteps, withoutDoubts } from './unnamed-steps.ts'
 import { type VariableInput, type Variation, variedDefinition } from './variation.ts'
 
 export const variableInput = (definition: ResolvedService): VariableInput => ({
@@ -62,7 +61,7 @@ export class VariedService {
   }
 
   /**
-   * Says how the service rejects this input without faults, if it does.
+   * Says how the service rejects this input without faults, if it does. Only this decides whether a variant is used.
    * @param plain the baseline of the input as the definition gives it
    * @param baseline makes the baseline of this variant
    */
@@ -81,25 +80,24 @@ export class VariedService {
   }
 
   /**
-   * Adds `variantRejection` to the comparison of a trial that proves nothing. The service may accept the variant's
-   * baseline and still reject the input of one trial, which has more records, or lacks the first step of an entity
-   * after shrinking. A trial may also fail only because its steps have no ids.
+   * Adds `variantRejection` to the comparison of a trial whose findings cannot be trusted. The service may accept the
+   * variant's baseline and still reject the input of one trial, which has more records, or lacks the first step of an
+   * entity after shrinking. Such a trial is unknown.
    */
   async reviewed(
     run: RunObservation,
-    found: ServiceComparison,
-    { serial, longer }: Pick<ReferenceRuns, 'serial'> & { readonly longer?: ReferenceRuns['longer'] | undefined },
+    comparison: ServiceComparison,
+    { serial }: ReferenceRuns,
   ): Promise<ServiceComparison> {
     const { definition } = this
-    const unnamed = unnamedSteps(this.input, this.variation, run.steps)
-    const { comparison, rejection } = await withoutDoubts({ definition, run, comparison: found, unnamed, longer })
-    if (rejection !== undefined) return { ...comparison, variantRejection: rejection }
-    const { findings, incomplete } = defaultVerdict(definition, run, comparison)
+    const { findings } = defaultVerdict(definition, run, comparison)
     const hasStalled = run.isStuck || run.realTime?.stall !== undefined
-    if (!hasStalled && findings.length === 0 && incomplete === undefined) return comparison
+    if (!hasStalled && findings.every(({ anomaly }) => definition.allowed.includes(anomaly))) return comparison
     const sent = run.steps.filter(({ record, request }) => (record ?? request) !== undefined)
+    const { ignored = {}, withoutId = [] } = comparison.exceptions
+    const isExcused = (id: number): boolean => id in ignored || withoutId.includes(id)
     const whyAt = async (pace: 'quick' | 'patient') =>
-      whyRejected(definition, await serial(commitOrder(sent, run.writes), pace))
+      whyRejected(definition, await serial(commitOrder(sent, run.writes), pace), isExcused)
     const variantRejection = (await whyAt('quick')) && (await whyAt('patient'))
     return variantRejection === undefined ? comparison : { ...comparison, variantRejection }
   }

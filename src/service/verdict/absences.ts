@@ -53,6 +53,7 @@ function isNotExpected(
 ): boolean {
   if (missedBy !== undefined || run.uncheckable?.includes(sink) || exceptions.notExpected?.[id]?.includes(sink))
     return true
+  if (exceptions.ignored?.[id] !== undefined) return true
   if (exceptions.withoutId?.includes(id) && !run.intermediate.has(sink)) return true
   // A reference run has the same input and no faults. If the sink ends in the same state there, nothing is missing.
   const compared = sinks.endpointOf(run.effects.find(({ place }) => place === sink)?.seeded?.sink ?? sink)

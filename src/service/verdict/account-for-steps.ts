@@ -73,6 +73,7 @@ export function accountForSteps(checked: CheckedRun, absences: readonly Absence[
       checked.definition.defaultCheck && isRequired && outcome === 'handled' && results.size > 0 && !absent.has(id)
     const accounts = [
       ...(isComplete ? [] : [accountOfLack(step, checked)]),
+      step.exception,
       ...repeats.map(repeat => accountOfRepeat(repeat, checked)),
       ...accountsOfHarmlessRepeats(step),
     ]

@@ -7,6 +7,8 @@ import { isSumColumn } from '../baseline/summed-fields.ts'
 import type { Sink } from '../definition/sinks.ts'
 import type { SinkChanges } from '../observation/row-history.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
+import type { RunObservation } from '../observation/observation.ts'
+import { entityStepsIn } from '../observation/entity-effects.ts'
 
 /** `either` is for a total that records move both up and down, so that a loss and a repeat look alike. */
 type Drift = NonNullable<StateEvidence['drift']> | 'either'
@@ -66,4 +68,16 @@ export function isAllowed(
     ((drift !== 'deficit' && allowed.includes('handled-twice')) ||
       (drift !== 'surplus' && allowed.includes('never-handled')))
   )
+}
+
+/** A service that may lose whole steps may also lose an unnamed one, which shows only in the row of its entity. */
+export function isAllowedLossOfStep(
+  difference: RowDifference,
+  behaviour: SinkBehaviour,
+  { steps }: RunObservation,
+  ofService: readonly string[],
+): boolean {
+  const { kind, actual } = difference
+  if (!ofService.includes('never-handled') || kind === 'repeated' || actual === undefined) return false
+  return driftOf(difference, behaviour) !== 'surplus' && entityStepsIn(steps)(actual.source).some(one => one.isUnnamed)
 }

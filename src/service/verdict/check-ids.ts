@@ -14,6 +14,7 @@ import type { RunObservation } from '../observation/observation.ts'
 import type { SideEffect } from '../side-effects.ts'
 import type { ServiceComparison } from './comparison.ts'
 import { acceptsCopies } from './record-copies.ts'
+import type { StepException } from '../../../checkers/exceptions.ts'
 
 export interface RepeatedEffect {
   readonly sink: string
@@ -36,6 +37,8 @@ export interface CheckedStep extends LocatedStep {
   /** True if the step has a result, or is not expected to leave its id in one. */
   readonly hasResult: boolean
   readonly repeats: readonly RepeatedEffect[]
+  /** An exception that the comparison with reference runs has granted by its name. */
+  readonly exception: StepException | undefined
 }
 
 const isCall = (sink: string): boolean => parseSink(sink).kind === 'call'
@@ -48,7 +51,8 @@ export function checkIds(run: RunObservation, comparison: ServiceComparison, sin
       if (acceptsCopies(one, sinks.of(one.sink), run)) return { ...one, isAllowed: true, isCopy: true }
       return run.intermediate.has(one.sink) ? { ...one, isAllowed: true } : one
     })
-    const found = { ...step, ...outcomeOf(step, run, comparison, sinks), repeats }
+    const exception = comparison.exceptions.ignored?.[step.id] ?? comparison.state?.excused?.[step.id]
+    const found = { ...step, ...outcomeOf(step, run, comparison, sinks), repeats, exception }
     const mayCome = run.realTime?.unknownReason !== undefined || run.realTime?.uncommitted.has(step.id) === true
     return found.outcome === 'lost' && mayCome ? { ...found, outcome: 'pending' } : found
   })
@@ -67,6 +71,7 @@ function outcomeOf(
   const { id, results, deadLetters, hasResult } = step
   // A consumer may begin at the end of a topic, and is then not required to produce results for earlier records.
   if (!step.isRequired || (hasResult && step.missedBy !== undefined)) return { outcome: 'handled', missed: [] }
+  if (exceptions.ignored?.[id] !== undefined) return { outcome: 'handled', missed: [] }
   const isExpected = (sink: string): boolean => !exceptions.notExpected?.[id]?.includes(sink)
   const lackingResults = hasResult && results.size === 0 ? [] : missedSinks(baseline.required, step).filter(isExpected)
   const topics = missedTopics(baseline.requiredTopics, step).filter(topic => !uncheckable.includes(topic))

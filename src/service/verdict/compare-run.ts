@@ -13,7 +13,7 @@ import type { ObservedStep, RunObservation } from '../observation/observation.ts
 import { checkIds } from './check-ids.ts'
 import { compareState, findAllowedLosses } from './compare-state.ts'
 import type { IdExceptions, ServiceComparison } from './comparison.ts'
-import { findExceptions } from './id-exceptions.ts'
+import { findExceptions, withLateUnnamedSteps } from './id-exceptions.ts'
 import { idFindings, reportedSteps } from './id-findings.ts'
 import { NEW_GROUP } from './record-findings.ts'
 import { repeatedUpdates } from './repeated-updates.ts'
@@ -54,12 +54,7 @@ async function compare(
   let baseline = { ...learnBaseline(definition, faultFree, learnEndpoints([faultFree[0], trial])), ...assumed }
   if (!trial.gotInput) return { baseline, exceptions: {} }
   let sinks = new Sinks(definition, baseline)
-  const referencesFor = (exceptions: IdExceptions): TrialReferences => {
-    const steps = checkIds(trial, { baseline, exceptions }, sinks)
-    const selection = selectSteps(steps, trial, sinks, allowed.includes('never-handled'))
-    return new TrialReferences(trial, runs, selection, faultFree[0])
-  }
-  let references = referencesFor({})
+  const references = referencesFor({ definition, trial, runs, baseline, sinks }, faultFree[0], {})
   if (references.shared === undefined) {
     // The trial may have feeds and paths that the baseline lacks.
     const quick = await references.quick()
@@ -68,12 +63,38 @@ async function compare(
     baseline = { ...learnBaseline(definition, [...faultFree, unseen], endpoints), ...assumed }
     sinks = new Sinks(definition, baseline)
   }
+  const exceptions = stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks, allowed)
+  return compareWith(exceptions, references, { definition, trial, runs, baseline, sinks }, stateCheck)
+}
+
+interface ComparedTrial {
+  readonly definition: ResolvedService
+  readonly trial: RunObservation
+  readonly runs: ReferenceRuns
+  readonly baseline: ServiceBaseline
+  readonly sinks: Sinks
+}
+
+function referencesFor(compared: ComparedTrial, baselineRun: RunObservation, exceptions: IdExceptions) {
+  const { definition, trial, runs, baseline, sinks } = compared
+  const steps = checkIds(trial, { baseline, exceptions }, sinks)
+  const selection = selectSteps(steps, trial, sinks, definition.allowed.includes('never-handled'))
+  return new TrialReferences(trial, runs, selection, baselineRun)
+}
+
+async function compareWith(
+  exceptions: IdExceptions,
+  given: TrialReferences,
+  compared: ComparedTrial,
+  stateCheck: StateCheck,
+): Promise<ServiceComparison> {
+  const { definition, trial, runs, baseline, sinks } = compared
+  const { allowed } = definition
   const checksState = definition.severities.wrongState === 'failure'
   // If a wrong state is only a warning, a repeated update still fails a simulated trial, as in earlier releases.
   const hasUpdates = !checksState && trial.realTime === undefined && trial.increments.length > 0
-  const exceptions = stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks, allowed)
   const { lateDeadLetters } = exceptions
-  if (lateDeadLetters !== undefined) references = referencesFor({ lateDeadLetters })
+  const references = lateDeadLetters ? referencesFor(compared, await runs.baseline(), { lateDeadLetters }) : given
   // Shrinking needs no risks, so it saves this reference run unless a limit makes dead letters a failure.
   const countsDeadLetters = stateCheck === 'full' || definition.limits?.deadLetters !== undefined
   const good = countsDeadLetters ? await goodDeadLetters(references, { baseline, exceptions }, sinks) : []
@@ -94,6 +115,9 @@ async function compare(
   // Each further reference run of real processes would delay the report of a failure by seconds.
   const confirms = isFull && (reported.size === 0 || trial.realTime === undefined)
   const state = await compareState(references, sinks, definition, { confirms, reported })
+  const differs = confirms && (state.differences[0] ?? state.unknown) !== undefined
+  const withLate = differs ? await withLateUnnamedSteps(exceptions, references, sinks) : undefined
+  if (withLate !== undefined) return compareWith(withLate, references, compared, stateCheck)
   const shortfalls =
     isFull && !allowed.includes('never-handled') ? await findShortfalls(checked, references, sinks) : []
   const lateRepeat = isFull ? await findLateRepeat(checked, references, byIds, sinks) : undefined

@@ -10,17 +10,18 @@ import { isSumColumn } from '../baseline/summed-fields.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import { isStored } from '../side-effects.ts'
-import { isAllowed, type SinkBehaviour } from './allowed-differences.ts'
+import { isAllowed, type SinkBehaviour, isAllowedLossOfStep } from './allowed-differences.ts'
 import { type BatchSuspicion, explainBatches } from './batches.ts'
-import type { ShiftedTime, StateResult } from './comparison.ts'
+import type { ShiftedTime, StateResult, EntityException } from './comparison.ts'
 import { hasNoId, type RowDifference, rowsOf, signatureOf } from './row-differences.ts'
 import { SinkComparer } from './sink-comparer.ts'
-import { evidenceOf, writersOf } from './state-evidence.ts'
-import { unknownText, whyUncertain } from './state-uncertainty.ts'
+import { evidenceOf, writersOf, shortTopics } from './state-evidence.ts'
+import { unknownText, whyUncertain, type ComparedRuns } from './state-uncertainty.ts'
 import { hasFailed, otherSelections, type TrialReferences } from './trial-references.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { findMismatches } from './shared-values.ts'
 import { learnPositions } from './stored-positions.ts'
+import { entityExcuses } from './entity-exceptions.ts'
 
 /** The most differences that are reported for one sink. */
 const MAX_REPORTED = 20
@@ -50,7 +51,7 @@ export async function compareState(
 export async function findAllowedLosses(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
   const { differences } = await compareState(references, sinks, definition, { confirms: true, acceptsLoss: false })
   return differences
-    .filter(({ difference, drift }) => difference === 'missing' || (difference === 'changed' && drift !== 'surplus'))
+    .filter(({ difference, drift }) => difference === 'missing' || (difference !== 'repeated' && drift !== 'surplus'))
     .map(({ writers }) => writers.map(({ id }) => id))
 }
 
@@ -269,7 +270,9 @@ class StateComparison {
       if (one.kind === 'repeated' && ofIdle.has(signatureOf(one.actual!))) return false
       const own = this.sinks.of(sink)
       if (isAllowed(one, behaviour, { allowed: withoutLoss(own.allowed) }, withoutLoss(this.allowed))) return false
-      if (!this.acceptsLoss || !isAllowed(one, behaviour, own, this.allowed)) return true
+      const isLoss =
+        isAllowed(one, behaviour, own, this.allowed) || isAllowedLossOfStep(one, behaviour, this.actual, this.allowed)
+      if (!this.acceptsLoss || !isLoss) return true
       this.hasAllowedLoss = true
       return false
     })
@@ -292,28 +295,7 @@ class StateComparison {
       const unknown = { code: 'reference-failed', text } as const
       return { differences: [], coverage: [], hasComparedValues: false, unused: [], unknown }
     }
-    const differences: StateEvidence[] = []
-    const times: StateEvidence[] = []
-    const [ofCache] = this.references.cachedTopics.flatMap(one => one.unknown ?? [])
-    let unknown: StateResult['unknown'] = ofCache === undefined ? undefined : { code: 'batch-unknown', text: ofCache }
-    for (const [sink, found] of suspects) {
-      const uncertain = whyUncertain({
-        trial,
-        reference,
-        selection: this.references.selection,
-        inOtherOrders: [...this.inOtherOrders],
-        withOtherSteps: [...this.withOtherSteps],
-        differences: (one, other) => comparer.differences(sink, one, other),
-      })
-      for (const difference of found.slice(0, MAX_REPORTED)) {
-        const evidence = evidenceOf(sink, difference, this.behaviourOf(sink), { trial, reference })
-        const ofBatch = this.batched.get(sink)?.(difference) ? 'batch-unknown' : undefined
-        const code = this.hasFindings ? 'after-finding' : (uncertain(difference) ?? ofBatch)
-        if (this.warnsOfTimes && difference.laterMs !== undefined) times.push(...(code === undefined ? [evidence] : []))
-        else if (code === undefined) differences.push({ ...evidence, ...this.shortTopics() })
-        else unknown ??= { code, text: unknownText(code, evidence, this.sinks) }
-      }
-    }
+    const { differences, times, excused, unknown } = this.classify(suspects)
     // Tables of reference data are compared too, but listing them would suggest that the input has tested them.
     const written = comparer
       .sinksIn([reference, trial])
@@ -330,6 +312,7 @@ class StateComparison {
     const mismatches = findMismatches(comparer, this.sinks, [this.baseline, reference], trial)
     return {
       differences,
+      ...(excused.size > 0 && { excused: Object.fromEntries(excused) }),
       ...(begun.length > 0 && { begun }),
       ...(shiftedTimes.length > 0 && { shiftedTimes }),
       ...(mismatches.length > 0 && { mismatches }),
@@ -340,6 +323,41 @@ class StateComparison {
       unused,
       unknown,
     }
+  }
+
+  /** Sorts the unexplained differences into findings, warnings, exceptions, and a reason for an unknown verdict. */
+  private classify(suspects: Suspects) {
+    const { comparer, sinks, actual: trial, expected: reference } = this
+    const [differences, times]: [StateEvidence[], StateEvidence[]] = [[], []]
+    const excused = new Map<number, EntityException>()
+    const [ofCache] = this.references.cachedTopics.flatMap(one => one.unknown ?? [])
+    let unknown: StateResult['unknown'] = ofCache === undefined ? undefined : { code: 'batch-unknown', text: ofCache }
+    for (const [sink, found] of suspects) {
+      const runs: ComparedRuns = {
+        trial,
+        reference,
+        sinks,
+        selection: this.references.selection,
+        inOtherOrders: [...this.inOtherOrders],
+        withOtherSteps: [...this.withOtherSteps],
+        differences: (one, other) => comparer.differences(sink, one, other),
+      }
+      const [uncertain, excuseOf] = [whyUncertain(runs), entityExcuses(runs)]
+      const unexcused = found.filter(difference => {
+        const excuse = excuseOf(difference, uncertain(difference))
+        for (const { id } of excuse?.steps ?? []) excused.set(id, excuse!.exception)
+        return excuse === undefined
+      })
+      for (const difference of unexcused.slice(0, MAX_REPORTED)) {
+        const evidence = evidenceOf(sink, difference, this.behaviourOf(sink), runs)
+        const ofBatch = this.batched.get(sink)?.(difference) ? 'batch-unknown' : undefined
+        const code = this.hasFindings ? 'after-finding' : (uncertain(difference) ?? ofBatch)
+        if (this.warnsOfTimes && difference.laterMs !== undefined) times.push(...(code === undefined ? [evidence] : []))
+        else if (code === undefined) differences.push({ ...evidence, ...shortTopics(comparer, runs) })
+        else unknown ??= { code, text: unknownText(code, evidence, sinks) }
+      }
+    }
+    return { differences, times, excused, unknown }
   }
 
   private shiftedTimesIn(sink: string): readonly ShiftedTime[] {
@@ -360,19 +378,6 @@ class StateComparison {
       const steps = explaining !== undefined && withOtherSteps.has(explaining) ? explaining.steps : []
       return steps.flatMap(({ id }) => (effective.has(id) ? [] : id))
     })
-  }
-
-  /**
-   * Lists the intermediate topics that have fewer records than in the reference run. Their values are not compared, but
-   * a lost record there may explain a difference downstream.
-   */
-  private shortTopics(): Pick<StateEvidence, 'shortTopics'> {
-    const shortTopics = [...this.actual.intermediate].flatMap(place => {
-      const countIn = (run: RunObservation): number => this.comparer.rowsOf(run, place).length
-      const [expected, actual] = [countIn(this.expected), countIn(this.actual)]
-      return actual < expected ? { place, expected, actual } : []
-    })
-    return shortTopics.length === 0 ? {} : { shortTopics }
   }
 
   /**

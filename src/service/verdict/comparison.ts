@@ -16,6 +16,8 @@ export interface IdExceptions {
   readonly uncertain?: ByStep<readonly string[]>
   /** Steps that write, but leave their id in no sink. Only the state shows whether they were handled. */
   readonly withoutId?: readonly number[]
+  /** Steps that have no side effect, and have none in a reference run either. */
+  readonly ignored?: ByStep<'filtered' | 'incomplete-entity'>
   /** The required sinks that a step reaches if the trial waits longer. An empty list stands for all of them. */
   readonly late?: ByStep<readonly string[]>
   /** Steps that become dead letters if the trial waits longer. With `isMention`, the id is only part of a message. */
@@ -24,8 +26,12 @@ export interface IdExceptions {
   readonly copies?: ByStep<Readonly<Record<string, number>>>
 }
 
+export type EntityException = 'racing-steps' | 'incomplete-entity'
+
 export interface StateResult {
   readonly differences: readonly StateEvidence[]
+  /** The steps of the entities whose rows have needed an exception. */
+  readonly excused?: ByStep<EntityException>
   /** Differences in times from the clock, if the definition has no `conditions`. They are only warnings. */
   readonly times?: readonly StateEvidence[]
   /**
@@ -100,7 +106,7 @@ export interface ServiceComparison {
   readonly shortfalls?: readonly TopicShortfall[]
   /** Whether a reference run accepts the last step that real processes have kept refusing. Otherwise absent. */
   readonly acceptsRefusedStep?: boolean
-  /** Why this trial of an input variant proves nothing. */
+  /** How the service rejects the varied input of this trial without faults. Its findings then prove nothing. */
   readonly variantRejection?: string
 }
 

@@ -86,7 +86,7 @@ export function defaultVerdict(
   const hasValues = checksState && state?.hasComparedValues === true
   const others = skipped.length > 0 ? found.filter(({ anomaly }) => anomaly !== NEW_GROUP) : found
   return {
-    findings: skipped.length > 0 ? skipped : [...found.map(withBaselineEvidence(baseline, run)), ...damage.findings],
+    findings: [...skipped, ...others.map(withBaselineEvidence(baseline, run)), ...damage.findings],
     risks: damage.risks,
     acceptedRepeats: isDefault ? repeatFindings(checked, true) : [],
     isAllSkipped: skipped.length > 0,

@@ -23,6 +23,7 @@ import { stepsWithoutId } from './steps-without-id.ts'
 import { ordersFor } from '../baseline/commit-order.ts'
 import { isOnlyMentioned } from './guessed-dead-letters.ts'
 import { withoutRefused } from './large-records.ts'
+import { findIgnoredSteps } from './ignored-steps.ts'
 
 const isLacking = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
 
@@ -55,7 +56,9 @@ export async function findExceptions(
   exceptions = withoutRefused(await withBatchedTopics(exceptions, references, baseline, sinks), trial)
   if (!sinks.areDeclared && trial.realTime)
     exceptions = await withBatchedResults(exceptions, references, baseline, sinks)
-  const left = checkIds(trial, { baseline, exceptions }, sinks).filter(isLacking)
+  const lackingNow = () => checkIds(trial, { baseline, exceptions }, sinks).filter(isLacking)
+  exceptions = { ...exceptions, ...(await findIgnoredSteps(lackingNow(), references, sinks)) }
+  const left = lackingNow()
   // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
   const longer = left.length === 0 ? undefined : await references.longer()
   if (longer === undefined) return exceptions
@@ -74,6 +77,22 @@ export async function findExceptions(
   })
   const lateDeadLetters = dead.length > 0 && { lateDeadLetters: Object.fromEntries(dead) }
   return { ...exceptions, late: Object.fromEntries(late), ...lateDeadLetters }
+}
+
+/**
+ * Adds the unnamed steps that become dead letters if the trial waits longer. Only a difference in the state shows that
+ * such a step lacks its result.
+ * @returns undefined if there are none
+ */
+export async function withLateUnnamedSteps(exceptions: IdExceptions, references: TrialReferences, sinks: Sinks) {
+  const { withoutId = [], lateDeadLetters } = exceptions
+  const longer = references.trial.steps.some(({ isUnnamed }) => isUnnamed) ? await references.longer() : undefined
+  const dead = (longer ? locateSteps(longer, sinks) : []).flatMap(({ id, isUnnamed, deadLetters: [sink] }) =>
+    isUnnamed && sink !== undefined && withoutId.includes(id) ? [[id, { sink, isMention: false }] as const] : [],
+  )
+  if (dead.length === 0) return undefined
+  const all = { ...lateDeadLetters, ...Object.fromEntries(dead) }
+  return { ...exceptions, lateDeadLetters: all, withoutId: withoutId.filter(id => !(id in all)) }
 }
 
 /**

@@ -6,10 +6,11 @@ import type { ChangedValue, RowWriter, StateEvidence } from '../../../checkers/s
 import { isSameSink } from '../../base/sink-name.ts'
 import { ANY_VALUE, columnsOf } from '../baseline/sink-model.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import { cellsOf } from '../observation/rows.ts'
+import { cellsOf, inputFields } from '../observation/rows.ts'
 import type { SideEffect } from '../side-effects.ts'
 import { driftOf, type SinkBehaviour } from './allowed-differences.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
+import type { SinkComparer } from './sink-comparer.ts'
 
 const MAX_COLUMNS = 12
 const MAX_NAMING_COLUMNS = 3
@@ -54,9 +55,7 @@ function comesFromInput(
   const isTotal = changes?.updates.has(column) === true && (changes.hasSharedRows || changes.inserts.size === 0)
   const values = new Set(state.flatMap(row => (row.place === place ? cellsOf(row).get(column) : [])))
   if (isTotal || isSummed || values.size > 1) return true
-  const fields = steps.flatMap(({ record, request }) => [
-    ...cellsOf({ place, text: '', fields: { value: record?.value ?? request?.body } }).values(),
-  ])
+  const fields = steps.flatMap(inputFields)
   return fields.some(field => field === expected || (field.length >= MIN_CONTAINED_LENGTH && expected?.includes(field)))
 }
 
@@ -104,4 +103,19 @@ export function evidenceOf(
       ...values.flatMap(value => [`- ${value.column}: ${value.expected}`, `+ ${value.column}: ${value.actual}`]),
     ],
   }
+}
+
+/**
+ * Lists the intermediate topics that have fewer records than in the reference run. Their values are not compared, but a
+ * lost record there may explain a difference downstream.
+ */
+export function shortTopics(
+  comparer: SinkComparer,
+  { trial, reference }: { readonly trial: RunObservation; readonly reference: RunObservation },
+): Pick<StateEvidence, 'shortTopics'> {
+  const short = [...trial.intermediate].flatMap(place => {
+    const [expected, actual] = [comparer.rowsOf(reference, place).length, comparer.rowsOf(trial, place).length]
+    return actual < expected ? { place, expected, actual } : []
+  })
+  return short.length === 0 ? {} : { shortTopics: short }
 }

@@ -7,26 +7,30 @@ import { areWritesAttributed, idsOf } from '../baseline/commit-order.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { type RunObservation, writesById } from '../observation/observation.ts'
 import type { StateUnknown } from './comparison.ts'
-import { changedValues, type RowDifference, signatureOf } from './row-differences.ts'
+import { changedValues, type RowDifference, signatureOf, rowsOf } from './row-differences.ts'
 import { writersOf } from './state-evidence.ts'
 import { differenceText } from './state-findings.ts'
 import type { StepSelection } from './trial-references.ts'
+import { entityStepsIn } from '../observation/entity-effects.ts'
+import { likeliestSteps } from '../observation/unnamed-dead-letters.ts'
+import { idsIn } from '../side-effects.ts'
 
 type Uncertainty = Exclude<StateUnknown, 'reference-failed'>
 
 /** The runs in which one sink is compared. */
-interface ComparedRuns {
+export interface ComparedRuns {
   readonly trial: RunObservation
   /** The reference run that got the steps in the order of the trial's commits. */
   readonly reference: RunObservation
   readonly selection: StepSelection
+  readonly sinks: Sinks
   readonly inOtherOrders: readonly RunObservation[]
   readonly withOtherSteps: readonly RunObservation[]
   differences(expected: RunObservation, actual: RunObservation): readonly RowDifference[]
 }
 
 /** Identifies a difference across reference runs: the row that the trial has, or the one that it lacks. */
-function subjectOf({ expected, actual, key }: RowDifference): string {
+export function subjectOf({ expected, actual, key }: RowDifference): string {
   if (actual !== undefined) return `has ${signatureOf(actual)}`
   const name = expected!.ids.join() || key.map(column => expected!.cells.get(column)).join()
   return `lacks ${name || signatureOf(expected!)}`
@@ -48,16 +52,36 @@ export function whyUncertain(runs: ComparedRuns): (difference: RowDifference) =>
   const ofLeftOut = isAttributed ? [] : withOtherSteps.flatMap(run => differences(reference, run))
   const touched = new Set(ofLeftOut.map(({ expected }) => expected && signatureOf(expected)))
   const pending = pendingSteps(trial, reference)
+  const isGuessed = hasGuessedDeadLetter(runs)
   return difference => {
     const writers = writersOf(difference, reference)
     const mayHaveWritten = (ids: readonly number[]): boolean =>
       ids.some(id => writers.length === 0 || writers.includes(id))
     if (difference.kind !== 'repeated' && mayHaveWritten(pending)) return 'work-pending'
+    if (isGuessed(difference)) return 'indeterminate-step'
     if (mayHaveWritten(partial) || touched.has(difference.expected && signatureOf(difference.expected)))
       return 'indeterminate-step'
     const isRightInSomeOrder = subjects.some(found => !found.has(subjectOf(difference)))
     return isRightInSomeOrder || (!isAttributed && dependsOnOrder(difference)) ? 'order-unknown' : undefined
   }
+}
+
+/**
+ * Tells whether a row belongs to an entity with unnamed steps, and a dead letter does not show which of them it holds.
+ * The reference runs may then have left out the wrong step.
+ */
+function hasGuessedDeadLetter({ trial, selection, sinks }: ComparedRuns): (difference: RowDifference) => boolean {
+  const stepsIn = entityStepsIn(selection.possible.filter(({ isUnnamed }) => isUnnamed))
+  const letters = trial.effects.filter(
+    ({ place, text }) => sinks.of(place).role === 'dead-letter' && idsIn(text).size === 0,
+  )
+  const broken = trial.steps.filter(({ checks }) => checks === 'none')
+  const mayBeAny = letters.filter(letter => stepsIn(letter).length === 0).length > broken.length
+  const guessed = new Set(
+    letters.flatMap(letter => (likeliestSteps(letter, stepsIn(letter))[1] ? stepsIn(letter) : [])),
+  )
+  return difference =>
+    rowsOf(difference).some(({ source }) => stepsIn(source).some(one => mayBeAny || guessed.has(one)))
 }
 
 /**

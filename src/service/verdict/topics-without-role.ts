@@ -13,6 +13,7 @@ import type { RunObservation } from '../observation/observation.ts'
 import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { ServiceComparison } from './comparison.ts'
 import { type CheckedRun, idFindings } from './id-findings.ts'
+import { entityStepsIn } from '../observation/entity-effects.ts'
 
 export function topicsWithoutRole(definition: ResolvedService, run: RunObservation, comparison: ServiceComparison) {
   const { baseline, state } = comparison
@@ -23,7 +24,13 @@ export function topicsWithoutRole(definition: ResolvedService, run: RunObservati
   const isNew = (sink: string): boolean =>
     isTopic(sink) && sinks.of(sink).entry === undefined && !baseline.used.includes(sink)
   const steps = checkIds(run, comparison, sinks)
-  if (!steps.some(({ reached }) => reached.some(isNew))) return []
+  const unnamedIn = entityStepsIn(steps.filter(({ isUnnamed }) => isUnnamed))
+  const differs = (state?.differences[0] ?? state?.unknown) !== undefined
+  const ofUnnamed = new Set(
+    run.effects.flatMap(one => (differs && isNew(one.place) && unnamedIn(one).length > 0 ? one.place : [])),
+  )
+  for (const topic of run.intermediate) ofUnnamed.delete(topic)
+  if (!steps.some(({ reached }) => reached.some(isNew))) return [...ofUnnamed]
   const losses = idFindings({ definition, run, steps, baseline, sinks }).filter(
     ({ anomaly }) => anomaly === 'never-handled' && !allowed.includes(anomaly),
   )
@@ -44,7 +51,7 @@ export function topicsWithoutRole(definition: ResolvedService, run: RunObservati
     const own = step.reached.filter(isNew).sort((a, b) => writtenAt(b) - writtenAt(a))
     return own.filter((topic, at) => (at === 0 || !run.intermediate.has(topic)) && decides(topic, step))
   })
-  return [...new Set(topics)]
+  return [...new Set([...topics, ...ofUnnamed])]
 }
 
 export function whyRoleIsNeeded({ steps, baseline, sinks }: CheckedRun): string | undefined {

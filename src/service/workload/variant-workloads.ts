@@ -3,7 +3,6 @@
  * key. The workloads share the service's databases and modules.
  */
 import type { InputVariants, Workload } from '../../../workloads/contract.ts'
-import { REJECTED_VARIANT } from '../../config/variants.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { hasVariants } from '../feeds/variant-options.ts'
 import { observeRun } from '../observation/observe-run.ts'
@@ -15,6 +14,7 @@ import type { VariableInput } from '../variants/variation.ts'
 import { variableInput, VariedService } from '../variants/varied-service.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
 import { SimulatedReferences } from './simulated-references.ts'
+import { unknownResult } from '../../../checkers/verdict.ts'
 
 type WorkloadOf = (definition: ResolvedService, references: SimulatedReferences) => Workload
 
@@ -86,9 +86,7 @@ function simulated(service: VariedService, references: SimulatedReferences, work
       const found = COMPARISON.in(trial.outside)
       if (found === undefined) return
       const run = observeRun(service.definition, trial)
-      const all = references.of(run, runs)
-      const allowed = (stateCheck ?? 'full') === 'full' ? all : { serial: all.serial }
-      COMPARISON.set(trial.outside, await service.reviewed(run, found, allowed))
+      COMPARISON.set(trial.outside, await service.reviewed(run, found, references.of(run, runs)))
     },
   }
 }
@@ -105,8 +103,7 @@ function asVariant(workload: Workload, variant: string, variants: InputVariants)
       const hasFailedEarly = comparison === undefined && workload.command !== undefined
       const why = hasFailedEarly ? 'the service does not finish it without faults' : comparison?.variantRejection
       if (why === undefined) return workload.check!(history, context, outside)
-      const reason = `the input variant cannot be checked: ${why}`
-      return { checker: workload.name, verdict: 'unknown', findings: [], counts: { [REJECTED_VARIANT]: 1 }, reason }
+      return unknownResult(workload.name, { reason: `the input variant cannot be checked: ${why}` })
     },
   }
 }

@@ -13,7 +13,7 @@ import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
 import { homeOf, reproduceLines, seedCommand } from '../../replay/reproduce-lines.ts'
 import type { SeededFailure } from '../../replay/run-store/report-failure.ts'
 import type { RunOptions } from '../../trial/run-plan.ts'
-import { experimentInputs, reasonOfError } from '../../trial/users/input-variants.ts'
+import { experimentInputs, reasonOfError, variantRunCountsAs } from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
 import type { TrialSummary } from '../trial-summary.ts'
 import type { WorkerOptions } from './options.ts'
@@ -83,7 +83,7 @@ class ExperimentRuns {
       this.isAbandoned = this.done.size > 0 && running.checkOptions.isInterrupted?.() === true
       if (this.isAbandoned) return
       const isTested = variant !== undefined && (await this.hasPoints(variant)) && (await this.runVariant(variant))
-      // Input that the harness has made up must not cost a service its verdict, or an experiment its point.
+      // Input that the harness has made up must not cost an experiment its point.
       if (!isTested && (await this.hasPoints(undefined))) await this.runGiven()
       if (this.isDecided) return
     }
@@ -123,7 +123,7 @@ class ExperimentRuns {
 
   /** @returns false if the run says nothing about the verdict of the experiment */
   private async runVariant(variant: string): Promise<boolean> {
-    const { run, choice, options, workload, running } = this.experiment
+    const { run, choice, workload, running } = this.experiment
     const isRisk = workload.facts!.conditions.variantSeverity === 'risk'
     // The campaign must not hear of a violation that may only be a risk.
     const given = isRisk ? { ...running, host: { ...running.host, onFailure: async () => false } } : running
@@ -131,16 +131,14 @@ class ExperimentRuns {
     const summary = await run(varied, given).catch((error: unknown) => {
       this.dropped[variant] = `in some trials, ${reasonOfError(workload, error)}`
     })
-    if (summary === undefined) return false
-    // A scenario is also unknown if its fault has not fired, which is no mistake of the input.
-    const isOpen = summary.verdict === 'unknown' && options.generate.scenario === undefined
-    if (isOpen || summary.isVariantRejected) this.dropped[variant] = `in some trials, ${summary.reason}`
-    if (isRisk && summary.failure !== undefined) {
+    if (summary === undefined || summary.isUntested === true) return false
+    const countsAs = variantRunCountsAs(workload.facts!.conditions, summary.verdict)
+    if (countsAs === 'warning') this.dropped[variant] = `in some trials, ${summary.reason}`
+    if (countsAs === 'risk') {
       await this.runGiven()
       if (!this.isDecided) this.risks.push(this.riskOf(summary, variant))
-      return false
     }
-    if (summary.verdict === 'unknown' || (isRisk && summary.clusterBug !== undefined)) return false
+    if (countsAs !== 'verdict' || (isRisk && summary.clusterBug !== undefined)) return false
     this.done.set(variant, summary)
     return isDeciding(summary) || isInjected(summary)
   }

@@ -37,11 +37,7 @@ export async function runScheduled(
   const run = (own: TrialChoice, given = running) =>
     new SimulatedTrial(job, options, workload, given).run({ turn, seed: job.seed, choice: own })
   const faults = turn?.experiment?.faults ?? options.generate.scenario
-  const first = await (faults ? runExperiment({ faults, choice, options, workload, running, run }) : run(choice))
-  // Input that the harness has made up must not cost a service its verdict.
-  const summary = schedule && first.isVariantRejected ? await run({}) : first
-  if (schedule && summary !== first)
-    schedule.droppedVariants[first.choice!.variant!] = `in some trials, ${first.reason}`
+  const summary = await (faults ? runExperiment({ faults, choice, options, workload, running, run }) : run(choice))
   const stated = workload.facts?.conditions.stated
   const withResults = (one: TrialSummary, probed?: ConditionResults): TrialSummary => {
     const runs = [...(one.conditions?.runs ?? []), ...(probed?.runs ?? [])]

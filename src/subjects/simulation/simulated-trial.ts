@@ -32,6 +32,7 @@ import { reportInWorker } from './worker-report.ts'
 import { damageIn } from '../../trial/users/damage-risks.ts'
 import { homeOf, reproduceLines, seedCommand } from '../../replay/reproduce-lines.ts'
 import { tokenOf } from '../../trial/input/resolve-token.ts'
+import { deriveVerdict } from '../../../checkers/verdict.ts'
 
 /** Callbacks from a running trial to its campaign. */
 export interface TrialHost {
@@ -112,7 +113,7 @@ export class SimulatedTrial {
       ...followingOf(checked),
       ...failed,
       ...(turn?.experiment && { experiment: { ...turn.experiment, isInjected: wasInjected(plan, result) } }),
-      ...(reason !== undefined && { verdict: 'unknown', reason }),
+      ...(reason !== undefined && { verdict: deriveVerdict({ ...result, reason }), reason, isUntested: true }),
       ...(isRepeated && { isRepeated }),
       ...(nondeterminism && { nondeterminism }),
     }

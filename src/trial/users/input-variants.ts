@@ -10,6 +10,8 @@ import { canBeMixed, mixedName, partsOfVariant } from '../../config/variants.ts'
 import { baselinePlan } from './control-runs.ts'
 import { withMaskedErrors } from './masked-run.ts'
 import { surveyPoints } from './scenario-trial.ts'
+import type { Verdict } from '../../../checkers/contract.ts'
+import type { ResolvedConditions } from '../../config/conditions.ts'
 
 type Progress = Pick<RunOptions, 'progress'>
 
@@ -35,6 +37,18 @@ export async function whyDropped(workload: Workload, name: string, options: Prog
   })
   reasons.set(varied, reason)
   return reason
+}
+
+/**
+ * Says what a finished run with a variant means for its campaign, in both runtimes. No result is discarded: it counts
+ * for the verdict, unless the definition has neither `strict` nor `conditions`.
+ */
+export function variantRunCountsAs(
+  { variantSeverity }: Pick<ResolvedConditions, 'variantSeverity'>,
+  verdict: Verdict,
+): 'verdict' | 'risk' | 'warning' {
+  if (variantSeverity !== 'risk' || verdict === 'valid') return 'verdict'
+  return verdict === 'invalid' ? 'risk' : 'warning'
 }
 
 /** Input that can only give risks must not end a campaign. @throws the error itself for any other input */

@@ -15,7 +15,6 @@ import type { SeededDefinition } from '../../../src/service/feeds/seeds.ts'
 import { variationOf } from '../../../src/service/variants/choose-variants.ts'
 import { entityStepOf, operationIdOf, SINGLE_IDS } from '../../../src/service/variants/mixed-ids.ts'
 import { Template } from '../../../src/service/variants/template.ts'
-import { unnamedSteps } from '../../../src/service/variants/unnamed-steps.ts'
 import { FIRST_ID } from '../../../src/service/side-effects.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { runExperiment } from '../../../src/subjects/simulation/experiment-inputs.ts'
@@ -27,6 +26,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { stockroom } from './stockroom.ts'
+import { variedDefinition } from '../../../src/service/variants/variation.ts'
 
 const file = './samples.jsonl'
 const postgres = {
@@ -130,8 +130,8 @@ it.each([
   const definition = accounts(keeps).serviceDefinition as ResolvedService
   const input = { definition, templates: Template.allOf(definition) }
   const ids = [operationIdOf({ entity: 0, step: 1 }), SINGLE_IDS.first].map(id => FIRST_ID + id)
-  const steps = ids.map(id => ({ id, source: definition.feeds[0]!.name }))
-  expect([...unnamedSteps(input, variationOf(input, SHARED)!, steps).keys()]).toEqual(ids.slice(0, expected))
+  const { originOf } = variedDefinition(input, variationOf(input, SHARED)!)
+  expect(ids.filter(id => originOf!(definition.feeds[0]!.name, id)?.isUnnamed)).toEqual(ids.slice(0, expected))
 })
 
 it('names only the part that a failure needs', async () => {

@@ -1,6 +1,5 @@
 /** Input variants show mistakes that the given input does not, and a correct service passes or rejects them. */
 import { expect, it } from 'vitest'
-import { REJECTED_VARIANT } from '../../../src/config/variants.ts'
 import { variantsOf, whyDropped } from '../../../src/trial/users/input-variants.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
@@ -31,8 +30,7 @@ it("drops an event's own id, and input that the service skips", LONG, async () =
   const workload = stockroom({ env: { SOLD_OUT: 'skips' } })
   expect(await whyDropped(workload, 'shared:value.orderId')).toBeDefined()
   expect(await whyDropped(workload, 'small-seeds')).toBeDefined()
-  const { verdict, results } = await run(workload, 'small-seeds')
-  expect([verdict, results.some(({ counts }) => REJECTED_VARIANT in counts)]).toEqual(['unknown', true])
+  expect((await run(workload, 'small-seeds')).verdict).not.toBe('invalid')
 })
 
 it('lets records of one key overwrite a row only if their order is stated', NIGHTLY, async () => {

@@ -1,8 +1,6 @@
 /** Steps without an id of their own must not fail a correct service, and must still fail a faulty one. */
 import { expect, it } from 'vitest'
-import { withoutDoubts } from '../../../src/service/variants/unnamed-steps.ts'
-import { defaultVerdict } from '../../../src/service/verdict/default-verdict.ts'
-import { type Delivery, type Handler, idOf, type Model, upTo, verdictOf } from '../verdict/model-service.ts'
+import { type Delivery, type Handler, idOf, type Model, upTo, told } from '../verdict/model-service.ts'
 
 /** The records from 6 on are the steps of two entities. */
 const isStep = (n: number): boolean => n >= 6
@@ -12,6 +10,7 @@ const userOf = (n: number) => ({ key: `u-${isStep(n) ? entityOf(n) : idOf(n)}`, 
 const upsert: Handler = ({ n, fault }, world) => {
   const user = userOf(n)
   if (fault === 'dead') world.send('dlq', user)
+  else if (fault === 'entity') world.send('dlq', { key: user.key })
   else if (fault === 'late') world.memory.push(n)
   else if (fault === 'stale' || Number(world.get('users', user.key)?.['version'] ?? -1) < n) world.put('users', user)
 }
@@ -24,31 +23,35 @@ const end: Model['end'] = (world, hasWaitedLong) => {
 }
 const STORES: Model = { handle: upsert, end, sinks: { 'topic dlq': { role: 'dead-letter' } } }
 const PUBLISHES: Model = { handle: publish, sinks: { 'topic out': { delivery: 'at-least-once' } } }
-const STARTS_LATE: Model = { ...STORES, step: n => n % 2 === 1 && { deliveries: [] } }
+const STARTS_LATE: Model = { ...STORES, step: n => n % 2 === 1 && { deliveries: [], missedBy: 'all' } }
 const NINE = upTo(9)
 const TEN = upTo(10)
 
-it.each<[string, Model, readonly Delivery[], readonly string[] | 'rejected']>([
-  ['a dead letter', STORES, [...NINE, [9, 'dead']], 'rejected'],
-  ['a late dead letter', STORES, [...NINE, [9, 'late']], 'rejected'],
-  ['a record in a topic without a role', { handle: upsert }, [...NINE, [9, 'dead']], 'rejected'],
-  ['a step before the first fetch', STARTS_LATE, [0, 2, 4, 6, 8, [7, 'drop']], 'rejected'],
-  ['a copy', PUBLISHES, [...TEN, 7], 'rejected'],
-  ['an allowed loss', { handle: upsert, allowed: ['never-handled'] }, [6, 7, 8, [9, 'late']], 'rejected'],
-  ['a loss', STORES, [...NINE, [9, 'drop']], ['wrong-state']],
-  ['a stale write', STORES, [...TEN, [7, 'stale']], ['wrong-state']],
-  ['a stale write beside a copy', PUBLISHES, [...TEN, [7, 'stale']], ['wrong-state']],
+const INPUT: Omit<Model, 'handle'> = {
+  strict: true,
+  value: n => `${idOf(n)} in ${JSON.stringify(userOf(n))}`,
+  origin: n => isStep(n) && { isVaried: true, entity: entityOf(n), isUnnamed: true },
+}
+
+it.each<[string, Model, readonly Delivery[], string]>([
+  ['a dead letter', STORES, [...NINE, [9, 'dead']], 'deadLetters'],
+  ['a late dead letter', STORES, [...NINE, [9, 'late']], 'deadLetters'],
+  ['a dead letter that names only its entity', STORES, [...NINE, [9, 'entity']], 'unknown'],
+  ['a record in a topic without a role', { handle: upsert }, [...NINE, [9, 'dead']], 'unknown'],
+  ['a step before the first fetch', STARTS_LATE, [0, 2, 4, 6, 8, [7, 'drop']], 'skippedRecords'],
+  ['a copy', PUBLISHES, [...TEN, 7], 'nothing'],
+  ['an allowed loss', { handle: upsert, allowed: ['never-handled'] }, [6, 7, 8, [9, 'late']], 'lostRecords'],
+  ['a loss', STORES, [...NINE, [9, 'drop']], 'wrong-state'],
+  ['a loss after a dead letter of its entity', STORES, [...NINE, [9, 'dead'], [11, 'drop']], 'wrong-state'],
+  ['a loss beside a dead letter of another entity', STORES, [...NINE, [9, 'dead'], [10, 'drop']], 'wrong-state'],
+  ['a stale write', STORES, [...TEN, [7, 'stale']], 'wrong-state'],
+  ['a stale write beside a copy', PUBLISHES, [...TEN, [7, 'stale']], 'wrong-state'],
   [
     'a stale write beside a dead letter with an id',
     STORES,
     [[0, 'dead'], ...TEN.slice(1), [7, 'stale']],
-    ['wrong-state'],
+    'wrong-state',
   ],
 ])('checks %s', async (_, model, deliveries, expected) => {
-  const { compared, findings } = await verdictOf({ strict: true, ...model }, deliveries)
-  expect(findings).not.toEqual([])
-  const unnamed = new Map(TEN.filter(isStep).map(n => [idOf(n), entityOf(n)]))
-  const { comparison, rejection } = await withoutDoubts({ ...compared, unnamed })
-  const left = defaultVerdict(compared.definition, compared.run, comparison).findings.map(({ anomaly }) => anomaly)
-  expect(rejection === undefined ? left : 'rejected').toEqual(expected)
+  expect(await told([{ ...INPUT, ...model }, deliveries])).toBe(expected)
 })

@@ -47,7 +47,38 @@ const forwarding = (handle: Handler): Model => ({
 })
 const claims: Handler = ({ id }, world) => world.claim('bills', id)
 
+const ignoring = (log: boolean): Model => ({
+  handle: (one, world) => (one.n === 20 ? log && world.logError('unknown type') : bills(one, world)),
+  origin: () => ({ isVaried: true }),
+})
+const ACCOUNT = 8_000_000
+/** Four of the requests of one account get no response, and the writes do not show which of them have counted. */
+const CREDITS: Model = {
+  handle: ({ n, fault }, world) => world.add('accounts', ACCOUNT, fault === 'down' ? 100 : 2 ** n),
+  hasRequests: true,
+  origin: () => ({ entity: ACCOUNT }),
+  step: n => n >= 2 && requestOf(n, undefined),
+}
+/** The last writer wins. Each of the two accounts has steps in both partitions, which are delivered together. */
+const accountOf = (n: number): number => ACCOUNT + (n >> 2)
+const RACING: Model = {
+  handle: ({ n }, world) => world.put('accounts', { key: accountOf(n), name: `name ${n}` }),
+  value: n => `name ${n}`,
+  origin: n => ({ entity: accountOf(n), isUnnamed: true }),
+  step: () => ({ deliveries: [0] }),
+}
+
+const COUNTS: Record<string, object> = {
+  'without-id': { 'without-id': 6 },
+  'own-check': { 'own-check': 6 },
+  'incomplete-entity': { 'incomplete-entity': 2, 'no-response': 4 },
+  'racing-steps': { 'racing-steps': 4, 'without-id': 4 },
+}
+
 const STEPS: Record<StepException, Pair> = {
+  filtered: [[ignoring(false), [...upTo(5), 20]], [ignoring(true), [...SIX, 20]], 'never-handled'],
+  'incomplete-entity': both(CREDITS, [0, 1, 2, [3, 'drop'], 4, [5, 'drop']], DOWN, 'unknown'),
+  'racing-steps': both(RACING, [0, 1, 3, 2, 4, 5, 6, 7], [...upTo(8), 0], 'unknown'),
   unchecked: [
     [{ handle: (one, world) => one.n !== 2 && bills(one, world), step: n => n === 2 && { checks: 'repeats' } }, SIX],
     [billing({ checks: 'repeats' }), TWICE],
@@ -116,7 +147,7 @@ const STEPS: Record<StepException, Pair> = {
 
 it.each(Object.entries(STEPS))('the exception %s counts its steps, and has a limit', async (code, pair) => {
   const { outcome, risks, counts } = await verdictOf(...pair[0])
-  const steps = code === 'without-id' || code === 'own-check' ? { [code]: 6 } : { checked: 5, [code]: 1 }
+  const steps = COUNTS[code] ?? { checked: 5, [code]: 1 }
   expect([outcome, risks, counts.steps]).toEqual(['valid', [], steps])
   expect(await told(pair[1])).toBe(pair[2])
 })

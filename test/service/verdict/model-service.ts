@@ -24,6 +24,7 @@ import { compareRun, ownComparison } from '../../../src/service/verdict/compare-
 import type { ServiceComparison } from '../../../src/service/verdict/comparison.ts'
 import { defaultVerdict } from '../../../src/service/verdict/default-verdict.ts'
 import { EPOCH_MS, usToMs } from '../../../src/base/time.ts'
+import type { StepOrigin } from '../../../src/service/feeds/seeds.ts'
 
 type Row = Record<string, string | number | null>
 
@@ -141,8 +142,8 @@ export interface Model extends Partial<ServiceDefinition> {
   readonly start?: (world: World) => void
   /** Runs after the wait for late work. */
   readonly end?: (world: World, hasWaitedLong: boolean) => void
-  /** The value of every record. */
-  readonly value?: string
+  /** The value of each record. */
+  readonly value?: string | ((n: number) => string)
   readonly hasRequests?: boolean
   /** The request that gets a 422 in every run. */
   readonly invalid?: number
@@ -155,6 +156,8 @@ export interface Model extends Partial<ServiceDefinition> {
   readonly baseline?: Partial<RunObservation>
   /** Changes the observation of the trial. */
   readonly trial?: Partial<RunObservation>
+  /** Applies to the steps of all runs, as an input variant does. */
+  readonly origin?: (n: number) => StepOrigin | false
   readonly step?: (n: number) => Partial<ObservedStep> | false
   /** Changes the observation of each reference run of the trial's input. */
   readonly reference?: Partial<RunObservation>
@@ -225,12 +228,14 @@ export const requestOf = (n: number, status: number | undefined): Partial<Observ
 })
 
 function stepOf(
-  { feeds = [], hasRequests, invalid, value = '' }: Model,
+  { feeds = [], hasRequests, invalid, origin, value: given = '' }: Model,
   n: number,
   intervals: readonly StepInterval[],
 ): ObservedStep {
   const { name: source = 'orders', checked = true, times = {} } = feeds[n % feeds.length] ?? {}
+  const value = typeof given === 'string' ? given : given(n)
   return {
+    ...origin?.(n),
     id: idOf(n),
     source,
     times,

@@ -10,13 +10,12 @@ import type { SweepPlan } from '../../../plan/sweep/plan-sweep.ts'
 import { chooseVariants } from '../../../service/variants/choose-variants.ts'
 import { variableInput } from '../../../service/variants/varied-service.ts'
 import { commandOf } from '../../../service/workload/command-workload.ts'
-import { acceptedMix, reasonOfError, unusableVariant } from '../../../trial/users/input-variants.ts'
+import { acceptedMix, reasonOfError, unusableVariant, variantRunCountsAs } from '../../../trial/users/input-variants.ts'
 import type { Scheduler } from '../../core/scheduler.ts'
 import { INTERRUPTED } from '../../core/subject.ts'
 import { confirm, type Confirmed } from '../confirm.ts'
 import { commitsRarely } from '../record-waits.ts'
 import type { ProcessRun } from '../run-processes.ts'
-import { hasStalled } from '../stalled-run.ts'
 import { requestFor } from '../sweep-failures.ts'
 import type { SweepOptions } from '../sweep-options.ts'
 import { failuresOf, verdictOf } from '../sweep-results.ts'
@@ -145,7 +144,7 @@ export class SweepVariants {
   }
 
   private async run(name: string, scheduler: Scheduler<Experiment>, check: Check): Promise<void> {
-    const { plain, seeksRisks } = this
+    const { plain } = this
     const { faults, onExperiment, shrinks = true } = this.options
     const runner = plain.forVariant(name)
     const run = await runner.start({
@@ -159,18 +158,16 @@ export class SweepVariants {
     })
     runner.baseline = run.baseline
     const [{ verdict, reason }, [finding]] = [verdictOf(run), failuresOf(run)]
+    const countsAs = variantRunCountsAs(plain.workload.facts!.conditions, verdict)
     if (verdict === 'valid' && run.finished.some(({ isInjected }) => isInjected)) this.passed.push(name)
     else if (verdict === 'valid') this.dropped[name] = 'no fault has hit it'
-    // The service has finished this input without faults, so a stall counts as it does with any other input.
-    else if (hasStalled(run) && !seeksRisks) await check(run)
-    // Other unknown verdicts, as for racing records, are caused by the generated input, so the variant is dropped.
-    else if (finding === undefined) this.dropped[name] = reason
-    else if (!seeksRisks) await check(run)
+    else if (countsAs === 'verdict') await check(run)
+    else if (countsAs === 'warning') this.dropped[name] = reason
     else {
       const how = { isDefaultCheck: false, isRisk: true, shrinks, deadline: scheduler.deadline }
-      const risk = await confirm(run, finding, { ...how, run: candidate => runner.start(requestFor(candidate)) })
+      const risk = await confirm(run, finding!, { ...how, run: candidate => runner.start(requestFor(candidate)) })
       if (risk.failed > 0) this.risks.push(risk)
-      else this.dropped[name] = `${finding.anomaly} was seen once, and did not come back`
+      else this.dropped[name] = `${finding!.anomaly} was seen once, and did not come back`
     }
   }
 
