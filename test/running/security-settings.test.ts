@@ -8,7 +8,7 @@ import { createServer, type TlsOptions } from 'node:tls'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { clusterAccess } from '../../src/backend/running/client-settings.ts'
 import { RunningCluster } from '../../src/backend/running/running-cluster.ts'
-import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
+import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { trialError } from '../trial-error.ts'
 
@@ -30,6 +30,9 @@ it.each([
   ['', 'security.protocl=SSL'],
   ['', 'secuirty.protocol=SSL'],
   ['', 'SECURITY_PROTOCOL=SSL'],
+  ['', 'secruity.protcol=ssl'],
+  ['', 'security.proto=SASL_SSL'],
+  ['', 'ssl.protocol=SSL'],
   ['', 'producer.security.protocol=SSL'],
   ['security.protocol=PLAINTEXT', 'securityProtocol=SSL'],
   ['', 'ssl.ca.location=ca.crt'],
@@ -50,6 +53,26 @@ it.each([
   [SSL, 'ssl.truststore.type=PKCS11'],
 ])('after %j, %s is refused', (before, line) => {
   expect(() => accessWith([before, line])).toThrow(trialError('input', nameOf(line)))
+})
+
+it.each(['security protocol=SSL', 'export security.protocol="SASL_SSL"', '-X security.protocol=ssl'])(
+  'the line %s, whose name ends at the space, is refused',
+  line => expect(() => accessWith([line])).toThrow(trialError('input', 'security.protocol')),
+)
+
+it.each(['listener.security.protocol.map=SSL:SSL', 'client.id=no-ssl', 'security.protocol=PLAINTEXT\nclient.id=ssl'])(
+  'a file with %j connects without TLS',
+  line => expect(accessWith([line])).toMatchObject({ tls: undefined, warnings: [] }),
+)
+
+it('`trial run` prints a warning even if it cannot connect', async () => {
+  const server = createServer().listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  writeFileSync(join(folder, 'login'), 'sasl.mechanism=PLAIN')
+  const { stderr } = await trial(folder, 'run', '--bootstrap-server', address, '--command-config', 'login')
+  expect(stderr).toMatch(/warning: .*sasl\.mechanism[^]*error: /)
 })
 
 it.each([

@@ -7,6 +7,8 @@ const PROTOCOL = 'security.protocol'
 const SECURITY_SETTING = /^(?:ssl|sasl|security)[._-]/i
 /** As in `producer.security.protocol` or `KAFKA_SECURITY_PROTOCOL`. */
 const PREFIXED_PROTOCOL = /security[._-]?protocol$/i
+/** A name ends at its first space, so the value of `export security.protocol=SSL` has the rest of that line. */
+const SECURE_PROTOCOL = /(?:^|protocol\s*[=:]\s*)["']?(?:SSL|SASL_SSL|SASL_PLAINTEXT)\W*$/i
 
 /** The supported settings that restrict which brokers and algorithms a client accepts. */
 const RESTRICTIONS = [
@@ -41,18 +43,23 @@ export function checkUnusedSettings(settings: PlacedValues, read: ReadonlySet<st
   const unused = [...settings.values()].filter(({ label, text }) => !read.has(label) && text() !== '')
   const usesTls = protocol.endsWith('SSL')
   for (const setting of unused) refuseMisspelling(setting, settings, usesTls)
+  // However its name is spelled, such a value shows that the user does not expect the default, PLAINTEXT.
+  const secure = settings.has(PROTOCOL) ? undefined : unused.find(({ text }) => SECURE_PROTOCOL.test(text()))
+  if (secure !== undefined) throw lacksProtocol(secure, 'names a security protocol')
   const ignored = unused.filter(({ label }) => SECURITY_SETTING.test(label))
   return ignored.map(setting => {
     const { place, label } = setting
     if (usesTls) refuseUnsupported(setting)
-    if (!settings.has(PROTOCOL) && RESTRICTIONS.includes(label)) {
-      const hint = `set ${PROTOCOL} to SSL or SASL_SSL, or to PLAINTEXT to connect without encryption`
-      throw errorAt(place, `${label} needs TLS, but ${PROTOCOL} is not set`, hint)
-    }
+    if (!settings.has(PROTOCOL) && RESTRICTIONS.includes(label)) throw lacksProtocol(setting, 'needs TLS')
     const isDisabled = label.startsWith('ssl.') ? !usesTls : label.startsWith('sasl.') && !protocol.startsWith('SASL')
     const reason = isDisabled ? `, because ${PROTOCOL} is ${protocol}` : ''
     return `${placeText(place)}: ${printableName(label)} is ignored${reason}`
   })
+}
+
+function lacksProtocol({ place, label }: PlacedValue, why: string): Error {
+  const hint = `set ${PROTOCOL} to that of the listener, such as SASL_SSL, or to PLAINTEXT for no encryption`
+  return errorAt(place, `${printableName(label)} ${why}, but ${PROTOCOL} is not set`, hint)
 }
 
 function refuseMisspelling({ place, label, text }: PlacedValue, settings: PlacedValues, usesTls: boolean): void {

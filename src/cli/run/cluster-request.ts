@@ -42,11 +42,16 @@ function refuseMisfits({ workloads, flags, generate, starter, search, verifyEver
 }
 
 /** Asks the cluster what it supports, and leaves out the workloads that need more. @throws TrialError */
-export async function withRunningCluster(given: RunRequest, hasDefaultSeeds: boolean): Promise<RunRequest> {
+export async function withRunningCluster(
+  given: RunRequest,
+  hasDefaultSeeds: boolean,
+  output: CliOutput,
+): Promise<RunRequest> {
   const { flags } = given
   const wanted = given.areNamed || given.isOwn ? given.workloads : NAMES.map(name => findWorkload(name)!)
   refuseMisfits({ ...given, workloads: wanted })
   const access = clusterAccess(flags.bootstrapServer!, flags.commandConfig)
+  for (const warning of access.warnings ?? []) output.warn(`warning: ${warning}`)
   const survey = flags.printConfig === true ? { nodeIds: [], lacked: [] } : await surveyCluster(access)
   const whyNot = (what: string, feature = CLUSTER_WORKLOADS[what]!): string[] =>
     [lackedBy(survey, feature)].flatMap(api => (api === undefined ? [] : `${what} (the cluster lacks ${api})`))
@@ -74,7 +79,6 @@ export async function withRunningCluster(given: RunRequest, hasDefaultSeeds: boo
 /** Runs the campaign, and removes the topics that its trials could not remove. */
 export async function aroundCampaign<T>({ kafka }: RunRequest, output: CliOutput, run: () => Promise<T>): Promise<T> {
   const { access, survey, prefix } = kafka!.running!
-  for (const warning of access.warnings ?? []) output.warn(`warning: ${warning}`)
   const where = `${count(survey.nodeIds.length, 'broker')} at ${addressText(access.bootstrap[0]!)}`
   output.note(`${where}; the topics, groups and transactional ids of this run begin with ${prefix}`)
   const cluster = new RunningCluster(access, prefix)

@@ -14,10 +14,14 @@ export const KAFKA_HOME_HELP = 'a distribution or a built checkout of Kafka; def
 const DEFAULT_TRIALS = 10
 
 /** @throws TrialError('usage') for what real brokers cannot do */
-export async function withBackend(request: RunRequest, hasDefaultSeeds: boolean): Promise<RunRequest> {
+export async function withBackend(
+  request: RunRequest,
+  hasDefaultSeeds: boolean,
+  output: CliOutput,
+): Promise<RunRequest> {
   const { flags, trials } = request
   if (flags.bootstrapServer !== undefined)
-    return (await import('./cluster-request.ts')).withRunningCluster(request, hasDefaultSeeds)
+    return (await import('./cluster-request.ts')).withRunningCluster(request, hasDefaultSeeds, output)
   if (oneOf('backend', flags.backend ?? 'simulated', BACKENDS) === 'simulated') return request
   const problem = problemOf(request)
   if (problem !== undefined) throw new TrialError('usage', `--backend kafka ${problem[0]}`, problem[1])

@@ -86,7 +86,7 @@ async function mergedRequest(
     if (merged.shard !== undefined && !typed.includes('shard'))
       output.warn(`warning: the setting shard=${merged.shard} also divides sweeps; --shard 1/1 runs all experiments`)
     const flags = typed.includes('faults') ? { ...others, faults } : others
-    return withBackend(requestOf(flags, names, loaded, true), false)
+    return withBackend(requestOf(flags, names, loaded, true), false, output)
   }
   // An empty variable is no setting, but `--redis "$URL"` with an empty one is a mistake.
   const isLocal = redis === '' && given.redis === undefined
@@ -101,7 +101,7 @@ async function mergedRequest(
       ...requestOf(merged, names, loaded, isDefault('seeds') && !areBothSet, !isDefault('faults')),
       ...fleet,
     }
-    return withBackend(fresh, isDefault('seeds') && merged.seeds === given.seeds)
+    return withBackend(fresh, isDefault('seeds') && merged.seeds === given.seeds, output)
   }
   const { request } = stored
   const flags = resumedFlags(typed, merged, stored)
@@ -111,6 +111,7 @@ async function mergedRequest(
   return withBackend(
     { ...resumed, ...stored.files, ...thresholds, stored, ...fleet },
     hasDefaultSeeds && flags.seeds === given.seeds,
+    output,
   )
 }
 
