@@ -185,6 +185,10 @@ describe('columns that were guessed', () => {
     ['value.id', 'type:Order\t{"id":%}', '456', 'invalid'],
     ['key', 'Partition:0,Offset:@,k%,{}', '321', 'valid'],
     ['key', 'Partition:0:Offset:@:k%:{}', '321', 'valid'],
+    ['key', 'Partition:0||Offset:@||k%||{}', '321', 'valid'],
+    ['key', 'Partition:0::Offset:@::k%::{}', '321', 'valid'],
+    ['key', 'Partition:0-|-Offset:@-|-k%-|-{}', '321', 'valid'],
+    ['key', 'Partition:0||Offset:@||k%||{}', '133', 'invalid'],
     ['key', 'Partition:0,Offset:@,k%,{}', '133', 'invalid'],
   ])('leave the verdict on the %s of %j with the outputs %j %s', (id, format, outputs, verdict) => {
     expect(check(lines(format), lines(format, outputs), { id, drained: true }).verdict).toBe(verdict)

@@ -68,8 +68,8 @@ function pastedRecords({ text, line }: DumpEntry, { path, wantsValue }: DumpRead
   const records = parsedValues(pasted).map(({ found, data }): DumpRecord => {
     const [before] = found.columns
     if (before === undefined) return { ...ofJson(data, found.line, found.json), isExact: true }
-    const [separator] = /^ ?\W? ?/.exec(text.slice(text.indexOf(before) + before.length))!
-    const key = withoutMetadata(before, separator)
+    const [ending] = /^ ?\W? ?/.exec(text.slice(text.indexOf(before) + before.length))!
+    const { key, separator } = keyAndSeparator(before, ending)
     const guess = wantsValue
       ? undefined
       : `the text before the separator ${JSON.stringify(separator)} was taken for the key`
@@ -98,13 +98,23 @@ function parsedValues(pasted: PastedJson) {
   }
 }
 
-/** The console consumer prints its `key.separator` after each column of metadata, too. */
-function withoutMetadata(columns: string, separator: string): string {
-  for (let rest = columns; ;) {
-    const [first = ''] = /^[A-Za-z]+:-?\w+|^\w+/.exec(rest) ?? []
-    if (!isMetadataColumn(first) || (rest !== first && !rest.startsWith(separator, first.length))) return rest
-    rest = rest.slice(first.length + separator.length)
-  }
+function leadingMetadata(columns: string): string | undefined {
+  const [first = ''] = /^[A-Za-z]+:-?\w+|^\w+/.exec(columns) ?? []
+  return isMetadataColumn(first) ? first : undefined
+}
+
+/**
+ * The console consumer prints its `key.separator` after each column of metadata, too, which shows how long it is.
+ * @param ending the last sign before the value, with its spaces
+ */
+function keyAndSeparator(before: string, ending: string): { key: string; separator: string } {
+  let rest = before + ending
+  let column = leadingMetadata(rest)
+  if (column === undefined) return { key: before, separator: ending }
+  const [, separator = ending] = /^(\W{1,16})(?:.*\1)?$/.exec(rest.slice(column.length)) ?? []
+  for (; column !== undefined && rest.startsWith(separator, column.length); column = leadingMetadata(rest))
+    rest = rest.slice(column.length + separator.length)
+  return { key: rest.slice(0, rest.length - separator.length), separator }
 }
 
 /** The console consumer prints metadata, headers, key and value, with tabs between them. A value may have tabs, too. */
