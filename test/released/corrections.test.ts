@@ -78,6 +78,13 @@ it.each([
   expect([named(plan).length, named({ ...plan, ...change }).length]).toEqual([0, 1])
 })
 
+it.each([true, false])('the correction of O_SYNC concerns a crash only if the power fails: %s', machine => {
+  const action = { kind: 'crash', machine, target: { host: 'billing-1' }, durationUs: 1 } as const
+  const faults = [{ ...plan.faults[0]!, action }]
+  const rules = correctedRules('80e967c2', { ...plan, workload: 'billing', faults }, () => true)
+  expect(rules.some(rule => rule.includes('O_SYNC'))).toBe(machine)
+})
+
 it('a build whose id begins like that of a release does not take its tokens for its own', () => {
   expect(buildBitsOf(build)).toBe(content.buildBits)
   expect(releaseOfBuildBits(buildBitsOf(`${build.slice(0, 4)}000000000000`))).toBeUndefined()

@@ -180,7 +180,7 @@ const CORRECTIONS: Corrections = {
       rule: 'a service that commits without faults is not reported as one that never commits',
     },
     {
-      concerns: plan => isUsers(plan) && plan.faults.length > 0,
+      concerns: plan => isUsers(plan) && plan.faults.some(({ action }) => 'machine' in action && action.machine),
       rule: 'what a service writes to a file with O_SYNC or O_DSYNC survives a power failure',
     },
     ...['never-handled', 'wrong-state', 'handled-twice'].map(anomaly => ({
