@@ -229,6 +229,8 @@ export interface PlaceCounts {
   readonly unfed?: readonly string[]
   /** All steps that were sent, by the exception that they needed. The calls of an API are not among them. */
   readonly steps?: { readonly [Account in StepException | 'checked' | 'unexcused']?: number }
+  /** The steps with the exception `filtered`, by their sample or else their topic; absent: none. */
+  readonly filtered?: Readonly<Record<string, number>>
   /** The equal copies that topics with at-least-once delivery have accepted; absent: none. */
   readonly copies?: number
   /** The anomalies that each entry of `sinks` accepts; absent: none. */

@@ -85,7 +85,9 @@ export const STEP_EXCEPTIONS = {
   },
   filtered: {
     label: 'ignored by the service',
-    evidence: 'A step of an input variant has no side effect without faults either.',
+    evidence:
+      'The feed has `filtered: true`, and no step with the same content has a side effect without faults. For a step of ' +
+      'an input variant, it suffices that the step has none in the reference run.',
     limit: 'The service got the step, and has no error for it without faults. Another step of its feed has a result.',
     beyond: '`never-handled`, or unknown if the service rejects the input of the variant',
   },

@@ -82,7 +82,18 @@ const FIELDS = [
   ...PROGRAM_FIELDS,
 ]
 const TOPIC_FIELDS = ['name', 'partitions', 'replicationFactor', 'configs', 'schema', 'keySchema']
-const FEED_FIELDS = [...TOPIC_FIELDS, 'value', 'samples', 'key', 'headers', 'seed', 'vary', 'checked', 'times']
+const FEED_FIELDS = [
+  ...TOPIC_FIELDS,
+  'value',
+  'samples',
+  'key',
+  'headers',
+  'seed',
+  'vary',
+  'checked',
+  'filtered',
+  'times',
+]
 const PROTOCOLS = ['kafka', 'postgres', ...STORE_NAMES, 'http']
 const RESTARTS = ['always', 'on-failure', 'never']
 const MAX_INSTANCES = 100

@@ -17,7 +17,7 @@ export const hasOnlyCalls = ({ api, feeds = [], requests = [], entities = [] }: 
   api !== undefined && entities.length === 0 && [...feeds, ...requests].every(({ checked }) => checked === false)
 
 /** Before `strict` existed, the mere presence of `sinks` asked for the strict check of the state. */
-const checksState = (given: Partial<ServiceDefinition>): boolean =>
+export const checksState = (given: Partial<ServiceDefinition>): boolean =>
   given.sinks !== undefined || (given.strict === true && !hasOnlyCalls(given))
 
 export const usesDefaultCheck = (given: Partial<ServiceDefinition>): boolean =>

@@ -128,6 +128,12 @@ export interface FedTopicDefinition extends WrittenTopicDefinition {
    */
   readonly checked?: boolean
   /**
+   * True: the service ignores some kinds of these records. A record then needs no side effect if no record with its
+   * value has one without faults, and the service logs no error for it. It needs `strict`.
+   * @default false
+   */
+  readonly filtered?: boolean
+  /**
    * How many side effects each record has in a sink, if not one. Fewer are `never-handled`, more `handled-twice`.
    * @example { 'table entries': 2 }
    */

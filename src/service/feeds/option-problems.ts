@@ -13,6 +13,7 @@ import { bytesOf } from '../../../workloads/user/input/stored-data.ts'
 import { hasMagicByte, orderedFeedsOf, orderedRoutesOf, type WithFeeds } from './options.ts'
 import { samplePart } from '../../../workloads/user/input/record-parts.ts'
 import { USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
+import { loadedSamplesOf } from './samples/sampled-input.ts'
 
 export const OPTION_FIELDS = ['ordered', 'brokenRecords', 'lateTopics', 'backlog', 'limits', 'conditions']
 const MAX_BACKLOG = 10_000
@@ -61,7 +62,9 @@ export function checkFeedOptions(definition: WithFeeds, refuse: Refuse): void {
 const isFlagOrSome = (value: unknown, known: readonly string[]): boolean =>
   typeof value === 'boolean' || (Array.isArray(value) && value.length > 0 && value.every(one => known.includes(one)))
 
-export function repeatsKeys({ key }: FedTopicDefinition): boolean {
+export function repeatsKeys(feed: FedTopicDefinition): boolean {
+  const { key } = feed
+  if ((loadedSamplesOf(feed)?.steps.length ?? 0) > 1) return true
   if (key === undefined) return true
   const keys = Array.from({ length: TRIED_KEYS }, (_, n) => samplePart(key, FIRST_ID + n, 'k1')).filter(
     one => one !== null,

@@ -38,6 +38,10 @@ export interface StepOrigin {
   readonly entity?: number
   /** That number has replaced the step's id in all fields, so no side effect can have the id. */
   readonly isUnnamed?: true
+  /** The position of its sample in the file. */
+  readonly sample?: number | undefined
+  /** For a step of `entities`, the id of the step before it. */
+  readonly follows?: number
 }
 
 export interface SeededDefinition extends ServiceDefinition {
@@ -65,11 +69,17 @@ export const inputOf = (operation: PlanOperation): string | undefined =>
   operation.f === 'send' ? operation.topic : operation.f === 'request' ? operation.route : undefined
 
 /** @returns undefined if the definition has no seed */
-export function seedsOf(definition: SeededDefinition, plan: readonly PlanOperation[]): Seeds | undefined {
+export function seedsOf(
+  definition: SeededDefinition,
+  plan: readonly PlanOperation[],
+  ofSamples: readonly Seed[] = [],
+): Seeds | undefined {
   const { seed, feeds, requests = [] } = definition
   const inputs = [...feeds, ...routeNames(requests).map((name, at) => ({ name, seed: requests[at]!.seed }))]
   if (seed === undefined && inputs.every(feed => feed.seed === undefined)) return undefined
-  const steps = [seed ?? {}, ...(definition.seedsOfEntities?.(plan) ?? [])].flatMap(one => stepsOf(one, '`seed`'))
+  const steps = [seed ?? {}, ...(definition.seedsOfEntities?.(plan) ?? []), ...ofSamples].flatMap(one =>
+    stepsOf(one, '`seed`'),
+  )
   const [ids, decoys] = [new Set<number>(), new Set<number>()]
   for (const [index, { name, seed: rowsOf }] of inputs.entries()) {
     if (rowsOf === undefined) continue

@@ -23,7 +23,7 @@ import { serializedNumber } from './serialized-numbers.ts'
 import { toJson } from '../../../workloads/user/input/stored-data.ts'
 import { Responses } from './responses.ts'
 import { withoutDecoyPlaces } from './seeded-rows.ts'
-import { type Seeds, seedsOf } from './seeds.ts'
+import { type Seeds, seedsOf, type StepOrigin } from './seeds.ts'
 import type { RecordParts } from '../../../workloads/user/input/record-parts.ts'
 import { storedPartsIn } from '../../../workloads/user/input/store-input.ts'
 import { withBrokenValues } from './broken-records.ts'
@@ -31,6 +31,8 @@ import { payloadOf } from './fed-records.ts'
 import type { StoredStep } from '../input/definition.ts'
 import { storedInputOf } from '../../config/input.ts'
 import { hasOldDates } from './old-dates.ts'
+import { seedsOfSamples } from '../input/sample-steps.ts'
+import { stepOrigins } from '../input/step-origins.ts'
 
 /** Set before the first client of a trial runs. */
 export const TRIAL_FEEDS = optionalKey<TrialFeeds>('service-feeds')
@@ -46,6 +48,7 @@ export class TrialFeeds {
   readonly largeSteps = new Set<number>()
   /** By the id of each step with a name: its entity and that name. */
   readonly stepKinds = new Map<number, string>()
+  readonly origins: ReadonlyMap<number, StepOrigin>
   private readonly ids: ReadonlySet<number>
   readonly schemas: TopicSchemas
   private readonly store: SchemaStore
@@ -63,7 +66,8 @@ export class TrialFeeds {
   }
 
   private constructor(definition: ResolvedService, schemas: TopicSchemas, plan: readonly PlanOperation[]) {
-    this.seeds = seedsOf(definition, plan)
+    this.seeds = seedsOf(definition, plan, seedsOfSamples(definition, plan))
+    this.origins = stepOrigins(definition, plan)
     const sent = plan.flatMap(({ f, id }) => (f === 'send' || f === 'request' ? [FIRST_ID + id] : []))
     this.ids = new Set([...sent, ...(this.seeds?.decoys ?? [])])
     this.input = storedPartsIn(plan)

@@ -9,6 +9,7 @@ import type { SeededDefinition } from '../feeds/seeds.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { isTarget, sourceOf } from './input-steps.ts'
 import type { RecordOffsets } from './kafka-messages.ts'
+import { sampleStepsOf } from '../feeds/samples/sampled-input.ts'
 
 /** Matches the number of an entity. These numbers begin at `FIRST_ENTITY`. */
 const ENTITY_NUMBERS = /(?<!\d)8[01]\d{5}(?!\d)/g
@@ -19,14 +20,15 @@ export class InputRecords implements RecordOffsets {
   readonly hasApi: boolean
   /** Tells whether the injection points of a record trigger no fault. */
   readonly isSpared: (id: number) => boolean
-  private readonly isMixed: boolean
+  private readonly hasEntityNumbers: boolean
   private readonly feeds: ReadonlyMap<number, string>
   /** By `topic-partition`, the offset of each record that no commit has passed. */
   private readonly uncommitted = new Map<string, Map<number, number>>()
 
   constructor(definition: SeededDefinition, operations: readonly PlanOperation[]) {
     this.hasApi = definition.api !== undefined
-    this.isMixed = definition.isSpared !== undefined
+    this.hasEntityNumbers =
+      definition.isSpared !== undefined || (definition.entities ?? []).some(one => sampleStepsOf(one).length > 0)
     this.isSpared = id => definition.isSpared?.(this.feedOf(id), id) === true
     const steps = operations.filter(isInputOperation).filter(step => isTarget(definition, step))
     this.feeds = new Map(steps.map(step => [FIRST_ID + step.id, sourceOf(step)]))
@@ -35,17 +37,16 @@ export class InputRecords implements RecordOffsets {
   readonly has = (id: number): boolean => this.feeds.has(id)
 
   /**
-   * Reads the id from a record's headers. In the mixed input (variants/mixed-input.ts), a record's data may name only
-   * its entity.
+   * Reads the id from a record's headers. The data of an entity's step may name only that entity.
    */
   hiddenIdsOf(record: Pick<ReadRecord, 'headers'>): readonly number[] {
-    const id = this.isMixed ? sendIdOf(record) : undefined
+    const id = this.hasEntityNumbers ? sendIdOf(record) : undefined
     return id !== undefined && this.has(FIRST_ID + id) ? [FIRST_ID + id] : []
   }
 
-  /** Writes `{id}` for the entity numbers of the mixed input, so that its injection points keep their usual names. */
+  /** Writes `{id}` for the numbers of entities, so that injection points keep their usual names. */
   withoutEntities(name: string): string {
-    return this.isMixed ? withoutEntityNumbers(name) : name
+    return this.hasEntityNumbers ? withoutEntityNumbers(name) : name
   }
 
   /** Returns the topic or route of the input with this id. */

@@ -60,6 +60,17 @@ export interface RequestStep {
   readonly checked?: boolean
 }
 
+/**
+ * A step that sends a sample of a feed. A value in `ids` that several samples of the entity share is the same in their
+ * records, and new for each entity. Only the first step of an entity is also sent by itself.
+ */
+export interface SampleStep {
+  /** One of `feeds` that has `samples`. */
+  readonly topic: string
+  /** The position of the sample in its file, from 1. */
+  readonly sample: number
+}
+
 /** A record or an HTTP request. Each step has an id of its own. */
 export type EntityStep = RecordStep | RequestStep
 
@@ -72,8 +83,9 @@ export interface EntityDefinition {
    * @default n => `NAME-${n}`
    */
   readonly key?: (n: number) => string
-  /** A fixed list of steps, an arbitrary of lists, or a function of the key that returns either. */
+  /** A fixed list of steps, an arbitrary of lists, a function of the key that returns either, or a list of samples. */
   readonly steps:
+    | readonly SampleStep[]
     | readonly EntityStep[]
     | ArbitraryOf<readonly EntityStep[]>
     | ((key: string) => readonly EntityStep[] | ArbitraryOf<readonly EntityStep[]>)
@@ -83,6 +95,7 @@ export interface EntityDefinition {
 
 /** A step as the plan stores it. The body of a request is its `value`. */
 export interface StoredStep extends Pick<RequestStep, 'name' | 'method' | 'service' | 'port' | 'checked'> {
+  readonly sample?: number
   readonly path?: string
   readonly value?: RecordData
   /** True if the condition `recordSize` has enlarged the value. */

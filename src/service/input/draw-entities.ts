@@ -13,6 +13,7 @@ import { storedParts } from '../../../workloads/user/input/store-input.ts'
 import { CALLER_HOST } from '../requests/sent-requests.ts'
 import type { StoredStep } from './definition.ts'
 import { type InputDefinition, newEntity } from './generate-entity.ts'
+import { sampleStepsOf } from '../feeds/samples/sampled-input.ts'
 
 /** Ends the generation if the user's arbitrary keeps generating empty lists of steps. */
 const MAX_EMPTY_LISTS = 1_000
@@ -26,7 +27,15 @@ export function withEntities(
   const { records } = service.definition.inputCounts
   if (entities.length === 0) return drafts
   const { minLength: min, maxLength: max } = operationCount(shape, { closeUp: records, full: records })
-  return fc.tuple(drafts, fc.integer({ min, max }), fc.nat()).map(([draft, count, seed]) => {
+  const sampled = entities.map(one => sampleStepsOf(one).length)
+  return fc.tuple(drafts, fc.integer({ min, max }), fc.nat()).map(([draft, usual, seed]) => {
+    // Feeds with samples also get single records, so their entities need fewer steps, but each sample at least once.
+    const count = sampled.includes(0)
+      ? usual
+      : Math.max(
+          usual >> 1,
+          sampled.reduce((sum, length) => sum + length),
+        )
     const { random } = rootOf(`${seed}/entities`)
     const firstKind = random.nextInt(0, entities.length - 1)
     const steps: InputOperation[] = []

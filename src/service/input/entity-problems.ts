@@ -6,6 +6,11 @@ import { checkFields } from '../definition/unknown-fields.ts'
 import type { EntityDefinition } from './definition.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from './generate-entity.ts'
 import { STEP_NAME } from './response-references.ts'
+import { loadedSamplesOf, sampleStepsOf } from '../feeds/samples/sampled-input.ts'
+import { linksOf, stepModels } from './sample-steps.ts'
+import { MAX_MODELS } from '../feeds/samples/model-ids.ts'
+import { lateTopicsOf } from '../feeds/options.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 
 const SAMPLES = 20
 const EXAMPLE = "entities: [{ name: 'order', steps: [{ topic: 'orders', value: (id, key) => ({ id, key }) }] }]"
@@ -23,6 +28,7 @@ export function checkEntities(service: InputDefinition, refuse: Refuse): void {
     if (key !== undefined && typeof key !== 'function') refuse(`has key: ${shown(key)}${place}`, 'n => `order-${n}`')
     if (typeof headers !== 'function' && !isHeaders(headers))
       refuse(`has headers${place} that cannot be sent`, 'give texts or numbers by name')
+    if (sampleStepsOf(entity).length > 0) checkSamples(definition, entity, place, refuse)
     const sample = () =>
       Array.from({ length: SAMPLES }, (_, seed) => newEntity(service, entity, { number: seed + 1, firstId: 1, seed }))
     const steps = sample().flat()
@@ -34,4 +40,34 @@ export function checkEntities(service: InputDefinition, refuse: Refuse): void {
   for (const option of ['brokenRecords', 'backlog', 'lateTopics'] as const)
     if ([definition[option] || []].flat().length > 0)
       refuse(`has \`${option}\`, which does not apply to the steps of entities`, 'give a feed its own `value`')
+}
+
+function checkSamples(definition: ResolvedService, entity: EntityDefinition, place: string, refuse: Refuse): void {
+  const steps = sampleStepsOf(entity)
+  if (steps.length < (entity.steps as readonly unknown[]).length || entity.key !== undefined)
+    refuse(`has samples beside other steps or a \`key\`${place}`, 'add the other steps to the file of the samples')
+  if (definition.defaultCheck && definition.severities.wrongState !== 'failure')
+    refuse(`has samples as steps${place}, which need the comparison of the state`, 'add `strict: true`')
+  for (const step of steps) {
+    checkFields(step, ['topic', 'sample'], place, refuse)
+    const { topic, sample } = step
+    const loaded = loadedSamplesOf(definition.feeds.find(({ name }) => name === topic) ?? {})
+    if (loaded === undefined || lateTopicsOf(definition).includes(topic))
+      return refuse(`has a sample of ${shown(topic)}${place}`, 'name a feed that has `samples`, and is no late topic')
+    const numbers = loaded.samples.map(({ number }) => number)
+    if (!numbers.includes(sample))
+      refuse(
+        `has sample: ${shown(sample)}${place}`,
+        `the samples of '${topic}' are: ${numbers.slice(0, 20).join(', ')}`,
+      )
+    if (loaded.steps.length > MAX_MODELS)
+      refuse(`has over ${MAX_MODELS} samples of '${topic}' as steps`, 'keep one entity of each kind')
+  }
+  const models = stepModels(definition, steps)
+  const unrelated = steps.find((_, at) => linksOf(models[at]!, models).size === 0)
+  if (unrelated !== undefined)
+    refuse(
+      `has sample ${unrelated.sample}${place}, which shares no value in \`ids\` with another step`,
+      'give the samples of an entity the same id, and list that field in `ids`',
+    )
 }

@@ -3,7 +3,7 @@
  * plan. The caller sets their times.
  */
 import { shownValue } from '../../base/shown-value.ts'
-import { chain, isArbitrary, map, type Shrinkable, tuple } from '../../base/shrinkable.ts'
+import { chain, isArbitrary, map, type Shrinkable, tuple, constant } from '../../base/shrinkable.ts'
 import type { InputOperation, StoredEntity } from '../../config/input.ts'
 import { checkParts, evaluate, generatePart } from '../../../workloads/user/input/record-parts.ts'
 import { generateUsable } from '../../../workloads/user/input/store-input.ts'
@@ -13,11 +13,13 @@ import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { routeOf } from '../requests/http-messages.ts'
 import { CALLER_HOST } from '../requests/sent-requests.ts'
 import { FIRST_ID } from '../side-effects.ts'
-import type { EntityDefinition, EntityStep, RecordStep, RequestStep, StoredStep } from './definition.ts'
+import type { EntityDefinition, EntityStep, RecordStep, RequestStep, StoredStep, SampleStep } from './definition.ts'
 import { numberSteps } from './step-lists.ts'
 import { checkReferences, checkStep, checkStepData } from './step-problems.ts'
 import { refuseCredentials } from './value-rules.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
+import { loadedSamplesOf, sampleStepsOf } from '../feeds/samples/sampled-input.ts'
+import { below, draw32 } from '../../base/random.ts'
 
 export interface InputDefinition {
   readonly definition: ResolvedService
@@ -28,7 +30,7 @@ export interface InputDefinition {
 
 /** Whether a feed gets ordinary records. With `entities`, a feed without a `value` only declares their topic. */
 export const hasSingleRecords = ({ entities = [] }: Pick<ResolvedService, 'entities'>, feed: FedTopicDefinition) =>
-  entities.length === 0 || feed.value !== undefined
+  entities.length === 0 || (feed.value !== undefined && loadedSamplesOf(feed)?.singles.length !== 0)
 
 /**
  * Returns the steps of a new entity, with ids from `firstId` on. There may be none.
@@ -51,7 +53,9 @@ export function generateEntity(
   entity: StoredEntity,
   seed: number,
 ): Shrinkable<readonly InputOperation[]> {
-  const { steps: given } = service.definition.entities!.find(({ name }) => name === entity.name)!
+  const kind = service.definition.entities!.find(({ name }) => name === entity.name)!
+  if (sampleStepsOf(kind).length > 0) return generateSamples(service.definition, sampleStepsOf(kind), entity, seed)
+  const given = kind.steps
   const source = typeof given === 'function' ? given(entity.key) : given
   const lists = map(generatePart(source, `${seed}/${entity.firstId}/steps`), list => {
     if (!Array.isArray(list)) throw new Error('`steps` must be a list, or an arbitrary of lists')
@@ -63,6 +67,28 @@ export function generateEntity(
     const all = steps.map(({ step, position }) => generateStep(service, entity, step, position, seed))
     return map(tuple(all), checkReferences)
   })
+}
+
+/**
+ * Every second entity of a kind ends early, because a later step may overwrite what a fault has done to an earlier one.
+ * The first entity of each kind is whole.
+ */
+function generateSamples(
+  { feeds, entities }: ResolvedService,
+  steps: readonly SampleStep[],
+  entity: StoredEntity,
+  seed: number,
+): Shrinkable<readonly InputOperation[]> {
+  const { name, key, firstId } = entity
+  const round = Math.floor((Number(key.slice(name.length + 1)) - 1) / entities!.length)
+  const length = round % 2 === 1 && steps.length > 2 ? 2 + below(draw32(seed, 'steps'), steps.length - 2) : steps.length
+  return map(numberSteps(constant(steps.slice(0, length))), numbered =>
+    numbered.map(({ step: { topic, sample }, position }): InputOperation => {
+      const input = { data: storeData({ name: String(position + 1), sample }), seed, entity }
+      const size = feeds.findIndex(feed => feed.name === topic)
+      return { id: firstId + position, at: 0, client: CALLER_HOST, input, f: 'send', topic, partition: null, key, size }
+    }),
+  )
 }
 
 function generateStep(

@@ -15,6 +15,7 @@ import { brokenKindsOf } from '../feeds/options.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from './generate-entity.ts'
 import { serviceInput } from './service-input.ts'
+import { recordOfStep } from './step-messages.ts'
 
 /** An arbitrary may generate entities with other steps each time. */
 const SAMPLED_ENTITIES = 8
@@ -24,8 +25,9 @@ export function inputFacts(service: InputDefinition): InputFacts {
   const { feeds, entities = [] } = definition
   const { generate } = serviceInput(service)
   const singles = feeds.filter(feed => hasSingleRecords(definition, feed))
-  const keyOf = (send: SendOperation) =>
-    isEntityStep(send) ? send.key : partOf(feeds[send.size]!, 'key', FIRST_ID + send.id, send.key, storedParts(send))
+  const partsOf = (send: SendOperation) =>
+    isEntityStep(send) ? recordOfStep(definition, send, storedParts(send)) : storedParts(send)
+  const keyOf = (send: SendOperation) => partOf(feeds[send.size]!, 'key', FIRST_ID + send.id, send.key, partsOf(send))
   const entity: InputFacts['entity'] = (number, firstId, seed) =>
     entities.length === 0 ? [] : newEntity(service, entities[number % entities.length]!, { number, firstId, seed })
   const sample = { id: 0, at: 0, client: '', f: 'send', partition: null, key: 'k0' } as const
@@ -42,7 +44,7 @@ export function inputFacts(service: InputDefinition): InputFacts {
     entity,
     enlarged(send, bytes) {
       const [feed, stored] = [feeds[send.size]!, storedParts(send)]
-      const usual = partOf(feed, 'value', FIRST_ID + send.id, textOfKey(schemas, feed.name, keyOf(send)), stored)
+      const usual = partOf(feed, 'value', FIRST_ID + send.id, textOfKey(schemas, feed.name, keyOf(send)), partsOf(send))
       const encode = (data: RecordData) => encodePart(schemas, feed.name, 'value', data)
       const value = largeValue(usual, bytes, feed.schema === undefined ? undefined : encode)
       if (value === undefined) return undefined

@@ -19,6 +19,7 @@ import type { RecordData } from '../feeds/definition.ts'
 import { hasOldDates, withOldDates } from '../feeds/old-dates.ts'
 import { generateCall, storedCall } from '../api/draw-calls.ts'
 import { isCall } from '../api/service-api.ts'
+import { recordOfStep } from './step-messages.ts'
 
 export function serviceInput(service: InputDefinition): WorkloadInput {
   const single = singleInput(`service '${service.definition.name}'`, (operation, seed) =>
@@ -91,8 +92,8 @@ function describe(service: InputDefinition, operation: InputOperation): string {
         : value
     const age = operation.ageMs ? ` (${timeSpan(operation.ageMs)} old)` : ''
     if (isEntityStep(operation)) {
-      const value = operation.ageMs && stored.value ? { value: aged(stored.value as RecordData) } : {}
-      return describeRecord(operation.topic, { ...stored, key: operation.key, ...value }) + age
+      const { key, value } = recordOfStep(service.definition, operation, stored)
+      return describeRecord(operation.topic, { ...stored, key, value: value && aged(value) }) + age
     }
     const { key, value } = wholeRecord(service, operation, stored)
     const broken = operation.broken === undefined ? '' : ` (broken: ${operation.broken})`

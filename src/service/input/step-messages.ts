@@ -10,12 +10,15 @@ import type { RequestHeaders } from '../requests/definition.ts'
 import { type RequestMessage, requestOf } from '../requests/http-messages.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import type { StoredStep } from './definition.ts'
+import { recordOfSample } from './sample-steps.ts'
 
 export function recordOfStep(
-  { feeds }: ServiceDefinition,
-  { id, key, size }: SendOperation,
-  { value = null, headers }: StoredStep,
+  definition: ServiceDefinition,
+  operation: SendOperation,
+  { value = null, headers, sample, isLarge }: StoredStep,
 ): Required<RecordParts> {
+  if (sample !== undefined) return { ...recordOfSample(definition, operation), ...(isLarge && { value }) }
+  const [{ feeds }, { id, key, size }] = [definition, operation]
   const ofFeed = evaluate(feeds[size]!.headers, FIRST_ID + id, key)
   // Generated headers of the feed are among the stored ones.
   return { key, value, headers: { ...(isArbitrary(ofFeed) ? {} : (ofFeed as object)), ...headers } }

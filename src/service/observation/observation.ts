@@ -40,6 +40,8 @@ export interface ObservedStep extends StepOrigin {
   readonly isAcknowledged: boolean
   /** What is checked. With `repeats`, the step needs no side effect, but must not have one twice. */
   readonly checks: 'all' | 'repeats' | 'none'
+  /** The definition says that the service ignores some records of this feed. */
+  readonly mayBeFiltered?: true
   /** The expected number of side effects in each sink where that number is not 1. */
   readonly times: Readonly<Record<string, number>>
   /** The times at which a service received the step. */

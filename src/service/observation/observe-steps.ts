@@ -18,6 +18,8 @@ import { EXPIRED_INPUT } from '../../../workloads/user/expired-records.ts'
 import { REPEATED_EVENTS } from '../../../workloads/clients/repeated-events.ts'
 import { FIRST_FINAL_ID } from '../api/service-api.ts'
 import type { SeededDefinition } from '../feeds/seeds.ts'
+import { loadedSamplesOf } from '../feeds/samples/sampled-input.ts'
+import type { FedTopicDefinition } from '../feeds/definition.ts'
 
 /** Offsets by `topic-partition`. */
 type Offsets = ReadonlyMap<string, number>
@@ -51,7 +53,7 @@ export function observeSteps(
   ]
   const all = steps.map((step): ObservedStep => ({
     ...step,
-    ...definition.originOf?.(step.source, step.id),
+    ...(feeds?.origins.get(step.id) ?? definition.originOf?.(step.source, step.id)),
     kind: step.request === undefined ? feeds?.stepKinds.get(step.id) : undefined,
     checks: unchecked.has(step.id) ? 'none' : step.checks,
     ...(feeds?.largeSteps.has(step.id) && { isLarge: true }),
@@ -98,7 +100,8 @@ function recordSteps(
   return [...new Set([...logged.keys(), ...sent.keys()])].map((id): ObservedStep => {
     const record = logged.get(id)
     const source = record?.topic ?? sent.get(id)!
-    const { checked = true, times = {} } = feeds.find(({ name }) => name === source) ?? {}
+    const feed: Partial<FedTopicDefinition> = feeds.find(({ name }) => name === source) ?? {}
+    const { checked = true, times = {}, filtered } = feed
     const step = {
       id,
       source,
@@ -106,6 +109,8 @@ function recordSteps(
       ...(aborted.has(id - FIRST_ID) && { isAborted: true }),
       checks: checked ? 'all' : 'repeats',
       times,
+      sample: loadedSamplesOf(feed)?.sampleOf(id).number,
+      ...(filtered && { mayBeFiltered: filtered }),
     } as const
     if (record === undefined)
       return { ...step, deliveries: [], checks: mayReadAborted && !step.isAcknowledged ? 'none' : step.checks }

@@ -3,6 +3,7 @@ import { groupBy } from '../../base/group-by.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { locateSteps } from './locate-steps.ts'
 import { byStep, type ObservedStep, type RunObservation, writesById } from './observation.ts'
+import { inputFields } from './rows.ts'
 
 /** @param run has sent one step at a time, so a write without an id belongs to the step during which it happened */
 export function stepsWithoutEffect(run: RunObservation, sinks: Sinks): readonly ObservedStep[] {
@@ -19,4 +20,35 @@ export function stepsWithoutEffect(run: RunObservation, sinks: Sinks): readonly 
         results.size + deadLetters.length === 0 && !named.has(id) && !during.get(id)?.length,
     )
   })
+}
+
+/** Those without an error. A service that logs one rejects the step, and one that ignores a whole feed may not work. */
+export function ignoredSteps(run: RunObservation, sinks: Sinks): ReadonlySet<number> {
+  const idle = run.isStuck ? [] : stepsWithoutEffect(run, sinks)
+  const ids = new Set(idle.map(({ id }) => id))
+  const working = new Set(
+    run.steps.flatMap(({ id, source, checks }) => (checks !== 'all' || ids.has(id) ? [] : source)),
+  )
+  const refusals = run.errors.filter(({ isConflict }) => !isConflict)
+  const errors = [byStep(run.intervals, run.loggedErrors), byStep(run.intervals, refusals)]
+  const isIgnored = ({ id, source, deliveries }: ObservedStep): boolean =>
+    deliveries.length > 0 && working.has(source) && errors.every(byId => !byId.get(id)?.length)
+  return new Set(idle.filter(isIgnored).map(({ id }) => id))
+}
+
+/** Equal for steps that differ only in their ids and entities. A sample may have its type in a header. */
+export function contentOfStep(step: ObservedStep): string {
+  const { id, source, sample, entity } = step
+  const fields = JSON.stringify(inputFields(step)).replaceAll(String(id), '{id}')
+  return `${source} ${sample} ${entity === undefined ? fields : fields.replaceAll(String(entity), '{entity}')}`
+}
+
+/** Tells for the content of each step of the run whether the service has ignored all steps with that content. */
+export function filteredContents(run: RunObservation, sinks: Sinks): ReadonlyMap<string, boolean> {
+  const ignored = ignoredSteps(run, sinks)
+  const byContent = groupBy(
+    run.steps.filter(({ checks }) => checks === 'all'),
+    contentOfStep,
+  )
+  return new Map([...byContent].map(([content, steps]) => [content, steps.every(({ id }) => ignored.has(id))]))
 }

@@ -81,7 +81,9 @@ const RANKS = { sampledKey: 4, updated: 3, key: 2, declared: 1 }
 
 function identifyingFields(template: Template, { steps, state, writes }: RunObservation) {
   const updated = [...new Set(writes.flatMap(({ sink, overwrites }) => (overwrites === true ? sink : [])))]
-  const own = steps.filter(({ source }) => source === template.name).slice(0, 4 * template.kinds.length)
+  const own = steps
+    .filter(({ source, kind }) => source === template.name && kind === undefined)
+    .slice(0, 4 * template.kinds.length)
   return own.flatMap(({ id }) => {
     const rows = state.filter(({ text }) => idsIn(text).has(id))
     const selectors = (some: readonly SideEffect[]) => some.map(row => selectorIn(template, id, row))

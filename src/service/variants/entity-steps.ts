@@ -8,10 +8,11 @@ import type { PlanOperation } from '../../config/workload.ts'
 import { lateTopicsOf } from '../feeds/options.ts'
 import { fieldsOfSample } from '../feeds/samples/sample-fields.ts'
 import { FIRST_ID } from '../side-effects.ts'
-import { FIRST_ENTITY, plainName, renumbered } from './field-values.ts'
+import { FIRST_ENTITY, renumbered } from './field-values.ts'
 import { rowsOf, selectorOf } from './seed-rows.ts'
 import { type Fields, isOfKey, type Template } from './template.ts'
 import type { VariableInput, Variation } from './variation.ts'
+import { relationOf } from '../input/sample-steps.ts'
 
 interface Kind {
   readonly template: Template
@@ -37,7 +38,9 @@ const MAX_CHAINS = 4
 
 export function entitySteps({ definition, templates }: VariableInput): Variation | undefined {
   const fed = templates.filter(({ isRequest, name }) => !isRequest && !lateTopicsOf(definition).includes(name))
-  const kinds = fed.flatMap(template => template.kinds.map(model => ({ template, model })))
+  // If the definition says which samples of a feed belong together, nothing is left to guess.
+  const open = fed.filter(({ loaded }) => !loaded?.steps.length)
+  const kinds = open.flatMap(template => template.kinds.map(model => ({ template, model })))
   const [sampled, others] = [kinds.filter(one => one.template.loaded), kinds.filter(one => !one.template.loaded)]
   const chains = [...chainsOfSamples(sampled), ...chainsOfSeeds(others)].slice(0, MAX_CHAINS)
   if (chains.length === 0) return undefined
@@ -107,8 +110,7 @@ function chainsOfSamples(kinds: readonly Kind[]): readonly Chain[] {
       const paths = [...kind.template.identitiesOf(kind.model).keys()].filter(path => original.has(path))
       return paths.map(path => ({ kind, path, value: String(original.get(path)) }))
     })
-  // Short numbers are equal by chance, unless their fields have the same name.
-  const equal = groupBy(identities, ({ path, value }) => (/^\d{1,2}$/.test(value) ? plainName(path) + value : value))
+  const equal = groupBy(identities, ({ path, value }) => relationOf(path, value))
   const related = [...equal.values()].map(fields => ({ fields, members: [...new Set(fields.map(one => one.kind))] }))
   const chains: Chain[] = []
   const used = new Set<Kind>()

@@ -22,6 +22,7 @@ import { growingFields, grownFields, sampledSteps } from './sampled-entities.ts'
 import { stepOfEntity } from './shared-entities.ts'
 import type { Template } from './template.ts'
 import type { RecordChange, VariableInput, Variation } from './variation.ts'
+import { isModelId, ordinaryId } from '../feeds/samples/model-ids.ts'
 
 /** The first number of an entity here. The numbers of the variant `entities` are lower. */
 const FIRST_NUMBER = FIRST_ENTITY + 100_000
@@ -58,7 +59,7 @@ export function mixedInput(
   // Several parts may change the same record. The choice between two of them does not depend on any other part.
   const partOf = (template: Template, id: number) =>
     values
-      .toSorted((a, b) => draw32(0, a.name, id) - draw32(0, b.name, id))
+      .toSorted((a, b) => draw32(0, a.name, ordinaryId(id)) - draw32(0, b.name, ordinaryId(id)))
       .find(({ variation }) => variation.changeOf(template, id) !== undefined)
   const feedOf = (template: Template): MixedFeed => {
     const own = values.filter(({ variation }) => CHAINED_IDS.some(id => variation.changeOf(template, id)))
@@ -98,10 +99,16 @@ export function mixedInput(
 
 /** @returns undefined if the records cannot share this field */
 function stepsOf(input: VariableInput, template: Template, path: string): EntityChanges | undefined {
+  if (template.loaded?.singles.length === 0) return undefined
   const sampled = sampledSteps(template, path)
   const growing = growingFields(template, sampled)
   const modelOf = (id: number, step: number): number => {
-    const { length } = template.loaded?.samples ?? [undefined]
+    const { loaded } = template
+    if (sampled.some(isModelId)) {
+      const kind = sampled[step] ?? sampled[1 + below(draw32(0, 'sample of record', id), sampled.length - 1)]!
+      return loaded!.modelOf(loaded!.sampleOf(kind).number, id)
+    }
+    const length = loaded?.singles.length || 1
     const models = Array.from({ length }, (_, offset) => id + offset)
     const isLike = (kind: number | undefined) => (model: number) => (model - (kind ?? NaN)) % length === 0
     // The first sample of an entity may create it, so that one is not repeated.

@@ -7,15 +7,16 @@ import type { Guard } from '../../config/injection-point.ts'
 import type { InputVariant } from '../../config/variants.ts'
 import { hasNumber, inFormatOf, plainName } from './field-values.ts'
 import { ifItChanges } from './shared-entities.ts'
-import { EXAMINED_IDS, isOfKey } from './template.ts'
+import { isOfKey } from './template.ts'
 import type { VariableInput, Variation } from './variation.ts'
+import { ordinaryId } from '../feeds/samples/model-ids.ts'
 
 const FACTOR = 100
 /** The sum of a trial's amounts should fit into an integer of 32 bits. */
 const MAX_AMOUNT = 20_000_000
 
 /** Hashes the id into a turn. Kinds and amounts cycle by id, so a remainder would always hit the same ones. */
-const turnOf = (id: number, turns: number): number => below(draw32(0, 'variant', id), turns)
+const turnOf = (id: number, turns: number): number => below(draw32(0, 'variant', ordinaryId(id)), turns)
 
 /** All amounts of a record grow by the same factor, so that a total still equals the sum of its parts. */
 export const largeAmounts = (input: VariableInput): Variation | undefined =>
@@ -41,7 +42,9 @@ export const valueNear = (input: VariableInput, path: string, value: string | nu
 /** Returns a variant for each guard: a comparison of a field with a constant that has kept a write from running. */
 export function guardedValues({ templates }: VariableInput, guards: readonly Guard[]): readonly InputVariant[] {
   const sent = new Map<string, Set<string>>()
-  for (const [path, field] of templates.flatMap(template => EXAMINED_IDS.flatMap(id => [...template.fieldsOf(id)])))
+  for (const [path, field] of templates.flatMap(template =>
+    template.examined.flatMap(id => [...template.fieldsOf(id)]),
+  ))
     if (!isOfKey(path)) sent.set(path, (sent.get(path) ?? new Set<string>()).add(String(field)))
   const variantFor = ({ name = '', values }: Guard['left'], other: Guard['left']): readonly InputVariant[] => {
     const [value] = other.values

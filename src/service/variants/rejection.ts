@@ -16,7 +16,7 @@ import { messageOf } from '../registry/codec.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { idsIn, isStored } from '../side-effects.ts'
 import { EXAMINED_IDS } from './template.ts'
-import { stepsWithoutEffect } from '../observation/steps-without-effect.ts'
+import { stepsWithoutEffect, contentOfStep, filteredContents } from '../observation/steps-without-effect.ts'
 
 const MAX_MESSAGE = 120
 
@@ -42,8 +42,9 @@ export function whyRejected(
   }
   const baseline = learnBaseline(definition, [run], learnEndpoints([run]))
   const sinks = new Sinks(definition, baseline)
-  const idle = stepsWithoutEffect(run, sinks).filter(({ id }) => !isExcused(id))
-  // No check can find the place of a skipped step in the order of the others.
+  const filtered = filteredContents(run, sinks)
+  const idle = stepsWithoutEffect(run, sinks).filter(step => !isExcused(step.id) && !filtered.get(contentOfStep(step)))
+  // If earlier steps decide whether a step is skipped, no check can find its place in their order.
   for (const [source, { length }] of groupBy(idle, step => step.source)) {
     const all = run.steps.filter(step => step.source === source && step.checks === 'all')
     return `without faults, ${length} of ${all.length} inputs of ${source} have no side effect`

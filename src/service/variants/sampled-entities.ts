@@ -6,6 +6,7 @@ import { exactNumber } from '../../base/exact-json.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { fieldsOfSample, type FieldValue } from '../feeds/samples/sample-fields.ts'
 import type { Fields, Template } from './template.ts'
+import { FIRST_ID } from '../side-effects.ts'
 
 const INTEGER = /^\d+$/
 const TIME = /^(\d{4}-\d\d-\d\d)(?:([T ])(\d\d:\d\d:\d\d))?/
@@ -19,8 +20,14 @@ const DAY_MS = 86_400_000
 export function sampledSteps(template: Template, path: string): readonly number[] {
   const kinds = template.loaded === undefined ? [] : template.kinds.filter(id => template.identitiesOf(id).has(path))
   const inFile = kinds.toSorted((a, b) => template.sampleOf(a)!.number - template.sampleOf(b)!.number)
-  const groups = groupBy(inFile, id => String(fieldsOfSample(template.sampleOf(id)!).get(path)))
-  const [largest = []] = [...groups.values()].sort((a, b) => b.length - a.length)
+  const valueOf = (id: number): string => String(fieldsOfSample(template.sampleOf(id)!).get(path))
+  const singles = inFile.filter(id => template.loaded!.singles.includes(template.sampleOf(id)!))
+  const declared = (template.loaded?.beginnings ?? []).map(numbers => {
+    const steps = numbers.map(number => template.loaded!.modelOf(number, FIRST_ID))
+    const end = steps.findIndex(id => !template.identitiesOf(id).has(path) || valueOf(id) !== valueOf(steps[0]!))
+    return end < 0 ? steps : steps.slice(0, end)
+  })
+  const [largest = []] = [...declared, ...groupBy(singles, valueOf).values()].sort((a, b) => b.length - a.length)
   return largest.length > 1 ? largest : []
 }
 

@@ -75,6 +75,12 @@ export function mergedRows(rows: readonly TableRow[], entity: number): readonly 
   return merged
 }
 
+/** Joins the seeds of all steps of an entity, so that no row or statement comes twice. */
+export function mergedSeeds(seeds: readonly Seed[], entity: number): readonly Seed[] {
+  const statements = new Set(seeds.filter(seed => typeof seed === 'string'))
+  return [...statements, ...mergedRows(seeds.flatMap(rowsOf), entity).map(row => seedOfRows([row]))]
+}
+
 function isSameRow(one: TableRow, other: TableRow, entity: number): boolean {
   const common = Object.keys(one.row).filter(column => [one, other].every(({ row }) => hasNumber(row[column], entity)))
   return one.table === other.table && common.every(column => String(one.row[column]) === String(other.row[column]))

@@ -12,8 +12,9 @@ import { inputOf } from '../feeds/seeds.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { FIRST_ENTITY, hasNumber, renumbered } from './field-values.ts'
 import { mapRows, mergedRows, quantitiesOf, rowsOf, seedOfRows, selectorOf, withQuantities } from './seed-rows.ts'
-import { EXAMINED_IDS, type Fields, type Template } from './template.ts'
+import { type Fields, type Template, isOfKey } from './template.ts'
 import type { RecordChange, VariableInput, Variation } from './variation.ts'
+import { isModelId, ordinaryId } from '../feeds/samples/model-ids.ts'
 
 /**
  * Entities alternately get five and six consecutive records, so that each kind of record is the first of some entity.
@@ -27,13 +28,15 @@ const SERVED = { entity: 2, service: 4 }
 /** A fault hits the first record of a real process that reaches its point, so that record must take the last item. */
 const SERVED_BY_PROCESSES = 1
 
-const entityOf = (id: number): number => FIRST_ENTITY + Math.floor((id - FIRST_ID) / RECORDS_PER_ENTITY)
+const entityOf = (id: number): number => FIRST_ENTITY + Math.floor((ordinaryId(id) - FIRST_ID) / RECORDS_PER_ENTITY)
 
 export function sharedField(input: VariableInput, path: string): Variation | undefined {
   return ifItChanges(input, {
     changeOf(template, id) {
       // The sample is chosen by a hash, because samples that took turns would never bring two withdrawals in a row.
-      const model = id + below(draw32(0, 'sample of record', id), template.loaded?.samples.length ?? 1)
+      const model = isModelId(id)
+        ? id
+        : id + below(draw32(0, 'sample of record', id), template.loaded?.singles.length || 1)
       const steps = Math.ceil(RECORDS_PER_ENTITY)
       return stepOfEntity(input, template, path, { id, model, number: entityOf(id), steps })
     },
@@ -110,7 +113,7 @@ export function distinctEntities(input: VariableInput): Variation | undefined {
 }
 
 export const ifItChanges = ({ templates }: VariableInput, variation: Variation): Variation | undefined =>
-  templates.some(template => EXAMINED_IDS.some(id => variation.changeOf(template, id))) ? variation : undefined
+  templates.some(template => template.examined.some(id => variation.changeOf(template, id))) ? variation : undefined
 
 /**
  * Returns the change that makes a record share these fields with its entity.
@@ -124,6 +127,8 @@ function sharing(
   { number, isSampled } = { number: entityOf(id), isSampled: false },
 ): RecordChange | undefined {
   if (!template.canShare(fields, id, isSampled)) return undefined
+  // Two entities of the definition with one key would be created twice.
+  if (isModelId(id) && !isSampled && [...fields.keys()].some(isOfKey)) return undefined
   const texts = [...fields.values()].filter(field => String(field) !== String(id))
   const others = [...template.identitiesOf(id)].flatMap(([path, field]) =>
     fields.has(path) || String(field) === String(id) ? [] : field,

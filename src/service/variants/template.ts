@@ -34,6 +34,8 @@ export class Template {
   /** The id of one record of each kind. */
   readonly kinds: readonly number[]
   readonly amounts: readonly string[]
+  /** `EXAMINED_IDS`, and their models for the samples that are steps of entities. */
+  readonly examined: readonly number[]
 
   static allOf({ feeds, requests = [] }: ResolvedService): readonly Template[] {
     const names = [...feeds.map(({ name }) => name), ...routeNames(requests)]
@@ -44,9 +46,11 @@ export class Template {
     this.name = name
     this.given = given
     this.loaded = loadedSamplesOf(given)
+    const models = this.loaded?.steps.flatMap(({ number }) => EXAMINED_IDS.map(id => this.loaded!.modelOf(number, id)))
+    this.examined = [...EXAMINED_IDS, ...(models ?? [])]
     const firsts = new Map<unknown, number>()
     const amounts = new Set<string>()
-    for (const id of EXAMINED_IDS) {
+    for (const id of this.examined) {
       const fields = [...this.fieldsOf(id)]
       const kind = this.sampleOf(id) ?? fields.join().replace(/\d+/g, '')
       if (!firsts.has(kind)) firsts.set(kind, id)
@@ -63,7 +67,7 @@ export class Template {
   }
 
   sampleOf(id: number): Sample | undefined {
-    return this.loaded?.samples[id % this.loaded.samples.length]
+    return this.loaded?.sampleOf(id)
   }
 
   /**

@@ -13,8 +13,9 @@ import { inputOf, type SeededDefinition, type StepOrigin } from '../feeds/seeds.
 import type { RequestDefinition, RequestHeaders } from '../requests/definition.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { renumbered, hasNumber } from './field-values.ts'
-import { mergedRows, rowsOf, seedOfRows } from './seed-rows.ts'
+import { rowsOf, mergedSeeds } from './seed-rows.ts'
 import { exactData, type Fields, type Template } from './template.ts'
+import { sampleStepOf } from '../input/sample-steps.ts'
 
 export interface RecordChange {
   /** New values by path. */
@@ -75,14 +76,16 @@ export function variedDefinition(
     ...(orderedEntityOf && { orderedEntityOf: (source, id) => bySource(orderedEntityOf, source, id) }),
     originOf: (source, id) => bySource(one => originOf(one, id, changes.get(source)!(id)), source, id),
     seedsOfEntities(operations) {
+      const modelOf = (one: PlanOperation): number => sampleStepOf(definition, one)?.own.model ?? FIRST_ID + one.id
       const entities = operations
         .toSorted((a, b) => a.id - b.id)
-        .flatMap(one => changes.get(inputOf(one) ?? '')?.(FIRST_ID + one.id)?.entity ?? [])
-      return [...groupBy(entities, ({ number }) => number)].flatMap(([number, all]) => {
-        const rows = all.flatMap(({ seed }) => rowsOf(seed))
-        const statements = new Set(all.flatMap(({ seed }) => (typeof seed === 'string' ? seed : [])))
-        return [...statements, ...mergedRows(rows, number).map(row => seedOfRows([row]))]
-      })
+        .flatMap(one => changes.get(inputOf(one) ?? '')?.(modelOf(one))?.entity ?? [])
+      return [...groupBy(entities, ({ number }) => number)].flatMap(([number, all]) =>
+        mergedSeeds(
+          all.map(({ seed }) => seed),
+          number,
+        ),
+      )
     },
   }
 }
@@ -92,7 +95,12 @@ function originOf(template: Template, id: number, change: RecordChange | undefin
   const { fields, model = id, entity } = change
   const isReplaced = (path: string): boolean => fields.has(path) && !hasNumber(fields.get(path), id)
   const isUnnamed = [...template.identitiesOf(model).keys()].every(isReplaced)
-  return { isVaried: true, entity: entity.number, ...(isUnnamed && { isUnnamed }) }
+  return {
+    isVaried: true,
+    sample: template.sampleOf(model)?.number,
+    entity: entity.number,
+    ...(isUnnamed && { isUnnamed }),
+  }
 }
 
 function cached(changeOf: Changes): Changes {

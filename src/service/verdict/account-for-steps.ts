@@ -81,12 +81,17 @@ export function accountForSteps(checked: CheckedRun, absences: readonly Absence[
   })
 }
 
-export function countSteps(steps: readonly AccountedStep[]): Pick<PlaceCounts, 'steps' | 'copies'> {
+export function countSteps(steps: readonly AccountedStep[]): Pick<PlaceCounts, 'steps' | 'copies' | 'filtered'> {
   const counts = [...groupBy(steps, ({ account }) => account)].map(([account, { length }]) => [account, length])
   const copies = steps
     .flatMap(({ repeats }) => repeats.filter(({ isCopy }) => isCopy))
     .reduce((sum, { effects, expected }) => sum + effects.length - expected, 0)
-  return { steps: Object.fromEntries(counts), ...(copies > 0 && { copies }) }
+  const ignored = groupBy(
+    steps.filter(({ account }) => account === 'filtered'),
+    ({ source, sample }) => (sample === undefined ? source : `sample ${sample} of ${source}`),
+  )
+  const filtered = Object.fromEntries([...ignored].map(([name, { length }]) => [name, length]))
+  return { steps: Object.fromEntries(counts), ...(ignored.size > 0 && { filtered }), ...(copies > 0 && { copies }) }
 }
 
 /** Returns why the trial is unknown: it has a step that no exception excuses, and that no finding reports. */

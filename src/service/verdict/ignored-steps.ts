@@ -4,11 +4,15 @@
  */
 import { commitOrder } from '../baseline/commit-order.ts'
 import type { Sinks } from '../definition/sinks.ts'
-import { byStep, type RunObservation } from '../observation/observation.ts'
-import { stepsWithoutEffect } from '../observation/steps-without-effect.ts'
+import {
+  stepsWithoutEffect,
+  contentOfStep,
+  filteredContents,
+  ignoredSteps,
+} from '../observation/steps-without-effect.ts'
 import type { CheckedStep } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
-import { hasFailed, type TrialReferences } from './trial-references.ts'
+import type { TrialReferences } from './trial-references.ts'
 
 /** @param lacking the steps that no other exception excuses */
 export async function findIgnoredSteps(
@@ -18,31 +22,35 @@ export async function findIgnoredSteps(
 ): Promise<Pick<IdExceptions, 'ignored'>> {
   const { trial, selection } = references
   const delivered = lacking.filter(({ hasResult, deliveries }) => !hasResult && deliveries.length > 0)
-  const candidates = delivered.filter(({ isVaried }) => isVaried)
-  if (candidates.length === 0) return {}
-  const order = commitOrder(selection.possible, trial.writes)
-  const inQuick = filteredIn(await references.quick(order), sinks)
-  const suspects = candidates.filter(({ id }) => inQuick.has(id))
-  // A quick run may have ended a step before its write.
-  const inPatient = suspects.length === 0 ? inQuick : filteredIn(await references.serial('patient', order), sinks)
-  const filtered = suspects.filter(({ id }) => inPatient.has(id))
+  const mayBeFiltered = delivered.filter(step => step.isVaried ?? step.mayBeFiltered)
+  const filtered = await filteredSteps(mayBeFiltered, references, sinks)
   // If the step that creates an entity has failed, the later steps find nothing to change.
   const incomplete = new Set(trial.steps.flatMap(({ id, entity }) => (selection.optional.has(id) ? entity : [])))
-  const idle = new Set(stepsWithoutEffect(await references.quick(), sinks).map(({ id }) => id))
-  const orphans = candidates.filter(({ id, entity, isUnnamed }) => isUnnamed && incomplete.has(entity) && idle.has(id))
-  const entries = [...orphans.map(({ id }) => [id, 'incomplete-entity']), ...filtered.map(({ id }) => [id, 'filtered'])]
+  const orphans = delivered.filter(({ entity, isUnnamed }) => isUnnamed && incomplete.has(entity))
+  const idle = orphans.length === 0 ? [] : stepsWithoutEffect(await references.quick(), sinks)
+  const entries = [
+    ...idle.flatMap(({ id }) => (orphans.some(one => one.id === id) ? [[id, 'incomplete-entity']] : [])),
+    ...filtered.map(({ id }) => [id, 'filtered']),
+  ]
   return entries.length === 0 ? {} : { ignored: Object.fromEntries(entries) }
 }
 
-/** A service that logs an error rejects the step, and one that ignores a whole feed may not work at all. */
-function filteredIn(run: RunObservation, sinks: Sinks): ReadonlySet<number> {
-  const idle = hasFailed(run) ? [] : stepsWithoutEffect(run, sinks)
-  const ids = new Set(idle.map(({ id }) => id))
-  const working = new Set(
-    run.steps.flatMap(({ id, source, checks }) => (checks !== 'all' || ids.has(id) ? [] : source)),
-  )
-  const refusals = run.errors.filter(({ isConflict }) => !isConflict)
-  const errors = [byStep(run.intervals, run.loggedErrors), byStep(run.intervals, refusals)]
-  const isQuiet = (id: number): boolean => errors.every(byId => !byId.get(id)?.length)
-  return new Set(idle.flatMap(({ id, source }) => (working.has(source) && isQuiet(id) ? id : [])))
+/**
+ * A service that filters ignores every step with the same content. Only a step of an input variant may also be ignored
+ * because of earlier steps, such as an order after the stock has run out: the trial has made that sequence up.
+ */
+async function filteredSteps(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
+  if (steps.length === 0) return []
+  const inBaseline = filteredContents(await references.runs.baseline(), sinks)
+  const known = steps.filter(step => inBaseline.get(contentOfStep(step)) === true)
+  let open = steps.filter(step => !known.includes(step) && (step.isVaried || !inBaseline.has(contentOfStep(step))))
+  const order = commitOrder(references.selection.possible, references.trial.writes)
+  // A quick run may have ended a step before its write.
+  for (const pace of ['quick', 'patient'] as const) {
+    if (open.length === 0) break
+    const run = await references.serial(pace, order)
+    const [ignored, contents] = [ignoredSteps(run, sinks), filteredContents(run, sinks)]
+    open = open.filter(step => ignored.has(step.id) && (step.isVaried || contents.get(contentOfStep(step))))
+  }
+  return [...known, ...open]
 }

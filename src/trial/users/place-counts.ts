@@ -39,6 +39,9 @@ export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts):
   const unfed = [...new Set([...(sum?.unfed ?? []), ...(more.unfed ?? [])])].sort()
   const steps = ACCOUNTS.map(([code]) => [code, (sum?.steps?.[code] ?? 0) + (more.steps?.[code] ?? 0)] as const)
   const copies = (sum?.copies ?? 0) + (more.copies ?? 0)
+  const filtered = Object.keys({ ...sum?.filtered, ...more.filtered })
+    .sort()
+    .map(name => [name, (sum?.filtered?.[name] ?? 0) + (more.filtered?.[name] ?? 0)])
   const apis = [sum?.api ?? [], more.api ?? []].flat()
   const hasState = (sum?.state ?? more.state) !== undefined
   const uncomparedRecords = (sum === undefined ? 0 : uncomparedIn(sum)) + uncomparedIn(more)
@@ -47,6 +50,7 @@ export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts):
     ...(unfed.length > 0 && { unfed }),
     ...((sum?.steps ?? more.steps) && { steps: Object.fromEntries(steps.filter(([, amount]) => amount > 0)) }),
     ...(copies > 0 && { copies }),
+    ...(filtered.length > 0 && { filtered: Object.fromEntries(filtered) }),
     ...((sum?.allowed ?? more.allowed) && { allowed: { ...sum?.allowed, ...more.allowed } }),
     ...((sum?.isStrict ?? more.isStrict) === false && { isStrict: false }),
     ...((sum?.hasOthers ?? more.hasOthers) === true ? { hasOthers: true } : {}),
@@ -126,12 +130,14 @@ function furtherLines(state: readonly SinkCoverage[]): string[] {
 }
 
 /** Accounts for all steps that were sent. Empty if none of them needed an exception beside a user's check. */
-export function sentParts({ steps = {}, copies }: PlaceCounts): string[] {
+export function sentParts({ steps = {}, copies, filtered = {} }: PlaceCounts): string[] {
   const sent = Object.values(steps).reduce((sum, amount) => sum + amount, 0)
   if (sent === (steps.checked ?? steps['own-check'] ?? 0)) return []
   const parts = ACCOUNTS.flatMap(([code, { label }]) => (steps[code] ? `${steps[code]} ${label}` : []))
   const ofCopies = copies === undefined ? [] : [`${count(copies, 'copy', 'copies')} accepted`]
-  return [`${count(sent, 'step')}: ${parts.join(', ')}`, ...ofCopies]
+  const ignored = Object.entries(filtered).map(([name, amount]) => `${name} (${amount})`)
+  const ofIgnored = ignored.length === 0 ? [] : [`ignored: ${ignored.join(', ')}`]
+  return [`${count(sent, 'step')}: ${parts.join(', ')}`, ...ofIgnored, ...ofCopies]
 }
 
 /** A retry topic gets records only in some trials. */

@@ -14,6 +14,8 @@ import { type Sample, samplesOfTopic, scanSamples, wholeEnvelope } from './read-
 import { fieldsOfSample, mapFields, type SampleParts, SHARED_NUMBERS, variedAmount, withId } from './sample-fields.ts'
 import { maskSamples } from './sample-secrets.ts'
 import { readSampleText } from './sample-text.ts'
+import { indexOfModel, isModelId, modelId, ordinaryId } from './model-ids.ts'
+import type { EntityDefinition, SampleStep } from '../../input/definition.ts'
 
 const EXAMPLE = "samples: { file: './orders.jsonl', ids: ['value.orderId'] }"
 /** More than the records of any trial. */
@@ -21,10 +23,25 @@ const MAX_IDS = 20_000
 const LOADED = Symbol.for('kafka-trial.samples')
 
 export interface LoadedSamples {
-  /** They take turns by id. */
   readonly samples: readonly Sample[]
+  /** The samples that need no earlier step. They are sent by themselves, and take turns by id. */
+  readonly singles: readonly Sample[]
+  /** The samples that are steps of `entities`. */
+  readonly steps: readonly Sample[]
+  /** For each entity, the positions of the samples that this feed can send without a step of another topic. */
+  readonly beginnings: readonly (readonly number[])[]
+  readonly ids: ReadonlySet<string>
   readonly amounts: ReadonlySet<string>
   readonly shared: ReadonlySet<string>
+  sampleOf(id: number): Sample
+  /** Returns the model id (see model-ids.ts) for one of `steps`, by its position in the file. */
+  modelOf(sample: number, id: number): number
+}
+
+/** Empty for an entity whose steps are no samples. The definition may not have been validated yet. */
+export function sampleStepsOf(entity: EntityDefinition | undefined): readonly SampleStep[] {
+  const steps: unknown = entity?.steps
+  return Array.isArray(steps) ? steps.filter(step => isObject(step) && 'sample' in step) : []
 }
 
 /** What the functions of a feed or request were made from. */
@@ -60,17 +77,22 @@ export function withSamples(options: ServiceOptions, folder: string): ServiceOpt
   const each = <T extends { readonly samples?: unknown }>(all: readonly T[], change: (one: T) => T): readonly T[] =>
     Array.isArray(all) ? all.map(one => (one?.samples === undefined ? one : change(one))) : all
   const { feeds, requests } = options
+  const entities = Array.isArray(options.entities) ? options.entities.map(sampleStepsOf) : []
   return {
     ...options,
-    ...(feeds && { feeds: each(feeds, feed => sampledFeed(feed, folder, refuse)) }),
+    ...(feeds && { feeds: each(feeds, feed => sampledFeed(feed, { folder, entities }, refuse)) }),
     ...(requests && { requests: each(requests, request => sampledRequest(request, folder, refuse)) }),
   }
 }
 
-function sampledFeed({ samples: given, ...feed }: FedTopicDefinition, folder: string, refuse: Refuse) {
+function sampledFeed(
+  { samples: given, ...feed }: FedTopicDefinition,
+  where: Omit<SamplesPlace, 'place'>,
+  refuse: Refuse,
+) {
   const place = ` for topic '${feed.name}'`
   if (feed.value !== undefined) refuse(`has both \`samples\` and \`value\`${place}`, 'keep one of them')
-  const { samples, partsOf, hidden } = loadSamples(given!, { folder, place, topic: feed.name }, refuse)
+  const { samples, partsOf, hidden } = loadSamples(given!, { ...where, place, topic: feed.name }, refuse)
   const key = (id: number, usual: string | null): RecordData => {
     const own = partsOf(id).key
     return own === undefined ? usual : dataOf(own, feed.keySchema)
@@ -103,6 +125,29 @@ interface SamplesPlace {
   /** For messages. */
   readonly place: string
   readonly topic?: string
+  readonly entities?: readonly (readonly SampleStep[])[]
+}
+
+function bySteps(samples: readonly Sample[], { topic, entities = [] }: SamplesPlace) {
+  const isIn = (all: readonly SampleStep[], { number }: Sample): boolean =>
+    all.some(step => step.topic === topic && step.sample === number)
+  const steps = samples.filter(sample => isIn(entities.flat(), sample))
+  const firsts = entities.flatMap(all => all.slice(0, 1))
+  const singles = samples.filter(sample => !steps.includes(sample) || isIn(firsts, sample))
+  const inTurn = singles.length > 0 ? singles : samples
+  const beginning = (all: readonly SampleStep[]) =>
+    all.filter((_, at) => all.slice(0, at + 1).every(one => one.topic === topic))
+  return {
+    singles,
+    steps,
+    beginnings: entities.map(all => beginning(all).map(({ sample }) => sample)),
+    sampleOf: (id: number): Sample => (isModelId(id) && steps[indexOfModel(id)]) || inTurn[id % inTurn.length]!,
+    modelOf: (sample: number, id: number) =>
+      modelId(
+        steps.findIndex(({ number }) => number === sample),
+        id,
+      ),
+  }
 }
 
 function loadSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refuse) {
@@ -133,19 +178,20 @@ function loadSamples(given: SamplesDefinition, where: SamplesPlace, refuse: Refu
         'change it in the file, or add that field to `ids`',
       )
   }
+  const loaded: LoadedSamples = { samples, ids, amounts, shared, ...bySteps(samples, where) }
   const partsOf = (id: number): SampleParts => {
     const uuids: string[] = []
-    const entity = SHARED_NUMBERS[Math.floor(id / samples.length) % SHARED_NUMBERS.length]!
-    return mapFields(samples[id % samples.length]!, (field, names) => {
+    const round = isModelId(id) ? ordinaryId(id) : Math.floor(id / Math.max(1, loaded.singles.length))
+    const entity = SHARED_NUMBERS[round % SHARED_NUMBERS.length]!
+    return mapFields(loaded.sampleOf(id), (field, names) => {
       const name = names.join('.')
       if (shared.has(name)) return withId(field, entity, uuids)
       if (ids.has(name)) return withId(field, id, uuids)
-      const sent = amounts.has(name) ? variedAmount(field, id) : field
+      const sent = amounts.has(name) ? variedAmount(field, ordinaryId(id)) : field
       // The decimals of 0.1000000 would be mistaken for the id of another record.
       return sent instanceof WrittenNumber && hasId(String(sent)) ? Number(sent) : sent
     })
   }
-  const loaded: LoadedSamples = { samples, amounts, shared }
   return { samples, partsOf, hidden: { ...maskSamples(samples, [...ids, ...shared]), [LOADED]: loaded } }
 }
 

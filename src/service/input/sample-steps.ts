@@ -1,0 +1,129 @@
+/**
+ * Builds the records of an entity whose steps are samples. An identifying value that several of its samples share gets
+ * the number of the entity, and any other gets the id of the step. Plans store only which sample a step is, because
+ * samples may hold secrets, and input variants change their values.
+ */
+import { isOfKey, exactData } from '../variants/template.ts'
+import { FIRST_ENTITY, isPlain, plainName, renumbered } from '../variants/field-values.ts'
+import { mergedSeeds } from '../variants/seed-rows.ts'
+import { type FieldValue, fieldsOfSample, mapFields, type SampleParts } from '../feeds/samples/sample-fields.ts'
+import { dataOf, loadedSamplesOf, sampleStepsOf } from '../feeds/samples/sampled-input.ts'
+import { evaluate, type RecordParts, samplePart } from '../../../workloads/user/input/record-parts.ts'
+import { inputGroups, type InputOperation, storedInputOf } from '../../config/input.ts'
+import type { PlanOperation } from '../../config/workload.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import type { FedTopicDefinition, Seed } from '../feeds/definition.ts'
+import { FIRST_ID } from '../side-effects.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import type { SampleStep } from './definition.ts'
+
+/** These numbers lie between those of the entities that input variants make. */
+const FIRST_NUMBER = FIRST_ENTITY + 50_000
+
+type Definition = Pick<ServiceDefinition, 'feeds' | 'entities'>
+
+interface StepModel {
+  readonly feed: FedTopicDefinition
+  /** Makes the functions of the feed return this step's sample. */
+  readonly model: number
+  /** The sample's own values of the fields in `ids`. */
+  readonly identities: ReadonlyMap<string, string>
+}
+
+export function stepModels({ feeds }: Definition, steps: readonly SampleStep[], firstId = 0): readonly StepModel[] {
+  return steps.map(({ topic, sample }) => {
+    const feed = feeds.find(({ name }) => name === topic)!
+    const loaded = loadedSamplesOf(feed)!
+    const model = loaded.modelOf(sample, FIRST_ID + firstId)
+    const fields = [...fieldsOfSample(loaded.sampleOf(model))].filter(([path]) => loaded.ids.has(path))
+    return { feed, model, identities: new Map(fields.map(([path, field]) => [path, String(field)])) }
+  })
+}
+
+/** @returns undefined unless the operation is a step that was made from a sample */
+export function sampleStepOf(definition: Definition, operation: PlanOperation) {
+  const { entity, data } = storedInputOf(operation) ?? {}
+  if (entity === undefined || !('sample' in JSON.parse(data!))) return undefined
+  const steps = sampleStepsOf(definition.entities?.find(({ name }) => name === entity.name))
+  const position = operation.id - entity.firstId
+  if (steps[position]?.sample !== JSON.parse(data!).sample)
+    throw new TrialError(
+      'config',
+      `entity '${entity.name}' has other steps than in this plan`,
+      'the plan was made with another version of the definition',
+    )
+  const all = stepModels(definition, steps, entity.firstId)
+  return { ...steps[position]!, all, own: all[position]!, entity: FIRST_NUMBER + entity.firstId }
+}
+
+/** Equal results relate two fields. Short numbers are equal by chance, unless their fields have the same name. */
+export const relationOf = (path: string, value: string): string =>
+  /^\d{1,2}$/.test(value) ? `${plainName(path)} ${value}` : value
+
+/** For each field of a step whose value another step has too, the first step and field with that value. */
+export function linksOf(own: StepModel, all: readonly StepModel[]) {
+  const fields = all.flatMap(step => [...step.identities].map(([path, value]) => ({ step, path, value })))
+  const links = [...own.identities].flatMap(([path, value]) => {
+    const same = fields.filter(other => relationOf(other.path, other.value) === relationOf(path, value))
+    return same.some(({ step }) => step !== own) ? [[path, same[0]!] as const] : []
+  })
+  return new Map(links)
+}
+
+/** @param key is used if neither the sample nor the feed has a key */
+function partsOf({ feed, model }: StepModel, key: string): SampleParts {
+  const headers = evaluate(feed.headers ?? {}, model, key)
+  return {
+    key: exactData(evaluate(feed.key ?? key, model, key)),
+    value: exactData(evaluate(feed.value, model, key)),
+    headers,
+  } as SampleParts
+}
+
+export function recordOfSample(definition: Definition, operation: InputOperation): Required<RecordParts> {
+  const { own, all, entity } = sampleStepOf(definition, operation)!
+  const [id, { key }] = [FIRST_ID + operation.id, operation.input!.entity!]
+  const { feed, model, identities } = own
+  const [parts, links] = [partsOf(own, key), linksOf(own, all)]
+  const fields = fieldsOfSample(parts)
+  // Each sample numbers its UUIDs by itself, so a shared value takes its text from the first step that has it.
+  const linkedText = (path: string): string => {
+    const first = links.get(path)!
+    return renumbered(String(fieldsOfSample(partsOf(first.step, key)).get(first.path)), first.step.model, entity)
+  }
+  const isPartOf = (path: string, other: string): boolean =>
+    isOfKey(other) && identities.get(other)?.includes(identities.get(path)!) === true
+  const changed = mapFields(parts, (field, names): FieldValue => {
+    const path = names.join('.')
+    if (links.has(path)) return typeof field === 'string' ? linkedText(path) : Number(linkedText(path))
+    // A key that the feed makes must keep the steps in one partition.
+    if (!identities.has(path)) return renumbered(field, model, isOfKey(path) ? entity : id)
+    const inKey = [...links.keys()].find(other => isPartOf(other, path))
+    if (inKey !== undefined && typeof field === 'string')
+      return renumbered(
+        field.replace(String(fields.get(inKey)), () => linkedText(inKey)),
+        model,
+        entity,
+      )
+    const isKey = [...links.keys()].some(other => isOfKey(other) && identities.get(other) === identities.get(path))
+    return renumbered(field, model, isKey || inKey !== undefined ? entity : id)
+  })
+  return {
+    key: isPlain(evaluate(feed.key, model, key))
+      ? dataOf(changed.key, feed.keySchema)
+      : samplePart(feed.key!, entity, key),
+    value: dataOf(changed.value, feed.schema),
+    headers: isPlain(parts.headers) ? changed.headers : samplePart(feed.headers!, id, key),
+  }
+}
+
+/** Returns the rows that the feeds seed for the number of each entity, since its steps refer to them by that number. */
+export function seedsOfSamples(definition: Definition, plan: readonly PlanOperation[]): readonly Seed[] {
+  return inputGroups(plan).flatMap(([first]) => {
+    const { all = [], entity = 0 } = sampleStepOf(definition, first!) ?? {}
+    return mergedSeeds(
+      all.map(({ feed, model }) => renumbered(feed.seed?.(model) ?? {}, model, entity)),
+      entity,
+    )
+  })
+}
