@@ -155,7 +155,8 @@ export const VALUE_EXCEPTIONS = {
     label: 'different in runs without faults',
     evidence: 'Two runs without faults disagree, as on random keys.',
     limit:
-      'The value is null only where it is null without faults. Two sinks that share it without faults still share it.',
+      'The value is null only where it is null without faults. Two sinks that share it without faults still share it. ' +
+      'A text still has the parts on which those runs agree and which come from the input.',
     beyond: '`wrong-state`; the risk `mismatchedValues`',
   },
   ignored: {

@@ -18,6 +18,7 @@ import type { RunObservation } from '../observation/observation.ts'
 import { type RunState, stateOf, type StateRow } from '../observation/rows.ts'
 import { type RowDifference, rowDifferences } from './row-differences.ts'
 import { ClockTimes } from '../baseline/clock-times.ts'
+import { textDifferences } from './text-differences.ts'
 import { clockColumns, roundedColumns, timeDifferences, type TimedPair } from './time-differences.ts'
 
 export class SinkComparer {
@@ -97,11 +98,9 @@ export class SinkComparer {
     const reason = this.excluded.get(sink)
     if (reason !== undefined) return uncomparable(reason)
     if (!this.models.has(sink)) {
-      const pairs = this.pairs.map(([a, b]): RowsPair => [this.rowsOf(a, sink), this.rowsOf(b, sink)])
+      const pairs = this.pairsOf(sink)
       const seen = [...this.states.values()].flatMap(state => state.get(sink) ?? [])
-      const batches = this.batched.get(sink) ?? []
-      const all = [...pairs, ...(this.moved.get(sink) ?? []), ...batches]
-      const model = learnModel(this.sinks.of(sink), all, seen, batches.length > 0, this.isNumbered)
+      const model = learnModel(this.sinks.of(sink), pairs, seen, this.batched.has(sink), this.isNumbered)
       const timed = this.pairs.flatMap(pair => this.timed(sink, ...pair))
       const dates = this.dates.get(sink) ?? []
       const times = [...new Set([...clockColumns(model, timed), ...dates])]
@@ -121,6 +120,7 @@ export class SinkComparer {
     return [
       ...(found.length > 0 ? found : this.missingCopies(sink, expected, actual)),
       ...this.timed(sink, expected, actual).flatMap(pair => timeDifferences(this.modelOf(sink), pair)),
+      ...this.changedTexts(sink, expected, actual),
     ]
   }
 
@@ -152,6 +152,19 @@ export class SinkComparer {
       compared: reasons.flatMap(one => (one.reason === undefined ? one.column : [])),
       uncompared: reasons.flatMap(one => (one.reason === undefined ? [] : { ...one, reason: one.reason })),
     }
+  }
+
+  private pairsOf(sink: string): readonly RowsPair[] {
+    const repeated = this.pairs.map(([a, b]): RowsPair => [this.rowsOf(a, sink), this.rowsOf(b, sink)])
+    return [...repeated, ...(this.moved.get(sink) ?? []), ...(this.batched.get(sink) ?? [])]
+  }
+
+  private changedTexts(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
+    // The direction in which steps move a total within a text is not known, so a loss and a repeat look alike.
+    if (this.sinks.of(sink).allowed.length > 0) return []
+    const runs = [this.runs.baseline, expected].map(run => ({ rows: this.rowsOf(run, sink), steps: run.steps }))
+    const rows: RowsPair = [this.rowsOf(expected, sink), this.rowsOf(actual, sink)]
+    return textDifferences(this.modelOf(sink), rows, { pairs: this.pairsOf(sink), runs })
   }
 
   /** Records that are equal even without faults may be different events, as in `on`, `off`, `on`. None may be lost. */
