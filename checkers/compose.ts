@@ -2,7 +2,7 @@
 import type { Operation } from '../src/history/operation.ts'
 import type { GuaranteeId, GuaranteeSet } from './guarantees.ts'
 import type { Checker, CheckContext, CheckResult, Finding, OverallResult, Verdict } from './contract.ts'
-import { withVerdict } from './verdict.ts'
+import { firstReason, withVerdict } from './verdict.ts'
 
 const RANK: Readonly<Record<Verdict, number>> = { valid: 0, unknown: 1, invalid: 2 }
 
@@ -96,8 +96,7 @@ export function mergeResults(results: readonly CheckResult[]): CheckResult | und
   const [first] = results
   if (first === undefined || results.length === 1) return first
   const { verdict, findings, counts, bad } = compose(results)
-  const reason = results.find(result => result.reason !== undefined)?.reason
-  return { checker: first.checker, verdict, findings, counts, bad, ...(reason === undefined ? {} : { reason }) }
+  return { checker: first.checker, verdict, findings, counts, bad, ...firstReason(results) }
 }
 
 /** Merges the results of several checkers into one verdict. */

@@ -12,6 +12,7 @@ import type { AbsenceReason, SinkCoverage, SinkRole } from './sinks.ts'
 import type { Conditions } from '../src/config/conditions.ts'
 import type { CodeCounts } from '../src/base/code-counts.ts'
 import type { AllowedDamage, StepException } from './exceptions.ts'
+import type { ReasonCode } from './catalogue/reason-codes.ts'
 
 export type Verdict = 'valid' | 'invalid' | 'unknown'
 
@@ -151,6 +152,8 @@ export interface CheckResult {
   readonly owed?: readonly string[]
   /** What the checker could not check. The verdict is then `unknown`, unless a bad anomaly was found. */
   readonly reason?: string
+  /** The code of `reason`, for `trial explain`. Your own checkers need none. */
+  readonly reasonCode?: ReasonCode | undefined
   /**
    * Isolation checkers: the weakest consistency models that do not hold (`not`), and the stronger models, which then do
    * not hold either (`alsoNot`).

@@ -7,7 +7,7 @@ import type { EvidenceByAnomaly } from './evidence/evidence.ts'
 import { type AnomalyId, statusOf } from './anomalies.ts'
 import type { CheckResult, ExplanationStep, Finding } from './contract.ts'
 import type { GuaranteeId, GuaranteeSet } from './guarantees.ts'
-import { withVerdict } from './verdict.ts'
+import { type UnknownReason, withVerdict } from './verdict.ts'
 
 export const KEPT_INSTANCES = 8
 
@@ -104,7 +104,7 @@ export class FindingCollector {
   }
 
   /** `reason` makes the verdict unknown, unless a bad anomaly was found. */
-  result(reason?: string): CheckResult {
+  result(why?: UnknownReason): CheckResult {
     const counts: { [anomaly: string]: number } = {}
     const bad: { [anomaly: string]: number } = {}
     for (const [anomaly, kind] of this.kinds) {
@@ -112,7 +112,7 @@ export class FindingCollector {
       bad[anomaly] = kind.bad
     }
     const { checker } = this
-    return withVerdict({ checker, findings: this.findings(), counts, bad, ...(reason !== undefined && { reason }) })
+    return withVerdict({ checker, findings: this.findings(), counts, bad, ...why })
   }
 }
 

@@ -10,6 +10,7 @@ import { identityOf } from './identity.ts'
 import { NumberColumn } from './number-column.ts'
 import { show } from './show.ts'
 import { ValueTable } from './value-table.ts'
+import { reasonIn, reworded, type UnknownReason } from './verdict.ts'
 
 type Tuple = readonly [Json, Json]
 
@@ -119,7 +120,7 @@ export function checkEachKey(checker: Checker, history: KeyedHistory, context: C
   /** Kept apart, so that allowed findings of early keys leave room for failures of later keys. */
   const failures: CheckResult['findings'][number][] = []
   const others: CheckResult['findings'][number][] = []
-  let firstUnknown: string | undefined
+  let firstUnknown: UnknownReason | undefined
   let unknownKeys = 0
   let verdict: CheckResult['verdict'] = 'valid'
   for (let number = 0; number < history.size; number++) {
@@ -128,7 +129,7 @@ export function checkEachKey(checker: Checker, history: KeyedHistory, context: C
     verdict = mergeVerdicts([verdict, result.verdict])
     if (result.reason !== undefined) {
       unknownKeys++
-      firstUnknown ??= `key ${key}: ${result.reason}`
+      firstUnknown ??= reworded(reasonIn(result), reason => `key ${key}: ${reason}`)
     }
     for (const [anomaly, count] of Object.entries(result.counts)) counts[anomaly] = (counts[anomaly] ?? 0) + count
     for (const [anomaly, count] of Object.entries(result.bad ?? {})) bad[anomaly] = (bad[anomaly] ?? 0) + count
@@ -143,8 +144,8 @@ export function checkEachKey(checker: Checker, history: KeyedHistory, context: C
     findings: [...failures, ...others],
     counts,
     bad,
-    ...(firstUnknown === undefined
-      ? {}
-      : { reason: unknownKeys === 1 ? firstUnknown : `${unknownKeys} of ${history.size} keys, first ${firstUnknown}` }),
+    ...reworded(firstUnknown, first =>
+      unknownKeys === 1 ? first : `${unknownKeys} of ${history.size} keys, first ${first}`,
+    ),
   }
 }

@@ -3,6 +3,7 @@
  * reasons why something could not be decided. As in Jepsen, a further finding or reason never improves a verdict.
  */
 import type { CheckResult, Finding, Verdict } from './contract.ts'
+import type { ReasonCode } from './catalogue/reason-codes.ts'
 
 interface Facts extends Pick<CheckResult, 'bad'> {
   readonly findings: readonly Pick<Finding, 'status'>[]
@@ -10,7 +11,37 @@ interface Facts extends Pick<CheckResult, 'bad'> {
 }
 
 /** Why a check could not decide. */
-export type UnknownVerdict = Pick<CheckResult, 'isHopeless' | 'isReferenceStuck'> & { readonly reason: string }
+export interface UnknownReason {
+  readonly reason: string
+  /** Undefined only if the reason comes from a user's checker, or from a file that was stored without a code. */
+  readonly reasonCode: ReasonCode | undefined
+}
+
+export type UnknownVerdict = Pick<CheckResult, 'isHopeless' | 'isReferenceStuck'> & UnknownReason
+
+type MayHaveReason = { readonly [Key in keyof UnknownReason]?: UnknownReason[Key] | undefined }
+
+/** Gives a reason its code. If there is no reason, the result is undefined. */
+export function coded(reasonCode: ReasonCode, reason: string): UnknownReason
+export function coded(reasonCode: ReasonCode, reason: string | undefined): UnknownReason | undefined
+export function coded(reasonCode: ReasonCode, reason: string | undefined): UnknownReason | undefined {
+  return reason === undefined ? undefined : { reason, reasonCode }
+}
+
+/** Returns only the reason of a result and its code, so that they can be passed on together. */
+export const reasonIn = ({ reason, reasonCode }: MayHaveReason = {}): UnknownReason | undefined =>
+  reason === undefined ? undefined : { reason, reasonCode }
+
+export const firstReason = (results: readonly MayHaveReason[]): UnknownReason | undefined =>
+  reasonIn(results.find(({ reason }) => reason !== undefined))
+
+/** Changes the text of a reason, and keeps its code. */
+export const reworded = (why: UnknownReason | undefined, reword: (reason: string) => string) =>
+  why && { reason: reword(why.reason), reasonCode: why.reasonCode }
+
+/** The reason as the terminal shows it, with the code at the end of its first line. */
+export const reasonLine = ({ reason, reasonCode }: MayHaveReason): string | undefined =>
+  reasonCode === undefined ? reason : reason?.replace(/$/m, ` [${reasonCode}]`)
 
 export function deriveVerdict({ findings, bad = {}, reason }: Facts): Verdict {
   // A checker lists only its first findings, but counts all of them.
@@ -42,6 +73,6 @@ interface TrialFacts {
 }
 
 export const trialVerdict = ({ findings, results }: TrialFacts): Verdict =>
-  deriveVerdict({ findings, reason: results.find(({ reason }) => reason !== undefined)?.reason })
+  deriveVerdict({ findings, ...firstReason(results) })
 
 export const withTrialVerdict = <T extends TrialFacts>(trial: T) => ({ ...trial, verdict: trialVerdict(trial) })

@@ -1,18 +1,14 @@
 /** Tests that the manual has an entry for what a run can print, and that its prose uses today's terms. */
-import { readdirSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { entryOf } from '../checkers/catalogue/cause-entries.ts'
 import { type CauseCode, MISTAKES } from '../checkers/catalogue/mistakes.ts'
 import { verdictHtml } from '../reports/page/verdict-html.ts'
 import { summaryMarkdown, terminalDigest } from '../reports/text/terminal-digest.ts'
-import { exists, markdownFiles, readPage, ROOT } from '../scripts/docs/markdown.ts'
+import { exists, markdownFiles, readPage } from '../scripts/docs/markdown.ts'
 import { retiredTermsIn } from '../scripts/docs/retired-terms.ts'
-import type { BaselineProblem } from '../src/service/baseline/broken-service.ts'
-import type { StateUnknown } from '../src/service/verdict/comparison.ts'
+import { explainName } from '../src/cli/commands/explain.ts'
 import { model } from './reports/model.ts'
-
-const TROUBLESHOOTING = readPage('docs/guides/troubleshooting.md')
+import { REASON_CODES } from '../checkers/catalogue/reason-codes.ts'
 
 it('has an entry for each cause', () => {
   const page = readPage('docs/guides/common-mistakes.md')
@@ -28,34 +24,11 @@ it('is named by each form of a report, with the entry of the cause', () => {
     expect(report).toContain('docs/guides/common-mistakes.md#never-returns')
 })
 
-it('explains each reason for an unknown verdict that has a code', () => {
-  // The type check fails here when a code is added.
-  const codes: Record<StateUnknown | BaselineProblem['code'], true> = {
-    'reference-failed': true,
-    'order-unknown': true,
-    'batch-unknown': true,
-    'indeterminate-step': true,
-    'work-pending': true,
-    'after-finding': true,
-    'failing-write': true,
-    'dead-lettered': true,
-    'empty-topics': true,
-    rejected: true,
-    'unread-partition': true,
-    'unchanged-table': true,
-  }
-  expect(Object.keys(codes).filter(code => !TROUBLESHOOTING.includes(`<!-- ${code} -->`))).toEqual([])
-})
-
-it('quotes only reasons that the source can print', () => {
-  const source = ['src', 'checkers', 'workloads']
-    .flatMap(top => readdirSync(join(ROOT, top), { recursive: true, encoding: 'utf8' }).map(name => `${top}/${name}`))
-    .filter(path => path.endsWith('.ts'))
-    .map(readPage)
-    .join('\n')
-  const firstCells = TROUBLESHOOTING.match(/^\| "[^|]*/gm)!
-  const quoted = firstCells.flatMap(cell => [...cell.matchAll(/"([^"]+)"/g)].map(([, words]) => words!))
-  expect(quoted.filter(words => !source.includes(words))).toEqual([])
+it.each(Object.keys(REASON_CODES))('has the entry that `trial explain %s` names', code => {
+  const entry = `docs/guides/troubleshooting.md#${code}`
+  // This fails too if an anomaly or a cause has the same name, and hides the code.
+  expect(explainName(code).at(-1)).toContain(entry)
+  expect(exists(entry)).toBe(true)
 })
 
 it('has no retired term in its prose', () => {

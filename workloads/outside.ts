@@ -3,6 +3,7 @@ import { Future } from '../src/base/task.ts'
 import type { ConditionName, Conditions } from '../src/config/conditions.ts'
 import type { ClockRange } from '../src/base/time.ts'
 import type { PlanOperation, TopicSpec } from '../src/config/workload.ts'
+import type { UnknownReason } from '../checkers/verdict.ts'
 
 /** One for each trial. Users' workloads get it as a plain map; this package reaches it only through `OutsideKey`. */
 export type Outside = Map<string, unknown>
@@ -79,10 +80,17 @@ export const IS_INPUT_SENT = optionalKey<boolean>('is-input-sent')
  * Says which limit of the harness has held up the clients of a run. The delay may have hidden a race or caused a
  * timeout, so the run proves nothing about them.
  */
-export const EXCEEDED_LIMIT = optionalKey<string>('exceeded-limit')
+export const EXCEEDED_LIMIT = optionalKey<UnknownReason>('exceeded-limit')
 
 /** Ends a comparison before the workload can learn from a control run that has exceeded a limit of the harness. */
-export class ExceededLimit extends Error {}
+export class ExceededLimit extends Error {
+  readonly why: UnknownReason
+
+  constructor(why: UnknownReason) {
+    super(why.reason)
+    this.why = why
+  }
+}
 
 export interface RecoverablePlan {
   readonly operations: readonly PlanOperation[]

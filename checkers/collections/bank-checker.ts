@@ -15,6 +15,7 @@ import { type FindingBody, FindingCollector } from '../finding-collector.ts'
 import { oneByOne } from '../one-by-one.ts'
 import { type BankAnswer, balancesOf, BankReads, isNegative } from './bank-reads.ts'
 import { unknownFunction } from './recorded-values.ts'
+import { coded } from '../verdict.ts'
 
 export interface BankOptions {
   readonly total?: Amount
@@ -47,7 +48,7 @@ export function bankChecker(options: BankOptions = {}): Checker {
 
 function checkReads(reads: BankReads, options: BankOptions, { guarantees }: CheckContext): CheckResult {
   const found = new FindingCollector('bank', guarantees)
-  if (reads.count === 0) return found.result('The accounts were never read.')
+  if (reads.count === 0) return found.result(coded('incomplete-history', 'The accounts were never read.'))
   const total = options.total ?? reads.usualTotal
   const accounts = new Set(options.accounts ?? reads.usualAccounts)
   const anomalous = reads.answers.flatMap(answer => {

@@ -19,6 +19,7 @@ import { type FindingBody, FindingCollector } from '../finding-collector.ts'
 import { NumberColumn } from '../number-column.ts'
 import { oneByOne } from '../one-by-one.ts'
 import { unknownFunction } from './recorded-values.ts'
+import { coded } from '../verdict.ts'
 
 export const counterChecker: Checker = {
   name: 'counter',
@@ -116,7 +117,7 @@ class CounterCheck implements HistoryCheck {
           found.add('counter-out-of-bounds', () => this.findingOf(event, amount, bounds))
       }
     }
-    return found.result(this.readCount === 0 ? 'The counter was never read.' : undefined)
+    return found.result(coded('incomplete-history', this.readCount === 0 ? 'The counter was never read.' : undefined))
   }
 
   private put(kind: number, amount: Amount, begun: number): void {

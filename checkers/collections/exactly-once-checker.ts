@@ -19,6 +19,7 @@ import type { Checker, CheckContext, CheckResult, ExplanationStep } from '../con
 import { type FindingBody, FindingCollector } from '../finding-collector.ts'
 import { show } from '../show.ts'
 import { PIPELINE_FUNCTIONS, PipelineHistory } from './pipeline-history.ts'
+import { coded } from '../verdict.ts'
 
 export const DELIVERY_SEMANTICS = ['exactly-once', 'at-least-once', 'at-most-once'] as const
 export type DeliverySemantics = (typeof DELIVERY_SEMANTICS)[number]
@@ -56,7 +57,7 @@ export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'
     check(history: History, context: CheckContext): CheckResult {
       const found = new FindingCollector(semantics, context.guarantees)
       const pipeline = new PipelineHistory(history)
-      if (pipeline.read === -1) return found.result('The outputs were never read.')
+      if (pipeline.read === -1) return found.result(coded('incomplete-history', 'The outputs were never read.'))
       for (let input = 0; input < pipeline.size; input++) {
         const commits = pipeline.commitsOf(input)
         if (commits > 0 && !pipeline.mayExist(input))
@@ -79,7 +80,9 @@ export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'
             )
         }
       }
-      return found.result(context.isRecorded === true ? whyNotFinal(history, pipeline.read) : undefined)
+      return found.result(
+        coded('incomplete-history', context.isRecorded === true ? whyNotFinal(history, pipeline.read) : undefined),
+      )
     },
   }
 }

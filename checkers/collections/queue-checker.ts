@@ -18,6 +18,7 @@ import { FindingCollector } from '../finding-collector.ts'
 import { oneByOne } from '../one-by-one.ts'
 import { show } from '../show.ts'
 import { type QueueMessage, QueueHistory } from './queue-history.ts'
+import { coded } from '../verdict.ts'
 
 export interface QueueOptions {
   /** At-least-once delivery: a message may come out more than once. */
@@ -56,7 +57,7 @@ function checkMessages(
     lost.push(number)
   }
   const unknownReason = whyLossIsUnknown(lostCount, queue, context)
-  if (unknownReason !== undefined) return found.result(unknownReason)
+  if (unknownReason !== undefined) return found.result(coded('incomplete-history', unknownReason))
   for (const number of lost) report.addLost(queue.message(number))
   return found.result()
 }

@@ -12,6 +12,7 @@ import { oneByOne } from '../one-by-one.ts'
 import { show } from '../show.ts'
 import { SetFinder } from './set-finder.ts'
 import { NEVER, SetHistory } from './set-history.ts'
+import { coded } from '../verdict.ts'
 
 export const setChecker: Checker = {
   name: 'set',
@@ -27,7 +28,7 @@ function checkLastRead(set: SetHistory, context: CheckContext): CheckResult {
   set.close()
   const { events, values, acknowledged, reads } = set
   const found = new FindingCollector('set', context.guarantees)
-  if (reads.length === 0) return found.result('The set was never read.')
+  if (reads.length === 0) return found.result(coded('incomplete-history', 'The set was never read.'))
   const last = reads.at(0)
   // Rounds number the checked reads from 1 on. Here only the last read is checked.
   new SetFinder(set, found).findStrange(last, 1)
@@ -52,8 +53,11 @@ function checkLastRead(set: SetHistory, context: CheckContext): CheckResult {
     })
   }
   return found.result(
-    unread === 0
-      ? undefined
-      : `The set was not read at the end. Acknowledged additions after the last read: ${unread}.`,
+    coded(
+      'incomplete-history',
+      unread === 0
+        ? undefined
+        : `The set was not read at the end. Acknowledged additions after the last read: ${unread}.`,
+    ),
   )
 }

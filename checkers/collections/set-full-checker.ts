@@ -22,6 +22,7 @@ import { oneByOne } from '../one-by-one.ts'
 import { show } from '../show.ts'
 import { SetFinder } from './set-finder.ts'
 import { NEVER, SetHistory } from './set-history.ts'
+import { coded } from '../verdict.ts'
 
 export interface SetFullOptions {
   /** Stale reads are violations. */
@@ -84,7 +85,10 @@ function checkElements(set: SetHistory, context: CheckContext, linearizable: boo
     else found.add('stale-element', () => staleElement(set, lifetime), linearizable ? [] : 'never')
   }
   return found.result(
-    stable === 0 && !found.anyBad ? 'No read shows whether an added element stays in the set.' : undefined,
+    coded(
+      'incomplete-history',
+      stable === 0 && !found.anyBad ? 'No read shows whether an added element stays in the set.' : undefined,
+    ),
   )
 }
 

@@ -25,6 +25,7 @@ import { Story } from '../kafka-log/story.ts'
 import { topicOf } from '../kafka-log/values.ts'
 import { show } from '../show.ts'
 import { passagesOf, type Passage, type Reading } from './passages.ts'
+import { coded } from '../verdict.ts'
 
 /** A tombstone is owed for this part of delete.retention.ms. The rest allows for clocks that run too fast. */
 const SURELY = 0.8
@@ -60,7 +61,10 @@ export const compactedTableChecker: Checker = {
     const { repeated } = scan.sends
     if (repeated !== undefined)
       return found.result(
-        `Value ${show(repeated)} was sent twice: values must be unique, otherwise the history cannot be checked.`,
+        coded(
+          'duplicate-values',
+          `Value ${show(repeated)} was sent twice: values must be unique, otherwise the history cannot be checked.`,
+        ),
       )
     const report: Report = { story: new Story(scan), context, found }
     const tables = tablesOf(scan, history)

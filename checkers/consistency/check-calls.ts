@@ -9,6 +9,7 @@ import { MODELS } from '../linearizability/models.ts'
 import { type ApiCall, historyOf, isOk } from './calls.ts'
 import { isItemRead, lostItems } from './created-items.ts'
 import { KeyReads, type BrokenPromise, type WeakConsistency } from './weak-consistency.ts'
+import { coded, firstReason } from '../verdict.ts'
 
 /** What the callers of an API may rely on. */
 export type Consistency = 'linearizable' | WeakConsistency
@@ -84,7 +85,7 @@ export function checkCalls(calls: readonly ApiCall[], promise: ApiPromise, conte
     findings: [...searches.flatMap(({ findings }) => findings), ...violations, ...itemFindings(calls, promise)].sort(
       (a, b) => a.evidence.impossible.index - b.evidence.impossible.index,
     ),
-    reason: searches.find(({ reason }) => reason !== undefined)?.reason ?? repeated,
+    ...(firstReason(searches) ?? coded('duplicate-values', repeated)),
   }
 }
 
@@ -113,10 +114,11 @@ function weakFinding({ anomaly, read, against }: BrokenPromise, reads: KeyReads)
 
 function search(calls: readonly ApiCall[], model: Model, context: CheckContext) {
   const checker = linearizabilityChecker(model, { budget: SEARCH_STEPS, independent: false })
-  const { findings, reason } = checker.check(historyOf(calls), context)
+  const { findings, reason, reasonCode } = checker.check(historyOf(calls), context)
   const callAt = (index: number | undefined) => calls.filter(({ invoked }) => invoked.index === index)
   return {
     reason,
+    reasonCode,
     findings: findings.map((finding): CallFinding => {
       const { impossible, against, prefix, states } = evidenceFor('nonlinearizable', finding)!
       const [call] = callAt(impossible.index) as [ApiCall]

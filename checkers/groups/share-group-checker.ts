@@ -29,6 +29,7 @@ import { isSame } from '../identity.ts'
 import { isOffset, noOffset } from '../offset.ts'
 import { show } from '../show.ts'
 import { unknownFunction } from '../collections/recorded-values.ts'
+import { coded } from '../verdict.ts'
 
 interface Delivery {
   readonly member: string
@@ -74,7 +75,12 @@ export const shareGroupChecker: Checker = {
     const found = new FindingCollector('share-group', context.guarantees)
     new ShareHistory(history, context, found).check()
     const isOpen = context.isRecorded === true && !history.some(({ f, type }) => f === 'in-log' && type === 'ok')
-    return found.result(isOpen ? 'Without `in-log` it is unknown whether every record was delivered.' : undefined)
+    return found.result(
+      coded(
+        'incomplete-history',
+        isOpen ? 'Without `in-log` it is unknown whether every record was delivered.' : undefined,
+      ),
+    )
   },
 }
 

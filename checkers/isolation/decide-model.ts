@@ -12,6 +12,7 @@ import type { IsolationReport } from './isolation-report.ts'
 import { type Contradiction, Polygraph, type Rules } from './polygraph.ts'
 import { saturate } from './saturation.ts'
 import { searchVersionOrder } from './version-search.ts'
+import { coded, type UnknownReason } from '../verdict.ts'
 
 const STRONG = PROCESS | REALTIME
 
@@ -67,7 +68,7 @@ export function needsSerialOrder(model: string): boolean {
 }
 
 /** `doubt`: why the verdict cannot be valid, whatever the search finds. */
-export function decideModel(accesses: Accesses, report: IsolationReport, doubt?: string): CheckResult {
+export function decideModel(accesses: Accesses, report: IsolationReport, doubt?: UnknownReason): CheckResult {
   const { model } = report
   const budget = report.newBudget()
   const { stronger, weaker } = BOUNDS[model] ?? { stronger: model, weaker: [] }
@@ -83,14 +84,20 @@ export function decideModel(accesses: Accesses, report: IsolationReport, doubt?:
     }
     if (stronger === model) return refuted(accesses, report, model, contradiction)
     return report.result(
-      `No violation of ${model} was found, but the checker can confirm this model only through ${stronger}, which ` +
-        'does not hold.',
+      coded(
+        'search-limit',
+        `No violation of ${model} was found, but the checker can confirm this model only through ${stronger}, which ` +
+          'does not hold.',
+      ),
     )
   } catch (error) {
     if (!(error instanceof Exhausted)) throw error
     return report.result(
-      `No anomaly was found, but the search for an order of the writes that satisfies ${model} was not completed: ` +
-        `${error.message}.`,
+      coded(
+        'search-limit',
+        `No anomaly was found, but the search for an order of the writes that satisfies ${model} was not completed: ` +
+          `${error.message}.`,
+      ),
     )
   }
 }

@@ -10,6 +10,7 @@ import { DEFAULT_MODEL, findModel, forbids, ruledOut } from './consistency-model
 import type { DependencyGraph } from './dependency-graph.ts'
 import { type CycleTeller, explainCycle } from './explain-cycle.ts'
 import { type CycleSearch, findCycles } from './find-cycles.ts'
+import type { UnknownReason } from '../verdict.ts'
 
 export class IsolationReport {
   readonly model: string
@@ -84,8 +85,8 @@ export class IsolationReport {
   }
 
   /** With a `reason` the verdict is unknown, unless a violation was found. */
-  result(reason?: string): CheckResult {
-    const result = this.found.result(reason)
+  result(why?: UnknownReason): CheckResult {
+    const result = this.found.result(why)
     // `true`: no reads of ranges, as in `forbids`.
     return this.seen.size === 0 ? result : { ...result, ruledOut: ruledOut(this.seen, true, this.refuted) }
   }

@@ -13,6 +13,7 @@ import { findListAppendAnomalies } from './list-append-anomalies.ts'
 import { ListAppendGraph } from './list-append-graph.ts'
 import { hasSerialOrder } from './list-append-serial-order.ts'
 import { isTransaction, ListAppendHistory } from './list-append-history.ts'
+import { coded } from '../verdict.ts'
 
 const LIST_APPEND = 'list-append'
 
@@ -33,11 +34,15 @@ export class ListAppendCheck implements HistoryCheck {
   finish(): CheckResult {
     const { history, report } = this
     const { repeated } = history
-    if (history.transactions.count === 0) return report.result('There is no transaction in the history.')
+    if (history.transactions.count === 0)
+      return report.result(coded('nothing-checked', 'There is no transaction in the history.'))
     if (repeated !== undefined)
       return report.result(
-        `${show(repeated.value)} was appended to ${show(repeated.key)} twice: elements of a key must be unique, ` +
-          'otherwise the history cannot be checked.',
+        coded(
+          'duplicate-values',
+          `${show(repeated.value)} was appended to ${show(repeated.key)} twice: elements of a key must be unique, ` +
+            'otherwise the history cannot be checked.',
+        ),
       )
     history.finish()
     // A serial order proves that there is no anomaly. It is collected only if the caller wants to show it.
@@ -54,7 +59,8 @@ export class ListAppendCheck implements HistoryCheck {
       explain: (first, second, kind, firstName, secondName) =>
         graph.explain(first, second, kind, firstName, secondName),
     })
-    if (unfinished !== undefined) return report.result(`The search for cycles was not completed: ${unfinished}.`)
+    if (unfinished !== undefined)
+      return report.result(coded('search-limit', `The search for cycles was not completed: ${unfinished}.`))
     return report.isViolated || this.isDecidedByCycles() ? report.result() : decideModel(listAccesses(history), report)
   }
 

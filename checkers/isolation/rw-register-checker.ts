@@ -14,6 +14,7 @@ import { addCyclicVersions, findRegisterAnomalies } from './register-anomalies.t
 import { RegisterGraph } from './register-graph.ts'
 import { isTransaction, RegisterHistory } from './register-history.ts'
 import { orderVersions, type Versions } from './register-versions.ts'
+import { coded } from '../verdict.ts'
 
 const RW_REGISTER = 'rw-register'
 
@@ -36,20 +37,26 @@ class RwRegisterCheck implements HistoryCheck {
   finish(): CheckResult {
     const { context, history, report } = this
     const { repeated, transactions } = history
-    if (transactions.count === 0) return report.result('There is no transaction in the history.')
+    if (transactions.count === 0)
+      return report.result(coded('nothing-checked', 'There is no transaction in the history.'))
     if (repeated !== undefined)
       return report.result(
-        `${show(repeated.value)} was written to ${show(repeated.key)} twice: values of a key must be unique, ` +
-          'otherwise the history cannot be checked.',
+        coded(
+          'duplicate-values',
+          `${show(repeated.value)} was written to ${show(repeated.key)} twice: values of a key must be unique, ` +
+            'otherwise the history cannot be checked.',
+        ),
       )
     /** Why a part of the history was not checked; undefined: everything was. */
-    const doubt = findRegisterAnomalies(history, report)
+    const doubt = coded('incomplete-history', findRegisterAnomalies(history, report))
     let versions: Versions
     try {
       versions = orderVersions(history, context.versionOrders ?? [], report.newBudget())
     } catch (error) {
       if (!(error instanceof Exhausted)) throw error
-      return report.result(`The search for the order of versions was not completed: ${error.message}.`)
+      return report.result(
+        coded('search-limit', `The search for the order of versions was not completed: ${error.message}.`),
+      )
     }
     for (const circle of versions.cyclic) addCyclicVersions(history, report, circle)
     const graph = new RegisterGraph(history, versions.graph)
@@ -59,7 +66,8 @@ class RwRegisterCheck implements HistoryCheck {
       explain: (first, second, kind, firstName, secondName) =>
         graph.explain(first, second, kind, firstName, secondName),
     })
-    if (unfinished !== undefined) return report.result(`The search for cycles was not completed: ${unfinished}.`)
+    if (unfinished !== undefined)
+      return report.result(coded('search-limit', `The search for cycles was not completed: ${unfinished}.`))
     if (report.isViolated || !needsVersionOrder(report.model)) return report.result(doubt)
     return decideModel(registerAccesses(history, versions.graph), report, doubt)
   }

@@ -24,6 +24,7 @@ import { findValues, isOneSided } from './find-values.ts'
 import { OWED, OwedByTopic } from './owed-by-topic.ts'
 import { Scan } from './scan.ts'
 import { Story } from './story.ts'
+import { coded, reworded } from '../verdict.ts'
 
 /** Checks each topic by its own guarantees if the history names them, and otherwise by the shared guarantees. */
 class KafkaHistoryCheck implements HistoryCheck {
@@ -67,13 +68,16 @@ export class KafkaLogCheck implements HistoryCheck {
     const { repeated } = scan.sends
     if (repeated !== undefined)
       return found.result(
-        `Value ${show(repeated)} was sent twice: values must be unique, otherwise the history cannot be checked. ` +
-          'If clients sent equal values, use --equal-values.',
+        coded(
+          'duplicate-values',
+          `Value ${show(repeated)} was sent twice: values must be unique, otherwise the history cannot be checked. ` +
+            'If clients sent equal values, use --equal-values.',
+        ),
       )
     const story = new Story(scan)
     const unread = findLoss(scan, story, context, found)
     // Polls without a result may have read these records, and `--drained` would not help.
-    const unchecked = scan.missingResults.reason ?? unread
+    const unchecked = coded('malformed-history', scan.missingResults.reason) ?? coded('incomplete-history', unread)
     findFinalReads(scan, story, context, found)
     findValues(scan, story, context, found)
     findSendOrder(scan, story, context, found)
@@ -84,18 +88,15 @@ export class KafkaLogCheck implements HistoryCheck {
     const maybeTorn = findTorn(scan, story, context, found)
     const unfinished = findTransactionCycles(scan, context, found)
     findRealtimeOrder(scan, story, context, found)
+    const noSends =
+      'The history contains no sends, so the checker cannot tell whether the records that were read had been sent.'
     const reasons = [
-      ...(unchecked === undefined ? [] : [unchecked]),
-      ...(maybeTorn === undefined ? [] : [maybeTorn]),
-      ...(isOneSided(scan, context)
-        ? [
-            'The history contains no sends, so the checker cannot tell whether the records that were read had been ' +
-              'sent.',
-          ]
-        : []),
-      ...(unfinished === undefined ? [] : [`The search for cycles was not completed: ${unfinished}.`]),
-    ]
-    return found.result(reasons.length === 0 ? undefined : reasons.join(' '))
+      unchecked,
+      coded('incomplete-history', maybeTorn),
+      coded('incomplete-history', isOneSided(scan, context) ? noSends : undefined),
+      coded('search-limit', unfinished && `The search for cycles was not completed: ${unfinished}.`),
+    ].filter(why => why !== undefined)
+    return found.result(reworded(reasons[0], () => reasons.map(({ reason }) => reason).join(' ')))
   }
 }
 

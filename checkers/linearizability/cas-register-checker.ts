@@ -4,6 +4,7 @@ import type { Checker, ExplanationStep, Finding } from '../contract.ts'
 import { evidenceFor } from '../evidence/evidence.ts'
 import { linearizabilityChecker } from './linearizability-checker.ts'
 import { casRegister } from './models/cas-register.ts'
+import { coded, withReason } from '../verdict.ts'
 
 const NAME = 'cas-register'
 /** A stale read needs two writes to be told: the one that it has seen, and the one that it has missed. */
@@ -20,7 +21,7 @@ export const casRegisterChecker: Checker = {
     const succeeded = history.filter(({ type }) => type === 'ok').map(({ f }) => f)
     const missing = succeeded.every(f => f === 'read') ? 'write' : succeeded.includes('read') ? undefined : 'read'
     return result.verdict === 'valid' && missing !== undefined
-      ? { ...result, verdict: 'unknown', reason: `No ${missing} succeeded, so the history shows nothing.` }
+      ? withReason(result, coded('nothing-checked', `No ${missing} succeeded, so the history shows nothing.`))
       : result
   },
 }

@@ -11,6 +11,7 @@ import { AT_START } from './initial-values.ts'
 import type { Model } from './model.ts'
 import { MODELS } from './models.ts'
 import type { Counterexample, LinearizabilityResult, OperationInfo } from './result.ts'
+import { coded } from '../verdict.ts'
 
 export const LINEARIZABLE = 'linearizable'
 
@@ -50,7 +51,7 @@ export function linearizabilityChecker(model: Model, options: Omit<Linearizabili
         const result = check.finish()
         const found = new FindingCollector(LINEARIZABLE, guarantees)
         for (const counterexample of result.counterexamples) found.add('nonlinearizable', () => bodyOf(counterexample))
-        const checked = found.result(result.verdict === 'unknown' ? reasonOf(result) : undefined)
+        const checked = found.result(coded('search-limit', result.verdict === 'unknown' ? reasonOf(result) : undefined))
         const isPuzzling = known < calls && calls <= explainedUpTo && result.verdict === 'valid'
         return result.wrongPartitions === 0
           ? { ...checked, ...(isExplained === true || isPuzzling ? { orders: ordersOf(result) } : {}) }

@@ -10,6 +10,7 @@ import type { CheckResult } from '../contract.ts'
 import type { Unrecovered } from '../evidence/of-monitors.ts'
 import { FindingCollector } from '../finding-collector.ts'
 import type { GuaranteeSet } from '../guarantees.ts'
+import { coded } from '../verdict.ts'
 
 export interface LivePartition {
   readonly topic: string
@@ -111,11 +112,9 @@ export function checkLiveness(input: LivenessInput, guarantees: GuaranteeSet): C
       'The final read could not get all committed records.',
     )
   }
-  return found.result(
-    missing === undefined || late
-      ? undefined
-      : `${missing} Only ${seconds(waited)} of ${seconds(input.boundUs)} have passed since the faults ended.`,
-  )
+  if (missing === undefined || late) return found.result()
+  const time = `Only ${seconds(waited)} of ${seconds(input.boundUs)} have passed since the faults ended.`
+  return found.result(coded('not-recovered', `${missing} ${time}`))
 }
 
 /**

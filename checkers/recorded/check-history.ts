@@ -8,6 +8,8 @@ import { settingsOf } from './check-settings.ts'
 import { operationLines } from './operation-lines.ts'
 import { RecordedCheck } from './recorded-check.ts'
 import { overriddenFlags, unusedFlags } from './unused-flags.ts'
+import { coded, reasonIn, reworded } from '../verdict.ts'
+import type { ReasonCode } from '../catalogue/reason-codes.ts'
 
 const FORMAT_HINT = 'docs/reference/history-formats.md lists the operations of each checker'
 
@@ -49,10 +51,15 @@ export interface HistoryVerdict {
   readonly verdict: 'valid' | 'invalid' | 'unknown'
   /** Why the verdict is `unknown`. */
   readonly reason?: string
+  /** The code of `reason`, for `trial explain`. */
+  readonly reasonCode?: ReasonCode | undefined
   /** The most informative instances of each anomaly. Those with the status `bad` make the history invalid. */
   readonly findings: readonly HistoryFinding[]
   /** The result of each checker, as in the JSON of `trial check`. `counts` has the number of each anomaly. */
-  readonly results: readonly Pick<CheckResult, 'checker' | 'verdict' | 'counts' | 'reason' | 'ruledOut' | 'orders'>[]
+  readonly results: readonly Pick<
+    CheckResult,
+    'checker' | 'verdict' | 'counts' | 'reason' | 'reasonCode' | 'ruledOut' | 'orders'
+  >[]
   /** The number of operations of clients. An invocation and its completion count as one. */
   readonly operations: number
   /** The values were `[key, value]` tuples, and each key was checked separately. */
@@ -94,7 +101,9 @@ function verdictOf(history: Iterable<HistoryEvent>, options: CheckHistoryOptions
   const check = new RecordedCheck(settings, options.deadline ?? (() => false))
   check.read(new HistoryReader(operationLines(history), { format: 'jsonl', times: settings.times }))
   const { verdict, results, operations, independent, notes = [], cut } = check.finish()
-  const reason = results.find(one => one.verdict === 'unknown')?.reason ?? `The deadline passed: ${cut?.doing}.`
+  const why =
+    reasonIn(results.find(one => one.verdict === 'unknown')) ??
+    coded('search-limit', `The deadline passed: ${cut?.doing}.`)
   const rules = [overriddenFlags(results), ...unusedFlags(settings)].filter(rule => rule !== false)
   const unused = Object.entries(options).flatMap(([name, value]) => {
     const rule = rules.find(({ flags }) => value !== undefined && flags.some(flag => withOptionNames(flag) === name))
@@ -102,7 +111,7 @@ function verdictOf(history: Iterable<HistoryEvent>, options: CheckHistoryOptions
   })
   return {
     verdict,
-    ...(verdict === 'unknown' && { reason: withOptionNames(reason) }),
+    ...(verdict === 'unknown' && reworded(why, withOptionNames)),
     findings: results.flatMap(({ findings }) => findings),
     results,
     operations,

@@ -10,6 +10,7 @@ import { OPERATION_ROLES } from './operation-roles.ts'
 import { ReadsAndWrites } from './reads-and-writes.ts'
 import type { CheckScope } from './running-check.ts'
 import { UnknownOperations } from './unknown-operations.ts'
+import { coded, type UnknownReason, withReason } from '../verdict.ts'
 
 /** Limit of operation names in the message. */
 const MAX_NAMED = 6
@@ -56,14 +57,16 @@ export class CheckedOperations {
   /** Returns the result of a checker, but `unknown` instead of `valid` when the checker had nothing to check. */
   resultOf(check: CheckScope, result: CheckResult, independent: boolean): CheckResult {
     if (result.verdict !== 'valid') return result
-    const reason = this.whyUnchecked(check, independent)
-    return reason === undefined ? result : { ...result, verdict: 'unknown', reason }
+    return withReason(result, this.whyUnchecked(check, independent))
   }
 
   /** Undefined if the checker could have failed. */
-  whyUnchecked(check: CheckScope, independent: boolean): string | undefined {
+  whyUnchecked(check: CheckScope, independent: boolean): UnknownReason | undefined {
     const untested = this.accesses.get(check)?.whyUntested(independent)
-    return this.unknown.whyMissed(check) ?? (this.idle.has(check) ? this.whyIdle(check, untested) : untested)
+    return (
+      coded('malformed-history', this.unknown.whyMissed(check)) ??
+      coded('nothing-checked', this.idle.has(check) ? this.whyIdle(check, untested) : untested)
+    )
   }
 
   private whyIdle(check: CheckScope, untested: string | undefined): string {

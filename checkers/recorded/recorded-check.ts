@@ -14,6 +14,7 @@ import { CheckedOperations } from './checked-operations.ts'
 import { beginCheck, type RunningCheck } from './running-check.ts'
 import { selectCheckers } from './select-checkers.ts'
 import { checkAsTrial, isTrialHeader } from './trial-header.ts'
+import { coded, unknownResult } from '../verdict.ts'
 
 export interface CheckedHistory {
   readonly verdict: Verdict
@@ -137,12 +138,5 @@ export function contextOf(settings: CheckSettings, expired: () => boolean): Chec
 
 /** An empty file, or a recorder that recorded nothing, proves nothing: the verdict is `unknown`. */
 function nothingToCheck(checker: string): CheckResult {
-  return {
-    checker,
-    verdict: 'unknown',
-    findings: [],
-    counts: {},
-    bad: {},
-    reason: 'The history has no operations of clients.',
-  }
+  return { ...unknownResult(checker, coded('nothing-checked', 'The history has no operations of clients.')), bad: {} }
 }

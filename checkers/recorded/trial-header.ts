@@ -18,6 +18,7 @@ import { requireGuarantees, runCheckersOnTrial } from '../compose.ts'
 import type { CheckResult } from '../contract.ts'
 import { type GuaranteeConfig, type GuaranteeId, guaranteesFor } from '../guarantees.ts'
 import { findChecker } from '../index.ts'
+import { coded, unknownResult } from '../verdict.ts'
 
 export const TRIAL = 'trial'
 
@@ -68,14 +69,18 @@ export function checkAsTrial(history: History): CheckResult[] {
   // The history does not show whether an unclean election has happened.
   const ifClean = config.uncleanLeaderElection && firstAnomaly(checkWith({ ...config, uncleanLeaderElection: false }))
   const isInvalid = firstAnomaly(results) !== undefined
-  const reason =
-    (isInvalid && excuse) ||
-    (!isWhole && `the file has ${history.length} of the ${header.events} events of its trial`) ||
-    (!isInvalid && ifClean && `it shows ${ifClean}, which unclean.leader.election.enable=true may explain`) ||
-    header.unknown
-  const unknown: CheckResult[] = reason
-    ? [{ checker: TRIAL, verdict: 'unknown', findings: [], counts: {}, reason }]
-    : []
+  const why =
+    coded('cause-unknown', (isInvalid && excuse) || undefined) ??
+    coded(
+      'incomplete-history',
+      isWhole ? undefined : `the file has ${history.length} of the ${header.events} events of its trial`,
+    ) ??
+    coded(
+      'cause-unknown',
+      !isInvalid && ifClean ? `it shows ${ifClean}, which unclean.leader.election.enable=true may explain` : undefined,
+    ) ??
+    coded('disturbed-run', header.unknown || undefined)
+  const unknown = why === undefined ? [] : [unknownResult(TRIAL, why)]
   // Nothing but records is checked, and a stall is never a violation.
   const owed = [...guaranteesFor(config).owed].filter(id => id !== 'metadata-durable' && id !== 'liveness')
   return [...unknown, ...(isInvalid && excuse ? [] : results)].map(result => ({ ...result, owed }))

@@ -6,6 +6,7 @@ import { clientReference } from './client-reference.ts'
 import { conditionsReference } from './conditions-reference.ts'
 import { SCENE_TEXTS_FILE, sceneTextsSource } from './known-issues-reference.ts'
 import { markdownFiles, readPage } from './markdown.ts'
+import { reasonsReference } from './reasons-reference.ts'
 import { exceptionsReference } from './exceptions-reference.ts'
 
 const PARTS: Readonly<Record<string, () => string | Promise<string>>> = {
@@ -15,6 +16,7 @@ const PARTS: Readonly<Record<string, () => string | Promise<string>>> = {
   'client-settings': clientReference,
   conditions: conditionsReference,
   exceptions: exceptionsReference,
+  reasons: reasonsReference,
 }
 const PART = /^<!-- generated: ([\w-]+) -->\n[^]*?^<!-- end -->$/gm
 

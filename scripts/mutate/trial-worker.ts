@@ -45,7 +45,7 @@ async function run({ index, follows }: Order): Promise<Ending> {
     const failed: Failed =
       bad.length > 0
         ? { ...failureOf(bad), ...(failure?.followed && { isFollowed: true }) }
-        : { by: 'unknown', what: whyUnknown(result) ?? '' }
+        : { by: 'unknown', what: whyUnknown(result)?.reason ?? '' }
     ending = { name, digest: result.digests.events, ...(result.verdict === 'valid' ? {} : { failed }) }
   } catch (error) {
     ending = { name, digest: '', failed: { by: 'crash', what: `the harness failed: ${String(error)}`.slice(0, 240) } }

@@ -23,6 +23,8 @@ export interface OutcomeCase {
   readonly anomaly?: string | undefined
   /** What went wrong, in one sentence. */
   readonly message?: string | undefined
+  /** The code of the reason, if the case is unknown. */
+  readonly reasonCode?: string | undefined
   /** The whole explanation, which may have several lines. */
   readonly details?: string | undefined
   /** The shell command that reproduces the case. */

@@ -4,6 +4,8 @@ import type { Sweep } from '../plan/sweep/sweep.ts'
 import type { CampaignTotals } from '../subjects/totals.ts'
 import type { CampaignName, Ending } from './trial-record.ts'
 import { count } from '../base/words.ts'
+import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
+import { reasonLine, type UnknownReason } from '../../checkers/verdict.ts'
 
 export interface CampaignOutcome {
   readonly totals: CampaignTotals
@@ -35,6 +37,8 @@ export interface CampaignOutcome {
    * something rare was reached) below its required number.
    */
   readonly problems: readonly string[]
+  /** Those of `problems` that say why the campaign proves nothing about a workload, with their codes. */
+  readonly unknownReasons?: readonly UnknownReason[]
   /** An error in the user's own workload, which ended the campaign. */
   readonly mistake: string | null
 }
@@ -42,6 +46,10 @@ export interface CampaignOutcome {
 /** Everything that keeps a campaign from passing, apart from failures and unknown verdicts. */
 export const allProblems = ({ problems, mistake }: CampaignOutcome): readonly string[] =>
   mistake === null ? problems : [...problems, mistake]
+
+/** The problems as the terminal shows them, each with its code if it has one. */
+export const problemLines = ({ problems, unknownReasons = [] }: CampaignOutcome): readonly string[] =>
+  problems.map(problem => reasonLine(unknownReasons.find(({ reason }) => reason === problem) ?? {}) ?? problem)
 
 /** Failures, and then cluster bugs. */
 export const allFound = ({ failures, clusterBugs }: CampaignOutcome): readonly DistinctFailure[] => [
@@ -79,6 +87,7 @@ export interface UnknownTrial {
   readonly seed: string
   readonly workload: string
   readonly reason: string
+  readonly reasonCode?: ReasonCode | undefined
   readonly command?: string
   /** False: `--unknown` accepts it. */
   readonly isFailing: boolean

@@ -183,6 +183,7 @@ export class CampaignRecord {
       planned,
       ended,
       wallSeconds: (Date.now() - this.startedAt + (request.stored?.elapsedMs ?? 0)) / 1000,
+      unknownReasons: tally.unknownReasons,
       problems: [
         ...(isInterrupted ? [`interrupted: ${ran} ran`] : []),
         ...(this.hopeless === undefined ? [] : [this.hopeless]),

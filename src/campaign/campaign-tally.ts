@@ -11,6 +11,7 @@ import { includesReason } from '../trial/same-failure.ts'
 import { groupBy } from '../base/group-by.ts'
 import { joinShards } from '../plan/sweep/join-shards.ts'
 import { count } from '../base/words.ts'
+import { coded, type UnknownReason } from '../../checkers/verdict.ts'
 
 type Tallied = Pick<
   CampaignOutcome,
@@ -61,7 +62,7 @@ export class CampaignTally {
   }
 
   add(trial: TrialRecord): void {
-    const { seed, workload, verdict, failure, reason = 'unknown', crash, command } = trial
+    const { seed, workload, verdict, failure, reason = 'unknown', reasonCode, crash, command } = trial
     const replayed = command === undefined ? {} : { command }
     addWithoutMarks(this.counts, trial)
     addToTotals(this.totalsOf(workload), trial)
@@ -74,7 +75,7 @@ export class CampaignTally {
       this.known.push({ seed, workload, anomaly, mend, link, ...replayed })
     if (verdict === 'unknown') {
       const isFailing = this.isUnknownFailing || crash !== undefined
-      this.unknownTrials.push({ seed, workload, reason, isFailing, ...replayed })
+      this.unknownTrials.push({ seed, workload, reason, reasonCode, isFailing, ...replayed })
     }
     if (failure !== undefined && trial.countsFrom !== undefined) this.duplicates.add(failure)
     if (trial.experiment !== undefined) {
@@ -148,18 +149,27 @@ export class CampaignTally {
     const { trials, nondeterminism } = this.counts
     return [
       ...(trials === 0 && !this.mayBeEmpty ? ['no trial ran'] : []),
-      ...this.notRun,
-      ...this.unknownReasons,
+      ...this.unknownReasons.map(({ reason }) => reason),
       ...(nondeterminism === 0 ? [] : [`${count(nondeterminism, 'trial')} gave other digests in a second run`]),
     ]
   }
 
+  get unknownReasons(): UnknownReason[] {
+    return [...[...this.notRun].map(reason => coded('ended-early', reason)), ...this.whyUntested]
+  }
+
   /** Why the campaign as a whole is unknown, whatever `--unknown` accepts. */
-  private get unknownReasons(): string[] {
+  private get whyUntested(): UnknownReason[] {
     return [
-      ...this.idleServices.map(name => `no record had a side effect in any trial of ${name}, so nothing was checked`),
-      ...this.unharmedServices.map(name => `no fault fired in any trial of ${name}, so nothing was tested`),
-      ...(this.wroteNothing ? ['no write was acknowledged in any trial, so nothing was checked'] : []),
+      ...this.idleServices.map(name =>
+        coded('no-side-effects', `no record had a side effect in any trial of ${name}, so nothing was checked`),
+      ),
+      ...this.unharmedServices.map(name =>
+        coded('fault-not-fired', `no fault fired in any trial of ${name}, so nothing was tested`),
+      ),
+      ...(this.wroteNothing
+        ? [coded('nothing-checked', 'no write was acknowledged in any trial, so nothing was checked')]
+        : []),
     ]
   }
 
@@ -197,7 +207,7 @@ export class CampaignTally {
       this.harnessError,
       invalid > unsteady ? ExitCode.Invalid : ExitCode.Valid,
       nondeterminism > 0 ? ExitCode.Determinism : ExitCode.Valid,
-      (unknown > 0 && this.isUnknownFailing) || this.unknownReasons.length > 0 ? ExitCode.Unknown : ExitCode.Valid,
+      (unknown > 0 && this.isUnknownFailing) || this.whyUntested.length > 0 ? ExitCode.Unknown : ExitCode.Valid,
       (trials === 0 && !this.mayBeEmpty) || isIncomplete || this.notRun.size > 0 ? ExitCode.NothingRun : ExitCode.Valid,
     )
   }

@@ -80,7 +80,7 @@ export function valueOf({ failure, ...trial }: TrialRecord, campaign: CampaignNa
 
 /** The trial as `--fail-on-cluster-bug` would have recorded it. */
 export function failingOnClusterBug(trial: TrialRecord): TrialRecord {
-  const { clusterBug, reason: _whyUnknown, ...rest } = trial
+  const { clusterBug, reason: _whyUnknown, reasonCode: _code, ...rest } = trial
   return clusterBug === undefined ? trial : { ...rest, verdict: 'invalid', failure: clusterBug }
 }
 

@@ -6,6 +6,7 @@ import type { Verdict } from '../../checkers/contract.ts'
 import { NOT_FAILING } from '../campaign/campaign-outcome.ts'
 import type { CliOutput } from './output.ts'
 import type { Switches } from '../config/switches.ts'
+import { reasonLine } from '../../checkers/verdict.ts'
 
 export const clusterBugOption = (): Option =>
   new Option('--fail-on-cluster-bug', 'fail when the simulated servers break a rule beside your own code, too')
@@ -14,6 +15,6 @@ export const clusterBugOption = (): Option =>
 export function decidingVerdict(result: TrialResult, switches: Switches, output: CliOutput): Verdict {
   const beside = switches.failOnClusterBug ? undefined : besideClusterBugs(result)
   if (beside === undefined) return result.verdict
-  output.line(`${beside.verdict}: ${beside.reason ?? 'nothing else was found'}; ${NOT_FAILING}`)
+  output.line(`${beside.verdict}: ${reasonLine(beside) ?? 'nothing else was found'}; ${NOT_FAILING}`)
   return beside.verdict
 }

@@ -188,7 +188,7 @@ export function describeRun(
     plan,
     finding: subject,
     isValid: finding === undefined,
-    whyUnknown: result.verdict === 'unknown' ? whyUnknown(result) : undefined,
+    whyUnknown: result.verdict === 'unknown' ? whyUnknown(result)?.reason : undefined,
     timeline,
     trace,
     story,

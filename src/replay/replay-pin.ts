@@ -21,7 +21,7 @@ import { compareRun, type Likeness } from './compare-run.ts'
 import { describeRun, type ReportRequest, type TracedRun, traceRun } from './failure-report.ts'
 import type { Home } from './reproduce-lines.ts'
 import { reportedViolation, type Reproduction } from './reproduction.ts'
-import { unknownResult, withTrialVerdict } from '../../checkers/verdict.ts'
+import { coded, type UnknownReason, unknownResult, withTrialVerdict } from '../../checkers/verdict.ts'
 
 export interface ReplayRequest {
   readonly home: Home
@@ -58,7 +58,10 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
   const likeness = fixes.length > 0 ? 'same' : await compareRun(reproduction, result)
   const scenario = reproduction.isGenerated && reproduction.origin?.options.scenario
   if (scenario && passes(run) && !wasInjected(plan, result))
-    return { run: describeRun(asked, workload, asUnknown(result, unfiredText(scenario)), run.trace), likeness }
+    return {
+      run: describeRun(asked, workload, asUnknown(result, coded('fault-not-fired', unfiredText(scenario))), run.trace),
+      likeness,
+    }
   if (!isPin(reproduction) || !passes(run) || likeness === 'unsteady') return { run, likeness }
   const kept = pinnedBy(reproduction, result)
   if (points === undefined) return { run: { ...run, pinned: kept }, likeness }
@@ -103,8 +106,8 @@ export const pinnedBy = (reproduction: Reproduction, result: TrialResult): NonNu
 export const isPin = ({ plan, workload, isWitness, isGenerated, realKafka }: Reproduction): boolean =>
   !isShipped(workload) && plan.served === undefined && !isWitness && isGenerated !== true && realKafka === undefined
 
-function asUnknown(result: TrialResult, reason: string): TrialResult {
-  return withTrialVerdict({ ...result, results: [unknownResult('pin', { reason }), ...result.results] })
+function asUnknown(result: TrialResult, why: UnknownReason): TrialResult {
+  return withTrialVerdict({ ...result, results: [unknownResult('pin', why), ...result.results] })
 }
 
 function reportRequestOf(reproduction: Reproduction, { home, fixes = [], anomaly }: ReplayRequest): ReportRequest {

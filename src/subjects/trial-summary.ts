@@ -15,6 +15,7 @@ import type { ShrunkFailure } from '../trial/shrink-failure.ts'
 import type { Experiment } from '../plan/sweep/experiment.ts'
 import type { CodeCounts } from '../base/code-counts.ts'
 import type { DamageRisk } from '../trial/users/damage-risks.ts'
+import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
 
 export interface CampaignJob {
   readonly index: number
@@ -79,6 +80,7 @@ export interface TrialSummary extends CampaignJob {
   readonly furtherFailures?: readonly (ReportedFailure & { readonly reason: string; readonly isRepeated: boolean })[]
   /** Why the verdict is `unknown`. */
   readonly reason?: string
+  readonly reasonCode?: ReasonCode | undefined
   readonly failure?: ShrunkFailure
   /** Replaces `failure` if only the simulated servers broke a rule. `verdict` is then about the user's code. */
   readonly clusterBug?: ShrunkFailure
@@ -125,7 +127,7 @@ export function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummar
     const why = `${finding.anomaly}:${finding.guarantee === null ? 'accepted' : 'by-kafka'}`
     allowedOfUsers[why] = (allowedOfUsers[why] ?? 0) + 1
   }
-  const reason = result.verdict === 'unknown' ? whyUnknown(result) : undefined
+  const why = result.verdict === 'unknown' ? whyUnknown(result) : undefined
   const sideEffects = placeCountsOf(result.results)
   const code = result.results.find(one => one.code !== undefined)?.code
   const notes = notesOf(result.results)
@@ -149,6 +151,6 @@ export function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummar
     ...(result.verdict === 'unknown' && result.results.some(({ isHopeless }) => isHopeless)
       ? { isHopeless: true }
       : {}),
-    ...(reason === undefined ? {} : { reason }),
+    ...why,
   }
 }

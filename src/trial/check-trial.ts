@@ -26,7 +26,7 @@ import type { RunningTrial } from './running-trial.ts'
 import { seenBreaches } from './users/seen-breaches.ts'
 import type { TrialResult } from './trial-result.ts'
 import { wordFaults } from './word-faults.ts'
-import { unknownResult } from '../../checkers/verdict.ts'
+import { coded, unknownResult } from '../../checkers/verdict.ts'
 
 /** The phase after healing, with the drain: a fresh reader reads every partition to its end. */
 export interface Recovery {
@@ -56,7 +56,7 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
   }
   const results = [...checkHistory(trial, context), ...invariants.results()]
   const limit = EXCEEDED_LIMIT.in(outside)
-  if (limit !== undefined) return [unknownResult(workload.name, { reason: limit }), ...results]
+  if (limit !== undefined) return [unknownResult(workload.name, limit), ...results]
   const liveness = checkers.liveness ? [recovery.liveness ?? checkRecovery(trial, recovery)] : []
   // When no checker is selected, nothing is checked, not even by the workload's own check.
   if (workload.check !== undefined && checkers.names.size > 0) {
@@ -68,8 +68,9 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
     )
     results.push(withSteps(own, clientEvents.steps))
   }
-  const reason = trial.driver.whyUnchecked ?? trial.userNemesis?.whyUnchecked
-  if (reason !== undefined) liveness.push(unknownResult(workload.name, { reason }))
+  const reason =
+    coded('no-input', trial.driver.whyUnchecked) ?? coded('fault-not-fired', trial.userNemesis?.whyUnchecked)
+  if (reason !== undefined) liveness.push(unknownResult(workload.name, reason))
   return [...results, ...liveness]
 }
 

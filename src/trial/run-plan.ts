@@ -126,7 +126,7 @@ async function compare(trial: RunningTrial, recovery: Recovery | undefined, opti
     )
   } catch (error) {
     if (!(error instanceof ExceededLimit)) throw error
-    EXCEEDED_LIMIT.set(trial.outside, error.message)
+    EXCEEDED_LIMIT.set(trial.outside, error.why)
   }
 }
 

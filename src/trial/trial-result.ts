@@ -6,6 +6,7 @@ import type { FiredFault } from '../nemesis/injected-faults.ts'
 import type { LateFix } from '../plan/plan.ts'
 import type { MarkCounts } from './coverage/coverage.ts'
 import type { Reached } from './coverage/situations.ts'
+import { firstReason, reasonIn, type UnknownReason } from '../../checkers/verdict.ts'
 
 export interface Digests {
   /** Over every kernel event. */
@@ -60,10 +61,9 @@ export function firstBad(result: TrialResult): Finding | undefined {
 }
 
 /** The reason of the first checker that could not decide. */
-export function whyUnknown({ results }: Pick<TrialResult, 'results'>): string | undefined {
+export function whyUnknown({ results }: Pick<TrialResult, 'results'>): UnknownReason | undefined {
   // A result is invalid here also if the workload allows all its findings.
-  return (results.find(({ verdict }) => verdict === 'unknown') ?? results.find(({ reason }) => reason !== undefined))
-    ?.reason
+  return reasonIn(results.find(({ verdict }) => verdict === 'unknown')) ?? firstReason(results)
 }
 
 /** True for findings of the same anomaly, guarantee and status, which shrinking must preserve. */

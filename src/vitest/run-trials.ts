@@ -2,7 +2,7 @@
 import { isShipped } from '../../workloads/index.ts'
 import { ExitCode } from '../base/exit-code.ts'
 import { type CampaignTotals, emptyTotals } from '../subjects/totals.ts'
-import { type CampaignOutcome, failureText } from '../campaign/campaign-outcome.ts'
+import { type CampaignOutcome, failureText, problemLines } from '../campaign/campaign-outcome.ts'
 import { CampaignRecord } from '../campaign/campaign-record.ts'
 import type { CampaignRequest } from '../campaign/campaign-request.ts'
 import { riskLines, unreachedBoundLines } from '../campaign/campaign-risks.ts'
@@ -17,6 +17,7 @@ import { scenariosAt } from './sweep-at.ts'
 import { TestOutput } from './test-output.ts'
 import { testRequestOf } from './test-request.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
+import { reasonLine } from '../../checkers/verdict.ts'
 
 /** However short its time is: a test without any trial would pass without having checked anything. */
 const AT_LEAST_ONE_TRIAL = { enough: ({ trials }: CampaignTotals) => trials > 0 }
@@ -100,19 +101,21 @@ function withoutTrials({ thresholds }: CampaignRequest, hasRegressions: boolean,
 
 /** Test runners show the first line in their summary, so the worst finding comes first. */
 function errorText(outcome: CampaignOutcome, output: TestOutput): string {
-  const { failures, problems, campaign } = outcome
+  const { failures, campaign } = outcome
   const found = failures.toSorted((a, b) => Number(isMinor(a.anomaly)) - Number(isMinor(b.anomaly)))
   const unknown = unknownLines(outcome)
   const [first] = outcome.unknownTrials
-  const further = output.lines.filter(line => !unknown.includes(line) && !(first && line.endsWith(`: ${first.reason}`)))
-  const lines = found.length > 0 ? found.map(({ text }) => text) : [...unknown, ...problems, ...further]
+  const further = output.lines.filter(
+    line => !unknown.includes(line) && !(first && line.endsWith(`: ${reasonLine(first)}`)),
+  )
+  const lines = found.length > 0 ? found.map(({ text }) => text) : [...unknown, ...problemLines(outcome), ...further]
   return [...lines, ...output.errors, `  base seed ${campaign.baseSeed}`].join('\n')
 }
 
 function unknownLines({ unknownTrials: [first], totals }: CampaignOutcome): string[] {
   if (first === undefined) return []
   return [
-    `${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${first.seed}: ${first.reason}`,
+    `${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${first.seed}: ${reasonLine(first)}`,
     ...(first.command === undefined ? [] : [`  replay  ${first.command}`]),
   ]
 }

@@ -40,7 +40,8 @@ it('is unknown in the command line and in runTrials', LONG, async () => {
   const { code, stdout } = await trial(emptyFolder(), ...args)
   const { problems } = JSON.parse(stdout) as { problems: string[] }
   expect([code, problems.length]).toEqual([ExitCode.Unknown, 1])
+  expect(JSON.parse(stdout)).toMatchObject({ unknownReasons: [{ reason: problems[0], reasonCode: 'nothing-checked' }] })
   const options = { workload: offsets, seed: 'a', seeds: 1, faults: 'none', out: emptyFolder() } as const
-  await expect(runTrials({ ...options, ops: 1 })).rejects.toThrow(problems[0])
+  await expect(runTrials({ ...options, ops: 1 })).rejects.toThrow(`${problems[0]} [nothing-checked]`)
   await expect(runTrials({ ...options, ops: 20 })).resolves.toMatchObject({ valid: 1 })
 })

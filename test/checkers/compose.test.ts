@@ -8,6 +8,7 @@ import type { CheckResult, Finding, Verdict } from '../../checkers/contract.ts'
 import { FindingCollector, KEPT_INSTANCES } from '../../checkers/finding-collector.ts'
 import { guaranteesFor, type GuaranteeConfig } from '../../checkers/guarantees.ts'
 import { STRICT } from './history-fixture.ts'
+import { coded } from '../../checkers/verdict.ts'
 
 const evidence = { value: 1, values: [1], offsets: [0], producer: 'p', highestRead: 0, foundInstead: null }
 const body = (title: string) => ({ title, evidence, steps: [], contradiction: '' })
@@ -93,9 +94,15 @@ describe('a collector', () => {
     const found = collector()
     expect(found.result()).toEqual({ checker: 'c', verdict: 'valid', findings: [], counts: {}, bad: {} })
     found.add('unconfirmed-loss', () => body('allowed'))
-    expect(found.result('too early')).toMatchObject({ verdict: 'unknown', reason: 'too early' })
+    expect(found.result(coded('search-limit', 'too early'))).toMatchObject({
+      verdict: 'unknown',
+      reasonCode: 'search-limit',
+    })
     found.add('lost-write', () => body('bad'))
-    expect(found.result('too early')).toMatchObject({ verdict: 'invalid', reason: 'too early' })
+    expect(found.result(coded('search-limit', 'too early'))).toMatchObject({
+      verdict: 'invalid',
+      reasonCode: 'search-limit',
+    })
   })
 
   it('refuses an anomaly that is not in the catalogue', () => {

@@ -44,7 +44,8 @@ import { runUserCheck, runUserCheckers, userVerdict } from './scripts/user-check
 import type { ArbitraryOf, Generated, RecordData, RecordHeaders } from './input/record-parts.ts'
 import { workloadInput, workloadPayload } from './input/workload-records.ts'
 import { isError } from '../../src/base/kinds.ts'
-import { unknownResult, withReason } from '../../checkers/verdict.ts'
+import { coded, reasonIn, unknownResult, withReason } from '../../checkers/verdict.ts'
+import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
 
 /** The argument of `defineWorkload`. */
 export interface WorkloadDefinition {
@@ -301,16 +302,24 @@ function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
 
 function userResult(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
   const { name: checker, requires = ['read-stays'], allowed = [] } = definition
-  const unknown = (reason: string): CheckResult => unknownResult(checker, { reason })
-  if (!context.drained) return unknown('the final read did not reach the end, so the log is not known')
+  const unknown = (code: ReasonCode, reason: string) => unknownResult(checker, coded(code, reason))
+  if (!context.drained)
+    return unknown('final-read-incomplete', 'the final read did not reach the end, so the log is not known')
   const activity = SCRIPT_ACTIVITY.in(outside)
   const [endless] = activity.endless
   if (endless !== undefined) {
     const [client, isIdle] = endless
-    if (isIdle) return unknown(`client '${client}' waits for something outside the simulation, such as a real timer`)
-    return unknown(`client '${client}' never returned: end its loop when \`context.isStopping\` is true`)
+    if (isIdle)
+      return unknown(
+        'client-stuck',
+        `client '${client}' waits for something outside the simulation, such as a real timer`,
+      )
+    return unknown(
+      'client-stuck',
+      `client '${client}' never returned: end its loop when \`context.isStopping\` is true`,
+    )
   }
-  const { findings, isOfLog, reason } = userVerdict(outside)
+  const { findings, isOfLog, ...ofCheckers } = userVerdict(outside)
   const result = checkFindings(
     { name: checker, findings, requires, allowed, written: activity.writtenTopics },
     context,
@@ -318,8 +327,8 @@ function userResult(definition: WorkloadDefinition, context: CheckContext, outsi
   )
   const { topics, hasRecords } = DRAINED_LOG.in(outside)
   const emptiness = activity.emptiness(topics, hasRecords, isOfLog)
-  if (emptiness === undefined) return reason === undefined ? result : withReason(result, { reason })
-  return withReason(becauseOf(emptiness, result), { reason: emptiness })
+  if (emptiness === undefined) return withReason(result, reasonIn(ofCheckers))
+  return withReason(becauseOf(emptiness, result), coded('nothing-checked', emptiness))
 }
 
 /** Adds to the findings of the check why the clients did nothing, which is the likely cause. */

@@ -5,6 +5,7 @@ import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import type { ReplayedPin, ReplayRequest } from '../../replay/replay-pin.ts'
 import type { Switches } from '../../config/switches.ts'
+import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 export interface ReplaySettings extends Pick<ReplayRequest, 'fixes' | 'isExact' | 'signal'> {
   readonly workloads: readonly Workload[]
@@ -35,6 +36,7 @@ export interface Replayed extends Partial<ReplayedPin> {
   readonly verdict: Verdict
   /** Why the verdict is unknown. Real processes may also explain their other verdicts. */
   readonly reason: string | undefined
+  readonly reasonCode?: ReasonCode | undefined
   /** The result of the run that has decided. Undefined if real processes have not finished any run. */
   readonly result: TrialResult | undefined
   /** What was checked in the runs of real processes. A plan has this in its result. */

@@ -16,6 +16,7 @@ import type { Reproduction } from '../../replay/reproduction.ts'
 import { runWhatIf } from '../../replay/what-if.ts'
 import { type Replayed, type ReplaySettings, shows, writesReport } from './replayed.ts'
 import { damageIn, damageLines } from '../../trial/users/damage-risks.ts'
+import { reasonIn } from '../../../checkers/verdict.ts'
 
 export async function simulate(
   reproduction: Reproduction,
@@ -56,7 +57,8 @@ async function runPlan(reproduction: Reproduction, settings: ReplaySettings): Pr
     ...traced,
     workload: workload.name,
     verdict: beside?.verdict ?? result.verdict,
-    reason: result.verdict === 'unknown' ? whyUnknown(result) : beside?.reason,
+    reason: undefined,
+    ...(result.verdict === 'unknown' ? whyUnknown(result) : reasonIn(beside)),
     result,
     failures: traced === undefined ? [] : failuresOf(traced.run, null),
     excusesClusterBug: beside !== undefined,

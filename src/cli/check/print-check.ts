@@ -7,8 +7,15 @@ import type { Outcome, OutcomeCase } from '../../base/outcome.ts'
 import type { CliOutput } from '../output.ts'
 import type { CheckOutcome, CheckRequest } from './check-request.ts'
 import { count } from '../../base/words.ts'
+import { reasonLine } from '../../../checkers/verdict.ts'
+import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 const CUT = { time: 'the time was up', interrupt: 'it was interrupted', memory: 'memory ran out' } as const
+const CUT_CODES: Record<keyof typeof CUT, ReasonCode> = {
+  time: 'search-limit',
+  interrupt: 'ended-early',
+  memory: 'search-limit',
+}
 
 export function outcomeOfCheck(request: CheckRequest, checked: CheckOutcome): Outcome {
   const { verdict, operations, independent, notes = [], results, cut } = checked
@@ -31,7 +38,7 @@ export function outcomeOfCheck(request: CheckRequest, checked: CheckOutcome): Ou
       model: request.model,
       independent,
       notes: notes.length === 0 ? undefined : notes,
-      interrupted: cut,
+      interrupted: cut && { ...cut, reasonCode: CUT_CODES[cut.why] },
       results,
     }),
   }
@@ -60,7 +67,8 @@ export function printCheck(request: CheckRequest, checked: CheckOutcome, output:
   output.line(`${output.style(colour, verdict)}: ${scopeOf(request, checked)}`)
   if (cut !== undefined)
     output.line(
-      `  ended early, ${CUT[cut.why]}${results.some(({ reason }) => reason === cut.doing) ? '' : `; ${cut.doing}`}`,
+      `  ended early, ${CUT[cut.why]}${results.some(({ reason }) => reason === cut.doing) ? '' : `; ${cut.doing}`}` +
+        ` [${CUT_CODES[cut.why]}]`,
     )
   for (const note of notes) output.line(`  note: ${note}`)
   for (const line of results.flatMap(resultLines)) output.line(line)
@@ -83,7 +91,7 @@ const stepLine = ({ text, operation }: ExplanationStep, index: number): string =
   `  ${index + 1}. ${text}${operation === undefined ? '' : ` (operation ${operation})`}`
 
 function resultLines(result: CheckResult): string[] {
-  const lines = result.reason === undefined ? [] : [`  unknown: ${result.reason}`]
+  const lines = result.reason === undefined ? [] : [`  unknown: ${reasonLine(result)}`]
   for (const [anomaly, count] of Object.entries(result.counts)) {
     if (count === 0) continue
     // Only isolation checkers rule out consistency models, and only they have names in common with Elle.

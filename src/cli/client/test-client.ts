@@ -20,6 +20,7 @@ import { failureCase } from '../run/campaign-cases.ts'
 import { printDetails, printFaults, printField } from '../run/service-summary.ts'
 import { sweepLines } from '../run/sweep-lines.ts'
 import { incompleteSweep } from '../run/totals-line.ts'
+import { reasonLine } from '../../../checkers/verdict.ts'
 
 const COLORS = { valid: 'green', invalid: 'red', unknown: 'yellow' } as const
 
@@ -29,9 +30,9 @@ export async function testClient(request: LibraryRequest, reporters: Reporters, 
   if (request.faultWarning !== undefined) output.warn(`warning: ${request.faultWarning}`)
   const roles = request.programs.map(({ name }) => name).join(' and ')
   output.note(`kafka-trial ${packageVersion()}: ${roles} of a client library, seed ${request.seed}`)
-  const tested = testLibrary({ ...request, signal: interrupt.signal }, output, print).finally(() => interrupt.done())
-  const { name, verdict, reason, sweep, conditions, calls, warnings, failures, failedUnder, blame, clusterBug } =
-    await tested
+  const testing = testLibrary({ ...request, signal: interrupt.signal }, output, print).finally(() => interrupt.done())
+  const { reason, reasonCode, ...tested } = await testing
+  const { name, verdict, sweep, conditions, calls, warnings, failures, failedUnder, blame, clusterBug } = tested
   const table = tableOf(name, sweep, failures)
   if (clusterBug !== undefined) print(clusterBug)
   if (sweep.tried.length > 0) {
@@ -53,10 +54,12 @@ export async function testClient(request: LibraryRequest, reporters: Reporters, 
     unknown: reason,
   }[verdict]
   const summary = `${verdict}: ${message}`
-  output.line(output.style(COLORS[verdict], [summary, ...incompleteSweep(sweep)].join('; ')))
+  output.line(
+    output.style(COLORS[verdict], [reasonLine({ reason: summary, reasonCode }), ...incompleteSweep(sweep)].join('; ')),
+  )
   const failed = failures.map((one, at) => ({ ...failureCase(one), conditions: failedUnder[at] }))
   const cases: OutcomeCase[] = [
-    ...(verdict === 'invalid' ? failed : [{ name, status: verdict, message }]),
+    ...(verdict === 'invalid' ? failed : [{ name, status: verdict, message, reasonCode }]),
     ...(clusterBug === undefined ? [] : [{ ...failureCase(clusterBug), status: 'warning' } as const]),
     ...experimentCases(sweep, conditions),
     ...(verdict === 'valid' ? calls.map(call => ({ name: `call ${call}`, status: verdict })) : []),

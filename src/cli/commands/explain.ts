@@ -1,4 +1,4 @@
-/** `trial explain THING`: explains an anomaly, defect, fix, guarantee, checker, fault, exit code or run. */
+/** `trial explain THING`: explains an anomaly, reason code, defect, fix, guarantee, checker, fault, exit code or run. */
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Command } from 'commander'
@@ -34,6 +34,7 @@ import { trialCommand } from '../../replay/shell-command.ts'
 import { closest } from '../suggest.ts'
 import { count } from '../../base/words.ts'
 import { checkFlags } from '../given-flags.ts'
+import { REASON_CODES, type ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 interface ExplainFlags extends CommonFlags {
   readonly out: string
@@ -60,6 +61,7 @@ export function explainName(name: string): string[] {
   const lines =
     explainAnomaly(name) ??
     explainCause(name) ??
+    explainReason(name) ??
     explainBugOfKafka(name) ??
     explainGuarantee(name) ??
     explainChecker(name) ??
@@ -100,6 +102,21 @@ function explainCause(name: string): string[] | undefined {
     ...testedAdvice(name as CauseCode).map(sentence => `  ${sentence}`),
     '',
     `In the manual: kafka-trial/${entryOf(name as CauseCode)}`,
+  ]
+}
+
+function explainReason(name: string): string[] | undefined {
+  if (!Object.hasOwn(REASON_CODES, name)) return undefined
+  const withoutLinks = (text: string): string => text.replace(/\[([^[\]]+)\]\([^)]+\)/g, '$1')
+  const [meaning, ...remedies] = REASON_CODES[name as ReasonCode]
+  return [
+    `${name}: a reason for an unknown verdict`,
+    '',
+    withoutLinks(meaning),
+    '',
+    ...remedies.map(remedy => `- ${withoutLinks(remedy)}`),
+    '',
+    `In the manual: kafka-trial/docs/guides/troubleshooting.md#${name}`,
   ]
 }
 
@@ -190,13 +207,14 @@ function nothingCalled(name: string): TrialError {
       CHECKERS.map(checker => checker.name),
       Object.keys(FAULT_DESCRIPTIONS),
       Object.keys(MISTAKES),
+      Object.keys(REASON_CODES),
     )
   const near = closest(name, known)
   return new TrialError(
     'usage',
     `there is nothing called '${name}' to explain`,
     near === undefined
-      ? 'give an anomaly, defect, fix, guarantee, checker, fault, exit code or token; see `trial list`'
+      ? 'give an anomaly, reason code, defect, fix, guarantee, checker, fault, exit code or token; see `trial list`'
       : `did you mean '${near}'?`,
   )
 }

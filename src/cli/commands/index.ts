@@ -130,7 +130,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   {
     usage: 'explain <thing>',
     task: TASKS.investigate,
-    describes: 'explain an anomaly, defect, fix, guarantee, checker, fault, exit code or token',
+    describes: 'explain an anomaly, reason code, defect, fix, guarantee, checker, fault, exit code or token',
     summary: 'explain an anomaly, defect, fault, exit code, token and more',
     load: async () => (await import('./explain.ts')).defineExplain,
   },

@@ -77,6 +77,7 @@ async function merge(files: readonly string[], flags: MergeFlags, output: CliOut
     planned: merged.planned,
     ended: merged.missing.length === 0 ? 'complete' : 'interrupted',
     wallSeconds: null,
+    unknownReasons: tally.unknownReasons,
     problems: [...missed, ...tally.problems],
   }
   const printUnknown = unknownPrinter(output)

@@ -16,12 +16,14 @@ import { checkedParts, placeCountsOf, placeLines } from '../../trial/users/place
 import type { CliOutput } from '../output.ts'
 import { printFailure } from '../print-failure.ts'
 import { printTokenHint } from '../replay-command.ts'
+import { reasonLine } from '../../../checkers/verdict.ts'
 
 const MAX_HARMLESS = 8
 
 /** Prints the answer, and then what limits its meaning. */
 export async function printReplay(replayed: Replayed, output: CliOutput): Promise<void> {
-  const { run, pin, verdict, reason, failures, pendingReport } = replayed
+  const { run, pin, verdict, failures, pendingReport } = replayed
+  const reason = reasonLine(replayed)
   for (const failure of failures) {
     printFailure(failure, output)
     printTokenHint(failure, output)
@@ -38,11 +40,12 @@ export async function printReplay(replayed: Replayed, output: CliOutput): Promis
 }
 
 /** The reader of a built-in workload looks for its anomalies, even if they leave the run valid. */
-function printHeadline({ workload, verdict, reason, run, warnings }: Replayed, output: CliOutput): void {
+function printHeadline({ workload, verdict, reason, reasonCode, run, warnings }: Replayed, output: CliOutput): void {
   const statuses = run?.home === 'package' ? run.result.findings.map(({ status }) => status) : []
   const ifValid = statuses.includes('known') ? 'KNOWN' : statuses.includes('allowed') ? 'SEEN' : 'PASS'
   const word = { valid: ifValid, invalid: 'FAIL', unknown: 'UNKNOWN' }[verdict]
-  const why = reason ?? (word === 'PASS' ? undefined : 'The run has anomalies that do not fail it.')
+  const why =
+    reasonLine({ reason, reasonCode }) ?? (word === 'PASS' ? undefined : 'The run has anomalies that do not fail it.')
   const headline = output.style(word === 'PASS' ? 'green' : 'yellow', `${word} ${workload}`)
   output.line(why === undefined ? headline : `${headline}  ${masked(why)}`)
   for (const line of warnings) output.line(output.style('yellow', line))
@@ -111,13 +114,13 @@ const divergenceText = ({ likeness, divergence }: Replayed): string =>
   `${likeness === 'unsteady' ? 'two runs of the same plan differ' : 'the run differs'}: ${divergence}`
 
 export function outcomeOfReplay(replayed: Replayed): Outcome {
-  const { workload: name, run, failures, reason } = replayed
+  const { workload: name, run, failures, reason, reasonCode } = replayed
   const status = replayed.isWitnessed === true ? 'invalid' : replayed.verdict
   const cases = failures.map(({ anomaly, title: message, text: details, command, report }): OutcomeCase => {
     return { name, status: status === 'invalid' ? status : 'warning', anomaly, message, details, command, report }
   })
   if (status !== 'invalid' || cases.length === 0)
-    cases.unshift({ name, status, message: reason, report: replayed.pendingReport?.path })
+    cases.unshift({ name, status, message: reason, reasonCode, report: replayed.pendingReport?.path })
   const warnings = [...replayed.warnings, ...(replayed.pin?.warnings ?? [])]
   // If the run differs from the recorded run, that matters more than its verdict.
   if (replayed.divergence !== undefined) {

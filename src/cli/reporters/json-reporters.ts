@@ -26,7 +26,13 @@ export function campaignJson(outcome: CampaignOutcome): object {
     wallSeconds,
     failures: failures.map(failureJson),
     clusterBugs: outcome.clusterBugs.map(failureJson),
-    undecided: unknownTrials.map(({ seed, workload, reason, command }) => ({ seed, workload, reason, command })),
+    undecided: unknownTrials.map(({ seed, workload, reason, reasonCode, command }) => ({
+      seed,
+      workload,
+      reason,
+      reasonCode,
+      command,
+    })),
     knownBehaviours: known.map(one => ({ ...one, source: isClientBug(one) ? 'client' : 'kafka' })),
     sideEffects: Object.entries(outcome.workloads).flatMap(([workload, { sideEffects }]) =>
       sideEffects === undefined ? [] : [{ workload, ...sideEffects }],
@@ -47,6 +53,7 @@ export function campaignJson(outcome: CampaignOutcome): object {
     ),
     warnings: warningLines(outcome),
     problems: allProblems(outcome),
+    unknownReasons: outcome.unknownReasons,
     baseSeed: campaign.baseSeed,
     build: campaign.build,
     marks: totals.marks,

@@ -8,7 +8,7 @@ import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/cov
 import { noteTexts } from '../../trial/users/notes.ts'
 import { placeLines } from '../../trial/users/place-counts.ts'
 import type { CliOutput } from '../output.ts'
-import { type CampaignOutcome, clusterBugLines } from '../../campaign/campaign-outcome.ts'
+import { type CampaignOutcome, clusterBugLines, problemLines } from '../../campaign/campaign-outcome.ts'
 import { unreachedBoundLines } from '../../campaign/campaign-risks.ts'
 import { notesIn, shownFaults } from '../../subjects/totals.ts'
 import { conditionTablesOf } from './condition-tables.ts'
@@ -28,7 +28,7 @@ export interface SummaryOptions {
 }
 
 export function summarise(outcome: CampaignOutcome, { showsMarks, page }: SummaryOptions, output: CliOutput): void {
-  const { totals, problems } = outcome
+  const { totals } = outcome
   if (showsMarks) for (const line of marksOf(totals.marks)) output.row(line)
   if (output.verbose) {
     printDetails([...sideEffectLines(outcome), ...noteLines(outcome)], output)
@@ -43,7 +43,7 @@ export function summarise(outcome: CampaignOutcome, { showsMarks, page }: Summar
   for (const line of [...lossLines(totals), ...knownLines(outcome, output.verbose), ...clusterBugLines(outcome)])
     output.line(line)
   for (const line of warningLines(outcome)) output.line(output.style('yellow', line))
-  for (const problem of problems) output.line(problem)
+  for (const problem of problemLines(outcome)) output.line(problem)
   output.line(totalsOf(outcome))
 }
 

@@ -15,6 +15,7 @@ import type { CliOutput } from '../output.ts'
 import type { ServeRequest } from './serve-request.ts'
 import { count } from '../../base/words.ts'
 import { printVerdict } from '../print-failure.ts'
+import { reasonLine } from '../../../checkers/verdict.ts'
 
 interface Session {
   readonly plan: Plan
@@ -47,9 +48,10 @@ export function reportSession(
   const { verdict, findings, history } = result
   const answered = history.filter(({ type, drain }) => type === 'ok' && drain !== true).length
   const traffic = answered === 0 ? 'no client wrote or read' : `${count(answered, 'operation')} of clients`
-  const message = run.finding?.title ?? (verdict === 'unknown' ? whyUnknown(result) : traffic)
+  const why = verdict === 'unknown' ? whyUnknown(result) : undefined
+  const message = run.finding?.title ?? why?.reason ?? traffic
   if (run.finding !== undefined) printVerdict(prepared.model, prepared.report, output)
-  else if (verdict === 'unknown') output.line(`unknown: ${message}`)
+  else if (why !== undefined) output.line(`unknown: ${reasonLine(why)}`)
   else output.note(`${verdict}: ${message}`)
   const deciding = decidingVerdict(result, switches, output)
   // Its cause says that the client is at fault.
@@ -69,6 +71,7 @@ export function reportSession(
     status: status === 'valid' && run.finding !== undefined ? 'warning' : status,
     anomaly: run.finding?.anomaly,
     message,
+    reasonCode: why?.reasonCode,
     details: run.finding && terminalDigest(prepared.model, isWritten ? prepared.report : null),
     ...(isWritten && { command: trialCommand('replay', prepared.folder), report: prepared.report }),
   }

@@ -33,6 +33,7 @@ import { EXCEEDED_LIMIT, optionalKey, type Outside } from '../../../workloads/ou
 import type { ServiceRuntime } from '../runtime/runtime.ts'
 import { notePostgresWrites } from './written-rows.ts'
 import { onReload } from '../../base/reload.ts'
+import { coded } from '../../../checkers/verdict.ts'
 
 export const POSTGRES_HOST = 'postgres'
 
@@ -118,7 +119,7 @@ export class PostgresHost {
     if (real !== undefined) return
     const server = new PostgresServer(env, this.loaded!, isFirst, changed, DEPENDENCIES.of(outside))
     server.onSettled = onSettled
-    server.onExhausted = () => void EXCEEDED_LIMIT.set(outside, TOO_MANY_SESSIONS)
+    server.onExhausted = () => void EXCEEDED_LIMIT.set(outside, coded('unsupported', TOO_MANY_SESSIONS))
   }
 
   /**

@@ -18,6 +18,7 @@ import type { ExpiredSegment } from '../../../workloads/user/expired-records.ts'
 import type { Repeater } from '../../../checkers/evidence/of-services.ts'
 import type { ApiCall } from '../../../checkers/consistency/calls.ts'
 import type { StepOrigin } from '../feeds/seeds.ts'
+import type { UnknownReason } from '../../../checkers/verdict.ts'
 
 /** An input record, as the final read of all partitions (the drain) found it. */
 export interface LoggedInput {
@@ -74,7 +75,7 @@ export interface RealTimeEnd {
   /** The service may still get to these steps. */
   readonly uncommitted: ReadonlySet<number>
   /** Why the run could not wait for the end of the work. */
-  readonly unknownReason: string | undefined
+  readonly unknownReason: UnknownReason | undefined
   readonly stall?: Stall | undefined
 }
 

@@ -12,6 +12,7 @@ import {
 } from '../../../workloads/outside.ts'
 import { READ_COMMITTED } from '../../kafka/wire/tap/fetched-records.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
+import { coded } from '../../../checkers/verdict.ts'
 
 export function noteUncommittedReads(outside: Outside): Subscriber {
   if (!USES_TRANSACTIONS.in(outside) || CONDITIONS.in(outside).abortedRecords !== undefined) return {}
@@ -22,5 +23,8 @@ export function noteUncommittedReads(outside: Outside): Subscriber {
 export function doubtUnplannedAborts(outside: Outside): void {
   const { isPossible, isVisible } = UNPLANNED_ABORT.in(outside)
   if (isPossible && isVisible)
-    EXCEEDED_LIMIT.set(outside, 'a transaction of the input has failed, and the service reads uncommitted records')
+    EXCEEDED_LIMIT.set(
+      outside,
+      coded('condition-not-met', 'a transaction of the input has failed, and the service reads uncommitted records'),
+    )
 }

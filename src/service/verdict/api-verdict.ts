@@ -21,6 +21,7 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 import { sentRequests } from '../requests/sent-requests.ts'
 import type { DefaultVerdict } from './default-verdict.ts'
 import { shownBody } from '../shown-body.ts'
+import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
 
 /** The calls of the baseline. Absent for real processes, whose runs begin with a baseline of their own. */
 export const BASELINE_CALLS = optionalKey<readonly ApiCall[]>('service-baseline-calls')
@@ -47,26 +48,26 @@ export function withApiVerdict(
   if (api === undefined || made === undefined) return verdict
   const baseline = BASELINE_CALLS.in(outside) ?? []
   const calls = api.checkedCalls(made, baseline)
-  const skipped = whySkipped([...calls, ...baseline], outside)
-  if (calls.length === 0) return skipped === undefined ? verdict : { ...verdict, incomplete: { reason: skipped } }
-  const misread = whyMisread(api, [calls, baseline], outside)
-  const { findings = [], reason = misread } = misread
-    ? {}
+  const skipped = coded('calls-untested', whySkipped([...calls, ...baseline], outside))
+  if (calls.length === 0) return skipped === undefined ? verdict : { ...verdict, incomplete: skipped }
+  const misread = coded('calls-untested', whyMisread(api, [calls, baseline], outside))
+  const { findings, ...undecided } = misread
+    ? { findings: [], ...misread }
     : api.ofUser('the model', () => checkCalls(calls, api, context))
   const isShrunk = calls.filter(({ final }) => !final).length < Math.min(FEW_CALLS, fewestCalls)
   const unknown =
-    reason ??
-    whyNeverOk(api, calls, baseline, outside) ??
-    whyOneSided(api, isShrunk ? [...calls, ...baseline] : calls) ??
+    reasonIn(undecided) ??
+    coded('requests-failed', whyNeverOk(api, calls, baseline, outside)) ??
+    coded('requests-failed', whyOneSided(api, isShrunk ? [...calls, ...baseline] : calls)) ??
     skipped ??
-    whyOneValue(api, [...calls, ...baseline]) ??
-    whyDiscarded(api, calls) ??
-    whyUntested(api, [calls, baseline], outside) ??
+    coded('calls-untested', whyOneValue(api, [...calls, ...baseline])) ??
+    coded('calls-untested', whyDiscarded(api, calls)) ??
+    coded('requests-failed', whyUntested(api, [calls, baseline], outside)) ??
     whyNotFinal(api, calls, outside)
   return {
     ...verdict,
     findings: [...verdict.findings, ...findings],
-    incomplete: unknown === undefined ? verdict.incomplete : { reason: unknown },
+    incomplete: unknown ?? verdict.incomplete,
     counts: { ...verdict.counts, api: countsOf(api, calls), hasOthers: true },
   }
 }
@@ -145,16 +146,23 @@ const lastResponse = (failed: readonly ApiCall[], outside: ReadonlyOutside): str
   failed.length === 0 ? '' : `; the last one got ${responseText(failed, outside)}`
 
 /** The final reads after the faults come in rounds. Only an overdue round and the last round have to succeed. */
-function whyNotFinal(api: ServiceApi, calls: readonly ApiCall[], outside: ReadonlyOutside): string | undefined {
+function whyNotFinal(api: ServiceApi, calls: readonly ApiCall[], outside: ReadonlyOutside): UnknownReason | undefined {
   const finals = calls.flatMap(({ final }) => final ?? [])
   if (finals.length === 0 && api.consistency.includes('convergent'))
-    return 'no final read was made, so convergence is not known; `request` of read must work with an empty `session`'
+    return coded(
+      'calls-untested',
+      'no final read was made, so convergence is not known; `request` of read must work with an empty `session`',
+    )
   for (const { round } of [...finals.filter(({ isOverdue }) => isOverdue), ...finals.slice(-1)]) {
     const failure = whyFinalReadsFail(calls, api, round)
-    if (failure) return `after the faults, ${failure.text}${lastResponse(failure.calls, outside)}`
+    if (failure)
+      return coded('not-recovered', `after the faults, ${failure.text}${lastResponse(failure.calls, outside)}`)
     const open = openItemReads(calls, round, api.consistency.includes('convergent'))
     if (open.length > 0)
-      return `after the faults, the final reads of an older item kept failing${lastResponse(open, outside)}`
+      return coded(
+        'not-recovered',
+        `after the faults, the final reads of an older item kept failing${lastResponse(open, outside)}`,
+      )
   }
   return undefined
 }

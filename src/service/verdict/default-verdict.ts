@@ -23,7 +23,7 @@ import { findDamage } from './allowed-damage.ts'
 import { whyGuessIsWeak } from './guessed-dead-letters.ts'
 import type { AllowedDamage } from '../../../checkers/exceptions.ts'
 import { lateRepeatVerdict } from './late-repeats.ts'
-import type { UnknownVerdict } from '../../../checkers/verdict.ts'
+import { coded, type UnknownVerdict } from '../../../checkers/verdict.ts'
 
 export interface DefaultVerdict {
   readonly findings: readonly UserFinding[]
@@ -73,14 +73,15 @@ export function defaultVerdict(
   const damage = findDamage(accounted, checked, comparison)
   const late = lateRepeatVerdict(comparison.lateRepeat, definition.allowed)
   const incomplete =
-    whyRoleIsNeeded(checked) ??
+    coded('sink-role-needed', whyRoleIsNeeded(checked)) ??
     whyIncomplete(checked, state) ??
-    late.reason ??
-    whyTopicIsShort(shortfalls, sinks) ??
+    coded('late-repeat', late.reason) ??
+    coded('sink-role-needed', whyTopicIsShort(shortfalls, sinks)) ??
     (isDefault
-      ? (whyGuessIsWeak(checked, comparison.exceptions) ?? whyUnaccounted(absences, isFaultFree))
+      ? (coded('sink-role-needed', whyGuessIsWeak(checked, comparison.exceptions)) ??
+        coded('unaccounted-record', whyUnaccounted(absences, isFaultFree)))
       : undefined) ??
-    whyUnexcused(accounted, found)
+    coded('unaccounted-record', whyUnexcused(accounted, found))
   const uncheckedFeeds = definition.feeds.flatMap(feed => (feed.checked === false ? feed.name : []))
   const isStuck = state?.unknown?.code === 'reference-failed'
   const hasValues = checksState && state?.hasComparedValues === true
@@ -90,10 +91,8 @@ export function defaultVerdict(
     risks: damage.risks,
     acceptedRepeats: isDefault ? repeatFindings(checked, true) : [],
     isAllSkipped: skipped.length > 0,
-    unchecked: unchecked === undefined ? undefined : (broken ?? { reason: unchecked }),
-    incomplete:
-      broken ??
-      (incomplete === undefined ? undefined : { reason: incomplete, ...(isStuck && { isReferenceStuck: true }) }),
+    unchecked: unchecked === undefined ? undefined : (broken ?? coded('no-side-effects', unchecked)),
+    incomplete: broken ?? (incomplete && { ...incomplete, ...(isStuck && { isReferenceStuck: true }) }),
     counts: {
       ...countSinks(checked, absences),
       ...countSteps(accounted),

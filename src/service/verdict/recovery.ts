@@ -22,6 +22,7 @@ import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
 import type { DefaultVerdict } from './default-verdict.ts'
 import { apiOf } from '../api/service-api.ts'
+import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
 
 /** What a service has done with a step. */
 export interface Attempt {
@@ -43,7 +44,7 @@ export interface RecoveryVerdict {
   readonly findings: readonly ServiceFinding<'no-progress'>[]
   /** The Kafka traffic of the run that has shown the finding. */
   readonly traffic?: ServiceTraffic | undefined
-  readonly unknown?: { readonly reason: string }
+  readonly unknown?: UnknownReason
   readonly warnings: readonly Note[]
   readonly damage?: readonly Damage[]
 }
@@ -233,5 +234,5 @@ export function recoveryVerdict({ refusals, attempts, reference, final, recovery
 
 export const recoveryUnknown = (why: string): RecoveryVerdict => ({
   ...NO_OBJECTION,
-  unknown: { reason: `it is not known whether the service has recovered: ${why}` },
+  unknown: coded('not-recovered', `it is not known whether the service has recovered: ${why}`),
 })

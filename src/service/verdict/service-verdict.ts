@@ -35,7 +35,14 @@ import { hasNoVerdictOnLarge, REJECTED_LARGE } from './large-records.ts'
 import { neverStarted } from './never-started.ts'
 import { withApiVerdict } from './api-verdict.ts'
 import { withRecovery } from './recovery.ts'
-import { type UnknownVerdict, unknownResult, untrusted, withReason } from '../../../checkers/verdict.ts'
+import {
+  coded,
+  type UnknownReason,
+  type UnknownVerdict,
+  unknownResult,
+  untrusted,
+  withReason,
+} from '../../../checkers/verdict.ts'
 import { allowAnomalies } from '../../../checkers/compose.ts'
 
 /**
@@ -48,9 +55,10 @@ export function serviceVerdict(...given: Parameters<typeof checkService>): Check
   const result = { ...checkService(...given), ...metConditions(outside) }
   const { unsupported } = SERVICE_ACTIVITY.in(outside)
   const isRejected = hasNoVerdictOnLarge(definition, result, outside)
-  const reason = unsupported ?? (isRejected ? REJECTED_LARGE : undefined)
-  if (reason === undefined) return result
-  if (isRejected || allowAnomalies(result, definition.allowed).verdict !== 'valid') return untrusted(result, { reason })
+  const why =
+    coded('unsupported', unsupported) ?? (isRejected ? coded('large-record-rejected', REJECTED_LARGE) : undefined)
+  if (why === undefined) return result
+  if (isRejected || allowAnomalies(result, definition.allowed).verdict !== 'valid') return untrusted(result, why)
   return { ...result, notes: [...(result.notes ?? []), { kind: 'version', amount: 1, text: `${unsupported}.` }] }
 }
 
@@ -66,9 +74,10 @@ function checkService(
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const unfinished = REAL_TIME_END.in(outside)?.unknownReason
   const unknown = (why: UnknownVerdict): CheckResult =>
-    unknownResult(name, { ...why, reason: activity.refusal ?? unfinished ?? why.reason })
-  if (!context.drained) return unknown({ reason: 'the final read did not reach the end, so the log is not known' })
-  if (traffic === undefined) return unknown({ reason: `no service ever got a record: ${activity.lastOutput}` })
+    unknownResult(name, { ...why, ...(coded('unsupported', activity.refusal) ?? unfinished) })
+  if (!context.drained)
+    return unknown(coded('final-read-incomplete', 'the final read did not reach the end, so the log is not known'))
+  if (traffic === undefined) return unknown(coded('no-input', `no service ever got a record: ${activity.lastOutput}`))
   const run = observeRun(definition, { history, outside, isDrained: true })
   const comparison = COMPARISON.in(outside) ?? ownComparison(definition, run)
   const [isFaultFree, waitsForLateWork] = [context.faultFreeUntil === Infinity, traffic.deployment !== undefined]
@@ -81,7 +90,10 @@ function checkService(
   const order = checkKeyOrder(definition, { history, outside }, isResultOf(run, new Sinks(definition, baseline)))
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
   const observed = observedBy(definition, verdict, order, [...limits.notes, ...verdict.warnings])
-  const refused = whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, !isFaultFree)
+  const refused = coded(
+    'requests-failed',
+    whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, !isFaultFree),
+  )
   const notRun = whyNotRun(run, baseline, { traffic, activity }, whyNoInput(definition, refused, verdict))
   const unchecked = notRun ?? verdict.unchecked
   if (unchecked !== undefined && !neverStarted(run, baseline, outside) && !explainsNoWork(verdict, activity))
@@ -113,11 +125,11 @@ function checkService(
     ...(isDefault && { breachesOf: breachesById(traffic, ofUser) }),
   }
   const result = { ...markBuiltIn(checkFindings(options, context, outside), builtIn), ...observed }
-  const reason = unfinished ?? refused ?? (tooEarly && `${stalls[0]!.title} They may still recover: ${tooEarly}`)
+  const mayRecover = coded('not-recovered', tooEarly && `${stalls[0]!.title} They may still recover: ${tooEarly}`)
   // If the definition allows the stall that explains the lack of work, the trial must not pass with nothing checked.
   const isStallAllowed = definition.allowed.includes('no-progress') && !verdict.isAllSkipped
   const incomplete = verdict.incomplete ?? (isStallAllowed ? unchecked : undefined)
-  return withReason(result, reason === undefined ? incomplete : { reason })
+  return withReason(result, unfinished ?? refused ?? mayRecover ?? incomplete)
 }
 
 /** Returns the counts, notes and risks that accompany the verdict. */
@@ -132,9 +144,9 @@ function observedBy(definition: ResolvedService, verdict: DefaultVerdict, order:
 }
 
 /** Returns why none of the requests or calls was accepted, for a service whose input has no records. */
-function whyNoInput(definition: ResolvedService, refused: string | undefined, { incomplete }: DefaultVerdict) {
+function whyNoInput(definition: ResolvedService, refused: UnknownReason | undefined, { incomplete }: DefaultVerdict) {
   if (definition.feeds.some(feed => hasSingleRecords(definition, feed))) return undefined
-  return refused ?? (definition.api && incomplete?.reason)
+  return refused ?? (definition.api && incomplete)
 }
 
 const isResultOf = (run: RunObservation, sinks: Sinks) => (sink: string) =>

@@ -10,7 +10,7 @@ import type { CheckedRun } from './id-findings.ts'
 import { undeclaredNote } from './record-findings.ts'
 import type { RunObservation } from '../observation/observation.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
-import type { UnknownVerdict } from '../../../checkers/verdict.ts'
+import { coded, type UnknownReason, type UnknownVerdict } from '../../../checkers/verdict.ts'
 
 /**
  * Returns why the services did not get to do their work, in which case no finding counts.
@@ -20,22 +20,24 @@ export function whyNotRun(
   run: RunObservation,
   baseline: ServiceBaseline,
   { traffic, activity }: { readonly traffic: ServiceTraffic; readonly activity: ServiceActivity },
-  noneAccepted: string | undefined,
+  noneAccepted: UnknownReason | undefined,
 ): UnknownVerdict | undefined {
   const { refusal, failedPrograms } = activity
   const worksWithoutFaults = Object.keys(baseline.usedBy).length > 0
   if (refusal !== undefined)
-    return { reason: refusal, ...(!run.gotInput && !worksWithoutFaults && { isHopeless: true }) }
+    return { ...coded('unsupported', refusal), ...(!run.gotInput && !worksWithoutFaults && { isHopeless: true }) }
   if (!run.gotInput) {
     const start =
       !baseline.gotInput && failedPrograms.length > 0 ? `${failedPrograms.join(' and ')} cannot start, so ` : ''
     const reason =
       noneAccepted === undefined
         ? `${start}no service ever got a record: ${beganLate(traffic)}${run.lastOutput}`
-        : `${start}${noneAccepted}; ${run.lastOutput}`
-    return baseline.gotInput ? { reason } : { reason, isHopeless: true }
+        : `${start}${noneAccepted.reason}; ${run.lastOutput}`
+    const why = coded(start === '' ? (noneAccepted?.reasonCode ?? 'no-input') : 'start-failed', reason)
+    return baseline.gotInput ? why : { ...why, isHopeless: true }
   }
-  if (traffic.wasCutShort) return { reason: 'side effects were still coming when the time of the trial was over' }
+  if (traffic.wasCutShort)
+    return coded('still-writing', 'side effects were still coming when the time of the trial was over')
   return undefined
 }
 
@@ -100,19 +102,21 @@ export function whyNothingChecked(checked: CheckedRun, state: StateResult | unde
 /** Returns the reason if the baseline shows that the service does not work. */
 export function whyBroken({ definition, run, baseline: { problem } }: CheckedRun): UnknownVerdict | undefined {
   if (problem?.isCertain !== true) return undefined
-  if (problem.code !== 'empty-topics') return { reason: problem.text, isHopeless: true }
+  if (problem.code !== 'empty-topics') return { ...coded(problem.code, problem.text), isHopeless: true }
   // Generated input may reach a topic that the input of the baseline did not.
   const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
-  return run.state.some(({ place }) => topics.includes(place)) ? undefined : { reason: problem.text }
+  return run.state.some(({ place }) => topics.includes(place)) ? undefined : coded(problem.code, problem.text)
 }
 
 /** Returns why a part of the check could not be made. The trial then cannot be valid, but findings still count. */
 export function whyIncomplete({ definition, run, steps }: CheckedRun, state: StateResult | undefined) {
   const pending = definition.defaultCheck ? steps.filter(({ outcome }) => outcome === 'pending') : []
   if (pending.length > 0)
-    return (
+    return coded(
+      'work-pending',
       `${count(pending.length, 'record')}, such as ${pending[0]!.id}, had neither all side effects nor a committed ` +
-      `offset when the service was stopped. At the end, ${run.lastOutput}`
+        `offset when the service was stopped. At the end, ${run.lastOutput}`,
     )
-  return definition.severities.wrongState === 'failure' ? state?.unknown?.text : undefined
+  const unknown = definition.severities.wrongState === 'failure' ? state?.unknown : undefined
+  return unknown && coded(unknown.code, unknown.text)
 }

@@ -41,6 +41,7 @@ import { REJECTS_LARGE } from '../verdict/large-records.ts'
 import { withAcknowledgements, withRequestOutcomes } from './acknowledgements.ts'
 import type { Setup } from './setup.ts'
 import { sinkName } from '../../base/sink-name.ts'
+import { reasonIn } from '../../../checkers/verdict.ts'
 
 /** What the experiment runner needs to know about the service to make its plans. */
 export interface CommandService extends InputDefinition {
@@ -155,7 +156,7 @@ function apply(event: ExperimentEvent, outside: Outside): void {
     state.finish()
   } else {
     state.uncommitted = new Set(event.uncommitted)
-    state.unknownReason = event.doubt
+    state.unknownReason = reasonIn({ reason: event.doubt, reasonCode: event.reasonCode })
     state.stall = event.stall
   }
 }

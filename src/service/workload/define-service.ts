@@ -68,7 +68,7 @@ import { RECOVERY_VERDICT } from '../verdict/recovery.ts'
 import { checkServiceRecovery } from './check-recovery.ts'
 import { RECOVERY_INPUT, stepsOf } from './recovery-steps.ts'
 import { awaitsRecoverySteps } from './send-recovery-steps.ts'
-import { unknownResult } from '../../../checkers/verdict.ts'
+import { coded, unknownResult } from '../../../checkers/verdict.ts'
 
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
 const OTHER_VERSION = 'the plan was made with another version of the definition'
@@ -228,7 +228,7 @@ function workloadOf(
     repeatSerially: (trial, runs) => references.repeat(observeRun(definition, trial), runs),
     check: (history, context, outside) =>
       [POSTGRES_SEEDS.in(outside), ...STORE_TRIALS.in(outside).values()].some(one => one?.wasLate)
-        ? unknownResult(name, { reason: SEEDED_LATE })
+        ? unknownResult(name, coded('start-failed', SEEDED_LATE))
         : {
             ...serviceVerdict(definition, history, context, outside, entries),
             ...references.codeCounts(outside, folder),

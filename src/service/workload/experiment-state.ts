@@ -8,6 +8,8 @@ import { FIRST_ID } from '../side-effects.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 import type { Stall } from '../../../checkers/stall.ts'
 import type { ServiceComparison } from '../verdict/comparison.ts'
+import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
+import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 /** The host name under which the runner's events are recorded, apart from those of the processes. */
 export const RUNNER_HOST = 'rounds'
@@ -32,7 +34,12 @@ export type ExperimentEvent =
    * The processes have ended. `uncommitted` has the ids of the records that the service had not yet committed. `doubt`
    * says why the runner could not wait for the end of the service's work.
    */
-  | { readonly uncommitted: readonly number[]; readonly doubt?: string; readonly stall?: Stall }
+  | {
+      readonly uncommitted: readonly number[]
+      readonly doubt?: string
+      readonly reasonCode?: ReasonCode | undefined
+      readonly stall?: Stall
+    }
   /** What the reference runs have shown. A replay starts no process, so it cannot make them again. */
   | { readonly comparison: ServiceComparison }
 
@@ -50,7 +57,10 @@ export class ExperimentState {
   /** The outcome of each request that has ended, by its id. */
   readonly requestOutcomes = new Map<number, RequestOutcome>()
   uncommitted: ReadonlySet<number> = new Set()
-  unknownReason: string | undefined = 'the recording ends before the processes have'
+  unknownReason: UnknownReason | undefined = coded(
+    'incomplete-recording',
+    'the recording ends before the processes have',
+  )
   stall: Stall | undefined = undefined
   cuts = 0
   /**

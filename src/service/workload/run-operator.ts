@@ -15,6 +15,7 @@ import type { Env } from '../../sim-api/env.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { EXPERIMENT_STATE } from './experiment-state.ts'
+import { coded } from '../../../checkers/verdict.ts'
 
 const RETRY_US = msToUs(500)
 /** How long the operator waits or retries: longer than a grace period, a session timeout and a rebalance together. */
@@ -73,7 +74,10 @@ function* resetGroups({ env, outside, orchestrator }: ClientContext, admin: Admi
   // A coordinator refuses the offsets until the sessions of members that did not leave have expired.
   for (const group of traffic.groupIds)
     if (!(yield* retry(env, () => resetOffsets(admin, traffic, group, feeds), traffic.settings.waitedUs)))
-      EXCEEDED_LIMIT.set(outside, `the offsets of group ${group} could not be reset in time`)
+      EXCEEDED_LIMIT.set(
+        outside,
+        coded('condition-not-met', `the offsets of group ${group} could not be reset in time`),
+      )
   startAgain()
 }
 

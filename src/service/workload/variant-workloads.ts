@@ -14,7 +14,7 @@ import type { VariableInput } from '../variants/variation.ts'
 import { variableInput, VariedService } from '../variants/varied-service.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
 import { SimulatedReferences } from './simulated-references.ts'
-import { unknownResult } from '../../../checkers/verdict.ts'
+import { coded, unknownResult } from '../../../checkers/verdict.ts'
 
 type WorkloadOf = (definition: ResolvedService, references: SimulatedReferences) => Workload
 
@@ -103,7 +103,7 @@ function asVariant(workload: Workload, variant: string, variants: InputVariants)
       const hasFailedEarly = comparison === undefined && workload.command !== undefined
       const why = hasFailedEarly ? 'the service does not finish it without faults' : comparison?.variantRejection
       if (why === undefined) return workload.check!(history, context, outside)
-      return unknownResult(workload.name, { reason: `the input variant cannot be checked: ${why}` })
+      return unknownResult(workload.name, coded('variant-rejected', `the input variant cannot be checked: ${why}`))
     },
   }
 }

@@ -8,6 +8,7 @@ import type { History } from '../../history/operation.ts'
 import type { TimedPlace, LibraryReports } from './reported.ts'
 import { roleAtFault } from './role-at-fault.ts'
 import type { ClientRole } from './verifiable-protocol.ts'
+import { coded, firstReason, withVerdict } from '../../../checkers/verdict.ts'
 
 const CHECKER = 'trial-client'
 
@@ -25,7 +26,7 @@ export function checkLibrary(
   const guarantees = guaranteesFor({ ...context.guarantees.config, acks, idempotence, retries: true, maxInFlight: 5 })
   const found = new FindingCollector(CHECKER, guarantees)
   // Lines that cannot be read would look like lost records.
-  if (problem !== undefined) return found.result(problem)
+  if (problem !== undefined) return found.result(coded('client-protocol', problem))
   const ofLog = kafkaLogChecker.check(history, {
     ...context,
     guarantees,
@@ -38,10 +39,9 @@ export function checkLibrary(
   findAborted(reported, found)
   for (const commit of reported.unconfirmed) found.add('unconfirmed-commit', () => unconfirmed(commit))
   if (outcome.stall !== undefined) found.add('no-progress', () => stalled(outcome.stall!, reported), [])
-  const own = found.result(outcome.unknownReason ?? ofLog.reason)
-  return {
+  const own = found.result(firstReason([{ reason: outcome.unknownReason, reasonCode: outcome.reasonCode }, ofLog]))
+  return withVerdict({
     ...own,
-    verdict: ofLog.verdict === 'invalid' ? 'invalid' : own.verdict,
     findings: [
       ...ofLog.findings.map(one =>
         one.status === 'bad' ? withRole(one, roleAtFault(one, history, context.drained)) : one,
@@ -51,7 +51,7 @@ export function checkLibrary(
     counts: { ...ofLog.counts, ...own.counts },
     bad: { ...ofLog.bad, ...own.bad },
     owed: [...guarantees.owed],
-  }
+  })
 }
 
 const withRole = (finding: Finding, role: ClientRole | undefined): Finding =>

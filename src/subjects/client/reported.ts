@@ -2,6 +2,7 @@
 import { OutsideKey } from '../../../workloads/outside.ts'
 import type { Micros } from '../../base/time.ts'
 import type { ClientRole, ConsumerCall, Place } from './verifiable-protocol.ts'
+import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 export const REPORTED = new OutsideKey('library-reports', () => new LibraryReports())
 
@@ -36,7 +37,10 @@ export class LibraryReports {
   /** The first request in a version that the cluster does not serve. */
   unsupported: string | undefined = undefined
   /** Set at the end of the run. */
-  outcome: RunOutcome = { unknownReason: 'the recording ends before the processes have' }
+  outcome: RunOutcome = {
+    unknownReason: 'the recording ends before the processes have',
+    reasonCode: 'incomplete-recording',
+  }
 
   readonly isHidden = (key: string, offset: number): boolean => this.hidden.get(key)?.has(offset) === true
 }
@@ -44,6 +48,7 @@ export class LibraryReports {
 /** What only the runner can know. Recordings hold these fields. */
 export interface RunOutcome {
   readonly unknownReason?: string | undefined
+  readonly reasonCode?: ReasonCode | undefined
   /** Says who has made no progress. */
   readonly stall?: string | undefined
   /** The partition that has stalled, if `stall` is about one. */

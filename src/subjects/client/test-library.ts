@@ -40,7 +40,7 @@ export async function testLibrary(
       if (report !== null) output.line(`note: ${failure.finding.anomaly} did not come back. Its report is ${report}`)
     },
   })
-  const { verdict, reason } = (await runSubjects([subject], { ...request, onProgress }))[0]!
+  const { verdict, reason, reasonCode } = (await runSubjects([subject], { ...request, onProgress }))[0]!
   const { sweep, lastRun, clusterBug } = subject
   const { isIdempotent = true, acks = -1 } = lastRun ?? {}
   const { calls = [] } = request
@@ -64,6 +64,7 @@ export async function testLibrary(
     name: lastRun?.software.join(' and ') || subject.name,
     verdict,
     reason: masked(reason),
+    reasonCode,
     sweep,
     conditions: subject.conditions,
     calls: calls.filter(call => subject.calls.has(call)),

@@ -1,6 +1,7 @@
 /** The campaign: runs its subjects one after the other, and divides its time and its failures among them. */
 import { type CampaignLimits, Scheduler } from './scheduler.ts'
 import { INTERRUPTED, type Subject, type SubjectResult } from './subject.ts'
+import { coded, deriveVerdict } from '../../../checkers/verdict.ts'
 
 /** A baseline or a race at the start may spoil some runs, but a subject that never takes a case must end. */
 const MAX_RUNS_WITHOUT_CASE = 20
@@ -23,7 +24,7 @@ export async function runSubjects(subjects: readonly Subject[], limits: Campaign
     const isLate = results.length > 0 && timeMs <= 0
     const ended = signal?.aborted ? 'interrupt' : failuresLeft <= 0 ? 'failures' : isLate ? 'time' : undefined
     if (ended !== undefined) {
-      results.push({ name, hasRun: false, ended, verdict: 'unknown', reason: NOT_RUN[ended] })
+      results.push({ name, hasRun: false, ended, verdict: 'unknown', ...coded('ended-early', NOT_RUN[ended]) })
       continue
     }
     const maxFailures = limits.maxFailures ? failuresLeft : defaultMaxFailures
@@ -50,16 +51,16 @@ async function runSubject(subject: Subject, scheduler: Scheduler<unknown>): Prom
     isAborted = true
   }
   const ended = isAborted ? 'interrupt' : scheduler.ended!
-  const before = scheduler.unknownReason === undefined ? '' : `; before that, ${scheduler.unknownReason}`
+  const before = scheduler.unknownReason === undefined ? '' : `; before that, ${scheduler.unknownReason.reason}`
   await subject.finish?.(scheduler, ended)
-  const reason =
+  const why =
     ended === 'interrupt'
-      ? `interrupted before all experiments were checked${before}`
-      : (scheduler.unknownReason ?? whyUntested(scheduler, ended))
-  const verdict = scheduler.failures > 0 ? 'invalid' : reason === undefined ? 'valid' : 'unknown'
+      ? coded('ended-early', `interrupted before all experiments were checked${before}`)
+      : (scheduler.unknownReason ?? coded('ended-early', whyUntested(scheduler, ended)))
+  const verdict = deriveVerdict({ findings: [], bad: { failures: scheduler.failures }, ...why })
   const { name } = subject
   const hasRun = scheduler.taken > 0 || ended !== 'time' || verdict === 'invalid'
-  const result = { name, hasRun, ended, verdict, reason: verdict === 'unknown' ? reason : undefined } as const
+  const result = { name, hasRun, ended, verdict, reason: undefined, ...(verdict === 'unknown' && why) } as const
   await subject.report?.(result)
   return result
 }

@@ -3,6 +3,7 @@ import { shapeOf } from '../../base/text-shape.ts'
 import { includesReason } from '../../trial/same-failure.ts'
 import { type CampaignShard, casesOfShard, indexInCampaign, WHOLE } from './shards.ts'
 import type { Subject, SubjectEnding } from './subject.ts'
+import type { UnknownReason } from '../../../checkers/verdict.ts'
 
 export interface CampaignLimits {
   /** No case begins after this time. 0 or absent: no limit. */
@@ -38,7 +39,7 @@ export class Scheduler<Case> {
   /** The number of cases that were handed out, and not put back. */
   taken = 0
   /** The first reason that was given to `unknown`. */
-  unknownReason: string | undefined
+  unknownReason: UnknownReason | undefined
   private readonly subject: Subject<Case>
   private readonly limits: CampaignLimits
   private readonly now: () => number
@@ -186,10 +187,10 @@ export class Scheduler<Case> {
   }
 
   /** Counts a result without a verdict. */
-  unknown(reason: string): void {
-    this.unknownReason ??= reason
+  unknown(why: UnknownReason): void {
+    this.unknownReason ??= why
     if (!this.isDeterministic) this.isGivenUp ||= ++this.unknowns >= MAX_UNKNOWN
-    else if (shapeOf(reason) === shapeOf(this.unknownReason))
+    else if (shapeOf(why.reason) === shapeOf(this.unknownReason.reason))
       this.isGivenUp ||= ++this.unknowns === MAX_UNKNOWN_AT_START && this.unknowns === this.settled - this.resumedAt
   }
 

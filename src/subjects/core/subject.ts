@@ -1,6 +1,7 @@
 /** What a campaign needs to know about the thing that it tests, and what it says about it in the end. */
 import type { Verdict } from '../../../checkers/contract.ts'
 import type { Scheduler } from './scheduler.ts'
+import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 /** `deterministic`: a case always has the same result, whatever else the machine is doing. */
 type SubjectCapability = 'deterministic'
@@ -47,6 +48,7 @@ export interface SubjectResult {
   readonly verdict: Verdict
   /** Why the verdict is unknown. */
   readonly reason: string | undefined
+  readonly reasonCode?: ReasonCode | undefined
 }
 
 /** Thrown by a run that the campaign's signal has ended. */

@@ -42,6 +42,7 @@ import { withViews } from '../../config/injection-point.ts'
 import { CLIENT_SETTINGS } from '../../../workloads/user/scripts/client-settings.ts'
 import { watchSlowBatch } from './conditions/slow-batch.ts'
 import { Surroundings } from './conditions/surroundings.ts'
+import type { UnknownReason } from '../../../checkers/verdict.ts'
 
 export class ExperimentRunner {
   /** Why the service must run as a single instance. */
@@ -85,7 +86,7 @@ export class ExperimentRunner {
   }
 
   /** Why the work of the service could not be waited for. */
-  get unknownReason(): string | undefined {
+  get unknownReason(): UnknownReason | undefined {
     return this.waits.unknownReason
   }
 
@@ -130,7 +131,7 @@ export class ExperimentRunner {
 
   async startPrograms(known: ProcessBaseline | undefined): Promise<void> {
     const problem = this.canGoOn ? await awaitPrograms(this.cluster, known?.readers) : undefined
-    if (problem !== undefined) this.waits.giveUp(problem)
+    if (problem !== undefined) this.waits.giveUp('start-failed', problem)
   }
 
   /**
@@ -158,7 +159,8 @@ export class ExperimentRunner {
       await this.feedBaseline(batches[1]!, known)
     }
     const sharing = hasPglite(this.definition) ? cluster.databaseNames.problem : undefined
-    if (sharing !== undefined && this.definition.severities.suspectBaseline === 'unknown') this.waits.giveUp(sharing)
+    if (sharing !== undefined && this.definition.severities.suspectBaseline === 'unknown')
+      this.waits.giveUp('unsupported', sharing)
     if (this.hasConditions) return known
     if (!this.canGoOn || !this.isAtWork) return undefined
     if (known !== undefined) return known
@@ -213,7 +215,7 @@ export class ExperimentRunner {
       this.stall ??= await watchSlowBatch(this.waits, this.backlogIds, known, this.seeksRisks)
     if (this.stall !== undefined) return
     const unread = this.watchesArrival ? undefined : await this.waits.forFetches(ids)
-    if (unread !== undefined && !this.hasConditions) this.waits.giveUp(unread)
+    if (unread !== undefined && !this.hasConditions) this.waits.giveUp('no-input', unread)
     const ends = (): number => Math.max(...[...cluster.instances.values()].map(one => one.ends))
     const endsBefore = ends()
     const isOver = (ms: Millis): boolean =>
@@ -245,7 +247,7 @@ export class ExperimentRunner {
     // A condition has stalled the service before the first experiment, which reports that in place of running.
     if (this.stall !== undefined) {
       const { stall, checkedIds: ids } = this
-      this.waits.giveUp(stallText(stall))
+      this.waits.giveUp('not-recovered', stallText(stall))
       return { experiment: [], ids, uncommitted: [], isInjected: true, suspicion: 'lacking', stall, seconds: 0 }
     }
     this.cluster.activity.beginExperiment()
@@ -271,7 +273,7 @@ export class ExperimentRunner {
     if (this.cluster.conditions.rewind === undefined || this.hasRewound || !this.canGoOn) return undefined
     this.hasRewound = true
     const stall = await this.surroundings.rewind(this.checkedIds, baseline)
-    if (stall !== undefined) this.waits.giveUp(`after the rewind ${stallText(stall)}`)
+    if (stall !== undefined) this.waits.giveUp('not-recovered', `after the rewind ${stallText(stall)}`)
     return stall
   }
 
@@ -341,9 +343,16 @@ export class ExperimentRunner {
     const uncommitted = ids.filter(id => !tracker.isCommitted(id))
     const waiting = uncommitted.filter(id => this.expected.isLacking(id))
     if (this.definition.check !== undefined && this.hasWrites && waiting.length > 0)
-      this.waits.giveUp(`${count(waiting.length, 'record')} had neither all writes nor a committed offset at the end`)
-    const { unknownReason, stall } = this
-    cluster.tell({ uncommitted, ...(unknownReason !== undefined && { doubt: unknownReason }), ...(stall && { stall }) })
+      this.waits.giveUp(
+        'work-pending',
+        `${count(waiting.length, 'record')} had neither all writes nor a committed offset at the end`,
+      )
+    const { unknownReason: why, stall } = this
+    cluster.tell({
+      uncommitted,
+      ...(why && { doubt: why.reason, reasonCode: why.reasonCode }),
+      ...(stall && { stall }),
+    })
   }
 
   private get hasDeclaredWrites(): boolean {
@@ -372,6 +381,6 @@ export class ExperimentRunner {
 
   private report(problem: InstanceProblem | undefined): void {
     if (problem?.isOfSecond === true) this.whyAlone ??= problem.reason
-    if (problem !== undefined) this.waits.giveUp(problem.reason)
+    if (problem !== undefined) this.waits.giveUp(problem.code, problem.reason)
   }
 }

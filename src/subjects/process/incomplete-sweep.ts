@@ -11,6 +11,7 @@ import { PinnedExperiments } from './pinned-experiments.ts'
 import { optionalPoints, type PlannedSweep } from './planned-sweep.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, whyTooShort } from './sweep-results.ts'
+import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
 
 interface EndedSweep {
   readonly scheduler: Scheduler<Experiment>
@@ -20,7 +21,10 @@ interface EndedSweep {
   readonly isTimeOver: boolean
 }
 
-export function whyIncomplete({ faults, rounds, only, scenario }: SweepOptions, ended: EndedSweep): readonly string[] {
+export function whyIncomplete(
+  { faults, rounds, only, scenario }: SweepOptions,
+  ended: EndedSweep,
+): readonly UnknownReason[] {
   const { planned, pinned, points, isTimeOver } = ended
   const { waiting, shard } = ended.scheduler
   const { allTried: tried = [], own = [], plan } = planned ?? {}
@@ -30,19 +34,23 @@ export function whyIncomplete({ faults, rounds, only, scenario }: SweepOptions, 
   const isLeftToOthers = own.length < (plan?.experiments.length ?? 0) && own.every(mayMiss)
   const wantsFaults = !isLeftToOthers && ((faults.length > 0 && rounds !== 0) || own.flat().length > 0)
   const required = pinned ?? (scenario && new PinnedExperiments({ experiments: [scenario] }, points))
+  const unfired = (reason: string) => coded('fault-not-fired', reason)
   return [
-    ...(required?.unfired(tried) ?? []),
+    ...(required?.unfired(tried) ?? []).map(unfired),
     ...(isTimeOver ? whyTooShort(tried, waiting) : []),
     ...(hasWrites && wantsFaults && !tried.some(({ experiment, isInjected }) => isInjected && experiment.length > 0)
-      ? ['no fault was injected, since no injection point of the chosen faults was reached in time']
+      ? [unfired('no fault was injected, since no injection point of the chosen faults was reached in time')]
       : []),
     ...(!hasWrites && faults.length + (only?.experiments.length ?? 0) > 0
-      ? ['no write for a record was seen on the wire, so no fault could be aimed']
+      ? [coded('no-side-effects', 'no write for a record was seen on the wire, so no fault could be aimed')]
       : []),
     // The few records of a token need not reach every injection point to which its fault is moved.
-    ...(pinned === undefined ? [...whyTooFew(tried, points), ...whyWriteUntested(tried, points, shard.of > 1)] : []),
+    ...(pinned === undefined
+      ? [...whyTooFew(tried, points), ...whyWriteUntested(tried, points, shard.of > 1)]
+      : []
+    ).map(unfired),
     ...(waiting.length > 0 && !isTimeOver
-      ? [`${count(waiting.length, 'experiment')} could not run, since the service did no work`]
+      ? [coded('ended-early', `${count(waiting.length, 'experiment')} could not run, since the service did no work`)]
       : []),
   ]
 }

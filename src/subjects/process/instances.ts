@@ -16,8 +16,10 @@ import {
   START_MS,
   SUBSCRIBE_MS,
 } from './wait-limits.ts'
+import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 export interface InstanceProblem {
+  readonly code: ReasonCode
   readonly reason: string
   /** Whether the problem only concerns a second instance, so that a single instance would work. */
   readonly isOfSecond: boolean
@@ -29,8 +31,8 @@ interface StartListener {
   wait(what: string, condition: () => boolean, limitMs: Millis): Promise<void>
 }
 
-const ofAll = (reason: string): InstanceProblem => ({ reason, isOfSecond: false })
-const ofSecond = (reason: string): InstanceProblem => ({ reason, isOfSecond: true })
+const ofAll = (code: ReasonCode, reason: string): InstanceProblem => ({ code, reason, isOfSecond: false })
+const ofSecond = (reason: string): InstanceProblem => ({ code: 'start-failed', reason, isOfSecond: true })
 
 export function isReady(cluster: LiveCluster, definition: ResolvedService): boolean {
   const { instances, tracker, trial } = cluster
@@ -65,11 +67,14 @@ export async function awaitStart(
   const hasConnected = (): boolean => onlyServes || all().some(one => one.hasConnected) || hasFailed()
   if (!(await cluster.until(hasConnected, scaledTimeout(SILENCE_MS)))) onSilence()
   if (!(await cluster.until(hasConnected, scaledTimeout(START_MS - SILENCE_MS))))
-    return ofAll('the command never connected to Kafka; does it take its brokers from KAFKA_BOOTSTRAP_SERVERS?')
+    return ofAll(
+      'no-input',
+      'the command never connected to Kafka; does it take its brokers from KAFKA_BOOTSTRAP_SERVERS?',
+    )
   const haveReadyLines = (): boolean =>
     hasFailed() || all().every(one => !one.awaitsReadyLine || one.ends >= MAX_FAILED_STARTS)
   await wait('the `ready` line', haveReadyLines, scaledTimeout(MAX_WAIT_MS))
-  if (!haveReadyLines()) return ofAll('a process wrote no line that matches `ready`')
+  if (!haveReadyLines()) return ofAll('start-failed', 'a process wrote no line that matches `ready`')
   if (onlyServes) return undefined
   if (feeds.length === 0) {
     await cluster.until(
@@ -87,7 +92,7 @@ export async function awaitStart(
     feeds.some(name => cluster.topics.lookedUp.has(name) || cluster.topics.reads.has(name))
   if (!(await cluster.until(isDecided, scaledTimeout(SUBSCRIBE_MS))) && asksForFeed())
     await wait('all instances to read', isDecided, scaledTimeout(STALL_MS))
-  if (hasFailed()) return ofAll('the command ends as soon as it has started')
+  if (hasFailed()) return ofAll('start-failed', 'the command ends as soon as it has started')
   const failed = all().find(one => one.ends >= MAX_FAILED_STARTS)
   // `awaitPrograms` reports a program all of whose instances have ended.
   if (cluster.isSystem && failed && all().every(one => one.program !== failed?.program || one.ends > 0))
@@ -95,6 +100,7 @@ export async function awaitStart(
   if (hasOneFailed()) return ofSecond('a second instance ends as soon as it has started')
   if (!all().some(one => one.isReading) && !cluster.endsWhenIdle)
     return ofAll(
+      'no-input',
       `the command connected to Kafka, but read no topic; ` +
         `it asks for ${[...cluster.topics.lookedUp].join(', ') || 'none'}`,
     )
@@ -112,8 +118,11 @@ async function awaitListeners(cluster: LiveCluster, onSilence: () => void): Prom
   const [{ program }] = closed() as [Instance]
   if (closed().length < cluster.hostsOf(program).length) return ofSecond('a second instance does not listen for HTTP')
   const who = program === undefined ? 'the command' : `the program ${program}`
-  if (closed().some(({ ends }) => ends > 0)) return ofAll(`${who} ended before it listened for HTTP`)
-  return ofAll(`${who} never listened for HTTP; it must take its port from PORT, or the request needs a \`port\``)
+  if (closed().some(({ ends }) => ends > 0)) return ofAll('start-failed', `${who} ended before it listened for HTTP`)
+  return ofAll(
+    'requests-failed',
+    `${who} never listened for HTTP; it must take its port from PORT, or the request needs a \`port\``,
+  )
 }
 
 /**

@@ -37,6 +37,7 @@ import { SweepRuns } from './sweep-runs.ts'
 import { TimeReserve } from './time-reserve.ts'
 import { cutShortBy, verdictOf, whyTooShort } from './sweep-results.ts'
 import { SweepVariants } from './variants/sweep-variants.ts'
+import { coded } from '../../../checkers/verdict.ts'
 
 /** The first runs are short, since most failures show early. */
 const EXPERIMENTS_PER_RUN = [6, 16, 40]
@@ -123,7 +124,7 @@ export class ProcessSubject implements Subject<Experiment> {
       ...whyIncomplete(options, { scheduler, planned, pinned, points, isTimeOver: ended === 'time' }),
       ...(service.definition.severities.suspectBaseline === 'warning' || options.isSurvey
         ? []
-        : whyProgramUnchecked(baseline)),
+        : whyProgramUnchecked(baseline).map(text => coded('no-side-effects', text))),
     ]
     if (reason !== undefined) scheduler.unknown(reason)
     const isWhole = isComplete && planned!.plan.singles.every(one => planned!.plan.experiments.includes(one))
@@ -165,8 +166,10 @@ export class ProcessSubject implements Subject<Experiment> {
       const run = await this.runner.learnFeeds()
       if (this.runner.feeds.length === 0) {
         this.runs.push(run)
-        const why = whyUnknown(run.result)
-        this.scheduler.unknown(`no topic was seen that the service reads; name it with --feed: ${why}`)
+        const why = whyUnknown(run.result)?.reason
+        this.scheduler.unknown(
+          coded('no-input', `no topic was seen that the service reads; name it with --feed: ${why}`),
+        )
         return false
       }
     }
@@ -304,7 +307,7 @@ export class ProcessSubject implements Subject<Experiment> {
   private async check(run: ProcessRun, isAdded = false): Promise<void> {
     const { scheduler } = this
     const { finished } = run
-    const { verdict, reason } = verdictOf(run)
+    const { verdict, reason, reasonCode } = verdictOf(run)
     const firstTried = this.planned?.tried.length ?? 0
     this.runs.push(run)
     if (isAdded) this.planned?.addTried(triedIn(run, verdict))
@@ -325,7 +328,8 @@ export class ProcessSubject implements Subject<Experiment> {
       this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
     }
     const names = Object.keys(run.plan.conditions ?? {}).join(', ')
-    if (verdict === 'unknown') return scheduler.unknown(names ? `with \`${names}\`, ${reason}` : reason)
+    if (verdict === 'unknown')
+      return scheduler.unknown({ reason: names ? `with \`${names}\`, ${reason}` : reason, reasonCode })
     if (isAdded) return
     const suspicion = finished.at(-1)?.suspicion
     if (suspicion !== undefined) this.vain[suspicion]++

@@ -24,6 +24,8 @@ import {
   STALL_MS,
   SUBSCRIBE_MS,
 } from './wait-limits.ts'
+import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
+import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 /** Whether the service commits at long intervals, as Kafka Streams does by default. Each of its runs takes minutes. */
 export const commitsRarely = (baseline: ProcessBaseline | undefined): boolean =>
@@ -35,7 +37,7 @@ export const commitWaitMs = ({ commitMs }: ProcessBaseline): Millis =>
 
 export class RecordWaits {
   /** Why the run has given up waiting for the service. */
-  unknownReason: string | undefined = undefined
+  unknownReason: UnknownReason | undefined = undefined
   /** `lateMs` of the baseline of an earlier run. */
   knownLateMs: Millis = 0
   readonly cluster: LiveCluster
@@ -154,7 +156,8 @@ export class RecordWaits {
   readonly until = async (what: string, hasCome: () => boolean, limitMs?: Millis): Promise<void> => {
     const { cluster } = this
     const isOver = (): boolean => {
-      if (cluster.keepsCrashing) this.giveUp('the service crashes each time that it has fetched its records')
+      if (cluster.keepsCrashing)
+        this.giveUp('start-failed', 'the service crashes each time that it has fetched its records')
       return hasCome()
     }
     // Both faults of a pair may last for `outageMs`.
@@ -162,10 +165,10 @@ export class RecordWaits {
     if (await cluster.until(isOver, Math.min(allMs, LONG_WAIT_MS))) return
     this.note?.(`waiting for ${what}${limitMs === undefined ? '' : `, for at most ${timeSpan(limitMs)}`}`)
     if (!(await cluster.until(isOver, allMs - LONG_WAIT_MS)) && limitMs === undefined)
-      this.giveUp(`the trial waited ${timeSpan(allMs)} for ${what}`)
+      this.giveUp('still-writing', `the trial waited ${timeSpan(allMs)} for ${what}`)
   }
 
-  giveUp(reason: string): void {
-    this.unknownReason ??= `${reason} (${SERVICE_ACTIVITY.in(this.cluster.trial.outside).lastOutput})`
+  giveUp(code: ReasonCode, reason: string): void {
+    this.unknownReason ??= coded(code, `${reason} (${SERVICE_ACTIVITY.in(this.cluster.trial.outside).lastOutput})`)
   }
 }

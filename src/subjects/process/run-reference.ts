@@ -111,7 +111,7 @@ export async function runReference(
   const observation = observeRun(LEARNED.in(finished.outside)!, finished)
   const failure = runner.unknownReason ?? EXCEEDED_LIMIT.in(finished.outside)
   return {
-    observation: failure === undefined ? observation : { ...observation, isStuck: true, lastOutput: failure },
+    observation: failure === undefined ? observation : { ...observation, isStuck: true, lastOutput: failure.reason },
     traced: { plan: planned.plan, history: finished.history, trace },
     // The clock of a database may be a second behind.
     endedMinutes: Math.floor(Date.now() / MINUTE_MS) - Math.floor((beganAt - 1_000) / MINUTE_MS),

@@ -5,7 +5,7 @@
 import type { Workload } from '../../../workloads/contract.ts'
 import type { MetadataMode } from '../../config/cluster.ts'
 import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
-import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
+import type { TrialResult } from '../../trial/trial-result.ts'
 import type { Connections } from '../../service/runtime/process/contract.ts'
 import { chooseNetwork } from '../../service/runtime/process/network/choose-network.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
@@ -18,6 +18,7 @@ import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts
 import type { Conditions } from '../../config/conditions.ts'
 import type { Switches } from '../../config/switches.ts'
 import { type Candidate, wholeRun } from './candidates.ts'
+import { coded, reworded, type UnknownReason } from '../../../checkers/verdict.ts'
 
 /** A share is plain data, so that it can be sent to a thread. */
 export interface Share {
@@ -43,7 +44,7 @@ export interface ShareResult {
   readonly candidate?: Candidate
   readonly connections?: Connections
   /** What was wrong with the run. This keeps the sweep from being valid, even if the problem does not recur. */
-  readonly unknownReason?: string
+  readonly unknownReason?: UnknownReason
   /** The position of the experiment that seems to have failed. */
   readonly suspect?: number
 }
@@ -72,11 +73,11 @@ export function shareRunner(workload: Workload): ShareRunner {
       return { tried: triedIn(run, 'valid'), result, candidate: wholeRun(run), connections }
     // Processes that cannot start beside those of the main thread say nothing about the service.
     if (finished.length === 0 || verdictOf(run).verdict === 'valid') return { tried: [], connections }
-    const what = failure
-      ? `showed ${failure.anomaly}, unconfirmed: ${failure.title}`
-      : `had no verdict: ${whyUnknown(result)}`
+    const { reason, reasonCode } = failure
+      ? coded('not-reproduced', `showed ${failure.anomaly}, unconfirmed: ${failure.title}`)
+      : reworded(verdictOf(run), why => `had no verdict: ${why}`)!
     const last = experimentText(finished.at(-1)!.experiment)
-    const unknownReason = `a run in another thread, which ended with '${last}', ${what}`
+    const unknownReason = { reason: `a run in another thread, which ended with '${last}', ${reason}`, reasonCode }
     const suspect = (failure && experimentOf(run, failure)) ?? finished.length - 1
     return { tried: [], connections, unknownReason, suspect }
   }

@@ -192,13 +192,16 @@ export class RunningExperiment {
     const timedOut = stall === undefined ? this.timedOutTrailer : undefined
     if (timedOut !== undefined) {
       // The request is not sent again, so the trial cannot see whether the service recovers later.
-      waits.giveUp(`${after} the service did not respond to request ${timedOut} before its caller gave up`)
+      waits.giveUp(
+        'not-recovered',
+        `${after} the service did not respond to request ${timedOut} before its caller gave up`,
+      )
       return { id: timedOut, waitedMs: RESPONSE_TIMEOUT_MS, isRequest: true }
     }
     if (stall === undefined && waits.canGoOn) stall = await this.probe()
-    if (stall !== undefined) waits.giveUp(`${after} ${stallText(stall)}`)
+    if (stall !== undefined) waits.giveUp('not-recovered', `${after} ${stallText(stall)}`)
     else if (!this.isDone && !waits.isReady && !waits.isInLoop)
-      waits.giveUp(`${after} an instance did not read again within ${timeSpan(startMs)}`)
+      waits.giveUp('not-recovered', `${after} an instance did not read again within ${timeSpan(startMs)}`)
     return stall
   }
 

@@ -19,6 +19,7 @@ import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 import type { Candidate } from './candidates.ts'
+import { coded } from '../../../checkers/verdict.ts'
 
 /** A finding that is not confirmed yet. */
 export interface Suspect {
@@ -103,11 +104,16 @@ export class SweepFailures {
     tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
     if (takesOtherPath(confirmed))
       return scheduler.unknown(
-        `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
-          `which needs a \`check\` of your own if it is intended: ${confirmed.finding.title}`,
+        coded(
+          'unaccounted-record',
+          `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
+            `which needs a \`check\` of your own if it is intended: ${confirmed.finding.title}`,
+        ),
       )
     if (failed === 0 && !isInterrupted)
-      return scheduler.unknown(`${finding.anomaly} was seen once, but in none of ${runs} more runs: ${finding.title}`)
+      return scheduler.unknown(
+        coded('not-reproduced', `${finding.anomaly} was seen once, but in none of ${runs} more runs: ${finding.title}`),
+      )
     this.add(confirmed, scheduler, await causeIn(confirmed))
   }
 

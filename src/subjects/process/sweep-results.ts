@@ -7,6 +7,7 @@ import { BASIC_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
 import type { Sweep, TriedExperiment } from '../../plan/sweep/sweep.ts'
 import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
+import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
 
 export interface ExperimentResult extends Omit<TriedExperiment, 'round' | 'faults'> {
   readonly experiment: Experiment
@@ -32,9 +33,10 @@ export const clusterBugOf = ({ result }: CheckedRun): Finding | undefined =>
   result.findings.find(({ status, isClusterBug }) => status === 'bad' && isClusterBug === true)
 
 /** Returns the verdict on the processes, ignoring cluster bugs, with the reason if the verdict is unknown. */
-export function verdictOf({ result }: CheckedRun): { readonly verdict: Verdict; readonly reason: string } {
-  const { verdict, reason = whyUnknown(result) ?? '' } = besideClusterBugs(result) ?? { verdict: result.verdict }
-  return { verdict, reason }
+export function verdictOf({ result }: CheckedRun): { readonly verdict: Verdict } & UnknownReason {
+  const beside = besideClusterBugs(result)
+  const { reason = '', reasonCode } = reasonIn(beside) ?? whyUnknown(result) ?? {}
+  return { verdict: (beside ?? result).verdict, reason, reasonCode }
 }
 
 /** Names what has cut a sweep short. A failure of the baseline ends a sweep without reaching any limit. */
@@ -47,10 +49,12 @@ export function cutShortBy(ended: SubjectEnding, scheduler: Scheduler<unknown>):
 export function whyTooShort(
   tried: readonly Pick<ExperimentResult, 'experiment' | 'isInjected'>[],
   waiting: readonly Experiment[],
-): readonly string[] {
+): readonly UnknownReason[] {
   const missing = BASIC_FAULTS.filter(fault => {
     const isAlone = (one: Experiment): boolean => one.length === 1 && one[0]!.fault === fault
     return waiting.some(isAlone) && !tried.some(({ experiment, isInjected }) => isInjected && isAlone(experiment))
   })
-  return missing.length === 0 ? [] : [`--time ended the sweep before these faults were tried: ${missing.join(', ')}`]
+  return missing.length === 0
+    ? []
+    : [coded('ended-early', `--time ended the sweep before these faults were tried: ${missing.join(', ')}`)]
 }

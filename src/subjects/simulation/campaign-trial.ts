@@ -17,6 +17,7 @@ import { loadConfiguredWorkloads } from '../../trial/input/load-config.ts'
 import { firstBad, type TrialResult } from '../../trial/trial-result.ts'
 import { runScheduled } from './scheduled-trial.ts'
 import type { Running, TrialHost } from './simulated-trial.ts'
+import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
 
 /** For trials without a campaign around them. */
 const SHRINK_ALL: TrialHost = { onFailure: async () => true, onExecution: () => {} }
@@ -91,14 +92,14 @@ async function runJob(
 }
 
 /** Why a trial has no result: a mistake of the user, or an error of the harness. */
-function reasonOf(error: unknown): Pick<TrialSummary, 'reason' | 'mistake' | 'crash'> {
+function reasonOf(error: unknown): UnknownReason & Pick<TrialSummary, 'mistake' | 'crash'> {
   if (!(error instanceof TrialError) || error.code === 'internal') {
-    return { reason: 'the harness failed', crash: sourceStack(error, readFileSync) }
+    return { ...coded('trial-error', 'the harness failed'), crash: sourceStack(error, readFileSync) }
   }
   const { code, message, hint } = error
   const mistake = { message, ...(hint === undefined ? {} : { hint }) }
   return {
-    reason: hint === undefined ? message : `${message} (${hint})`,
+    ...coded('trial-error', hint === undefined ? message : `${message} (${hint})`),
     ...(code === 'config' ? { mistake } : {}),
     ...(code === 'output' ? { mistake: { ...mistake, code } } : {}),
   }

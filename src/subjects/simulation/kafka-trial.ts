@@ -20,6 +20,7 @@ import { planOfJob } from './jobs.ts'
 import type { ClusterSurvey } from '../../backend/running/survey.ts'
 import { VALID_ON_CLUSTER } from '../../replay/run-store/prune-runs.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { reworded } from '../../../checkers/verdict.ts'
 
 const INTERRUPTED = Symbol('interrupted')
 
@@ -86,7 +87,8 @@ function reported(traced: TracedRun, workload: Workload, { reports }: WorkerOpti
   const prepared = reports?.write === true ? prepareReport(traced, reports.out, reports) : undefined
   const page = prepared !== undefined && isWritten(prepared.write) ? prepared.report : null
   const hasReason = page !== null && result.verdict === 'unknown'
-  if (finding === undefined) return { result, more: hasReason ? { reason: `${whyUnknown(result)}; see ${page}` } : {} }
+  if (finding === undefined)
+    return { result, more: hasReason ? { ...reworded(whyUnknown(result), why => `${why}; see ${page}`) } : {} }
   const failure: ShrunkFailure = { ...unshrunk({ plan, workload, result, finding }), token: undefined }
   const model = page === null ? traced.model : prepared!.model
   return { result, more: { failure, reported: { ...withoutReport(failure, workload, home), ...textsOf(model, page) } } }

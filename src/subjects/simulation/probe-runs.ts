@@ -29,7 +29,7 @@ const violationsIn = ({ findings }: TrialResult): readonly Finding[] =>
 function whyNotPassed({ plan, workload, result }: Omit<FailedTrial, 'finding'>): string | undefined {
   const bug = firstBad(result)
   if (bug !== undefined) return `the simulated cluster broke a rule (${bug.anomaly}: ${bug.title})`
-  if (result.verdict !== 'valid') return whyUnknown(result) ?? 'a checker could not decide'
+  if (result.verdict !== 'valid') return whyUnknown(result)?.reason ?? 'a checker could not decide'
   const [unmet] = unmetConditions(plan, workload, result)
   if (unmet !== undefined) return `${unmet} did not come about`
   const known = result.findings.find(finding => finding.known !== undefined)?.known

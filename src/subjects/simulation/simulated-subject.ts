@@ -152,7 +152,8 @@ export class SimulatedSubject implements Subject<number> {
     const { workload, verdict, failure, clusterBug, countsFrom, cause } = summary
     const least = isMinor(failure?.finding.anomaly) ? MIN_TRIALS_BEFORE_MINOR : 0
     if (failure !== undefined) scheduler.fail({ countsFrom: Math.max(least, this.trialsBefore(countsFrom)) })
-    if (verdict === 'unknown' && this.countsUnknown) scheduler.unknown(summary.reason ?? '')
+    if (verdict === 'unknown' && this.countsUnknown)
+      scheduler.unknown({ reason: summary.reason ?? '', reasonCode: summary.reasonCode })
     this.learnFrom(summary)
     const found = failure ?? clusterBug
     if (found === undefined || this.options.mergesFailures !== true) return true

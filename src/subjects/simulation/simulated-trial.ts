@@ -32,7 +32,7 @@ import { reportInWorker } from './worker-report.ts'
 import { damageIn } from '../../trial/users/damage-risks.ts'
 import { homeOf, reproduceLines, seedCommand } from '../../replay/reproduce-lines.ts'
 import { tokenOf } from '../../trial/input/resolve-token.ts'
-import { deriveVerdict } from '../../../checkers/verdict.ts'
+import { coded, deriveVerdict, type UnknownReason } from '../../../checkers/verdict.ts'
 
 /** Callbacks from a running trial to its campaign. */
 export interface TrialHost {
@@ -103,17 +103,17 @@ export class SimulatedTrial {
     const summary = summaryOf(result, performance.now() - this.started)
     const failed = failure === undefined ? {} : this.failing(result, failure)
     const { isRepeated, turn } = this
-    const reason = result.verdict === 'valid' ? await this.whyUntested(plan, result) : undefined
+    const why = result.verdict === 'valid' ? await this.whyUntested(plan, result) : undefined
     const trial: TrialSummary = {
       ...job,
       ...summary,
       ...(Object.keys(scheduled.choice).length > 0 && { choice: scheduled.choice }),
-      ...(reason === undefined && this.shownConditions(plan, result, failed.failure)),
+      ...(why === undefined && this.shownConditions(plan, result, failed.failure)),
       ...this.allowedDamage(plan, result),
       ...followingOf(checked),
       ...failed,
       ...(turn?.experiment && { experiment: { ...turn.experiment, isInjected: wasInjected(plan, result) } }),
-      ...(reason !== undefined && { verdict: deriveVerdict({ ...result, reason }), reason, isUntested: true }),
+      ...(why && { verdict: deriveVerdict({ ...result, ...why }), ...why, isUntested: true }),
       ...(isRepeated && { isRepeated }),
       ...(nondeterminism && { nondeterminism }),
     }
@@ -166,15 +166,18 @@ export class SimulatedTrial {
   }
 
   /** A user who names a fault or a condition must not get a valid trial in which it did not happen. */
-  private async whyUntested(plan: Plan, result: TrialResult): Promise<string | undefined> {
+  private async whyUntested(plan: Plan, result: TrialResult): Promise<UnknownReason | undefined> {
     const { generate } = this.options
     const { scenario } = generate
     const hasNoFault = this.turn?.sweepTurns === 0 && !hasRandomTrials(generate)
     if (!hasNoFault && (scenario === undefined || wasInjected(plan, result)))
-      return generate.conditions && whyNotAsNamed(plan, this.workload, result)
+      return generate.conditions && coded('condition-not-met', whyNotAsNamed(plan, this.workload, result))
     const names = recordPointNames(await surveyPoints(this.workload)).join(', ') || 'none'
     const what = scenario ? unfiredText(scenario) : 'the chosen faults fit no injection point'
-    return `${what}; the injection points of ${this.workload.isService === true ? 'a record' : 'its work'} are: ${names}`
+    return coded(
+      'fault-not-fired',
+      `${what}; the injection points of ${this.workload.isService === true ? 'a record' : 'its work'} are: ${names}`,
+    )
   }
 
   private failing(result: TrialResult, shrunk: ShrunkFailure): Partial<TrialSummary> {

@@ -6,7 +6,7 @@
 import type { CheckResult, Finding, SilentConnection } from '../../../checkers/contract.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { firstBad, type TrialResult } from '../trial-result.ts'
-import { withTrialVerdict, withVerdict } from '../../../checkers/verdict.ts'
+import { coded, withTrialVerdict, withVerdict } from '../../../checkers/verdict.ts'
 
 /** @param run gives the result of a plan after this attribution: a later fault may silence it again */
 export async function attributeToClients(
@@ -63,7 +63,7 @@ function replace(trial: TrialResult, finding: Finding, by: Finding | undefined, 
     const findings = replaced(result.findings)
     if (by?.status === 'bad') return { ...result, findings }
     const bad = { ...result.bad, [finding.anomaly]: (result.bad?.[finding.anomaly] ?? 1) - 1 }
-    return withVerdict({ ...result, findings, bad, ...(reason !== undefined && { reason }) })
+    return withVerdict({ ...result, findings, bad, ...coded('cause-unknown', reason) })
   })
   const findings = replaced(trial.findings)
   const bad = findings.filter(({ status }) => status === 'bad')

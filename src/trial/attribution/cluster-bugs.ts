@@ -9,7 +9,8 @@ import { evidenceOf } from '../../../checkers/evidence/evidence.ts'
 import { MONITORS } from '../../../checkers/invariants/invariants.ts'
 import type { Json } from '../../history/operation.ts'
 import type { TrialResult } from '../trial-result.ts'
-import { deriveVerdict } from '../../../checkers/verdict.ts'
+import { coded, deriveVerdict } from '../../../checkers/verdict.ts'
+import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 /** What clients see when servers lose records. A client library can cause these too, by reusing a sequence number. */
 const LOSSES = new Set(['lost-write', 'vanished-read', 'inconsistent-offsets', 'offset-regression'])
@@ -60,6 +61,7 @@ export interface UserVerdict {
   readonly verdict: Verdict
   /** Why the verdict is `unknown`. */
   readonly reason?: string
+  readonly reasonCode?: ReasonCode | undefined
 }
 
 type Checked = Pick<TrialResult, 'findings' | 'results' | 'drained'>
@@ -71,7 +73,7 @@ export function besideClusterBugs(result: Checked): UserVerdict | undefined {
   const why = whyUnchecked(result)
   const reason = why && `the simulated cluster broke a rule (${bad[0]!.anomaly}), and ${why}`
   const findings = result.findings.filter(({ isClusterBug }) => isClusterBug !== true)
-  return { verdict: deriveVerdict({ findings, reason }), ...(reason !== undefined && { reason }) }
+  return { verdict: deriveVerdict({ findings, reason }), ...coded('cluster-bug', reason) }
 }
 
 function whyUnchecked({ results, drained }: Checked): string | undefined {

@@ -73,7 +73,7 @@ async function checkSighting(question: Question, seen: KafkaRun): Promise<Pick<C
 }
 
 const doubtAbout = ({ doubt, result }: KafkaRun): string | undefined =>
-  doubt ?? (result.drained ? whyUnknown(result) : 'the records could not be read to their end')
+  doubt ?? (result.drained ? whyUnknown(result)?.reason : 'the records could not be read to their end')
 
 function missedFault({ plan, faults }: Question, { result }: KafkaRun): string | undefined {
   const missed = plan.faults.find(({ id }) => faults.includes(id) && !result.faults.some(fired => fired.id === id))

@@ -12,7 +12,7 @@ import type { Plan } from '../../plan/plan.ts'
 import { ColumnarTrace } from '../../trace/columnar-trace.ts'
 import { runTrial } from '../run-plan.ts'
 import type { TrialResult } from '../trial-result.ts'
-import { unknownResult, withTrialVerdict } from '../../../checkers/verdict.ts'
+import { coded, unknownResult, withTrialVerdict } from '../../../checkers/verdict.ts'
 
 const LOOK_EVERY_MS = 200
 
@@ -97,6 +97,6 @@ function doubtOf(plan: Plan, result: TrialResult, { troubles, lateUs }: KafkaBac
 export function trusted(result: TrialResult, doubt: string | undefined): TrialResult {
   const isCertain = ({ checker }: Finding): boolean => doubt === undefined || checker !== 'liveness'
   const findings = result.findings.filter(isCertain).map(finding => without(finding, ['isClusterBug']))
-  const unknown = doubt === undefined ? [] : [unknownResult('real-kafka', { reason: doubt })]
+  const unknown = doubt === undefined ? [] : [unknownResult('real-kafka', coded('disturbed-run', doubt))]
   return withTrialVerdict({ ...result, findings, results: [...unknown, ...result.results] })
 }

@@ -11,6 +11,7 @@ import { whyUnknown } from '../trial-result.ts'
 import type { RunWithPoints } from './move-fault.ts'
 import { missingFaults, passes, type PointSearch, type SearchedPoints, searchPoints } from './search-points.ts'
 import { hasChangedArbitraries } from '../../plan/shrink/shrink-values.ts'
+import { coded, reasonIn, type UnknownReason } from '../../../checkers/verdict.ts'
 
 export interface Pin extends Pick<PointSearch, 'checkers' | 'signal'> {
   /** False for a plan without the digests of a run. Its author has chosen the points, so its faults are not moved. */
@@ -31,7 +32,7 @@ export interface PinCheck {
   /** The run with moved faults that has failed. */
   readonly failed?: FailedTrial
   /** Set if the pin has tested nothing. */
-  readonly unknownReason?: string
+  readonly unknownReason?: UnknownReason
   /** What the user should know about the pin, a sentence each. */
   readonly warnings: readonly string[]
 }
@@ -49,14 +50,14 @@ export async function checkPin(first: RunWithPoints, pin: Pin): Promise<PinCheck
   const check = { missed: missed.map(({ id }) => id), runs }
   const moved = best === first ? [] : [movedText(first, best, missed)]
   if (finding !== undefined) return { ...check, failed: { ...best, finding }, warnings: moved }
-  const reason = whyUntested(best, required)
-  if (reason === undefined) {
+  const why = whyUntested(best, required)
+  if (why === undefined) {
     const beside = others.map(anomaly => `at another point the pinned faults lead to ${anomaly}: run new trials`)
     return { ...check, warnings: [...moved, ...beside, ...lostChoices(first), ...outdatedValues(first)] }
   }
   return pin.mayMissFaults
-    ? { ...check, warnings: [`${reason}; the pin passes only because an earlier release made it`] }
-    : { ...check, unknownReason: reason, warnings: [] }
+    ? { ...check, warnings: [`${why.reason}; the pin passes only because an earlier release made it`] }
+    : { ...check, unknownReason: why, warnings: [] }
 }
 
 /** Ids of the faults that must fire. */
@@ -72,17 +73,23 @@ export function requiredFaults(
   return faults.map(({ id }) => id).filter(id => !unfired.includes(id))
 }
 
-function whyUntested(run: RunWithPoints, required: readonly number[]): string | undefined {
+function whyUntested(run: RunWithPoints, required: readonly number[]): UnknownReason | undefined {
   const missing = missingFaults(run, required)
   if (missing.length > 0)
-    return `${count(missing.length, 'pinned fault')} cannot fire: ${missing.map(one => named(one, run)).join('; ')}`
+    return coded(
+      'fault-not-fired',
+      `${count(missing.length, 'pinned fault')} cannot fire: ${missing.map(one => named(one, run)).join('; ')}`,
+    )
   const listedIds = run.plan.nemesis?.only ?? []
   const unfired = listedIds.filter(id => !run.result.faults.some(fault => fault.id === id))
-  if (unfired.length > 0) return `${listed(unfired.map(describeNemesisFault))} did not fire: run new trials`
+  if (unfired.length > 0)
+    return coded('fault-not-fired', `${listed(unfired.map(describeNemesisFault))} did not fire: run new trials`)
   const [lost] = lostChoices(run)
-  if (lost !== undefined && run.result.faults.length + run.result.choicesFired.length === 0) return lost
+  if (lost !== undefined && run.result.faults.length + run.result.choicesFired.length === 0)
+    return coded('fault-not-fired', lost)
   if (passes(run)) return undefined
-  return `the run with moved faults has no verdict: ${besideClusterBugs(run.result)?.reason ?? whyUnknown(run.result)}`
+  const why = reasonIn(besideClusterBugs(run.result)) ?? whyUnknown(run.result)
+  return { reason: `the run with moved faults has no verdict: ${why?.reason}`, reasonCode: why?.reasonCode }
 }
 
 function named(fault: Fault, { plan, result }: RunWithPoints): string {

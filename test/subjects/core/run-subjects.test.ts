@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { runSubjects } from '../../../src/subjects/core/run-subjects.ts'
 import type { CampaignLimits, Scheduler } from '../../../src/subjects/core/scheduler.ts'
 import { INTERRUPTED, type Subject } from '../../../src/subjects/core/subject.ts'
+import { coded } from '../../../checkers/verdict.ts'
 
 /**
  * Each script is a subject, and each character a case that takes a second: `.` passes, `F` fails, `D` is a duplicate,
@@ -15,7 +16,8 @@ async function campaign(scripts: readonly string[], limits: CampaignLimits = {},
   const count = (scheduler: Scheduler<number>, at: number, index: number): void => {
     const kind = scripts[at]![index]
     if (kind === 'F' || kind === 'D') scheduler.fail({ isDuplicate: kind === 'D' })
-    if (kind === '?' || kind === '!') scheduler.unknown(kind === '?' ? `stuck at ${index}` : 'slow')
+    if (kind === '?' || kind === '!')
+      scheduler.unknown(coded('not-recovered', kind === '?' ? `stuck at ${index}` : 'slow'))
     if (kind === 'R' && !ran[at]!.includes(index)) scheduler.add([index])
     if (kind === 'I') stop.abort(INTERRUPTED)
     stop.signal.throwIfAborted()

@@ -16,7 +16,7 @@ import type { SentRequest } from './sent-request.ts'
 import { type ServiceCall } from './service-calls.ts'
 import { logName } from '../../clients/topic-incarnations.ts'
 import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
-import { withVerdict } from '../../../checkers/verdict.ts'
+import { coded, withVerdict } from '../../../checkers/verdict.ts'
 
 /** A record as read by the final drain, which reads all records back after the faults. */
 export interface LoggedRecord {
@@ -258,7 +258,7 @@ function resultOf(checker: string, checked: readonly CheckedFinding[]): CheckRes
     kept.set(kind, (kept.get(kind) ?? 0) + 1)
     if (kept.get(kind)! <= KEPT_INSTANCES) findings.push(finding)
   }
-  return withVerdict({ checker, findings, counts, bad, ...(reason !== undefined && { reason }) })
+  return withVerdict({ checker, findings, counts, bad, ...coded('cause-unknown', reason) })
 }
 
 function whyUnknown({ anomaly, title, records }: Finding, { text }: Breach): string {

@@ -22,6 +22,8 @@ import { OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 import type { ExplainedFinding, UserFinding } from './finished-trial.ts'
 import { hasCheck, type HistoryChecker, type NamedChecker, optionsOf } from './history-checkers.ts'
 import { findingsOfCall } from './run-check.ts'
+import { coded, firstReason, reasonIn, reworded, type UnknownReason } from '../../../checkers/verdict.ts'
+import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 /** The indices of the invocations that `context.record` added. The history does not mark them, to keep its digest. */
 export const RECORDED_INVOCATIONS = new OutsideKey('recorded-invocations', () => new Set<number>())
@@ -36,6 +38,7 @@ export interface CheckersVerdict {
   readonly findings: readonly ExplainedFinding[]
   /** Why a checker could not decide, or could not have failed. */
   readonly reason?: string | undefined
+  readonly reasonCode?: ReasonCode | undefined
 }
 
 /** The history without the operations of `context.record`, which may have the names of Kafka's, such as `txn`. */
@@ -69,12 +72,12 @@ export async function runCheckers(
     }
     const own = await findingsOfCall(subject, check, isMisfit)
     const findings = [...own.map(found => withOperations(found, checker)), ...findingsOf(checker, result, operations)]
-    const reason = findings.length > 0 ? result?.reason : whyUnknown(checker, result, operations)
-    verdicts.push({ findings, reason: reason === undefined ? undefined : `checker '${checker.name}': ${reason}` })
+    const why = findings.length > 0 ? reasonIn(result) : whyUnknown(checker, result, operations)
+    verdicts.push({ findings, ...reworded(why, reason => `checker '${checker.name}': ${reason}`) })
   }
   return {
     findings: verdicts.flatMap(({ findings }) => findings),
-    reason: verdicts.find(({ reason }) => reason !== undefined)?.reason,
+    ...firstReason(verdicts),
   }
 }
 
@@ -108,9 +111,11 @@ function whyUnknown(
   checker: NamedChecker | HistoryChecker,
   result: CheckResult | undefined,
   operations: History,
-): string | undefined {
-  if (operations.length === 0) return 'Nothing was checked: `context.record` added no operation that concerns it.'
-  if (result !== undefined && result.verdict !== 'valid') return result.reason ?? 'It could not decide.'
+): UnknownReason | undefined {
+  if (operations.length === 0)
+    return coded('nothing-checked', 'Nothing was checked: `context.record` added no operation that concerns it.')
+  if (result !== undefined && result.verdict !== 'valid')
+    return reasonIn(result) ?? { reason: 'It could not decide.', reasonCode: undefined }
   if (!hasCheck(checker)) return undefined
   const { builtInModel } = checker as Partial<Checker>
   // The name of a user's checker says nothing about its reads and writes.

@@ -43,8 +43,8 @@ export async function runUserCheckers(
 ): Promise<void> {
   try {
     const ofCheck = userVerdict(outside)
-    const { findings, reason } = await runCheckers(name, operationCheckers(checkers), history, outside)
-    OUTCOME.set(outside, { ...ofCheck, findings: [...findings, ...ofCheck.findings], reason })
+    const { findings, ...why } = await runCheckers(name, operationCheckers(checkers), history, outside)
+    OUTCOME.set(outside, { ...ofCheck, findings: [...findings, ...ofCheck.findings], ...why })
   } catch (error) {
     OUTCOME.set(outside, { error })
   }

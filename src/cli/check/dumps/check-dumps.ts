@@ -8,6 +8,7 @@ import { type ComparedDumps, dumpFindings, placeOf } from './dump-findings.ts'
 import { checkPairs } from './check-pairs.ts'
 import { Pairing } from './pair-records.ts'
 import { type Dump, IdTable, readDump } from './read-dump.ts'
+import { coded, deriveVerdict, reasonIn, type UnknownReason } from '../../../../checkers/verdict.ts'
 
 /** @throws TrialError('input') */
 export function checkDumps(request: CheckRequest, files: DumpFiles, report: (progress: CheckProgress) => void) {
@@ -30,17 +31,17 @@ export function checkDumps(request: CheckRequest, files: DumpFiles, report: (pro
   // An empty input is more likely a dump that has failed than a pipeline that has invented every output.
   const pairs = input.records === 0 || ofColumns !== undefined ? [] : pairing.pairs(request.drained === true, semantics)
   const context = { guarantees: guaranteesFor(request.guarantees), drained: true, logStart: {} }
-  const { counts, bad, found, reason: ofChecker } = checkPairs(pairs, semantics, context)
+  const { counts, bad, found, ...ofChecker } = checkPairs(pairs, semantics, context)
   const isInvalid = Object.values(bad).some(instances => instances > 0)
-  const reason = ofColumns ?? ofChecker ?? whyUnknown(dumps, isInvalid)
-  const verdict = isInvalid ? 'invalid' : reason === undefined ? 'valid' : 'unknown'
+  const why = coded('malformed-history', ofColumns) ?? reasonIn(ofChecker) ?? whyUnknown(dumps, isInvalid)
+  const verdict = deriveVerdict({ findings: [], bad, ...why })
   const findings = dumpFindings(found, dumps)
   const outcome: CheckOutcome = {
     verdict,
     operations,
     independent: false,
     notes: [...input.notes, ...output.notes, ...notesOf(dumps, 'unexpected-output' in counts)],
-    results: [{ checker: semantics, verdict, findings, counts, bad, ...(reason !== undefined && { reason }) }],
+    results: [{ checker: semantics, verdict, findings, counts, bad, ...why }],
     dumps: {
       input: { records: input.records, tombstones: input.tombstones },
       output: { records: output.records, tombstones: output.tombstones },
@@ -64,20 +65,24 @@ function whyColumnsAreInDoubt({ input, output, pairing }: ComparedDumps): string
   )
 }
 
-function whyUnknown({ input, output, pairing }: ComparedDumps, isInvalid: boolean): string | undefined {
+function whyUnknown({ input, output, pairing }: ComparedDumps, isInvalid: boolean): UnknownReason | undefined {
   const { count: inFlight, first } = pairing.inFlight
-  if (input.records === 0) return `'${input.path}' has no record to compare.`
+  if (input.records === 0) return coded('nothing-checked', `'${input.path}' has no record to compare.`)
   if (first !== undefined) {
     const why =
       first.of.partition === undefined ? 'the dump names no partitions' : 'no later input of the partition has one'
-    return (
+    return coded(
+      'incomplete-history',
       `${count(inFlight, 'input')} without an output may be in flight, because ${why}; the first is at ` +
-      `${placeOf(first, input)}. If the pipeline had caught up before the dumps, give --drained.`
+        `${placeOf(first, input)}. If the pipeline had caught up before the dumps, give --drained.`,
     )
   }
-  if (output.records === 0 && !isInvalid) return `'${output.path}' has no record to compare.`
+  if (output.records === 0 && !isInvalid) return coded('nothing-checked', `'${output.path}' has no record to compare.`)
   if (input.digest === output.digest && input.topics.length > 0)
-    return `Both dumps are equal byte for byte, as if ${listed(input.topics)} was dumped twice.`
+    return coded(
+      'nothing-checked',
+      `Both dumps are equal byte for byte, as if ${listed(input.topics)} was dumped twice.`,
+    )
   return undefined
 }
 

@@ -4,8 +4,9 @@ import type { CheckContext, CheckResult, Finding } from '../../../../checkers/co
 import { KEPT_INSTANCES } from '../../../../checkers/finding-collector.ts'
 import type { History, Json, Operation, OperationType } from '../../../history/operation.ts'
 import type { PairedRecord } from './pair-records.ts'
+import { reasonIn, type UnknownReason } from '../../../../checkers/verdict.ts'
 
-export interface CheckedPairs extends Pick<CheckResult, 'counts' | 'reason'> {
+export interface CheckedPairs extends Pick<CheckResult, 'counts' | 'reason' | 'reasonCode'> {
   readonly bad: Readonly<Record<string, number>>
   readonly found: readonly { readonly finding: Finding; readonly pair: PairedRecord }[]
 }
@@ -21,10 +22,10 @@ export function checkPairs(
   const checker = exactlyOnceChecker(semantics)
   const [counts, bad]: [Record<string, number>, Record<string, number>] = [{}, {}]
   const found: CheckedPairs['found'][number][] = []
-  let reason: string | undefined
+  let why: UnknownReason | undefined
   for (const batch of batchesOf(pairs)) {
     const result = checker.check(historyOf(batch), context)
-    reason ??= result.reason
+    why ??= reasonIn(result)
     for (const [anomaly, count] of Object.entries(result.counts)) {
       counts[anomaly] = (counts[anomaly] ?? 0) + count
       bad[anomaly] = (bad[anomaly] ?? 0) + (result.bad?.[anomaly] ?? 0)
@@ -33,7 +34,7 @@ export function checkPairs(
       if (found.filter(kept => kept.finding.anomaly === finding.anomaly).length < KEPT_INSTANCES)
         found.push({ finding, pair: batch[(finding.evidence as { readonly input: number }).input]! })
   }
-  return { counts, bad, found, ...(reason !== undefined && { reason }) }
+  return { counts, bad, found, ...why }
 }
 
 function* batchesOf(pairs: Iterable<PairedRecord>): Generator<readonly PairedRecord[]> {

@@ -28,6 +28,7 @@ import {
   libraryExperimentText,
 } from './library-experiment.ts'
 import { type LibraryRun, type LibraryRunOptions, runLibrary } from './run-library.ts'
+import { coded } from '../../../../checkers/verdict.ts'
 
 export interface LibraryOptions extends Omit<LibraryRunOptions, 'next'> {
   readonly faults: readonly ExperimentFault[]
@@ -112,8 +113,8 @@ export class LibrarySubject implements Subject<LibraryExperiment> {
     const bug = clusterBugOf(run)
     this.clusterBug ??= bug && { run, finding: bug, experiments: [], failed: 0, runs: 0 }
     if (scheduler.unknownReason === undefined) this.lastRun = run
-    const { verdict, reason } = verdictOf(run)
-    if (verdict === 'unknown') scheduler.unknown(reason)
+    const { verdict, ...why } = verdictOf(run)
+    if (verdict === 'unknown') scheduler.unknown(why)
     const suspects = run.isSuspect ? finished.slice(-1) : finished
     const anomaly = finding && (await this.confirm(run, finding, suspects, conditions, scheduler))
     for (const one of finished) {
@@ -146,21 +147,24 @@ export class LibrarySubject implements Subject<LibraryExperiment> {
         ? tried.filter(({ experiment }) => experiment.length === 1)
         : tried.filter(({ name }) => !this.conditions.has(name!))
     const missed = counted.filter(({ isInjected }) => !isInjected).length
-    if (missed > counted.length / 2) scheduler.unknown(`${missed} of ${count(counted.length, 'fault')} did not fire`)
+    if (missed > counted.length / 2)
+      scheduler.unknown(coded('fault-not-fired', `${missed} of ${count(counted.length, 'fault')} did not fire`))
     const untried = scheduler.waiting.filter(isAimed).filter(one => one.length === 1)
     const isComplete = tried.length >= planned && this.planned !== undefined
     if (ended === 'time' && only === undefined)
       for (const reason of whyTooShort(tried, untried)) scheduler.unknown(reason)
     else if (!isComplete)
-      scheduler.unknown('the runs ended before their experiments, although their checks found nothing')
+      scheduler.unknown(
+        coded('client-protocol', 'the runs ended before their experiments, although their checks found nothing'),
+      )
     if (conditions !== undefined && tried[0]?.isInjected !== true)
-      scheduler.unknown('the named conditions did not come about')
+      scheduler.unknown(coded('condition-not-met', 'the named conditions did not come about'))
     const unmade = calls.filter(call => !this.calls.has(call))
     // A library may lack some calls, but a token needs each of its own.
     if (unmade.length > 0 && (only !== undefined || unmade.length === calls.length))
-      scheduler.unknown(`the run needs the call ${unmade[0]}, which no consumer has reported`)
+      scheduler.unknown(coded('client-protocol', `the run needs the call ${unmade[0]}, which no consumer has reported`))
     if (this.planned === this.conditions.size && faults.length > 0 && only === undefined)
-      scheduler.unknown('none of the chosen faults applies to the requests of these programs')
+      scheduler.unknown(coded('fault-not-fired', 'none of the chosen faults applies to the requests of these programs'))
     this.sweep = {
       moments: [],
       planned,
@@ -220,7 +224,7 @@ export class LibrarySubject implements Subject<LibraryExperiment> {
     }
     if (failure.failed === 0 && !isCertain) {
       const seen = `${anomaly} was seen once, but not in ${count(failure.runs, 'more run')}`
-      scheduler.unknown(`${seen}: ${finding.title}`)
+      scheduler.unknown(coded('not-reproduced', `${seen}: ${finding.title}`))
       await options.onUnconfirmed(failure)
       return undefined
     }

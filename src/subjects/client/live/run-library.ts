@@ -24,6 +24,7 @@ import { watchProgress } from './progress.ts'
 import { GRACE_MS, LIBRARY_DEFINITION, libraryWorkload } from '../library-workload.ts'
 import type { RunOutcome } from '../reported.ts'
 import { prefixFlags, readLine } from '../verifiable-protocol.ts'
+import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
 
 export interface LibraryRunOptions extends ExperimentLimits {
   readonly programs: readonly Program[]
@@ -149,24 +150,30 @@ class Experiments {
   async all(): Promise<void> {
     const { cluster } = this
     // An earlier run has shown that the programs work, so a stall under conditions is a finding.
-    const unknownReason = this.options.conditions === undefined ? await this.runBaseline() : undefined
-    const outcome: RunOutcome = unknownReason === undefined ? await this.runExperiments() : { unknownReason }
+    const why = this.options.conditions === undefined ? await this.runBaseline() : undefined
+    const outcome: RunOutcome =
+      why === undefined ? await this.runExperiments() : { unknownReason: why.reason, reasonCode: why.reasonCode }
     cluster.tell({ stop: true })
     await cluster.until(() => [...cluster.instances.values()].every(({ isRunning }) => !isRunning), 2 * GRACE_MS)
     cluster.enter(['service', RUNNER_HOST, { outcome }])
   }
 
   /** @returns why the programs do not work without faults */
-  private async runBaseline(): Promise<string | undefined> {
+  private async runBaseline(): Promise<UnknownReason | undefined> {
     const { cluster } = this
     const { reported, ends } = cluster
     const idle = watchProgress(cluster)
     const isHopeless = (): boolean => ends.length >= MAX_FAILED_STARTS || reported.problem !== undefined
     await cluster.until(() => idle() === undefined || isHopeless(), this.options.recoveryMs)
     if (idle() === undefined) await cluster.sleep(BASELINE_MS)
-    if (reported.unsupported !== undefined && (ends.length > 0 || idle() !== undefined)) return reported.unsupported
-    if (ends.length > 0) return `without any fault, ${ends[0]!.host} has ended with ${ends[0]!.reason}`
-    return reported.problem ?? (idle() && `without any fault, ${idle()} within ${timeSpan(this.options.recoveryMs)}`)
+    if (reported.unsupported !== undefined && (ends.length > 0 || idle() !== undefined))
+      return coded('unsupported', reported.unsupported)
+    if (ends.length > 0)
+      return coded('client-protocol', `without any fault, ${ends[0]!.host} has ended with ${ends[0]!.reason}`)
+    return coded(
+      'client-protocol',
+      reported.problem ?? (idle() && `without any fault, ${idle()} within ${timeSpan(this.options.recoveryMs)}`),
+    )
   }
 
   private async runExperiments(): Promise<RunOutcome> {

@@ -29,6 +29,7 @@ import type { CommandSurvey } from '../command-survey.ts'
 import { surveyOf } from '../survey-command.ts'
 import { damageIn, worstDamage } from '../../../trial/users/damage-risks.ts'
 import { wholeRun } from '../candidates.ts'
+import { reasonIn, reworded } from '../../../../checkers/verdict.ts'
 
 export interface CommandRun
   extends
@@ -99,7 +100,7 @@ async function summarise(
   told: ReadonlySet<Finding> = new Set(),
 ): Promise<SweepSummary> {
   const { name, workload, sweep, runs, began } = swept
-  const { verdict, reason } = result
+  const { verdict } = result
   const failures = swept.failures.confirmed
   const warn = warner(name, output)
   if (verdict === 'unknown' && run.signal?.aborted !== true) explainUnknown(swept, result, run, output)
@@ -142,7 +143,7 @@ async function summarise(
     wallMs: performance.now() - began,
     pass: { ...sweep, ...(stall && { stall: stall.fields }) },
     ...(tried && { conditions: { ...masked(tried), risks } }),
-    ...(reason !== undefined && { reason: [reason, ...(stall?.lines ?? [])].join('\n') }),
+    ...reworded(reasonIn(result), reason => [reason, ...(stall?.lines ?? [])].join('\n')),
     ...(bug && (run.switches.failOnClusterBug ? { failure: bug } : { clusterBug: bug })),
     ...first,
     ...(furtherFailures.length > 0 && { furtherFailures }),

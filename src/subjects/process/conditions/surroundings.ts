@@ -71,7 +71,8 @@ export class Surroundings {
     const { tracker, trial } = waits.cluster
     const [traffic, { stored }] = [TRAFFIC.in(trial.outside)!, EXPERIMENT_STATE.in(trial.outside)]
     await waits.until('a commit of offsets', () => tracker.hasCommits, scaledTimeout(FIRST_COMMIT_MS))
-    if (!tracker.hasCommits) return void waits.giveUp('no group has committed an offset that could be reset')
+    if (!tracker.hasCommits)
+      return void waits.giveUp('condition-not-met', 'no group has committed an offset that could be reset')
     await this.operate('rewind')
     const feeds = new Set(waits.definition.feeds.map(({ name }) => name))
     let fewest = Infinity
@@ -93,7 +94,8 @@ export class Surroundings {
   private async stopDatabases(ms: Millis): Promise<void> {
     const { cluster } = this.waits
     for (const host of cluster.trial.workload.facts!.databases)
-      if (!injectActions(cluster, [killOf({ host }, msToUs(ms))])) this.waits.giveUp(`${host} could not be stopped`)
+      if (!injectActions(cluster, [killOf({ host }, msToUs(ms))]))
+        this.waits.giveUp('condition-not-met', `${host} could not be stopped`)
     // A service may refuse requests until it reconnects. Its backoff can be as long as the outage, so the wait doubles.
     await cluster.sleep(cluster.takesRequests ? 2 * ms : ms)
   }

@@ -33,6 +33,7 @@ import { hasStalled } from '../stalled-run.ts'
 import { requestFor, type RunRequest } from '../sweep-failures.ts'
 import type { SweepOptions } from '../sweep-options.ts'
 import { failuresOf, verdictOf } from '../sweep-results.ts'
+import { coded } from '../../../../checkers/verdict.ts'
 
 /** No search for a risk begins once conditions have taken this share of the time of the other experiments. */
 const SHARE_OF_TIME = 0.5
@@ -102,7 +103,7 @@ export class SweepConditions {
     const { scheduler } = host
     for (const [name] of conditionEntries(options.conditions)) {
       const why = this.plan.notTried[name]
-      if (why !== undefined) scheduler.unknown(`\`${name}\` was not tried: ${why}`)
+      if (why !== undefined) scheduler.unknown(coded('condition-not-met', `\`${name}\` was not tried: ${why}`))
     }
     if (options.scenario === undefined && scheduler.shard.index === 0)
       await this.require(this.plan.ofInput.map(one => ({ ...one, instances: service.instances })))
@@ -140,16 +141,17 @@ export class SweepConditions {
         continue
       }
       await host.check(run)
-      if (run.finished.length === 0) scheduler.unknown(`\`${names}\` was not tried: the service did no work`)
+      if (run.finished.length === 0)
+        scheduler.unknown(coded('condition-not-met', `\`${names}\` was not tried: the service did no work`))
     }
   }
 
   /** A service that stalls at a large record, but takes the same record with little padding, fails at its size. */
   private async refusesPadding(run: ProcessRun, one: PlannedRun): Promise<boolean> {
-    if (!verdictOf(run).reason.includes(REJECTED_LARGE)) return false
+    if (verdictOf(run).reasonCode !== 'large-record-rejected') return false
     if (!hasStalled(run)) return true
     const small = await this.start({ ...one, experiments: [[]], conditions: { recordSize: SMALL_RECORD_BYTES } }, true)
-    return verdictOf(small).reason.includes(REJECTED_LARGE)
+    return verdictOf(small).reasonCode === 'large-record-rejected'
   }
 
   /**

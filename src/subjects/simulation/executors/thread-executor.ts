@@ -11,6 +11,7 @@ import { type CampaignJob, type TrialSummary, withoutResult } from '../../trial-
 import type { FromWorker, ToWorker } from './campaign-worker.ts'
 import type { CampaignHost, Executor } from './executor.ts'
 import { WorkerPool } from './worker-pool.ts'
+import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
 
 interface JobLoop {
   readonly pool: WorkerPool
@@ -146,7 +147,8 @@ class WorkerLoop {
   }
 
   private readonly onError = (error: Error): void => {
-    if (this.job !== undefined) return this.giveUp('the worker died', sourceStack(error, readFileSync))
+    if (this.job !== undefined)
+      return this.giveUp(coded('trial-error', 'the worker died'), sourceStack(error, readFileSync))
     // Without a job, the set-up of the worker has failed. A new worker would fail, too.
     this.fail(error)
   }
@@ -161,8 +163,11 @@ class WorkerLoop {
     if (Atomics.load(this.loop.interrupted, 0) === 0) {
       if (this.job !== undefined && stillMs >= Math.max(HANGS_AFTER_MS, this.progress.ranMs) && !isInspected())
         this.giveUp(
-          `virtual time has not advanced for ${Math.floor(stillMs / 1000)} s: does a client run in a loop that ` +
-            'awaits nothing?',
+          coded(
+            'client-stuck',
+            `virtual time has not advanced for ${Math.floor(stillMs / 1000)} s: does a client run in a loop that ` +
+              'awaits nothing?',
+          ),
         )
       return
     }
@@ -193,9 +198,9 @@ class WorkerLoop {
     this.send({ job: this.job })
   }
 
-  private giveUp(reason: string, crash?: string): void {
+  private giveUp(why: UnknownReason, crash?: string): void {
     this.leave()
-    this.loop.host.onResult(this.beforeProbe ?? this.failed ?? lostTrial(this.job!, reason, crash))
+    this.loop.host.onResult(this.beforeProbe ?? this.failed ?? { ...lostTrial(this.job!, why.reason, crash), ...why })
     this.failed = undefined
     void this.discard().then(() => this.launch(), this.reject)
   }
@@ -216,5 +221,5 @@ class WorkerLoop {
 }
 
 export function lostTrial(job: CampaignJob, reason: string, crash?: string): TrialSummary {
-  return { ...withoutResult(job, 0), reason, ...(crash === undefined ? {} : { crash }) }
+  return { ...withoutResult(job, 0), ...coded('trial-error', reason), ...(crash === undefined ? {} : { crash }) }
 }

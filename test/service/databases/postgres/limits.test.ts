@@ -52,6 +52,6 @@ describe('a trial with PostgreSQL', LONG, () => {
 
   it('is unknown when a session has timed out beyond the limit', async () => {
     const result = await run(running('begin', MAX_PROCESSES + 1))
-    expect([result.verdict, result.findings, whyUnknown(result)]).toEqual(['unknown', [], TOO_MANY_SESSIONS])
+    expect([result.verdict, result.findings, whyUnknown(result)?.reason]).toEqual(['unknown', [], TOO_MANY_SESSIONS])
   })
 })

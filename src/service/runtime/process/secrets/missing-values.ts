@@ -6,7 +6,7 @@
 import type { CheckResult } from '../../../../../checkers/contract.ts'
 import { optionalKey, type Outside, OutsideKey, type ReadonlyOutside } from '../../../../../workloads/outside.ts'
 import { SERVICE_CALLS } from '../../../../../workloads/user/scripts/service-calls.ts'
-import { untrusted } from '../../../../../checkers/verdict.ts'
+import { coded, untrusted } from '../../../../../checkers/verdict.ts'
 
 /** This key is set if the trial's calls come from a stored recording, so that their originals are not in memory. */
 export const HAS_STORED_CALLS = optionalKey<true>('service-has-stored-calls')
@@ -38,5 +38,5 @@ export function withMissingValues(result: CheckResult, outside: ReadonlyOutside)
   const reason =
     `\`check\` reads ${[...missing].join(', ')} of an HTTP call, where the recording has only a mask. ` +
     'Replay the token instead, which runs the service again'
-  return untrusted(result, { reason })
+  return untrusted(result, coded('incomplete-recording', reason))
 }
