@@ -174,7 +174,7 @@ const CASES: Readonly<Record<string, Case>> = {
     file: jsonl([0, 'invoke', 'write', 1], [0, 'fail', 'write', 1]),
     args: ['--model', 'register'],
     code: 2,
-    says: /unknown: Nothing was checked: no operation completed with ok/,
+    says: /unknown: .* \[nothing-checked\]$/m,
   },
   'a value that nobody wrote, after one that was': {
     file: jsonl(

@@ -25,7 +25,6 @@ import { JOB } from './messages.ts'
 import { unpack } from './packing.ts'
 import { isCodeCounts } from '../../base/code-counts.ts'
 import { VALUE_EXCEPTIONS } from '../../../checkers/exceptions.ts'
-import { REASON_CODES } from '../../../checkers/catalogue/reason-codes.ts'
 
 export const isCounts = check('an object of numbers', value => isFields(value) && Object.values(value).every(isNumber))
 const isTexts = isListOf(isString)
@@ -143,7 +142,7 @@ const TRIAL = {
   known: isListOf(isShaped({ anomaly: isString, mend: isString, link: isString })),
   owed: isTexts,
   reason: isOptional(isString),
-  reasonCode: isOptional(isOneOf(...Object.keys(REASON_CODES))),
+  reasonCode: isOptional(isString),
   experiment: isOptional(isShaped({ faults: isScenario, isInjected: isFlag, points: isTexts, sweep: isTexts })),
   conditions: isOptional(isShaped({ ...CONDITIONS, runs: isListOf(isShaped({ ...INPUT, isValid: isFlag })) })),
   choice: isOptional(isShaped({ ...INPUT, conditions: isOptional(isConditions), scenario: isOptional(isScenario) })),

@@ -25,8 +25,8 @@ describe('a service that sends a version which the cluster does not serve', () =
   })
 
   it('has no verdict if its check fails', async () => {
-    const { verdict, reason } = await resultWith(() => false)
-    expect(verdict).toBe('unknown')
+    const { verdict, reason, reasonCode } = await resultWith(() => false)
+    expect([verdict, reasonCode]).toEqual(['unknown', 'unsupported'])
     expect(reason).toMatch(/OffsetCommit v1.*--metadata zookeeper/)
   })
 })

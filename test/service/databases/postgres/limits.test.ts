@@ -8,6 +8,7 @@ import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { whyUnknown } from '../../../../src/trial/trial-result.ts'
 import { baselinePlan } from '../../../../src/trial/users/control-runs.ts'
 import { LONG } from '../../../long.ts'
+import { coded } from '../../../../checkers/verdict.ts'
 
 const SESSIONS = '../../programs/sessions.cjs'
 const SLOT = "select pg_create_logical_replication_slot('s', 'pgoutput', true)"
@@ -52,6 +53,10 @@ describe('a trial with PostgreSQL', LONG, () => {
 
   it('is unknown when a session has timed out beyond the limit', async () => {
     const result = await run(running('begin', MAX_PROCESSES + 1))
-    expect([result.verdict, result.findings, whyUnknown(result)?.reason]).toEqual(['unknown', [], TOO_MANY_SESSIONS])
+    expect([result.verdict, result.findings, whyUnknown(result)]).toEqual([
+      'unknown',
+      [],
+      coded('unsupported', TOO_MANY_SESSIONS),
+    ])
   })
 })
