@@ -1,5 +1,6 @@
 /** Turns a draft of `trial init` into the source text of a config file that calls `defineService`. */
 import type { Code, Draft, DraftFeed, DraftMigration, DraftProgram } from './draft.ts'
+import { entitiesOf } from './records/draft-entities.ts'
 import { offerComments } from './offers.ts'
 import { isBelow } from './project.ts'
 import { suggestedConditions } from './suggested-conditions.ts'
@@ -99,7 +100,8 @@ function fieldsText(draft: Draft, root: string, here: string): string {
   const feed = ({ topic, fields, records }: DraftFeed): string => {
     // A trial does not vary records from a function, which may be the user's, unless the feed has `vary: true`.
     const isGuessed = records !== undefined && records.samples === undefined
-    return block('', [`name: ${quoted(topic)}`, ...own(fields), ...(isGuessed ? ['vary: true'] : [])], '{}', 2)
+    const flags = [...(isGuessed ? ['vary: true'] : []), ...(records?.isFiltered ? ['filtered: true'] : [])]
+    return block('', [`name: ${quoted(topic)}`, ...own(fields), ...flags], '{}', 2)
   }
   const migrations = (all: readonly DraftMigration[]): readonly string[] => {
     const texts = all.map(one =>
@@ -125,6 +127,7 @@ function fieldsText(draft: Draft, root: string, here: string): string {
     ...(command && feeds.length === 0 && requests === undefined
       ? []
       : inputs(feeds.map(feed), requests === undefined ? [] : own({ requests }))),
+    ...entitiesText(draft),
     ...field(
       'writes',
       draft.writes.map(topic => `{ name: ${quoted(topic)} }`),
@@ -155,8 +158,17 @@ function fieldsText(draft: Draft, root: string, here: string): string {
 
 const FEEDS = '// The trial fills these topics. Each record must have its side effects exactly once.'
 const REQUESTS = '// The trial sends these requests. Each that gets a 2xx must leave its `id`.'
+const ENTITIES = '// Related samples are sent in this order, with common ids. `sample` is the position in the file.'
 const STRICT = '// Results must end as they do without faults. `sinks` says what may differ.'
 const CONDITIONS = '// What production can do. A violation beyond these bounds is only a risk: `trial list conditions`.'
+
+function entitiesText(draft: Draft): readonly string[] {
+  const entities = entitiesOf(draft).map(({ name, steps }) => {
+    const texts = steps.map(({ topic, sample }) => `{ topic: ${quoted(topic)}, sample: ${sample} }`)
+    return block('', [`name: ${quoted(name)}`, block('steps: ', texts, '[]', 4)], '{}', 2)
+  })
+  return field('entities', entities, '[]').flatMap(text => [ENTITIES, text])
+}
 
 function sinksText({ sinks = {}, repeatingSinks = [], relayedTopics = [] }: Draft): readonly string[] {
   const entries = [...new Set([...Object.keys(sinks), ...repeatingSinks])].map(sink => {

@@ -115,6 +115,18 @@ export interface ObservedRecord {
   readonly topic: string
   /** The rows, output records and HTTP calls that carry this record's id. */
   readonly sideEffects: readonly SideEffect[]
+  /** The position of its sample. This field and the following are set only for one of several samples. */
+  readonly sample?: number
+  /** The number that it has in common with the other steps of its entity. */
+  readonly entity?: number | undefined
+  /** The id of the step before it. */
+  readonly follows?: number | undefined
+  /** The sinks that its sample changes, if the record's id need not remain there. */
+  readonly changed?: readonly string[]
+  /** No record of its sample has led to a write or an error. */
+  readonly isIgnored?: boolean
+  /** It was ignored, and its feed allows that. */
+  readonly isFiltered?: boolean
 }
 
 /** The result of a try. Secrets in it are not masked, so pass any output through `masked`. */

@@ -18,6 +18,7 @@ import { type Hints, NO_HINTS } from './records/hints.ts'
 import { GivenLearner } from './learners/given-learner.ts'
 import { failedStage, stageNumber } from './stages.ts'
 import { checked } from './try-draft.ts'
+import { SamplesLearner } from './learners/samples-learner.ts'
 
 /** A `command` gets fewer tries, because a real process takes real time. */
 const MAX_TRIES = { entry: 40, command: 14 }
@@ -95,7 +96,11 @@ const withChecks = (draft: Draft, observed: Observed, own: RuntimeLearners): Dra
 export function surmise(first: Draft, given: GivenInput, guesses?: RecordGuesses): Learned {
   const [routes, candidates] = [new RoutesLearner(given.routes), new CandidatesLearner(given.records, guesses)]
   const draft = prepared(withGivenTopics(first, given, false), [routes, candidates, new GivenLearner(given)])
-  const assumes = [...routes.tell().assumes, ...candidates.tell(draft).assumes]
+  const assumes = [
+    ...routes.tell().assumes,
+    ...candidates.tell(draft).assumes,
+    ...new SamplesLearner().tell(draft).assumes,
+  ]
   return { draft, observed: undefined, hasSideEffects: false, failedSamples: [], assumes, lacks: [] }
 }
 
@@ -106,7 +111,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   const candidates = new CandidatesLearner(given.records, own.guesses)
   const [givenLearner, routes] = [new GivenLearner(given), new RoutesLearner(given.routes)]
   const common = [routes, new SeedsLearner(own.hints ?? NO_HINTS), candidates]
-  const closing = [ownGuessesLearner(), checks, lastTopicsLearner(), variety]
+  const closing = [new SamplesLearner(), ownGuessesLearner(), checks, lastTopicsLearner(), variety]
   const learners: readonly Learner[] = [...own.starting, ...common, ...(own.later ?? []), ...closing]
   let left = MAX_TRIES[first.command === undefined ? 'entry' : 'command']
   const run: Run = (draft, options) => {

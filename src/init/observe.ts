@@ -29,6 +29,7 @@ import { Tables } from './records/tables.ts'
 import { hasLooped } from './repetitions.ts'
 import type { Address } from '../service/runtime/runtime.ts'
 import { resolveService } from '../service/definition/resolve-service.ts'
+import { withSampleWork } from './observe-samples.ts'
 
 const serviceOf = ({ serviceDefinition, userCode, setup }: Workload): NonNullable<Observed['service']> => ({
   definition: serviceDefinition as ResolvedService,
@@ -113,7 +114,9 @@ export function observedProcess(survey: CommandSurvey, workload: Workload): Obse
     ...(SERVICE_WATCH.in(outside) ?? newWatch()),
     ...work,
     service: { ...service, definition },
-    records: work.records.map(record => (rejectedIds?.has(record.id) ? { ...record, sideEffects: [] } : record)),
+    records: work.records.map(record =>
+      rejectedIds?.has(record.id) ? { ...record, sideEffects: [], changed: [] } : record,
+    ),
     failedStatements,
     process: { ...survey, output, warnings },
     refusal: undefined,
@@ -177,5 +180,13 @@ function workOf(ended: Pick<FinishedRun, 'history' | 'outside' | 'isDrained'>, g
   const updated = new Set(
     ROW_WRITES.in(outside).committed.flatMap(({ table, overwrites }) => (overwrites ? table : [])),
   )
-  return { records, written: writtenSinks(run), sideEffects, state: run.state, updated, tables, history }
+  return {
+    records: withSampleWork(records, run, given),
+    written: writtenSinks(run),
+    sideEffects,
+    state: run.state,
+    updated,
+    tables,
+    history,
+  }
 }

@@ -12,18 +12,20 @@ import { isForFailures } from './records/outcome.ts'
 const RETRIES = /^topic .*retry/i
 
 /** Dead letters and retries do not count as side effects: they show that the service rejected the record. */
-export function hasSideEffects({ topic, sideEffects }: ObservedRecord): boolean {
+export function hasSideEffects({ topic, sideEffects, changed = [] }: ObservedRecord): boolean {
   // A service that reads a dead-letter topic does its regular work when it stores those records.
   const isFailure = (place: string): boolean =>
     (namesDeadLetters(place) || RETRIES.test(place)) && !(namesDeadLetters(topic) && !place.startsWith('topic '))
-  return sideEffects.some(({ place }) => !isFailure(place))
+  return (sideEffects.length > 0 ? sideEffects.map(({ place }) => place) : changed).some(sink => !isFailure(sink))
 }
 
-/** Returns the topics and HTTP routes for which every record or request had a side effect. */
+/** Returns the topics and HTTP routes for which every record or request had a side effect, or was filtered. */
 export function workingTopics({ records, process }: Observed): readonly string[] {
-  const failed = new Set(records.flatMap(record => (hasSideEffects(record) ? [] : record.topic)))
+  const failed = new Set(records.flatMap(record => (hasSideEffects(record) || record.isFiltered ? [] : record.topic)))
   const sources = new Set(records.map(({ topic }) => topic))
-  const withIds = [...sources].filter(topic => !failed.has(topic))
+  const withIds = [...sources].filter(
+    topic => !failed.has(topic) && records.some(one => one.topic === topic && !one.isFiltered),
+  )
   // The verdict on a real process also takes account of writes that carry no ids.
   if (process?.verdict !== 'valid' || process.places.every(isForFailures)) return withIds
   return [

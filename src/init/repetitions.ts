@@ -25,8 +25,10 @@ export interface Repetitions {
 export function repetitionsIn({ records }: Pick<Observed, 'records'>): Repetitions {
   const times = new Map<string, Map<string, number>>()
   const duplicated = new Set<string>()
+  // A sample that is ignored, or that leaves no id, says nothing about the number of side effects.
+  const counted = records.filter(({ sample, sideEffects }) => sample === undefined || sideEffects.length > 0)
   for (const topic of new Set(records.map(record => record.topic))) {
-    const effectsByRecord = records.filter(record => record.topic === topic).map(({ sideEffects }) => sideEffects)
+    const effectsByRecord = counted.filter(record => record.topic === topic).map(({ sideEffects }) => sideEffects)
     for (const place of new Set(effectsByRecord.flat().map(one => one.place))) {
       const texts = effectsByRecord.map(all => all.filter(one => one.place === place).map(({ text }) => text))
       const most = Math.max(...texts.map(({ length }) => length))

@@ -14,6 +14,9 @@ import { configText } from './config-text.ts'
 import type { Draft, DraftFeed, Observed, RunOptions } from './draft.ts'
 import { observeSimulated, refused } from './observe.ts'
 import type { Switches } from '../config/switches.ts'
+import { groupBy } from '../base/group-by.ts'
+import { inputGroups, isEntityStep, isSingleSend } from '../config/input.ts'
+import { entitiesOf, firstKinds, hasOnlyLaterSteps } from './records/draft-entities.ts'
 
 /** This dummy topic is fed while no input is known, because a definition needs a feed. */
 export const NO_TOPIC = 'trial-init'
@@ -24,6 +27,8 @@ const SETTLE_MS = 30_000
 /** The service has joined its group by this time, so it gets the records even if it starts at the latest offset. */
 const FIRST_SEND_US = msToUs(12_000)
 const BETWEEN_SENDS_US = msToUs(50)
+/** A step must not overtake the one before it, and the time of a write must show which sample has caused it. */
+const BETWEEN_SAMPLES_US = msToUs(1_000)
 /** The later records of a topic are enough to reach each partition, and come after the usual flush intervals. */
 const LATER_RECORDS = 24
 const PAUSE_US = msToUs(65_000)
@@ -55,50 +60,58 @@ export async function tryDraft(
   const fields = { ...draft.fields, instances: '1', restart: restarts ? "'always'" : "'never'" }
   try {
     const workload = await workloadOf({ ...draft, feeds, fields }, place)
-    const names = feeds.map(({ topic }) => topic)
-    const each = Math.max(...feeds.map(recordsNeeded), RECORDS_PER_TOPIC)
-    return await observeSimulated(workload, planOf(workload, names, each, settleMs, laterTopics), given)
+    const names = feeds.flatMap(feed => (hasOnlyLaterSteps(draft, feed) ? [] : feed.topic))
+    const later = laterTopics.filter(topic => names.includes(topic))
+    const hasSamples =
+      entitiesOf(draft).length > 0 || feeds.some(({ records }) => records?.samples && records.kinds.length > 1)
+    const gapUs = hasSamples ? BETWEEN_SAMPLES_US : BETWEEN_SENDS_US
+    const each = Math.max(...feeds.map(feed => recordsNeeded(draft, feed)), RECORDS_PER_TOPIC)
+    return await observeSimulated(workload, planOf(workload, names, { each, gapUs }, settleMs, later), given)
   } catch (error) {
     return refused(error as TrialError)
   }
 }
 
 /** Each kind of record is sent twice, or more often if records vary their amounts. */
-const recordsNeeded = ({ records }: DraftFeed): number =>
-  (records?.kinds.length ?? 1) * 2 + (records?.amounts?.length ? AMOUNT_VALUES : 0)
+const recordsNeeded = (draft: Draft, feed: DraftFeed): number =>
+  firstKinds(draft, feed).length * 2 + (feed.records?.amounts?.length ? AMOUNT_VALUES : 0)
 
 /** Removes `checked: false` from a feed, so that the try shows what its records do. */
 export const checked = ({ fields: { checked: _, ...fields }, ...feed }: DraftFeed): DraftFeed => ({ ...feed, fields })
 
-/** Each topic gets the same number of records, one topic after the other. */
+/** Each topic gets the same number of records, one topic after the other. One entity of each kind follows. */
 function planOf(
   workload: Workload,
   topics: readonly string[],
-  each: number,
+  { each, gapUs }: { readonly each: number; readonly gapUs: number },
   settleMs: number,
   laterTopics: readonly string[],
 ): Plan {
   const first = each * Math.max(topics.length, 1)
   const plan = baselinePlan(workload, first + LATER_RECORDS * laterTopics.length)
   const timeOf = (index: number): number =>
-    FIRST_SEND_US + index * BETWEEN_SENDS_US + (index >= first && laterTopics.length > 0 ? PAUSE_US : 0)
-  const sends = plan.operations
-    .filter(operation => operation.f === 'send')
-    .map((send, index) => {
-      const later = laterTopics[Math.floor((index - first) / LATER_RECORDS)]
-      const size = later === undefined ? Math.floor(index / each) % topics.length : topics.indexOf(later)
-      return { ...send, topic: topics[size]!, size, at: timeOf(index) }
-    })
-  const requests = requestsOf(workload, plan).map((request, index) => ({
-    ...request,
+    FIRST_SEND_US + index * gapUs + (index >= first && laterTopics.length > 0 ? PAUSE_US : 0)
+  const sends = plan.operations.filter(isSingleSend).map((send, index) => {
+    const later = laterTopics[Math.floor((index - first) / LATER_RECORDS)]
+    const size = later === undefined ? Math.floor(index / each) % topics.length : topics.indexOf(later)
+    return { ...send, topic: topics[size]!, size, at: timeOf(index) }
+  })
+  const others = [...wholeEntities(plan), ...requestsOf(workload, plan)].map((operation, index) => ({
+    ...operation,
     at: timeOf(sends.length + index),
   }))
-  const chaosUs = timeOf(sends.length + requests.length + 1)
+  const chaosUs = timeOf(sends.length + others.length + 1)
   return {
     ...plan,
-    operations: [...plan.operations.filter(({ f }) => f !== 'send' && f !== 'request'), ...sends, ...requests],
+    operations: [...plan.operations.filter(({ f }) => f !== 'send' && f !== 'request'), ...sends, ...others],
     timing: { ...plan.timing, chaosUs, settleUs: msToUs(settleMs) },
   }
+}
+
+/** Returns the steps of the first entity of each kind, because later entities may end early. */
+function wholeEntities({ operations }: Plan): Plan['operations'] {
+  const entities = inputGroups(operations.filter(isEntityStep).sort((a, b) => a.id - b.id))
+  return [...groupBy(entities, ([step]) => step!.input!.entity!.name).values()].flatMap(([first]) => first!)
 }
 
 /** Plans `RECORDS_PER_TOPIC` requests for each route, with ids above those that the plan already uses. */

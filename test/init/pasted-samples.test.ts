@@ -114,7 +114,7 @@ it.each([`${A}\n${B}\n${A}`, `[${A},${B},${A}`])('ignores the sample in which th
 
 it('reads only the start of a large file, and needs `only` for it', LONG, () => {
   const text = `${B}\n`.repeat(1_000_000)
-  expect(samplesCode(givenRecords(fileWith(text), () => 'a.json')[0]!.plans[0]!)).toContain('only: [1]')
+  expect(samplesCode(givenRecords([fileWith(text)], () => 'a.json')[0]!.plans[0]!)).toContain('only: [1]')
   expect(sentValue(text, { only: [1] })).toEqual({ id: ID })
   expect(() => sentValue(text)).toThrow('file-size')
 })

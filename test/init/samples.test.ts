@@ -172,16 +172,18 @@ it('writes no config for a file of samples that is missing', async () => {
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
 })
 
-it('refers to the samples that have side effects', NIGHTLY, async () => {
+it('keeps a step that the service ignores, and leaves out one that it rejects', LONG, async () => {
   const cwd = installed({
-    'a.jsonl': ['sent', 'seen', 'lost'].map(type => kcat('P-1', { parcelId: 'P-1', depot: 3, type })).join(''),
+    'a.jsonl': ['sent', 'seen', 'lost', 'torn'].map(type => kcat('P-1', { parcelId: 'P-1', depot: 3, type })).join(''),
     'main.js': program({
-      handler: `if (record.depot === 3 && record.type !== 'seen' && String(message.headers.tenant) === 'north')
+      handler: `if (record.type === 'torn') console.error('ERROR: unknown type')
+        else if (record.depot === 3 && record.type !== 'seen' && String(message.headers.tenant) === 'north')
         await fetch('http://labels.example/' + record.type, { method: 'POST', body: record.parcelId })`,
     }),
   })
   const { code } = await trial(cwd, 'init', '--record', 'a.jsonl')
-  expect(configIn(cwd)).toContain("samples: { file: './a.jsonl', ids: ['value.parcelId', 'key'], only: [1, 3] }")
+  expect(configIn(cwd)).toContain("samples: { file: './a.jsonl', ids: ['value.parcelId', 'key'], only: [1, 2, 3] }")
+  expect(configIn(cwd)).toMatch(/filtered: true.*sample: 1 .*sample: 2 .*sample: 3 /s)
   expect([code, isUneditedDraft(join(cwd, 'trial.config.ts'))]).toEqual([0, false])
 })
 
@@ -235,9 +237,22 @@ it('first leaves a shared key alone if it is a plain word', () => {
   expect(second).toContain("'value.type', 'key'")
 })
 
-it('keeps the first steps of an entity among many samples', () => {
-  const samples = Array.from({ length: 30 }, (_, at) => kcat(`u-${at % 10}`, { userId: `u-${at % 10}` }))
-  expect(plansFor(...samples)[0]).toContain('only: [1, 11, 21]')
+it('seeds the row that a later step looks up, but not the row that an earlier step creates', LONG, async () => {
+  const cwd = installed({
+    'a.json': [{ type: 'sent' }, { type: 'stored', depotId: 'd-40' }]
+      .map(event => kcat('P-1', { parcelId: 'P-1', ...event }))
+      .join(''),
+    'schema.sql': 'CREATE TABLE depots (id text PRIMARY KEY); CREATE TABLE parcels (id text PRIMARY KEY, state text)',
+    'main.js': program({
+      before: "const pool = new (require('pg').Pool)({ host: 'db', user: 'me' })",
+      handler: `if (record.type === 'sent') await pool.query('INSERT INTO parcels VALUES ($1) ON CONFLICT DO NOTHING', [record.parcelId])
+        else if ((await pool.query('SELECT * FROM depots WHERE id = $1', [record.depotId])).rowCount > 0)
+          await pool.query("UPDATE parcels SET state = 'stored' WHERE id = $1", [record.parcelId])`,
+    }),
+  })
+  const { code, stdout } = await trial(cwd, 'init', '--record', 'a.json')
+  expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringMatching(/seed: [^}]*depots: .*sample: 2 /s)])
+  expect(configIn(cwd)).not.toMatch(/filtered|parcels: \{/)
 })
 
 it('writes a working config for samples of one account whose totals are in Redis', LONG, async () => {

@@ -34,6 +34,7 @@ import { whyNotLoaded } from './load-draft.ts'
 import { learningFor, type PlacedRequest, type ServiceRequest, tellTry } from './service-request.ts'
 import { assumptionsOf, factLine, tell } from './tell-service.ts'
 import { pairsOf } from '../service-flags.ts'
+import { filteredFacts, withFiltered } from '../../init/learners/samples-learner.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 3
@@ -66,7 +67,7 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
   const inProject = (sample: string): string => way(repository, sample)
   const note = (sentence: string): void => output.warn(sentence)
   const given = {
-    records: request.records.flatMap(word => givenRecords(word, inProject, note)),
+    records: givenRecords(request.records, inProject, note),
     routes: request.requests.flatMap(word => givenRoutes(word, inProject, note)),
     envFiles: new Map(request.envFiles.map(one => [inProject(one), givenEnvFile(one)])),
     env: givenEnv(pairsOf('--env', request.env)),
@@ -165,6 +166,11 @@ async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, out
   }
   const varied = await trial(learned)
   const [{ plain, assumes }, { verdict, finding }] = varied
+  // The tries cannot tell that a sample is ignored if the service notes its id in a table for bookkeeping.
+  const topic = finding?.anomaly === 'never-handled' ? serviceEvidence(finding).topic : undefined
+  const draft = topic && !learned.bufferedTopics?.includes(topic) ? withFiltered(learned.draft, [topic]) : undefined
+  const filtering = draft && (await trial({ ...learned, draft }))
+  if (filtering?.[1].verdict === 'valid') return filtering
   // A wrong state may be a lost update, which two instances also make without faults.
   if (plain === undefined || verdict === 'valid' || isRace(finding)) return varied
   const other = await trial({ ...learned, draft: plain, assumes: assumes.filter(line => !line.startsWith('varies')) })
@@ -251,6 +257,7 @@ function confirmed(tried: TriedService, { bufferedTopics = [] }: LearnedService,
   const hasDetails = output.verbose || !works
   const { checked = [], notChecked = [] } = sideEffects === undefined || hasDetails ? {} : checkedParts(sideEffects)
   const facts = masked([
+    ...filteredFacts(sideEffects?.filtered),
     ...factLine('checked', [checked.join('; ')]),
     ...factLine('unchecked', [notChecked.join('; ')]),
   ])

@@ -3,7 +3,7 @@
  * environment variables and setup commands.
  */
 import { LimitError } from '../../base/input-limits.ts'
-import { type Sample, type SampleFile, scanSamples } from '../../service/feeds/samples/read-samples.ts'
+import { type SampleFile, scanSamples } from '../../service/feeds/samples/read-samples.ts'
 import { credentialWarnings } from '../../service/feeds/samples/sample-secrets.ts'
 import {
   binaryError,
@@ -19,12 +19,17 @@ import { samplePlans } from './sample-plans.ts'
 import { variablesAt } from '../../service/env-files.ts'
 import { credentialsIn, distinctiveCredentialsIn } from '../../base/secrets/credentials.ts'
 import { valuesOfCommand } from '../written-values.ts'
+import type { SampleSource } from './related-samples.ts'
+import { recordsOfSources } from './sample-entities.ts'
+import { sampleTimes } from './sample-times.ts'
 
 export interface GivenRecords {
   /** If neither the flag nor the file names a topic, the samples are tried on each topic that the service reads. */
   readonly topic: string | undefined
   /** The ways to make input from the samples, the likeliest first. */
   readonly plans: readonly RecordPlan[]
+  /** Tells the user which samples were chosen. */
+  readonly assumes?: readonly string[]
 }
 
 export interface GivenRoute {
@@ -77,15 +82,19 @@ export function firstSamples(source: SampleText, file: string, note: Note = () =
 
 /**
  * Reads the samples that `--record` names.
- * @param word the flag's value, `[TOPIC=]FILE`
+ * @param words the flag's values, each `[TOPIC=]FILE`
  * @throws TrialError('input')
  */
-export function givenRecords(word: string, inProject: InProject, note?: Note): readonly GivenRecords[] {
+export const givenRecords = (words: readonly string[], inProject: InProject, note?: Note): readonly GivenRecords[] =>
+  recordsOfSources(words.flatMap(word => sourcesOf(word, inProject, note)))
+
+function sourcesOf(word: string, inProject: InProject, note?: Note): readonly SampleSource[] {
   const [, named, file = word] = /^([\w.-]+)=(.+)$/s.exec(word) ?? []
-  const { samples, hasMore } = firstSamples(readSampleText(file), file, note)
+  const text = readSampleText(file)
+  const { samples, hasMore } = firstSamples(text, file, note)
   const topics = [...new Set(samples.map(({ topic }) => topic))]
-  const plansOf = (own: readonly Sample[]) => samplePlans(own, inProject(file), hasMore ? Infinity : own.length)
-  if (topics.length === 1) return [{ topic: named ?? topics[0], plans: plansOf(samples) }]
+  const common = { file: inProject(file), hasMore, times: sampleTimes(text, file, samples.at(-1)!.number) }
+  if (topics.length === 1) return [{ topic: named ?? topics[0], samples, ...common }]
   if (topics.includes(undefined) || (named !== undefined && !topics.includes(named)))
     throw new TrialError(
       'input',
@@ -95,7 +104,8 @@ export function givenRecords(word: string, inProject: InProject, note?: Note): r
     )
   return (named === undefined ? topics : [named]).map(topic => ({
     topic,
-    plans: plansOf(samples.filter(sample => sample.topic === topic)),
+    samples: samples.filter(sample => sample.topic === topic),
+    ...common,
   }))
 }
 

@@ -28,13 +28,12 @@ import {
   type Shape,
   text,
 } from '../records/shape.ts'
+import type { SampledEntity } from '../records/draft-entities.ts'
 
 /** At most this many samples are used, because one short run must send them all. */
-const MAX_SAMPLES = 12
-/** Three steps of an entity show whether a field grows. */
-const MAX_STEPS = 3
+export const MAX_SAMPLES = 12
 /** A field with more distinct values than this is not treated as an event type. */
-const MAX_KINDS = 8
+export const MAX_KINDS = 8
 /** This number marks the place of the id in a template. No sample is likely to contain it. */
 const MARKER = 1_987_654
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i
@@ -45,7 +44,9 @@ interface SampleField {
   readonly isInList: boolean
 }
 
-function fieldsIn(sample: SampleParts): readonly SampleField[] {
+export const isIdentifier = ({ path, value }: SampleField): boolean => isIdentity(path) || UUID.test(String(value))
+
+export function fieldsIn(sample: SampleParts): readonly SampleField[] {
   const fields: SampleField[] = []
   // If the whole value is a list of one item, that list is only an envelope, and does not count for `isInList`.
   const start = Array.isArray(sample.value) && sample.value.length === 1 ? 2 : 0
@@ -58,10 +59,16 @@ function fieldsIn(sample: SampleParts): readonly SampleField[] {
 /**
  * @param file the sample file, relative to the project
  * @param count the number of samples that the definition would take from the file
+ * @param related the entities with steps among the samples, which have then been chosen already
  * @returns the ways to make input from the samples, the likeliest first
  */
-export function samplePlans(all: readonly Sample[], file: string, count = all.length): readonly RecordPlan[] {
-  const samples = representatives(all)
+export function samplePlans(
+  all: readonly Sample[],
+  file: string,
+  count = all.length,
+  related: readonly SampledEntity[] = [],
+): readonly RecordPlan[] {
+  const samples = related.length > 0 ? all : representatives(all)
   const fields = samples.flatMap(fieldsIn)
   checkLimit('sample-fields', fields.length, file)
   const entities = entitiesIn(samples)
@@ -70,14 +77,19 @@ export function samplePlans(all: readonly Sample[], file: string, count = all.le
     const amounts = fields.filter(
       ({ path, value }) => !ids.has(path) && isAmount(path) && Number(value) >= 2 && !countsSteps(path, entities),
     )
-    const plain = { from: file, kinds, amounts: [], samples: { file, count, ids: [...ids] } }
+    const plain = { from: file, kinds, amounts: [], samples: { file, count, ids: [...ids], entities: related } }
     // Varied amounts are tried first, which saves a run. The originals follow, as amounts may have to match each other.
     return amounts.length === 0 ? [plain] : [{ ...plain, amounts: pathsOf(amounts) }, plain]
   }
-  const [usual, ofEntities] = [idFields(samples), idFields(samples, entityFields(entities))]
+  const references = related
+    .flatMap(({ steps }) => steps)
+    .flatMap(step =>
+      step.file === file && samples.some(({ number }) => number === step.sample) ? step.references : [],
+    )
+  const [usual, ofEntities] = [idFields(samples), idFields(samples, [...entityFields(entities), ...references])]
   if (String([...usual].sort()) === String([...ofEntities].sort())) return plansWith(usual)
   // A key that is a plain word may name the type of an event instead of an entity.
-  const isWord = entities.every(([first]) => !/[\d@]/.test(exactJson(first!.key)))
+  const isWord = references.length === 0 && entities.every(([first]) => !/[\d@]/.test(exactJson(first!.key)))
   return (isWord ? [usual, ofEntities] : [ofEntities, usual]).flatMap(plansWith)
 }
 
@@ -109,10 +121,7 @@ function countsSteps(path: Path, entities: readonly (readonly SampleParts[])[]):
 
 const pathsOf = (fields: readonly SampleField[]): readonly Path[] => [...new Set(fields.map(({ path }) => path))]
 
-/**
- * If there are too many samples, keeps those that have a field or an event type that no earlier sample has, and then
- * the first steps of one entity.
- */
+/** If there are too many samples, keeps those that have a field or an event type that no earlier sample has. */
 function representatives(samples: readonly Sample[]): readonly Sample[] {
   if (samples.length <= MAX_SAMPLES) return samples
   const all = samples.map(sample => [...fieldsOfSample(sample)])
@@ -127,9 +136,7 @@ function representatives(samples: readonly Sample[]): readonly Sample[] {
     }
     return at === 0 || seen.size > before
   }
-  const steps = entitiesIn(samples)[0]?.slice(0, MAX_STEPS) ?? []
-  const kept = [...new Set([...samples.filter(isNew), ...steps])].slice(0, MAX_SAMPLES)
-  return samples.filter(sample => kept.includes(sample))
+  return samples.filter(isNew).slice(0, MAX_SAMPLES)
 }
 
 /**
@@ -140,8 +147,7 @@ function representatives(samples: readonly Sample[]): readonly Sample[] {
 export function idFields(samples: readonly SampleParts[], ofEntity: readonly Path[] = []): ReadonlySet<Path> {
   const fields = samples.flatMap(fieldsIn)
   const ofValue = fields.filter(({ path }) => path.startsWith('value'))
-  const names = ({ path, value }: SampleField): boolean =>
-    ofEntity.includes(path) || isIdentity(path) || UUID.test(String(value))
+  const names = (field: SampleField): boolean => ofEntity.includes(field.path) || isIdentifier(field)
   // The items of a list must stay different from each other.
   const identities = pathsOf(ofValue.filter(field => names(field) && !field.isInList))
   const others = pathsOf([...ofValue.filter(({ path }) => !isAmount(path)), ...ofValue])

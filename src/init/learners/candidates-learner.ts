@@ -24,7 +24,6 @@ export class CandidatesLearner implements Learner {
   private readonly guesses: RecordGuesses | undefined
   /** The candidates of each topic that have not been tried yet. */
   private readonly open = new Map<string, readonly RecordPlan[]>()
-  private readonly dropped: string[] = []
 
   constructor(given: readonly GivenRecords[], guesses?: RecordGuesses) {
     this.given = given
@@ -65,11 +64,7 @@ export class CandidatesLearner implements Learner {
     const failingEntirely = failing.filter(
       feed => feed.records!.kinds.length === 1 || workingKinds(feed, observed).length === 0,
     )
-    return (
-      this.corrected(draft, failingEntirely, observed) ??
-      (await this.chosen(draft, failingEntirely, run)) ??
-      this.narrowed(draft, failing, observed)
-    )
+    return this.corrected(draft, failingEntirely, observed) ?? (await this.chosen(draft, failingEntirely, run))
   }
 
   private corrected(draft: Draft, failing: readonly DraftFeed[], observed: Observed): Proposal | undefined {
@@ -78,20 +73,6 @@ export class CandidatesLearner implements Learner {
       failing.length === 1 ? this.guesses?.correct(failing[0]!.records!, observed.log.join('\n')) : undefined
     const plans = better && new Map([[failing[0]!.topic, better]])
     return plans && { draft: withPlans(draft, plans), because: `with other records, from ${better.from}` }
-  }
-
-  /** Drops the samples that have no side effects, provided that other samples of the topic have some. */
-  private narrowed(draft: Draft, failing: readonly DraftFeed[], observed: Observed): Proposal | undefined {
-    const plans = new Map<string, RecordPlan>()
-    for (const feed of failing) {
-      const kinds = workingKinds(feed, observed)
-      if (kinds.length === 0 || feed.records!.samples === undefined || kinds.length === feed.records!.kinds.length)
-        continue
-      const gone = feed.records!.kinds.filter(kind => !kinds.includes(kind)).map(({ sample }) => String(sample))
-      this.dropped.push(`unchecked sample ${named(gone)} of ${feed.records!.from}: it had no side effect with its id`)
-      plans.set(feed.topic, { ...feed.records!, kinds })
-    }
-    return plans.size === 0 ? undefined : { draft: withPlans(draft, plans), because: 'with fewer samples' }
   }
 
   /**
@@ -124,8 +105,9 @@ export class CandidatesLearner implements Learner {
     const sources = feeds.flatMap(({ topic, records }) => (records?.from ? `${topic}: from ${records.from}` : []))
     const files = this.given.map(({ plans }) => plans[0]!.from)
     const unused = files.filter(file => !feeds.some(({ records }) => records?.from === file))
+    const chosen = this.given.flatMap(({ plans, assumes = [] }) => (unused.includes(plans[0]!.from) ? [] : assumes))
     const others = unused.length === 0 ? [] : [`not used  ${named(unused)}`]
-    return { assumes: [...sources.map(text => `records   ${text}`), ...this.dropped, ...others] }
+    return { assumes: [...sources.map(text => `records   ${text}`), ...chosen, ...others] }
   }
 }
 

@@ -73,7 +73,9 @@ export class ChecksLearner implements Learner {
    */
   private noteBuffered(topics: readonly string[], before: Observed, after: Observed): void {
     for (const topic of topics) {
-      const ids = new Set(before.records.flatMap(one => (one.topic === topic ? one.id : [])))
+      // The steps of entities have other ids in the longer run.
+      const singles = before.records.filter(({ entity, isFiltered }) => entity === undefined && !isFiltered)
+      const ids = new Set(singles.flatMap(one => (one.topic === topic ? one.id : [])))
       const done = after.records.filter(one => one.topic === topic && ids.has(one.id) && hasSideEffects(one))
       const hasFailures = done.some(({ sideEffects }) => sideEffects.every(({ place }) => isForFailures(place)))
       if (ids.size === 0 || done.length < ids.size || hasFailures) continue

@@ -2,11 +2,11 @@
  * Learns for `trial init` which stores (Redis, MongoDB, MySQL) a service needs, and which Redis keys hold its results.
  */
 import { isStoreName, STORE_NAMES, type StoreName } from '../../service/definition/stores.ts'
-import { idsIn } from '../../service/side-effects.ts'
+import { hasNumber } from '../../service/variants/field-values.ts'
 import { quoted } from '../config-text.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { syncsEverySecond } from '../find-stores.ts'
-import { isReading, named, workingTopics } from '../progress.ts'
+import { hasSideEffects, isReading, named, workingTopics } from '../progress.ts'
 import type { FoundService } from '../survey.ts'
 import { protocolOf } from './connections-learner.ts'
 
@@ -33,7 +33,9 @@ export const storesLearner = (service: FoundService): Learner => ({
 
 /** Returns the patterns of the Redis keys that hold these records' ids, except claims such as locks. */
 function patternsOf({ keys, claims }: Observed, records: Observed['records']): readonly string[] {
-  const keysWithIds = keys.filter(({ text }) => records.some(({ id }) => idsIn(text).has(id)))
+  const keysWithIds = keys.filter(({ text }) =>
+    records.some(({ id, entity = id }) => hasNumber(text, id) || hasNumber(text, entity)),
+  )
   const places = [...new Set(keysWithIds.map(({ place }) => place))].filter(place => !claims.has(place))
   return places.map(place => place.replace(/^key /, ''))
 }
@@ -46,7 +48,12 @@ export const resultKeysLearner: Learner = {
     const redis = draft.stores?.redis
     if (redis === undefined || 'results' in redis.fields || !isReading(observed)) return undefined
     const working = workingTopics(observed)
-    const idle = observed.records.filter(({ topic }) => !working.includes(topic))
+    const hasOtherResults = (topic: string): boolean =>
+      observed.records.some(one => one.topic === topic && one.sample !== undefined && one.sideEffects.length > 0)
+    // The cache of an entity must not become a result only because the service ignores one of its steps.
+    const idle = observed.records
+      .filter(({ topic }) => !working.includes(topic))
+      .flatMap(one => (!hasOtherResults(one.topic) ? one : hasSideEffects(one) ? [] : { ...one, entity: undefined }))
     const patterns = patternsOf(observed, idle)
     if (patterns.length === 0) return undefined
     const fields = { ...redis.fields, results: `[${patterns.map(quoted).join(', ')}]` }

@@ -7,6 +7,7 @@ import type { Code, Draft, DraftFeed, Observed } from '../draft.ts'
 import { FeedCode, type Variety } from './feed-code.ts'
 import type { SeededRow } from './rows.ts'
 import { type Field, namesOf, type Path, type Shape } from './shape.ts'
+import type { SampledEntity } from './draft-entities.ts'
 
 /** One kind of event, with the database rows that must exist before the service handles it. */
 export interface RecordKind {
@@ -35,20 +36,32 @@ export interface RecordPlan extends Variety {
     readonly ids?: readonly Path[]
     /** The parts that the samples lack and the service needs. */
     readonly added?: Code
+    /** The entities that have a step among these samples. */
+    readonly entities?: readonly SampledEntity[]
   }
+  /** The service ignores some of the samples. */
+  readonly isFiltered?: boolean
 }
 
 export function feedOf(topic: string, records: RecordPlan): DraftFeed {
   const { schema, samples } = records
-  const rows = records.kinds.map(kind => kind.rows)
+  const kinds = samples?.entities?.length ? [withAllRows(records.kinds)] : records.kinds
+  const rows = kinds.map(kind => kind.rows)
   // Samples need code only for their rows, and the code of a large one takes long.
-  const code = samples !== undefined && rows.flat().length === 0 ? {} : codeOf(records).fields(rows)
+  const code = samples !== undefined && rows.flat().length === 0 ? {} : codeOf({ ...records, kinds }).fields(rows)
   const own = samples && {
     samples: samplesCode(records),
     ...samples.added,
     ...(code['seed'] && { seed: code['seed'] }),
   }
   return { topic, records, fields: { ...(schema !== undefined && { schema }), ...(own ?? code) } }
+}
+
+/** The id of a step does not tell its sample, so all samples of a feed with entities get the same rows. */
+function withAllRows(kinds: readonly RecordKind[]): RecordKind {
+  const seeded = kinds.flatMap(({ shape }) => [...shape].filter(([path]) => !isOfRecord(path)))
+  const rows = new Map(kinds.flatMap(kind => kind.rows.map(row => [row.path, row])))
+  return { shape: new Map([...kinds[0]!.shape, ...seeded]), rows: [...rows.values()] }
 }
 
 const codeOf = (plan: RecordPlan): FeedCode =>
@@ -93,7 +106,13 @@ export const withPlans = (draft: Draft, plans: ReadonlyMap<string, RecordPlan>):
 
 /** Returns the records of a run that were of this kind. */
 export const recordsOfKind = ({ topic, records }: DraftFeed, kind: number, observed: Pick<Observed, 'records'>) =>
-  observed.records.filter(record => record.topic === topic && record.id % records!.kinds.length === kind)
+  observed.records.filter(
+    record =>
+      record.topic === topic &&
+      (record.sample === undefined
+        ? record.id % records!.kinds.length === kind
+        : record.sample === records!.kinds[kind]!.sample),
+  )
 
 export const leavesOf = ({ records }: DraftFeed): readonly (readonly [Path, Field])[] => [
   ...new Map(records!.kinds.flatMap(({ shape }) => [...shape])),

@@ -6,9 +6,9 @@
 import { SERVICE_PROBE } from '../../service/probe.ts'
 import { idsIn, type SideEffect } from '../../service/side-effects.ts'
 import { quoted } from '../config-text.ts'
-import type { Draft, Learner, Observed, Proposal, Run } from '../draft.ts'
+import type { Draft, DraftFeed, Learner, Observed, Proposal, Run } from '../draft.ts'
 import { ProgramCode } from '../parsers/code/program-code.ts'
-import { named, workingTopics } from '../progress.ts'
+import { hasSideEffects, named, workingTopics } from '../progress.ts'
 import type { Project } from '../project.ts'
 import { FeedCode } from './feed-code.ts'
 import { type Hints, hintsOf } from './hints.ts'
@@ -19,6 +19,7 @@ import { withServiceSeed } from './service-seed.ts'
 import { type Encoding, encodingsOf } from './schemas.ts'
 import { type Change, constant, ID, isLeaf, namesOf, pathOf, type Shape, shownPath, text } from './shape.ts'
 import type { GivenRecords } from '../given/given-input.ts'
+import { firstKinds } from './draft-entities.ts'
 
 const MAX_PROBES = 4
 const MAX_MISSING_TOPICS = 6
@@ -65,12 +66,14 @@ export class RecordsLearner implements Learner {
   async propose(given: Draft, observed: Observed, run: Run): Promise<Proposal | undefined> {
     let draft = given
     this.responses ??= { given: given.fields['responses'] }
-    const topics = draft.feeds.map(({ topic }) => topic).filter(topic => this.isOpen(topic, draft))
+    const topics = draft.feeds
+      .map(({ topic }) => topic)
+      .filter(topic => this.isOpen(topic, draft) && !worksAsLaterStep(topic, observed))
     if (topics.length === 0 || ++this.probes > MAX_PROBES) return undefined
     const encodings = new Map(topics.map(topic => [topic, encodingsOf(this.source.project, this.source.files, topic)]))
     const samples = new Map(
-      draft.feeds.flatMap(({ topic, records }) =>
-        records?.samples ? [[topic, records.kinds[0]!.shape] as const] : [],
+      draft.feeds.flatMap(feed =>
+        feed.records?.samples ? [[feed.topic, probedSample(given, feed, observed)] as const] : [],
       ),
     )
     const sampled = topics.filter(topic => samples.has(topic))
@@ -126,11 +129,11 @@ export class RecordsLearner implements Learner {
    */
   isIdle(topic: string, observed: Observed): boolean {
     const learned = this.learned.get(topic)
-    if (learned === undefined || learned.hasEffect) return false
+    if (learned === undefined || learned.hasEffect || worksAsLaterStep(topic, observed)) return false
     const { error, sideEffects: known } = learned.outcome
     const isRegular = ({ place }: SideEffect): boolean =>
       !isForFailures(place) && !known.some(one => one.place === place)
-    const own = observed.records.filter(record => record.topic === topic)
+    const own = observed.records.filter(one => one.topic === topic && one.entity === undefined && !one.isFiltered)
     return error !== undefined || own.length === 0 || !own.every(({ sideEffects }) => sideEffects.some(isRegular))
   }
 
@@ -146,7 +149,9 @@ export class RecordsLearner implements Learner {
   /** Returns lines for the user: `assumes` lists what was learned, and `lacks` what the user must write by hand. */
   tell(draft: Draft, observed: Observed) {
     const [{ feeds }, { records }] = [draft, observed]
-    const topics = [...new Set([...feeds.map(({ topic }) => topic), ...this.probed.keys()])]
+    const topics = [...new Set([...feeds.map(({ topic }) => topic), ...this.probed.keys()])].filter(
+      topic => !worksAsLaterStep(topic, observed),
+    )
     const works = (topic: string): boolean =>
       this.learned.has(topic)
         ? !this.isIdle(topic, observed)
@@ -289,6 +294,20 @@ export class RecordsLearner implements Learner {
       `  { name: ${quoted(topic)}, value: ${value ?? 'id => ({ id })'} },`,
     ]
   }
+}
+
+/** The probe sends a record without the steps before it, so the try knows better whether such a topic works. */
+const worksAsLaterStep = (topic: string, observed: Observed): boolean =>
+  workingTopics(observed).includes(topic) &&
+  observed.records.every(one => one.topic !== topic || one.follows !== undefined)
+
+/** Prefers a sample that needs no earlier step, and that the service does not ignore. */
+function probedSample(draft: Draft, feed: DraftFeed, { records }: Observed): Shape {
+  const kinds = firstKinds(draft, feed)
+  const own = records.filter(({ topic }) => topic === feed.topic)
+  const among = (some: typeof own) => kinds.find(kind => some.some(({ sample }) => sample === kind.sample))
+  const best = among(own.filter(hasSideEffects)) ?? among(own.filter(({ isIgnored }) => !isIgnored))
+  return (best ?? kinds[0] ?? feed.records!.kinds[0]!).shape
 }
 
 const textOf = (draft: Draft): string =>

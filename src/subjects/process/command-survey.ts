@@ -44,6 +44,8 @@ export interface CommandSurvey {
   readonly warnings?: readonly string[]
   /** The ids of the records that the service seems to have rejected. */
   readonly rejectedIds?: ReadonlySet<number>
+  /** How many records of each sample the verdict has accepted as filtered. */
+  readonly filtered?: Readonly<Record<string, number>> | undefined
   /** Whether the service has left records uncommitted, for example after a record that it retries or crashes on. */
   readonly isBlocked?: boolean
   /** Only if the service commits so rarely that its trials are slow: how long a record may wait for a commit. */

@@ -43,7 +43,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
   const run = runs.at(-1)
   const baseline = run?.baseline
   const failure = run && failuresOf(run)[0]
-  const { places = [], state = [] } = (run && placeCountsOf(run.result.results)) ?? {}
+  const { places = [], state = [], filtered } = (run && placeCountsOf(run.result.results)) ?? {}
   const { reads = new Set<string>(), writes = [], groups = [] } = run?.topics ?? {}
   const rejections = run ? [...rejectedFeeds(run.checkedRecords, SIDE_EFFECTS.in(run.outside))] : []
   const rejected = rejections.map(([feed]) => feed)
@@ -71,6 +71,7 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     refused: sweep.network!.refused,
     unusedDatabases: sweep.network!.unusedDatabases,
     warnings,
+    filtered,
     rejectedIds: new Set(run && rejectedRecords(run.checkedRecords, SIDE_EFFECTS.in(run.outside))),
     isBlocked: verdict !== 'valid' && run !== undefined && EXPERIMENT_STATE.in(run.outside).uncommitted.size > 0,
     ...(commitsRarely(baseline) && {

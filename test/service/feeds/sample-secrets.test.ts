@@ -25,7 +25,7 @@ function load(sample: object | string, ids: readonly string[] = [], input: 'feed
   const sent = JSON.stringify(parts.map(part => part(ID)))
   const warnings: string[] = []
   const warn = (sentence: string): void => void warnings.push(sentence)
-  if (input === 'feeds') givenRecords(file, String, warn)
+  if (input === 'feeds') givenRecords([file], String, warn)
   else givenRoutes(`/orders=${file}`, String, warn)
   return { sent, warnings, shown: [masked(sent), findSecrets({ feeds: [], ...given }, folder).masks.hide(sent)] }
 }
