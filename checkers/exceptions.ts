@@ -83,6 +83,13 @@ export const STEP_EXCEPTIONS = {
     limit: 'It arrives within the wait for late work, and is not repeated then. A late dead letter is no result.',
     beyond: '`never-handled`; unknown, or a warning if repeats are allowed',
   },
+  overtaking: {
+    label: 'lost by overtaking',
+    evidence:
+      'Without faults, a sample has a result after an earlier step of its entity, and lacks it before that step.',
+    limit: 'The two lie in different partitions, and the service got the later one before it had finished the other.',
+    beyond: '`never-handled` or `wrong-state`. Within the limit it is a risk, unless `overtakingSteps` is stated',
+  },
   filtered: {
     label: 'ignored by the service',
     evidence:
@@ -103,7 +110,8 @@ export const STEP_EXCEPTIONS = {
     label: 'in an order that the writes do not show',
     evidence: 'The steps of an entity are requests or lie in several partitions, and the writes have no ids.',
     limit:
-      'The row of the entity is that of a reference run in another order, or has the values of a step that can be last.',
+      'The row of the entity is that of a reference run in another order, or has the values of a step that can be last. ' +
+      'A step with an id may lack its result only if it also does so without faults when a later step overtakes it.',
     beyond: 'unknown, or `wrong-state` if the value does not depend on the order',
   },
   'without-id': {
@@ -328,8 +336,8 @@ export const USUAL_DAMAGE: Required<DamageLimits> = {
 export const ALWAYS_MEASURED: readonly string[] = ['rewoundOffsets', 'lastingRefusals'] satisfies (keyof DamageLimits)[]
 
 export interface AllowedDamage {
-  /** The entry of `limits` that makes it a failure, or `ordered` for requests that took effect out of order. */
-  readonly limit: keyof DamageLimits | 'ordered'
+  /** What makes it a failure: an entry of `limits`, `ordered` for requests, or a condition. */
+  readonly limit: keyof DamageLimits | 'ordered' | 'overtakingSteps'
   /** The value of `ordered` that makes it a failure. It keeps what the definition names already. */
   readonly ordered?: readonly string[]
   readonly amount: number

@@ -41,6 +41,11 @@ export const MISTAKES = {
       'The service started after the record, because its group had no committed offset or it did not ask for one.',
     fix: 'Begin at the committed offset, and at the earliest offset if the group has none.',
   },
+  'overtaking-step': {
+    harm: 'loss',
+    evidence: 'Without faults, the record has its result only after an earlier record of another topic or partition.',
+    fix: 'Store a record that comes too early, as with an upsert, or send all events of an entity to one partition.',
+  },
   'old-timestamp': {
     harm: 'loss',
     evidence: 'The service wrote a record whose timestamp was older than `retention.ms`, and the broker deleted it.',

@@ -57,7 +57,10 @@ type WeakAnomaly = 'own-write-not-read' | 'nonmonotonic-read' | 'not-converged' 
 
 export type ServiceEvidence = Record<'handled-twice' | 'commit-off-by-one' | 'never-commits', Repeated> &
   Record<WeakAnomaly, CallEvidence> & {
-    'never-handled': Lost | State
+    'never-handled':
+      | Lost
+      | State
+      | (Input & { overtaken: { id: number; topic: string; partition: number; offset: number } })
     'wrong-state': State
     'skipped-by-new-group': Input & { beganAt?: number }
     'handled-uncommitted': { id: number; places: readonly string[] }

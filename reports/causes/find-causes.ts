@@ -29,7 +29,14 @@ import { slowHandler } from './slow-handler.ts'
 import { staleView } from './stale-view.ts'
 import { storeUpdatedTwice } from './state-store.ts'
 import { stuckPartitions } from './stuck-partitions.ts'
-import { beganAtEnd, callWithoutTimeout, endlessLoop, oldTimestamp, repeatedInput } from './told-by-finding.ts'
+import {
+  beganAtEnd,
+  callWithoutTimeout,
+  endlessLoop,
+  oldTimestamp,
+  repeatedInput,
+  overtakingStep,
+} from './told-by-finding.ts'
 import { unreadResult } from './unread-topics.ts'
 import { stateCauses } from './wrong-state.ts'
 
@@ -84,6 +91,8 @@ export function findCauses(
     const [start] = given.some(({ cause }) => cause.code === 'client-skips') ? beganAtEnd(scene) : []
     return start === undefined ? given : [{ ...start, cause: withClientAdvice(start.cause, scene) }]
   }
+  // Two runs without faults have proved this cause, so no detector need guess one from the trace.
+  if (serviceEvidence(finding).overtaken !== undefined) return overtakingStep(scene)
   const state = stateEvidenceOf(finding)
   // Wrong state has its own detectors. The general ones follow a record id, and would miss writes that lack it.
   const named =

@@ -112,3 +112,22 @@ export const callWithoutTimeout: Detector = ({ finding, attempts, nameOf }) => {
   const steps = [decisive(stepAt({ code: 'cause' }, begins, attempt.index, attempt.event))]
   return [{ cause: causeOf('call-without-timeout', text, { id, call, waitedMs }, attempt.event.source), steps }]
 }
+
+export const overtakingStep: Detector = ({ finding, reads, nameOf }) => {
+  const { id, topic, partition, offset, overtaken } = serviceEvidence(finding)
+  if (overtaken === undefined) return []
+  const own = { id: id!, partition: partitionName(topic!, Number(partition)), offset: offset! }
+  const earlier = { ...overtaken, partition: partitionName(overtaken.topic, overtaken.partition) }
+  const steps = [own, earlier].flatMap(record => {
+    const read = reads.find(one => holds(one, record))
+    if (read === undefined) return []
+    const role = record === own ? `before record ${earlier.id} is done` : `the earlier step of the same entity`
+    const text = `${nameOf(read.event.host)} fetches record ${record.id} from ${record.partition}, ${role}.`
+    const step = stepAt({ code: 'cause' }, text, read.index, read.event)
+    return record === own ? decisive(step) : step
+  })
+  const text =
+    `The service needs record ${earlier.id} of ${earlier.partition} before record ${id} of ${own.partition}, ` +
+    'but Kafka keeps no order between these partitions.'
+  return [{ cause: causeOf('overtaking-step', text, { ...own, overtaken }), steps }]
+}

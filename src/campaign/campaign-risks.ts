@@ -22,14 +22,18 @@ const OF_DAMAGE = { anomaly: 'limit-exceeded', conditions: {}, report: null }
 export const risksOf = ({ workloads }: CampaignOutcome): readonly CampaignRisk[] =>
   Object.entries(workloads).flatMap(([workload, { conditions, damage = [] }]) => [
     ...(conditions?.risks ?? []).map(risk => ({ workload, ...risk, text: textOf(risk), require: boundsFor(risk) })),
-    ...damage.map(risk => ({
-      workload,
-      ...risk,
-      ...OF_DAMAGE,
-      ...(risk.limit === 'ordered' && { anomaly: 'out-of-order' }),
-      title: `In a valid trial, ${risk.text}.`,
-      require: limitFor(risk),
-    })),
+    // A probe that has found the same risk also has a report.
+    ...damage
+      .filter(({ limit }) => limit !== 'overtakingSteps' || !conditions?.risks.some(one => limit in one.conditions))
+      .map(risk => ({
+        workload,
+        ...risk,
+        ...OF_DAMAGE,
+        ...(risk.limit === 'ordered' && { anomaly: 'out-of-order' }),
+        ...(risk.limit === 'overtakingSteps' && { anomaly: 'never-handled', cause: 'overtaking-step' }),
+        title: `In a valid trial, ${risk.text}.`,
+        require: limitFor(risk),
+      })),
   ])
 
 function textOf({ anomaly, cause, conditions, variant, faults, wrongClocks }: Risk): string {

@@ -48,6 +48,8 @@ export interface ConditionOptions {
   readonly brokenRecords?: boolean
   /** The records of each key must take effect in the order of their partition. */
   readonly ordered?: boolean
+  /** A sample that is a step of an entity overtakes an earlier step in another topic or partition. */
+  readonly overtakingSteps?: boolean
   /** Upstream sends some events twice, with the same key, value and headers. */
   readonly repeatedEvents?: boolean
   /** Callers send some HTTP requests twice, at the same time or after the response. */
@@ -110,6 +112,8 @@ export interface ServiceFacts {
 
 /** Plans do not hold what the functions of a definition make of a record. */
 export interface InputFacts {
+  /** Whether the samples of some entity lie in several topics or partitions. */
+  mayOvertake(): boolean
   /** One record of each feed, and the steps of some entities. */
   samples(): readonly (readonly InputOperation[])[]
   repeatsKeys(): boolean

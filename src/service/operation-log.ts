@@ -59,7 +59,7 @@ export class OperationLog {
   readonly rewoundAt = new Map<string, Micros>()
   /** The times at which services fetched each record, by `topic-partition` and offset. */
   private readonly fetches = new Map<string, Micros[][]>()
-  private readonly commits = new Map<string, number>()
+  private readonly commits = new Map<string, { readonly offset: number; readonly time: Micros }[]>()
   /** The highest acknowledged commit, by group and `topic-partition`. */
   private readonly highestCommits = new Map<string, ReadonlyMap<string, number>>()
 
@@ -73,8 +73,9 @@ export class OperationLog {
     for (let offset = firstOffset; offset <= lastOffset; offset++) (times[offset] ??= []).push(time)
   }
 
-  committed(partition: string, offset: number): void {
-    this.commits.set(partition, offset)
+  committed(partition: string, offset: number, time: Micros): void {
+    if (!this.commits.has(partition)) this.commits.set(partition, [])
+    this.commits.get(partition)!.push({ offset, time })
   }
 
   /**
@@ -115,6 +116,11 @@ export class OperationLog {
   }
 
   isCommitted(partition: string, offset: number): boolean {
-    return (this.commits.get(partition) ?? 0) > offset
+    return (this.commits.get(partition)?.at(-1)?.offset ?? 0) > offset
+  }
+
+  /** When a commit first passed this offset. With several groups, that does not show that the record is done. */
+  committedAt(partition: string, offset: number): Micros | undefined {
+    return this.groups.size > 1 ? undefined : this.commits.get(partition)?.find(one => one.offset > offset)?.time
   }
 }

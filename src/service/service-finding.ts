@@ -15,5 +15,4 @@ export interface ServiceFinding<A extends keyof ServiceEvidence | 'no-progress'>
  * This hint avoids two options: `checked: false` would keep faults away from the topic, and `allowed` would accept real
  * losses too.
  */
-export const ON_PURPOSE =
-  "If the service drops such records on purpose, leave them out of the feed's `value` or `samples`."
+export const ON_PURPOSE = 'If the service drops such input on purpose, leave it out, or give its feed `filtered: true`.'

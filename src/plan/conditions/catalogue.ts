@@ -26,6 +26,7 @@ import { startWithoutDatabase } from './catalogue/start-without-database.ts'
 import { startWithoutKafka } from './catalogue/start-without-kafka.ts'
 import { transactionMarkers } from './catalogue/transaction-markers.ts'
 import type { Condition } from './condition.ts'
+import { overtakingSteps } from './catalogue/overtaking-steps.ts'
 
 /** They are applied in this order: conditions that add records come before the ones that change or delay them. */
 export const CATALOGUE: readonly Condition[] = [
@@ -43,6 +44,7 @@ export const CATALOGUE: readonly Condition[] = [
   repeatedEvents,
   repeatedRequests,
   ordered,
+  overtakingSteps,
   lateTopics,
   addedPartitions,
   rewind,

@@ -24,7 +24,7 @@ export const SHARED_RUNS: readonly Names[] = [
   ['brokenRecords'],
   [...OUTAGES, 'idlePartitions'],
   SLOW,
-  ['ordered', 'repeatedEvents', 'abortedRecords'],
+  ['ordered', 'overtakingSteps', 'repeatedEvents', 'abortedRecords'],
 ]
 /** These groups also share a run each. Beyond the stated bounds, they are tested last, if time remains. */
 export const LATER_RUNS: readonly Names[] = [

@@ -14,11 +14,21 @@ type Order = readonly ReferenceStep[]
 /** A tiny time between writes, which keeps the order of those that one commit makes visible together. */
 const TIE_US = 1e-6
 
-/** Orders the steps by their first write. A step whose id is in no write is placed by its delivery. */
+/**
+ * Orders the steps by their first write. A step whose id is in no write is placed by its delivery, but a sample not
+ * before the earlier steps of its entity.
+ */
 export function commitOrder(steps: readonly ObservedStep[], writes: readonly SinkWrite[]): Order {
   const times = writeTimes(writes)
-  return inOrder(steps, step => times.get(step.id)?.[0] ?? step.deliveries[0] ?? 0)
+  return inOrder(steps, firstTimeIn(times), ({ id, entity }) => entity !== undefined && !times.has(id))
 }
+
+/** As `commitOrder`, but no step overtakes an earlier step of its entity. */
+export const entityOrder = (steps: readonly ObservedStep[], writes: readonly SinkWrite[]): Order =>
+  inOrder(steps, firstTimeIn(writeTimes(writes)), () => true)
+
+const firstTimeIn = (times: ReadonlyMap<number, readonly Micros[]>) => (step: ObservedStep) =>
+  times.get(step.id)?.[0] ?? step.deliveries[0] ?? 0
 
 /**
  * Returns three orders in which a sink may have seen the steps, which overlap in a trial: by their first write to it,
@@ -44,13 +54,20 @@ export function oppositeOrders(steps: readonly ObservedStep[]): readonly Order[]
   const queues = queuesOf(steps)
   // Requests come first, because a record may use the response to an earlier request of its entity.
   const requestsFirst = (a: ObservedStep, b: ObservedStep): number => Number(!a.request) - Number(!b.request)
-  return [queues, queues.toReversed()].map(all =>
-    all
-      .flat()
-      .sort(requestsFirst)
-      .map(step => referenceStep(step, 0)),
-  )
+  return [queues, queues.toReversed()].map(all => {
+    const ranks = new Map(
+      all
+        .flat()
+        .sort(requestsFirst)
+        .map((step, at) => [step, at * steps.length]),
+    )
+    return inOrder(steps, step => ranks.get(step)!).map(step => ({ ...step, at: 0 }))
+  })
 }
+
+/** Whether the service had committed a step before it got the other one, so that no other order is possible. */
+export const isDoneBefore = (step: ObservedStep | undefined, { deliveries }: ObservedStep): boolean =>
+  (step?.committedAt ?? Infinity) <= (deliveries[0] ?? -1)
 
 /** Whether every change names its steps, so that the writes show which steps took effect, and in which order. */
 export function areWritesAttributed({ steps, writes }: Pick<RunObservation, 'steps' | 'writes'>): boolean {
@@ -79,14 +96,34 @@ export function queuesOf(steps: readonly ObservedStep[]): readonly (readonly Obs
   return [...groupBy(steps, queueOf).values()].map(queue => queue.sort((a, b) => position(a) - position(b)))
 }
 
+/** @param waits tells whether a step stays after the earlier steps of its entity, even if it may have overtaken them */
 function inOrder(
   steps: readonly ObservedStep[],
   timeOf: (step: ObservedStep, previous: ObservedStep | undefined) => Micros,
+  waits = (_: ObservedStep): boolean => false,
 ): Order {
-  const timed = queuesOf(steps).flatMap(queue => {
+  const queues = queuesOf(steps)
+  const times = new Map<number | undefined, Micros>()
+  const byId = new Map<number | undefined, ObservedStep>(steps.map(step => [step.id, step]))
+  const staysAfter = (step: ObservedStep): Micros => {
     let at = 0
-    return queue.map((step, index) => referenceStep(step, (at = Math.max(at, timeOf(step, queue[index - 1])))))
-  })
+    for (let earlier = byId.get(step.follows); earlier !== undefined; earlier = byId.get(earlier.follows))
+      if (waits(step) || (step.entity !== undefined && isDoneBefore(earlier, step)))
+        at = Math.max(at, (times.get(earlier.id) ?? 0) + 1)
+    return at
+  }
+  // A step that waits also delays the rest of its partition, for which other steps may wait in turn.
+  for (let round = 0, hasMoved = true; hasMoved && round <= steps.length; round++) {
+    hasMoved = false
+    for (const queue of queues)
+      for (const [index, step] of queue.entries()) {
+        const previous = queue[index - 1]
+        const at = Math.max(times.get(previous?.id) ?? 0, staysAfter(step), timeOf(step, previous))
+        hasMoved ||= at !== times.get(step.id)
+        times.set(step.id, at)
+      }
+  }
+  const timed = queues.flat().map(step => referenceStep(step, times.get(step.id)!))
   return timed.sort((a, b) => a.at - b.at).map(step => ({ ...step, at: Math.floor(step.at) }))
 }
 

@@ -16,6 +16,7 @@ import { FIRST_ID } from '../side-effects.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from './generate-entity.ts'
 import { serviceInput } from './service-input.ts'
 import { recordOfStep } from './step-messages.ts'
+import { sampleStepsOf } from '../feeds/samples/sampled-input.ts'
 
 /** An arbitrary may generate entities with other steps each time. */
 const SAMPLED_ENTITIES = 8
@@ -37,6 +38,12 @@ export function inputFacts(service: InputDefinition): InputFacts {
       ...Array.from({ length: SAMPLED_ENTITIES * entities.length }, (_, at) => entity(at + 1, 0, at)),
     ],
     repeatsKeys: () => singles.some(repeatsKeys) || (entities.length > 0 && feeds.length > 0),
+    mayOvertake: () =>
+      entities.some((kind, at) => {
+        // The first entity of each kind has all its steps.
+        const steps = sampleStepsOf(kind).length > 0 ? (entity(at || entities.length, 0, 0) as SendOperation[]) : []
+        return new Set(steps.map(send => (keyOf(send) === null ? send : storeData([send.topic, keyOf(send)])))).size > 1
+      }),
     isFed: ({ topic, size }) => feeds[size]?.name === topic,
     keyOf: send => encodePart(schemas, send.topic, 'key', keyOf(send)),
     brokenKinds: ({ size }) => brokenKindsOf(feeds[size]!, BROKEN_KINDS),

@@ -47,6 +47,7 @@ export interface ObservedStep extends StepOrigin {
   readonly times: Readonly<Record<string, number>>
   /** The times at which a service received the step. */
   readonly deliveries: readonly Micros[]
+  readonly committedAt?: Micros | undefined
   /** The upstream producer aborted the transaction of the record. */
   readonly isAborted?: boolean
   /** Who deliberately delivered the step a second time: the upstream producer, an HTTP caller or an operator. */
@@ -118,6 +119,8 @@ export interface RunObservation {
   /** The most bytes that a fetch has asked for from one partition. */
   readonly fetchBytes?: number | undefined
   readonly hasConditions?: boolean
+  /** The run has the condition `overtakingSteps`. */
+  readonly mayOvertake?: boolean
   /** A condition of the run, such as a backlog, makes records arrive together. */
   readonly hasAddedBatches?: boolean
   /** The services had not finished their work when their time was over. */

@@ -54,6 +54,7 @@ export function observeRun(definition: ResolvedService, run: EndedRun): RunObser
     hasCommits: traffic !== undefined && traffic.groupIds.length > 0,
     fetchBytes: traffic?.settings.fetchBytes,
     hasConditions: Object.keys(CONDITIONS.in(outside)).length > 0,
+    mayOvertake: 'overtakingSteps' in CONDITIONS.in(outside),
     hasAddedBatches: (backlog ?? fullBatches ?? keyBursts) !== undefined,
     isStuck,
     wasShort: traffic?.lateWork?.wasShort ?? true,

@@ -123,6 +123,7 @@ function recordSteps(
       ...step,
       record,
       deliveries,
+      committedAt: OPERATIONS.in(outside).committedAt(partition, record.offset),
       resetTo: !isDone && record.offset < (resets.get(partition) ?? 0) ? resets.get(partition) : undefined,
       isWaiting: stuckAt !== undefined && record.offset >= (stuckAt.get(partition) ?? 0),
     }

@@ -6,7 +6,7 @@ import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../ch
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
-import { commitOrder } from '../baseline/commit-order.ts'
+import { commitOrder, entityOrder } from '../baseline/commit-order.ts'
 import { missedSinks } from '../baseline/required-sinks.ts'
 import { baselineFor } from '../baseline/shared-steps.ts'
 import { type Sinks, withoutCredentials } from '../definition/sinks.ts'
@@ -34,8 +34,10 @@ export async function goodDeadLetters(
     checkIds(run, { baseline, exceptions }, sinks).filter(({ outcome }) => outcome === 'dead-lettered')
   const dead = deadIn(trial, { lateDeadLetters })
   if (dead.length === 0) return []
+  // A sample that is only rejected because it came too early is a good record.
+  const orderOf = dead.some(({ entity }) => entity !== undefined) ? entityOrder : commitOrder
   const reference =
-    baselineFor(dead, await runs.baseline()) ?? (await references.quick(commitOrder(selection.possible, trial.writes)))
+    baselineFor(dead, await runs.baseline()) ?? (await references.quick(orderOf(selection.possible, trial.writes)))
   const rejected = new Set(deadIn(reference).map(({ id }) => id))
   return dead.flatMap(({ id }) => (rejected.has(id) ? [] : id))
 }

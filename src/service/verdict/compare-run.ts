@@ -22,6 +22,7 @@ import { topicsWithoutRole } from './topics-without-role.ts'
 import { selectSteps, TrialReferences } from './trial-references.ts'
 import { goodDeadLetters, wrongRejections } from './allowed-damage.ts'
 import { findLateRepeat } from './late-repeats.ts'
+import { findOvertaking } from './overtaking-steps.ts'
 
 /** @returns undefined if the verdict needs no comparison */
 export async function compareRun(
@@ -63,7 +64,16 @@ async function compare(
     baseline = { ...learnBaseline(definition, [...faultFree, unseen], endpoints), ...assumed }
     sinks = new Sinks(definition, baseline)
   }
-  const exceptions = stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks, allowed)
+  let exceptions = stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks, allowed)
+  if (stateCheck !== 'unconfirmed-ids' && sinks.areDeclared && trial.steps.some(({ follows }) => follows)) {
+    const { ignored, overtaken } = await findOvertaking(
+      checkIds(trial, { baseline, exceptions }, sinks),
+      references,
+      sinks,
+    )
+    if (overtaken !== undefined)
+      exceptions = { ...exceptions, overtaken, ignored: { ...exceptions.ignored, ...ignored } }
+  }
   return compareWith(exceptions, references, { definition, trial, runs, baseline, sinks }, stateCheck)
 }
 
@@ -93,8 +103,11 @@ async function compareWith(
   const checksState = definition.severities.wrongState === 'failure'
   // If a wrong state is only a warning, a repeated update still fails a simulated trial, as in earlier releases.
   const hasUpdates = !checksState && trial.realTime === undefined && trial.increments.length > 0
-  const { lateDeadLetters } = exceptions
-  const references = lateDeadLetters ? referencesFor(compared, await runs.baseline(), { lateDeadLetters }) : given
+  const { lateDeadLetters = {}, ignored = {} } = exceptions
+  const hasOtherSteps = (exceptions.lateDeadLetters ?? exceptions.overtaken) !== undefined
+  const references = hasOtherSteps
+    ? referencesFor(compared, await runs.baseline(), { lateDeadLetters, ignored })
+    : given
   // Shrinking needs no risks, so it saves this reference run unless a limit makes dead letters a failure.
   const countsDeadLetters = stateCheck === 'full' || definition.limits?.deadLetters !== undefined
   const good = countsDeadLetters ? await goodDeadLetters(references, { baseline, exceptions }, sinks) : []

@@ -17,7 +17,9 @@ export interface IdExceptions {
   /** Steps that write, but leave their id in no sink. Only the state shows whether they were handled. */
   readonly withoutId?: readonly number[]
   /** Steps that have no side effect, and have none in a reference run either. */
-  readonly ignored?: ByStep<'filtered' | 'incomplete-entity'>
+  readonly ignored?: ByStep<'filtered' | 'overtaking' | EntityException>
+  /** For each step with the exception `overtaking`, the earlier step that it has overtaken. */
+  readonly overtaken?: ByStep<number>
   /** The required sinks that a step reaches if the trial waits longer. An empty list stands for all of them. */
   readonly late?: ByStep<readonly string[]>
   /** Steps that become dead letters if the trial waits longer. With `isMention`, the id is only part of a message. */

@@ -24,6 +24,7 @@ import { whyGuessIsWeak } from './guessed-dead-letters.ts'
 import type { AllowedDamage } from '../../../checkers/exceptions.ts'
 import { lateRepeatVerdict } from './late-repeats.ts'
 import { coded, type UnknownVerdict } from '../../../checkers/verdict.ts'
+import { overtakingVerdict } from './overtaking-verdict.ts'
 
 export interface DefaultVerdict {
   readonly findings: readonly UserFinding[]
@@ -63,7 +64,10 @@ export function defaultVerdict(
   const isDefault = definition.defaultCheck
   const checksState = definition.severities.wrongState === 'failure'
   const skipped = allSkipped(checked)
-  const found = isDefault ? [...idFindings(checked), ...(state && checksState ? stateFindings(state, sinks) : [])] : []
+  const overtaking = overtakingVerdict(checked, comparison.exceptions)
+  const found = isDefault
+    ? [...overtaking.findings, ...idFindings(checked), ...(state && checksState ? stateFindings(state, sinks) : [])]
+    : []
   // The first finding names the failure of the trial.
   found.sort((a, b) => Number(a.anomaly === NEW_GROUP) - Number(b.anomaly === NEW_GROUP))
   const broken = whyBroken(checked)
@@ -88,7 +92,7 @@ export function defaultVerdict(
   const others = skipped.length > 0 ? found.filter(({ anomaly }) => anomaly !== NEW_GROUP) : found
   return {
     findings: [...skipped, ...others.map(withBaselineEvidence(baseline, run)), ...damage.findings],
-    risks: damage.risks,
+    risks: [...damage.risks, ...overtaking.risks],
     acceptedRepeats: isDefault ? repeatFindings(checked, true) : [],
     isAllSkipped: skipped.length > 0,
     unchecked: unchecked === undefined ? undefined : (broken ?? coded('no-side-effects', unchecked)),

@@ -3,7 +3,7 @@
  * nor which failed steps took effect, so no single reference run may explain a whole sink. The row of each entity is
  * then compared by itself with the outcomes that its steps permit.
  */
-import { areWritesAttributed, queuesOf } from '../baseline/commit-order.ts'
+import { areWritesAttributed, queuesOf, isDoneBefore } from '../baseline/commit-order.ts'
 import { entityStepsIn } from '../observation/entity-effects.ts'
 import type { ObservedStep, RunObservation } from '../observation/observation.ts'
 import { inputFields } from '../observation/rows.ts'
@@ -27,9 +27,10 @@ export function entityExcuses(runs: ComparedRuns): (one: RowDifference, reason?:
     const steps = rowsOf(difference).flatMap(({ source }) => stepsIn(source))
     if (new Set(steps.map(({ entity }) => entity)).size !== 1) return undefined
     const lastSteps = queuesOf(steps).map(queue => queue.at(-1)!)
+    const mayBeLast = lastSteps.filter(step => !lastSteps.some(other => other !== step && isDoneBefore(step, other)))
     const inOthers = (all: typeof ofOrders) => all.map(found => found.get(subjectOf(difference)))
     if (reason === 'order-unknown' && lastSteps.length > 1) {
-      const isPermitted = inOthers(ofOrders).includes(undefined) || isWrittenByOneOf(lastSteps, difference)
+      const isPermitted = inOthers(ofOrders).includes(undefined) || isWrittenByOneOf(mayBeLast, difference)
       return isPermitted ? { exception: 'racing-steps', steps } : undefined
     }
     const failed = steps.filter(({ id }) => selection.optional.has(id))

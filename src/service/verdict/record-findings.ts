@@ -57,6 +57,17 @@ export function lostRecord(
   }
 }
 
+export function overtakingRecord(step: ObservedStep, earlier: ObservedStep): ServiceFinding<'never-handled'> {
+  return {
+    anomaly: 'never-handled',
+    title:
+      `Record ${step.id} of topic ${step.source} lost its result by overtaking ` +
+      `record ${earlier.id} of topic ${earlier.source}.`,
+    because: 'Without faults, it has that result only if the earlier step of its entity is handled first.',
+    ...about(step, { overtaken: { id: earlier.id, ...positionOf(earlier.record!) } }),
+  }
+}
+
 export function skippedRecord(step: ObservedStep): ServiceFinding<'skipped-by-new-group'> {
   const { id, source, record, resetTo } = step
   return {

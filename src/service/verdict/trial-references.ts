@@ -30,8 +30,11 @@ export function selectSteps(
   const written = new Set(writes.flatMap(write => (write.hasChanged && isResult(write.sink) ? idsOf(write) : [])))
   const hasEffect = ({ id, results }: CheckedStep): boolean => results.size > 0 || written.has(id)
   const followed = new Set(steps.filter(hasEffect).map(({ source }) => source))
-  const hasFailed = ({ deadLetters, request, isAcknowledged, record }: CheckedStep): boolean =>
-    deadLetters.length > 0 || (request === undefined ? record === undefined : !isAcknowledged)
+  const hasFailed = ({ deadLetters, request, isAcknowledged, record, exception }: CheckedStep): boolean =>
+    deadLetters.length > 0 ||
+    exception === 'overtaking' ||
+    exception === 'racing-steps' ||
+    (request === undefined ? record === undefined : !isAcknowledged)
   const isOptional = (step: CheckedStep): boolean =>
     hasFailed(step) ||
     step.isWaiting === true ||

@@ -21,8 +21,10 @@ export function worstDamage(...lists: readonly (readonly DamageRisk[] | undefine
   return [...groupBy(all, ({ limit }) => limit).values()].map(([worst]) => worst!)
 }
 
-export const limitFor = ({ limit, ordered = [] }: AllowedDamage): string =>
-  limit === 'ordered' ? `ordered: [${ordered.map(name => `'${name}'`).join(', ')}]` : `limits: { ${limit}: 0 }`
+export function limitFor({ limit, ordered = [] }: AllowedDamage): string {
+  if (limit === 'overtakingSteps') return `conditions: { ${limit}: true }`
+  return limit === 'ordered' ? `ordered: [${ordered.map(name => `'${name}'`).join(', ')}]` : `limits: { ${limit}: 0 }`
+}
 
 /** For the replay of a single trial. */
 export const damageLines = (service: string, damage: readonly AllowedDamage[] = []): string[] =>

@@ -8,6 +8,7 @@ import { OperationLog } from '../../../src/service/operation-log.ts'
 import { sideEffectOfRow } from '../../../src/service/side-effects.ts'
 import { addPlaceCounts, sentParts } from '../../../src/trial/users/place-counts.ts'
 import { type Delivery, type Handler, idOf, type Model, requestOf, told, upTo, verdictOf } from './model-service.ts'
+import { needsMember, ofMembers, OVERTAKEN } from './entities.ts'
 
 type Trial = Parameters<typeof verdictOf>
 type Pair = readonly [within: Trial, beyond: Trial, told: string]
@@ -70,12 +71,20 @@ const RACING: Model = {
 
 const COUNTS: Record<string, object> = {
   'without-id': { 'without-id': 6 },
+  overtaking: { overtaking: 1, 'without-id': 5 },
   'own-check': { 'own-check': 6 },
   'incomplete-entity': { 'incomplete-entity': 2, 'no-response': 4 },
   'racing-steps': { 'racing-steps': 4, 'without-id': 4 },
 }
 
+const MEMBERS: Model = { ...ofMembers(needsMember), conditions: { overtakingSteps: false } }
+
 const STEPS: Record<StepException, Pair> = {
+  overtaking: [
+    [MEMBERS, OVERTAKEN],
+    [{ ...MEMBERS, step: () => ({ committedAt: 0 }) }, [0, 1, 2, [3, 'drop']]],
+    'wrong-state',
+  ],
   filtered: [[ignoring(false), [...upTo(5), 20]], [ignoring(true), [...SIX, 20]], 'never-handled'],
   'incomplete-entity': both(CREDITS, [0, 1, 2, [3, 'drop'], 4, [5, 'drop']], DOWN, 'unknown'),
   'racing-steps': both(RACING, [0, 1, 3, 2, 4, 5, 6, 7], [...upTo(8), 0], 'unknown'),

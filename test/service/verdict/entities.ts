@@ -1,0 +1,19 @@
+/** Model services for entities of two steps. The records 2k and 2k + 1 are one entity, and lie in two partitions. */
+import { type Handler, idOf, type Model } from './model-service.ts'
+
+export const memberOf = (n: number): number => 8_050_000 + (n >> 1)
+
+export const ofMembers = (handle: Handler, isUnnamed = true): Model => ({
+  handle,
+  strict: true,
+  origin: n => ({ entity: memberOf(n), ...(isUnnamed && { isUnnamed }), ...(n % 2 === 1 && { follows: idOf(n - 1) }) }),
+})
+
+/** Ignores the device of a member that it does not know yet. */
+export const needsMember: Handler = ({ n }, world) => {
+  const row = world.get('members', memberOf(n))
+  if (n % 2 === 0) world.put('members', { ...row, key: memberOf(n), plan: 'basic' })
+  else if (row !== undefined) world.put('members', { ...row, device: 'phone' })
+}
+
+export const OVERTAKEN = [0, 1, 3, 2, 4, 5]

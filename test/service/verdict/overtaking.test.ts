@@ -1,0 +1,80 @@
+/** A step that overtakes an earlier step of its entity, and a service that ignores some kinds of record. */
+import { expect, it } from 'vitest'
+import { memberOf, needsMember, ofMembers, OVERTAKEN } from './entities.ts'
+import { type Delivery, type Handler, idOf, type Model, told, upTo, verdictOf } from './model-service.ts'
+
+const upserts: Handler = ({ n }, world) =>
+  world.put('members', { ...world.get('members', memberOf(n)), key: memberOf(n), [n % 2 ? 'device' : 'plan']: 'yes' })
+const withInbox: Handler = (record, world) => world.claim('inbox', record.id) && needsMember(record, world)
+const keepsNewest: Handler = ({ n, id }, world) =>
+  Number(world.get('members', memberOf(n))?.['version'] ?? -1) < n &&
+  world.put('members', { key: memberOf(n), version: n, id })
+const joins: Handler = ({ n, id }, world) => {
+  world.claim('seen', id)
+  if (world.get('seen', idOf(n ^ 1))) world.send('joined', { member: memberOf(n), by: id })
+}
+const rejects: Handler = (record, world) =>
+  record.n % 2 === 1 && !world.get('members', memberOf(record.n))
+    ? world.send('dlq', record.id)
+    : needsMember(record, world)
+const LOSES = ofMembers(needsMember)
+const DROPPED: readonly Delivery[] = [0, 1, [3, 'drop'], 2, 4, 5]
+
+it.each<[string, Model, readonly Delivery[], string]>([
+  ['a lost step', LOSES, OVERTAKEN, 'overtakingSteps'],
+  ['a lost step that is in an inbox', ofMembers(withInbox, false), OVERTAKEN, 'overtakingSteps'],
+  [
+    'an overwritten step',
+    ofMembers(({ n }, world) => world.put('members', { key: memberOf(n), status: n % 2 })),
+    OVERTAKEN,
+    'overtakingSteps',
+  ],
+  ['a stated condition', { ...LOSES, conditions: { overtakingSteps: true } }, OVERTAKEN, 'never-handled'],
+  ['a condition that is off', { ...LOSES, conditions: { overtakingSteps: false } }, OVERTAKEN, 'nothing'],
+  ['the order of the file', LOSES, upTo(6), 'nothing'],
+  ['an upsert', ofMembers(upserts), OVERTAKEN, 'nothing'],
+  ['an upsert that a fault has lost', ofMembers(upserts), DROPPED, 'wrong-state'],
+  ['an older version after a newer one', ofMembers(keepsNewest, false), OVERTAKEN, 'nothing'],
+  ['a newer version that a fault has lost', ofMembers(keepsNewest, false), DROPPED, 'never-handled'],
+  ['a join', ofMembers(joins, false), OVERTAKEN, 'nothing'],
+  [
+    'a dead letter',
+    { ...ofMembers(rejects, false), sinks: { 'topic dlq': { role: 'dead-letter' } } },
+    OVERTAKEN,
+    'deadLetters',
+  ],
+])('checks %s', async (_, model, deliveries, expected) => {
+  expect(await told([model, deliveries])).toBe(expected)
+})
+
+const isWanted = (n: number): boolean => n % 4 < 2
+const FILTERS: Model = {
+  feeds: [{ name: 'orders', filtered: true }],
+  handle: ({ n, id }, world) => isWanted(n) && world.put('bills', { id }),
+  value: n => JSON.stringify({ id: idOf(n), type: n % 4 }),
+  origin: n => ({ sample: 1 + (n % 4), mayBeFiltered: true }),
+}
+
+it('counts ignored records by their sample', async () => {
+  expect(await verdictOf(FILTERS, upTo(7))).toMatchObject({
+    outcome: 'valid',
+    counts: { steps: { checked: 4, filtered: 3 }, filtered: { 'sample 3 of orders': 2, 'sample 4 of orders': 1 } },
+  })
+})
+
+it.each<[string, Partial<Model>, readonly Delivery[]]>([
+  ['a wanted record is lost', {}, [0, [1, 'drop'], 2, 3]],
+  ['the feed does not say so', { origin: () => false }, upTo(4)],
+  [
+    'an error is logged',
+    { handle: (one, world) => (isWanted(one.n) ? FILTERS.handle(one, world) : world.logError('no')) },
+    upTo(4),
+  ],
+  [
+    'only some records of a sample are ignored',
+    { handle: (one, world) => one.n < 4 && FILTERS.handle(one, world) },
+    upTo(5),
+  ],
+])('does not take a loss for a filter if %s', async (_, changes, deliveries) => {
+  expect(await told([{ ...FILTERS, ...changes }, deliveries])).toBe('never-handled')
+})
