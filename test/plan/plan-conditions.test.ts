@@ -18,7 +18,11 @@ const ALL_ON = Object.fromEntries(CATALOGUE.map(one => [one.name, one.kind !== '
 /** This service can meet every condition. */
 function planOf(runtime: ConditionRuntime, fields: object, faults: readonly ExperimentFault[] = EXPERIMENT_FAULTS) {
   const conditions = resolveConditions({ name: 'shop', ...fields })
-  return planConditions({ ...facts!, hasRequests: true, databases: ['db'], conditions }, BASELINE, { runtime, faults })
+  const input = { ...facts!.input, mayOvertake: () => true }
+  return planConditions({ ...facts!, input, hasRequests: true, databases: ['db'], conditions }, BASELINE, {
+    runtime,
+    faults,
+  })
 }
 
 const conditionsIn = (cases: readonly ConditionCase[]) => cases.map(({ conditions }) => conditions)

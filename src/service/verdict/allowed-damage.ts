@@ -16,6 +16,8 @@ import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { ServiceComparison, StateResult } from './comparison.ts'
 import type { CheckedRun } from './id-findings.ts'
 import type { TrialReferences } from './trial-references.ts'
+import { compareState } from './compare-state.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
 
 export interface Damage extends AllowedDamage {
   readonly limit: keyof DamageLimits
@@ -40,6 +42,17 @@ export async function goodDeadLetters(
     baselineFor(dead, await runs.baseline()) ?? (await references.quick(orderOf(selection.possible, trial.writes)))
   const rejected = new Set(deadIn(reference).map(({ id }) => id))
   return dead.flatMap(({ id }) => (rejected.has(id) ? [] : id))
+}
+
+/**
+ * Returns, for each loss that `allowed` accepts, the ids of the steps that wrote the row. It compares again as if no
+ * loss were allowed, so that another order or a batch is not mistaken for a loss.
+ */
+export async function findAllowedLosses(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
+  const { differences } = await compareState(references, sinks, definition, { confirms: true, acceptsLoss: false })
+  return differences
+    .filter(({ difference, drift }) => difference === 'missing' || (difference !== 'repeated' && drift !== 'surplus'))
+    .map(({ writers }) => writers.map(({ id }) => id))
 }
 
 const isRejected = ({ request, isAcknowledged }: ObservedStep): boolean =>

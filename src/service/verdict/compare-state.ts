@@ -44,17 +44,6 @@ export async function compareState(
   return new StateComparison(references, sinks, definition, runs, options).run(options.confirms)
 }
 
-/**
- * Returns, for each loss that `allowed` accepts, the ids of the steps that wrote the row. It compares again as if no
- * loss were allowed, so that another order or a batch is not mistaken for a loss.
- */
-export async function findAllowedLosses(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
-  const { differences } = await compareState(references, sinks, definition, { confirms: true, acceptsLoss: false })
-  return differences
-    .filter(({ difference, drift }) => difference === 'missing' || (difference !== 'repeated' && drift !== 'surplus'))
-    .map(({ writers }) => writers.map(({ id }) => id))
-}
-
 const withoutLoss = <T extends string>(allowed: readonly T[]) => allowed.filter(one => one !== 'never-handled')
 
 class StateComparison {
