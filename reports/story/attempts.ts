@@ -7,6 +7,7 @@ import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { isChange, placeOf, queriesIn, type Query, restOfTransaction, workOf } from './service-queries.ts'
 import { factsOf, type Act, idsIn, isSameProcess } from './user-facts.ts'
+import { RECORD_IDS } from '../../src/base/record-ids.ts'
 
 export interface Attempt extends Act {
   readonly kind: 'send' | 'statement' | 'call'
@@ -152,7 +153,7 @@ export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
     )
     const injected = hit?.data.error
     const isAnswered = injected !== 'no-response' && nth < calls.length
-    const place = `${method} ${url.replace(/\?.*/s, '').replace(/(?<!\d)1\d{6}(?!\d)/g, '{id}')}`
+    const place = `${method} ${url.replace(/\?.*/s, '').replace(RECORD_IDS, '{id}')}`
     return {
       ...call,
       event: { ...call.event, source: call.event.source ?? hit?.event.source ?? null },

@@ -5,6 +5,7 @@ import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import { reportedIds, userText } from './finding-fields.ts'
 import type { Fact, RowWrite } from './user-facts.ts'
+import { RECORD_ID } from '../../src/base/record-ids.ts'
 
 export interface PartitionOffset {
   readonly partition: string
@@ -55,11 +56,9 @@ const textAt = ({ partition, offset }: PartitionOffset, { partitions }: Timeline
 const isFieldName = ({ id, row, record }: StorySubject, timeline: Timeline): boolean =>
   row === null && record !== null && !/\d/.test(id) && textAt(record, timeline).includes(`"${id}":`)
 
-const FED_ID = /(?<!\d)1\d{6}(?!\d)/
-
 /** Returns undefined if the record has no id by which its side effects could be found. */
 function fedRecord(record: PartitionOffset, timeline: Timeline): StorySubject | undefined {
-  const id = FED_ID.exec(textAt(record, timeline))?.[0]
+  const id = RECORD_ID.exec(textAt(record, timeline))?.[0]
   return id === undefined ? undefined : { id, name: `record ${id}`, row: null, record }
 }
 

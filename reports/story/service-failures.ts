@@ -10,6 +10,7 @@ import { placeOf, type Query } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
 import { stepAt, type StoryStep } from './story.ts'
 import { type Fact, factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
+import { RECORD_IDS } from '../../src/base/record-ids.ts'
 
 export interface Handling {
   readonly id: string
@@ -19,7 +20,6 @@ export interface Handling {
   readonly queries: readonly Query[]
 }
 
-const RECORD_IDS = /(?<!\d)1\d{6}(?!\d)/g
 /** Kafka's clients log the errors that they retry by themselves. */
 const OF_KAFKA_CLIENT = /"logger":\s*"kafkajs"/
 

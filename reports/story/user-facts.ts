@@ -2,6 +2,7 @@
 import type { ObservationKind, ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import { RECORD_IDS } from '../../src/base/record-ids.ts'
 
 /** A timeline event, together with the full data that the trace has for it. */
 export interface Fact<K extends ObservationKind> {
@@ -21,8 +22,6 @@ export const processOf = ({ event, incarnation }: Pick<Fact<ObservationKind>, 'e
 export type Act = Pick<Fact<ObservationKind>, 'index' | 'event' | 'incarnation'>
 
 export const isSameProcess = (one: Act, other: Act): boolean => processOf(one) === processOf(other)
-
-const RECORD_IDS = /(?<!\d)1\d{6}(?!\d)/g
 
 export const idsIn = (text: string): readonly string[] => [...new Set(text.match(RECORD_IDS))]
 

@@ -12,18 +12,15 @@ import { serializedNumber } from './feeds/serialized-numbers.ts'
 import type { HttpRequest } from './runtime/runtime.ts'
 import type { Micros } from '../base/time.ts'
 import { IDEMPOTENCY_HEADER } from '../base/idempotency-header.ts'
+import { RECORD_IDS, ID_DIGITS } from '../base/record-ids.ts'
 
-/**
- * The id in an input record is this number plus the id of its send operation. Seven digits that begin with 1 rarely
- * occur in data by coincidence.
- */
+/** The id in an input record is this number plus the id of its send operation. */
 export const FIRST_ID = 1_000_000
-const IDS = /(?<!\d)1\d{6}(?!\d)/g
 
 /** The ids that a text carries, each once. */
-export const idsIn = (text: string): ReadonlySet<number> => new Set((text.match(IDS) ?? []).map(Number))
+export const idsIn = (text: string): ReadonlySet<number> => new Set((text.match(RECORD_IDS) ?? []).map(Number))
 
-export const withoutIds = (text: string): string => text.replaceAll(IDS, '{id}')
+export const withoutIds = (text: string): string => text.replaceAll(RECORD_IDS, '{id}')
 
 export interface SideEffect {
   /** The sink that holds the side effect: `topic copies`, `table bills` or `POST https://example.com/bills`. */
@@ -114,9 +111,10 @@ export function sideEffectOfSent(
   }
 }
 
+const ESCAPE_BEFORE_ID = new RegExp(String.raw`%[\da-f]\d(?=${ID_DIGITS.source}(?!\d))`, 'gi')
+
 /** Decodes a percent escape just before an id, as in `%201000001`, where the digits of the escape would hide the id. */
-export const withIdsUnescaped = (text: string): string =>
-  text.replace(/%[\da-f]\d(?=1\d{6}(?!\d))/gi, code => unescape(code))
+export const withIdsUnescaped = (text: string): string => text.replace(ESCAPE_BEFORE_ID, code => unescape(code))
 
 /** PUT and DELETE are idempotent by themselves (RFC 9110), so the same request again changes nothing. */
 function idempotencyOf({ method, url, headers, body }: HttpRequest): Pick<SideEffect, 'idempotencyKey' | 'replaces'> {

@@ -21,6 +21,7 @@ import {
   text,
   valueAt,
 } from './shape.ts'
+import { ID_DIGITS } from '../../base/record-ids.ts'
 
 /** A constraint or value that is worth trying. Unlike a demand, it is not known to be required. */
 export type Idea = Demand & { readonly field?: Field }
@@ -334,7 +335,7 @@ export class Watcher {
   private offer(value: unknown, others: readonly unknown[]): void {
     if (typeof value === 'object' && !Buffer.isBuffer(value)) return
     // A value that contains an id comes from this record or an earlier one, and is not a constant of the service.
-    const options = others.filter(isConstant).filter(one => one !== value && one !== '' && !/1\d{6}/.test(String(one)))
+    const options = others.filter(isConstant).filter(one => one !== value && one !== '' && !ID_DIGITS.test(String(one)))
     for (const path of this.pathsOf(value)) {
       // A seeded row is read without a proxy, so only this comparison shows that the service has got further.
       if (path.startsWith('rows')) this.ran(path)

@@ -4,12 +4,12 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { decodeUtf8 } from '../../base/utf8.ts'
+import { WHOLE_ID } from '../../base/record-ids.ts'
 
 /** An encoding counts for a sink if this share of the sink's binary side effects has an id in it. */
 const MIN_SHARE = 0.2
 // oxlint-disable-next-line no-control-regex
 const CONTROL = /[\u0000-\u0008\u000e-\u001f\u007f-\u009f]/g
-const DIGITS = /^1\d{6}$/
 
 const isId = (number: number): boolean => Number.isInteger(number) && number >= 1_000_000 && number < 2_000_000
 
@@ -23,7 +23,7 @@ function varintAt(bytes: Buffer, at: number): number {
   return NaN
 }
 
-const digits = (text: string): number => (DIGITS.test(text) ? Number(text) : NaN)
+const digits = (text: string): number => (WHOLE_ID.test(text) ? Number(text) : NaN)
 
 /** The size of each encoding, and the number that it reads at a position. */
 const ENCODINGS: readonly (readonly [number, (bytes: Buffer, at: number) => number])[] = [

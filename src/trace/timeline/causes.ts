@@ -15,6 +15,7 @@
 import { type EventCode, faultBegunIn, groupLeftIn, isComeback, isMark } from './event-codes.ts'
 import { leaderCause } from './leader-causes.ts'
 import type { FaultSpan, Timeline, TimelineEvent } from './timeline.ts'
+import { WHOLE_ID } from '../../base/record-ids.ts'
 
 export interface CausalLink {
   /** Index of the event. */
@@ -331,7 +332,7 @@ export function lastWhere(
 export function hasName(text: string, name: string): boolean {
   if (name === '') return false
   // The id of a record counts within a UUID or `order-1000017`, as it does for the default check of services.
-  const continues = /^1\d{6}$/.test(name) ? /\d/ : /[\w-]/
+  const continues = WHOLE_ID.test(name) ? /\d/ : /[\w-]/
   for (let at = text.indexOf(name); at >= 0; at = text.indexOf(name, at + 1))
     if (!continues.test(text[at - 1] ?? ' ') && !continues.test(text[at + name.length] ?? ' ')) return true
   return false

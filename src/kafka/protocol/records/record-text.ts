@@ -2,6 +2,7 @@
 import { showInvisible } from '../../../base/plain-text.ts'
 import { mixBytes } from '../../../base/random.ts'
 import { decodeUtf8 } from '../../../base/utf8.ts'
+import { RECORD_IDS } from '../../../base/record-ids.ts'
 
 /** Longest text of a record in characters. */
 const LONGEST = 200
@@ -12,8 +13,6 @@ export type Decoded = (bytes: Uint8Array, part: 'key' | 'value') => string | und
 /** Tells the keys and values of a trial apart, and shows no secret. */
 export const fingerprintOf = (bytes: Uint8Array): string => `${mixBytes(1, bytes)}/${mixBytes(2, bytes)}`
 
-/** As the records of services carry them. Stories follow a record by its id. */
-const IDS = /(?<!\d)1\d{6}(?!\d)/g
 const MAX_HIDDEN_IDS = 100
 
 interface Header {
@@ -35,8 +34,9 @@ export function recordText(
   // Keys and values may be binary.
   const text = showInvisible(key === null ? held : `${decoded?.(key, 'key') ?? decodeUtf8(key)}: ${held}`)
   const shown = text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text
-  const seen = new Set<string>(shown.match(IDS))
-  const hiddenIn = (part: string): string[] => (part.match(IDS) ?? []).filter(id => !seen.has(id) && seen.add(id))
+  const seen = new Set<string>(shown.match(RECORD_IDS))
+  const hiddenIn = (part: string): string[] =>
+    (part.match(RECORD_IDS) ?? []).filter(id => !seen.has(id) && seen.add(id))
   const hidden = [
     ...(shown === text ? [] : hiddenIn(text)),
     ...headers.flatMap(header =>
