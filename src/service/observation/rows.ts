@@ -16,6 +16,8 @@ export interface StateRow {
   readonly cells: Cells
   /** The ids of the input records and requests (steps) that occur in the row. */
   readonly ids: readonly number[]
+  /** The steps without an id of their own whose entities occur in the row. */
+  readonly unnamed?: readonly ObservedStep[]
   readonly source: SideEffect
   /** In a topic with at-least-once delivery, the later records that equal this one. */
   readonly copies?: readonly StateRow[]
@@ -78,25 +80,29 @@ function parsed(text: string): unknown {
   }
 }
 
-/** Splits the lists in a row into one row per item. Only items with the id of a step and further fields count. */
-export function itemsOf({ source, ids }: StateRow): readonly StateRow[] {
+/** Splits the lists in a row into one row per item. An item must name a step or its entity, and have further fields. */
+export function itemsOf({ source, ids, unnamed = [] }: StateRow): readonly StateRow[] {
+  const unnamedIn = entityStepsIn(unnamed)
   const search = (column: string, given: unknown, isItem: boolean): readonly StateRow[] => {
     const value = typeof given === 'string' ? parsed(given) : given
     if (typeof value !== 'object' || value === null) return []
     if (Array.isArray(value)) return value.flatMap(item => search(`${column}[]`, item, true))
     if (!isItem) return Object.entries(value).flatMap(([name, inner]) => search(`${column}.${name}`, inner, false))
-    const [own, cells] = [idsIn(JSON.stringify(value)), cellsOf({ ...source, row: { [column]: value } })]
+    const text = JSON.stringify(value)
+    const [own, cells] = [idsIn(text), cellsOf({ ...source, row: { [column]: value } })]
     const named = ids.filter(id => own.has(id))
-    return named.length === 0 || cells.size < 2 ? [] : [{ cells, ids: named, source: { ...source, key: [] } }]
+    const isOfStep = named.length > 0 || unnamedIn({ text }).length > 0
+    return isOfStep && cells.size > 1 ? [{ cells, ids: named, source: { ...source, key: [] } }] : []
   }
   return Object.entries(source.row ?? source.fields ?? {}).flatMap(([column, value]) => search(column, value, false))
 }
 
 export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'>, sinks: Sinks): RunState {
   const sent = new Set(steps.map(({ id }) => id))
+  const unnamedIn = entityStepsIn(steps.filter(({ isUnnamed }) => isUnnamed))
   const rowOf = (source: SideEffect): StateRow => {
     const ids = [...idsIn(source.text)].filter(id => sent.has(id)).sort((a, b) => a - b)
-    return { cells: cellsOf(source), ids, source }
+    return { cells: cellsOf(source), ids, unnamed: unnamedIn(source), source }
   }
   // A PUT and a DELETE of one URL are two sinks, and the later call replaces the other.
   const latest = new Map(state.map(effect => [effect.replaces, effect]))
@@ -106,20 +112,13 @@ export function stateOf({ state, steps }: Pick<RunObservation, 'state' | 'steps'
     state.filter(effect => !isReplaced(effect)),
     ({ place }) => sinks.endpointOf(place),
   )
-  const unnamedIn = entityStepsIn(steps.filter(({ isUnnamed }) => isUnnamed))
-  const isOfStep = ({ ids, source }: StateRow): boolean => ids.length > 0 || unnamedIn(source).length > 0
-  return new Map(
-    [...bySink].map(([sink, all]) => [sink, withoutCopies(lasting(all).map(rowOf), sinks.of(sink), isOfStep)]),
-  )
+  return new Map([...bySink].map(([sink, all]) => [sink, withoutCopies(lasting(all).map(rowOf), sinks.of(sink))]))
 }
 
 /** Merges duplicates in an at-least-once sink. Equal records of no known step may be different events, and stay. */
-function withoutCopies(
-  rows: readonly StateRow[],
-  { delivery, ignore }: Sink,
-  isOfStep: (row: StateRow) => boolean,
-): readonly StateRow[] {
+function withoutCopies(rows: readonly StateRow[], { delivery, ignore }: Sink): readonly StateRow[] {
   if (delivery !== 'at-least-once') return rows
+  const isOfStep = ({ ids, unnamed = [] }: StateRow): boolean => ids.length + unnamed.length > 0
   const same = groupBy(rows, row => (isOfStep(row) ? `${row.ids} ${contentOf(row.source, ignore)}` : row))
   const positions = new Map(rows.map((row, at) => [row, at]))
   return [...same.values()].map(all => ({
