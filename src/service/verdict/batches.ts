@@ -4,6 +4,7 @@
  * at a time, so it has no batches.
  */
 import type { RunObservation } from '../observation/observation.ts'
+import { itemsOf } from '../observation/rows.ts'
 import { changedValues, hasNoId, type RowDifference, rowsOf } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
 
@@ -26,10 +27,13 @@ export async function explainBatches(
   compared: ComparedSink,
   differences: readonly RowDifference[],
 ): Promise<BatchSuspicion | undefined> {
-  const { sink, comparer, serial, isUpdated } = compared
-  const ungrouped = differences.filter(one => one.expected?.ids.join() !== one.actual?.ids.join())
+  const { sink, comparer, trial, serial, isUpdated } = compared
+  // The caller has left out the rows of excused steps, but such a row may be the batch that holds the other steps.
+  const ungrouped = comparer
+    .differences(sink, serial, trial)
+    .filter(one => one.expected?.ids.join() !== one.actual?.ids.join())
   const sharesRows = ungrouped.some(one => rowsOf(one).some(({ ids }) => ids.length > 1))
-  const mayHaveFewer = differences.some(one => hasNoId(one) && one.kind !== 'repeated')
+  const mayHaveFewer = differences.some(one => (hasNoId(one) && one.kind !== 'repeated') || hasMoreItems(one))
   if (isUpdated || (!sharesRows && !mayHaveFewer)) return batchedColumns(compared, differences)
   const atOnce = await compared.atOnce()
   if (atOnce === undefined) return undefined
@@ -45,6 +49,10 @@ export async function explainBatches(
   if (isLost || isUnchecked) comparer.forgetBatches(sink)
   return isUnchecked && !isLost ? () => true : undefined
 }
+
+/** A step without an id can join the batch of another step without changing the ids of that row. */
+const hasMoreItems = ({ expected, actual }: RowDifference): boolean =>
+  expected !== undefined && actual !== undefined && itemsOf(actual).length > itemsOf(expected).length
 
 /**
  * Finds the columns that also change when the steps are batched without faults. They stay in doubt, because no run can
