@@ -102,8 +102,8 @@ export const STEP_EXCEPTIONS = {
     label: 'of an entity with a failed step',
     evidence: 'Another step of its entity was dead-lettered, refused or skipped, and the writes have no ids.',
     limit:
-      'The row of the entity is that of a reference run with or without the failed steps. Otherwise its numbers lie ' +
-      'between those of these runs, and its other values are fields of a failed step.',
+      'The row of the entity is that of a reference run with or without the failed steps. Otherwise each number is ' +
+      'that of such a run, or lies between them if several steps failed, and other values are fields of a failed step.',
     beyond: 'unknown, or `wrong-state` if the failed steps do not write that row',
   },
   'racing-steps': {

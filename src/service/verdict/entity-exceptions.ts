@@ -63,6 +63,8 @@ function isBetween(
     const numbers = expected.map(value => Number(value ?? 0))
     if (expected.includes(actual ?? undefined)) return true
     if (numbers.some(Number.isNaN)) return new Set(expected).size > 1 && fields.includes(actual!)
+    // The reference runs have tried both outcomes of a single failed step, so nothing lies between them.
+    if (new Set(failed).size === 1) return false
     return Math.min(...numbers) <= Number(actual) && Number(actual) <= Math.max(...numbers)
   })
 }
