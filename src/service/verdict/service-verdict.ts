@@ -62,13 +62,19 @@ export function serviceVerdict(...given: Parameters<typeof checkService>): Check
   return { ...result, notes: [...(result.notes ?? []), { kind: 'version', amount: 1, text: `${unsupported}.` }] }
 }
 
-/** @param entries the entry file of each program, by the program's name */
+interface Programs {
+  /** The entry file of each program, by the program's name. */
+  readonly entries: ReadonlyMap<string, string>
+  /** A runtime without a history, such as a model in a test, provides the observation itself. */
+  readonly observe?: typeof observeRun
+}
+
 function checkService(
   definition: ResolvedService,
   history: History,
   context: CheckContext,
   outside: ReadonlyOutside,
-  entries: ReadonlyMap<string, string>,
+  { entries, observe = observeRun }: Programs,
 ): CheckResult {
   const { name, requires, defaultCheck: isDefault } = definition
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
@@ -78,7 +84,7 @@ function checkService(
   if (!context.drained)
     return unknown(coded('final-read-incomplete', 'the final read did not reach the end, so the log is not known'))
   if (traffic === undefined) return unknown(coded('no-input', `no service ever got a record: ${activity.lastOutput}`))
-  const run = observeRun(definition, { history, outside, isDrained: true })
+  const run = observe(definition, { history, outside, isDrained: true })
   const comparison = COMPARISON.in(outside) ?? ownComparison(definition, run)
   const [isFaultFree, waitsForLateWork] = [context.faultFreeUntil === Infinity, traffic.deployment !== undefined]
   // The user must not be advised to accept a loss that a condition may have caused.

@@ -230,7 +230,7 @@ function workloadOf(
       [POSTGRES_SEEDS.in(outside), ...STORE_TRIALS.in(outside).values()].some(one => one?.wasLate)
         ? unknownResult(name, coded('start-failed', SEEDED_LATE))
         : {
-            ...serviceVerdict(definition, history, context, outside, entries),
+            ...serviceVerdict(definition, history, context, outside, { entries }),
             ...references.codeCounts(outside, folder),
           },
   }

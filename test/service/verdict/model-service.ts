@@ -44,7 +44,7 @@ const BASELINE_RECORDS = 12
 export const idOf = (n: number): number => FIRST_ID + n
 export const upTo = (count: number): number[] => Array.from({ length: count }, (_, n) => n)
 
-class World {
+export class World {
   now = 0
   readonly memory: number[] = []
   readonly writes: SinkWrite[] = []
@@ -53,7 +53,7 @@ class World {
   readonly sent: SideEffect[] = []
   /** The ids that the writes of the open transaction share. */
   transaction: number | readonly number[] | undefined = undefined
-  private readonly tables = new Map<string, Map<unknown, Row>>()
+  private readonly tables = new Map<string, Map<unknown, SideEffect>>()
   private readonly variant: number
   private readonly numbered: readonly string[]
   private draws = 0
@@ -64,13 +64,7 @@ class World {
   }
 
   get rows(): readonly SideEffect[] {
-    return [...this.tables].flatMap(([table, rows]) =>
-      [...rows.values()].map(row => ({
-        ...sideEffectOfRow(`table ${table}`, row),
-        key: 'key' in row ? ['key'] : [],
-        ...(this.numbered.includes(`table ${table}`) && { generated: { key: `table ${table}` } }),
-      })),
-    )
+    return [...this.tables.values()].flatMap(rows => [...rows.values()])
   }
 
   /** Never looks like an id. */
@@ -79,12 +73,17 @@ class World {
   }
 
   get(table: string, key: unknown): Row | undefined {
-    return this.tables.get(table)?.get(key)
+    return this.tables.get(table)?.get(key)?.row as Row | undefined
   }
 
   /** The column `key` is the primary key. */
   put(table: string, row: Row): void {
-    this.tables.set(table, (this.tables.get(table) ?? new Map()).set(row['key'] ?? row, row))
+    const effect = {
+      ...sideEffectOfRow(`table ${table}`, row),
+      key: 'key' in row ? ['key'] : [],
+      ...(this.numbered.includes(`table ${table}`) && { generated: { key: `table ${table}` } }),
+    }
+    this.tables.set(table, (this.tables.get(table) ?? new Map()).set(row['key'] ?? effect, effect))
     this.wrote(`table ${table}`, row)
   }
 
@@ -100,7 +99,8 @@ class World {
   }
 
   expire(table: string, isOld: (row: Row) => boolean): void {
-    for (const [key, row] of this.tables.get(table) ?? []) if (isOld(row)) this.tables.get(table)!.delete(key)
+    for (const [key, { row }] of this.tables.get(table) ?? [])
+      if (isOld(row as Row)) this.tables.get(table)!.delete(key)
   }
 
   send(topic: string, value: unknown, key: string | null = null): void {
@@ -144,7 +144,7 @@ export interface Model extends Partial<ServiceDefinition> {
   readonly end?: (world: World, hasWaitedLong: boolean) => void
   /** The value of each record. */
   readonly value?: string | ((n: number) => string)
-  readonly hasRequests?: boolean
+  readonly hasRequests?: boolean | ((n: number) => boolean)
   /** The request that gets a 422 in every run. */
   readonly invalid?: number
   /** The topics that the service reads. */
@@ -241,15 +241,15 @@ function stepOf(
     times,
     isAcknowledged: true,
     checks: checked ? 'all' : 'repeats',
-    ...(hasRequests
+    ...((typeof hasRequests === 'function' ? hasRequests(n) : hasRequests)
       ? requestOf(n, n === invalid ? 422 : 200)
       : { record: { topic: source, partition: n % 2, offset: n >> 1, value } }),
     deliveries: intervals.flatMap(({ id, from }) => (id === idOf(n) ? from : [])),
   }
 }
 
-/** Runs the deliveries, one each second, and checks them. The definition has `sinks` unless the model unsets it. */
-export async function verdictOf(model: Model, deliveries: readonly Delivery[], hasSinks = true) {
+/** Runs the deliveries, one each second. The definition has `sinks` unless the model unsets it. */
+export function runModel(model: Model, deliveries: readonly Delivery[], hasSinks = true) {
   const definition = resolveService({
     name: 'model',
     feeds: [{ name: 'orders' }],
@@ -274,9 +274,10 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[], h
   const baselineSteps = upTo(BASELINE_RECORDS).map(n => ({ id: idOf(n), partition: n % 2, at: 0 }))
   const baseline = { ...serial(baselineSteps, 0), ...model.baseline }
   const paces: string[] = []
+  let repeated: RunObservation | undefined
   const runs: ReferenceRuns = {
     baseline: async () => baseline,
-    repeatedBaseline: async () => serial(repeatedOrder(baseline, 0, SECOND / 4), 1),
+    repeatedBaseline: async () => (repeated ??= serial(repeatedOrder(baseline, 0, SECOND / 4), 1)),
     async serial(steps, pace) {
       paces.push(pace)
       return {
@@ -293,7 +294,12 @@ export async function verdictOf(model: Model, deliveries: readonly Delivery[], h
     }),
     ...(model.trial?.realTime === undefined && { longer: async () => trialOf(true) }),
   }
-  const trial = trialOf(false)
+  return { definition, trial: trialOf(false), runs, paces }
+}
+
+/** Runs the deliveries, and applies the default check to them. */
+export async function verdictOf(model: Model, deliveries: readonly Delivery[], hasSinks = true) {
+  const { definition, trial, runs, paces } = runModel(model, deliveries, hasSinks)
   // A recording stores the comparison.
   const comparison = JSON.parse(
     JSON.stringify((await compareRun(definition, trial, runs, model.stateCheck)) ?? ownComparison(definition, trial)),

@@ -1,0 +1,106 @@
+/** A property of the whole verdict on a service: a correct run is never invalid, and a damaged run never passes. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { NIGHTLY } from '../../long.ts'
+import { type Case, CASES, changesResult, hasWrongTotal, trialOf } from './generated-service.ts'
+import { wholeVerdict } from './whole-verdict.ts'
+
+let project: string
+
+// A finding is only attributed to a client library that the service has installed.
+beforeAll(() => {
+  project = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
+  const library = join(project, 'node_modules/@platformatic/kafka')
+  mkdirSync(library, { recursive: true })
+  writeFileSync(join(library, 'package.json'), '{ "version": "1.0.0" }')
+})
+afterAll(() => rmSync(project, { recursive: true }))
+
+async function checkRun(given: Case, isFaulty: boolean) {
+  const result = await wholeVerdict(trialOf(given, isFaulty), join(project, 'main.js'))
+  const { verdict, countsAs } = result
+  expect(verdict).not.toBe(isFaulty || hasWrongTotal(given) ? 'valid' : 'invalid')
+  const onlyWarns = given.isLenient && given.input !== 'given'
+  expect(countsAs).toBe(onlyWarns ? { valid: 'verdict', invalid: 'risk', unknown: 'warning' }[verdict] : 'verdict')
+  return result
+}
+
+async function checkCases(numRuns: number): Promise<void> {
+  const counts = { valid: 0, invalid: 0, unknown: 0 }
+  const property = fc.asyncProperty(CASES, fc.noBias(fc.nat(3)), async (given, fault) => {
+    counts[(await checkRun(given, fault > 0 && changesResult(given))).verdict]++
+  })
+  await fc.assert(property, { numRuns })
+  // A verdict that is always unknown would have the property too.
+  expect(counts.unknown).toBeLessThan(counts.valid + counts.invalid)
+}
+
+it('holds for 30 generated runs', () => checkCases(30))
+it('holds for 10 000 generated runs', NIGHTLY, () => checkCases(10_000))
+
+/** The records are 0, 1, 3, 5 and 7, and the faulty service loses record 1. */
+const PLAIN: Case = {
+  parts: ['call'],
+  isLenient: undefined,
+  input: 'varied',
+  entities: 2,
+  first: 0,
+  partitions: [1, 1, 1, 1],
+  filter: undefined,
+  batchSize: 1,
+  isRelayLate: false,
+  deadLetter: undefined,
+  target: 1,
+  damage: { kind: 'loss', part: null },
+  alert: undefined,
+  logs: false,
+  duplicate: undefined,
+  knownBug: undefined,
+}
+const ALERTED_BATCH: Partial<Case> = { parts: ['batch'], batchSize: 2, alert: 'undeclared' }
+
+it.each<[string, Partial<Case>, correct: string, faulty: string]>([
+  ['an alert in a topic without a role', { alert: 'undeclared' }, 'unknown', 'unknown'],
+  ['an alert in a bookkeeping topic', { alert: 'bookkeeping' }, 'valid', 'invalid'],
+  ['a variant that the service filters', { first: 10, filter: 'ignores' }, 'valid', 'invalid'],
+  ['a variant that the service rejects', { first: 10, filter: 'rejects' }, 'unknown', 'unknown'],
+  [
+    'a batch that holds an excused step',
+    { ...ALERTED_BATCH, partitions: [1, 0, 0], batchSize: 3 },
+    'unknown',
+    'unknown',
+  ],
+  ['such a batch without ids', { ...ALERTED_BATCH, input: 'unnamed', deadLetter: 0 }, 'unknown', 'unknown'],
+  [
+    'an allowed repeat that outweighs a loss in batches without ids',
+    {
+      parts: ['batch'],
+      input: 'unnamed',
+      first: 10,
+      target: 0,
+      damage: { kind: 'loss', part: 0 },
+      knownBug: 'all sinks',
+      duplicate: { of: 0, allowedBy: 'service' },
+    },
+    'valid',
+    'invalid',
+  ],
+  [
+    'a repeat that is smaller than the dead letter of its entity',
+    { parts: ['upsert', 'sum'], input: 'named', first: 10, deadLetter: 0, damage: { kind: 'repeat', part: 1 } },
+    'valid',
+    'unknown',
+  ],
+])('checks %s', async (_, changes, ...expected) => {
+  const given = { ...PLAIN, ...changes }
+  expect([(await checkRun(given, false)).verdict, (await checkRun(given, true)).verdict]).toEqual(expected)
+})
+
+it('does not let a known bug on another record hide a wrong total', async () => {
+  const given: Case = { ...PLAIN, parts: ['sum'], knownBug: 'one sink', damage: { kind: 'repeat', part: 0 } }
+  expect(await checkRun(given, false)).toMatchObject({ verdict: 'valid', findings: [{ status: 'known' }] })
+  expect(await checkRun(given, true)).toMatchObject({ verdict: 'unknown', findings: [{ status: 'known' }] })
+})

@@ -1,0 +1,57 @@
+/** Takes a run of the model service through the stages that a trial passes after the default check. */
+import { allowAnomalies, compose } from '../../../checkers/compose.ts'
+import { guaranteesFor } from '../../../checkers/guarantees.ts'
+import { ServiceTraffic } from '../../../src/service/traffic/service-traffic.ts'
+import type { VariedService } from '../../../src/service/variants/varied-service.ts'
+import { compareRun } from '../../../src/service/verdict/compare-run.ts'
+import { COMPARISON } from '../../../src/service/verdict/comparison.ts'
+import { serviceVerdict } from '../../../src/service/verdict/service-verdict.ts'
+import { withCommandVariants } from '../../../src/service/workload/variant-workloads.ts'
+import { variantRunCountsAs } from '../../../src/trial/users/input-variants.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import type { Outside } from '../../../workloads/outside.ts'
+import { runUserCheck } from '../../../workloads/user/scripts/user-check.ts'
+import { STRICT } from '../../checkers/history-fixture.ts'
+import { type Delivery, idOf, type Model, runModel } from './model-service.ts'
+
+const CONTEXT = { guarantees: guaranteesFor(STRICT), drained: true, logStart: {} }
+
+export interface ModelTrial {
+  readonly model: Model
+  readonly deliveries: readonly Delivery[]
+  /** The name of an input variant of the model's feeds. The model itself provides the changed values. */
+  readonly variant?: string | undefined
+  /** A known bug of @platformatic/kafka has delivered an aborted copy of this record. */
+  readonly aborted?: number | undefined
+}
+
+/** @param entry the file from which the attribution looks for the installed client library */
+export async function wholeVerdict({ model, deliveries, variant, aborted }: ModelTrial, entry = '') {
+  const { definition, trial, runs } = runModel(model, deliveries)
+  const outside: Outside = new Map()
+  const traffic = ServiceTraffic.of(
+    outside,
+    () => [],
+    () => trial.endedAt,
+    { deployment: 'running', waitsLong: false, expectsRecords: false },
+  )
+  if (aborted !== undefined) {
+    traffic.saw('model', 'two aborted transactions')
+    traffic.gotAborted('model', idOf(aborted))
+  }
+  let varied: VariedService | undefined
+  const plain = withCommandVariants(definition, service => {
+    varied = service
+    const check: Workload['check'] = (...given) =>
+      serviceVerdict(definition, ...given, { entries: new Map([['model', entry]]), observe: () => trial })
+    return { name: definition.name, check } as Workload
+  })
+  const workload = variant === undefined ? plain : plain.variants!.workload(variant)!
+  const comparison = (await compareRun(definition, trial, runs))!
+  COMPARISON.set(outside, (await varied?.reviewed(trial, comparison, runs)) ?? comparison)
+  await runUserCheck(definition, [], outside)
+  const result = allowAnomalies(workload.check!([], CONTEXT, outside), definition.allowed)
+  const { verdict } = compose([result])
+  const countsAs = variant === undefined ? 'verdict' : variantRunCountsAs(definition.resolvedConditions, verdict)
+  return { ...result, verdict, countsAs }
+}
