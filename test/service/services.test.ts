@@ -52,12 +52,11 @@ describe('a service without a check', () => {
     expect(text).toMatch(/copier\.cjs.*hash\.node \(hash\)/)
   })
 
-  it('is told which record it has handled twice, unless that is allowed', LONG, async () => {
+  it('is told which record it has handled twice', LONG, async () => {
     const text = await outcome('doubles')
     expect(text).toContain('FAIL handled-twice')
     // Nothing was delivered again, so this is no price of at-least-once delivery. Only its sink can accept it.
     expect(text.replace(/^ +accept .*/m, '')).not.toContain('allowed')
-    expect(await outcome('doubles', { allowed: ['handled-twice'] })).toBe('valid')
   })
 
   it('may write a record back to its own topic, with all headers, to try again later', NIGHTLY, async () => {

@@ -107,12 +107,17 @@ describe.each([
   ['Avro', AVRO, 'topic fares'],
   ['seeded rows', seeded(ENDS), 'table trips.state=ended'],
 ])('a service with %s', LONG, (_, service, place) => {
-  it('fails if it commits before its work', () => expectFinding('never-handled', service, { COMMITS_FIRST: '1' }))
-
-  it('passes if it commits after it', async () => {
+  it('passes if it commits after its work', async () => {
     expect(await placesOf(service)).toEqual({ verdict: 'valid', [place]: 3 })
   })
 })
+
+it.each([
+  ['Avro', AVRO],
+  ['seeded rows', seeded(ENDS)],
+])('a service with %s fails if it commits before its work', LONG, (_, service) =>
+  expectFinding('never-handled', service, { COMMITS_FIRST: '1' }),
+)
 
 describe('a service with a schema registry', LONG, () => {
   it('has the same digest with a trace, which shows its records decoded', async () => {

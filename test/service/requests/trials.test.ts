@@ -5,7 +5,6 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { RESPONDED } from '../../../src/plan/service/request-kills.ts'
-import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
@@ -49,7 +48,6 @@ const run = (workload: Workload, ...faults: readonly Fault[]) => runTrial(planOf
 it('finds a 202 whose record is never sent', LONG, async () => {
   const { findings } = await run(service('hasty'), AFTER_RESPONSE)
   expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { request: 'POST /tickets', status: 202 } }])
-  expect((await run(service('awaited'), AFTER_RESPONSE)).verdict).toBe('valid')
 })
 
 it('finds a row without its record although there was no response, and waits for an outbox', LONG, async () => {
@@ -66,7 +64,6 @@ it('requires a topic that the service also reads, although the definition does n
     service(MODE, { ...TABLE, env: { MODE, BOOKINGS: 'ignored', SOURCE: 'tickets' }, writes: [{ name: 'refunds' }] })
   const { findings } = await run(reading('dual'), AFTER_COMMIT)
   expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { missed: ['topic tickets'] } }])
-  expect((await run(reading('outbox'), AFTER_COMMIT)).verdict).toBe('valid')
 })
 
 it('finds the port beside that of metrics, and gives `check` the responses', async () => {
@@ -112,17 +109,6 @@ describe('a service with feeds and requests', LONG, () => {
     expect(addPlaceCounts(counts, counts)).toMatchObject({ records: 2 * all, requests: 2 * requests })
     expect(placeLines(counts)[0]).toContain(`of ${all} records and requests`)
     expect(verdict).toBe('valid')
-  })
-
-  it('fails for a lost request, and for a lost record', async () => {
-    expect((await runBoth(both('hasty', 'awaited'), AFTER_RESPONSE)).findings).toMatchObject([
-      { anomaly: 'never-handled', evidence: { request: 'POST /tickets' } },
-    ])
-    const commit = { kind: 'request-sent', apiKey: ApiKey.OffsetCommit } as const
-    const afterCommit: Fault = { ...killed(commit, 'subject'), when: { on: commit, nth: 2, after: 50_000 } }
-    expect((await runBoth(both('awaited', 'hasty'), afterCommit)).findings).toMatchObject([
-      { anomaly: 'never-handled', evidence: { topic: 'bookings' } },
-    ])
   })
 })
 

@@ -34,6 +34,14 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     expect(await Promise.all(outcomes)).toEqual(['valid', 'never-handled', 'handled-twice', 'never-handled'])
   })
 
+  it('show a lost request and a lost record of a service that gets both', async () => {
+    const model: Model = { handle: bills, hasRequests: n => n % 2 === 1 }
+    expect((await verdictOf(model, [0, 1, [2, 'drop'], [3, 'drop']], hasSinks)).findings).toMatchObject([
+      { anomaly: 'never-handled', evidence: { id: idOf(2), topic: 'orders' } },
+      { anomaly: 'never-handled', evidence: { id: idOf(3), request: 'POST /' } },
+    ])
+  })
+
   it('show a record that is dropped or repeated without any fault', async () => {
     expect(await outcome({ handle: (one, world) => one.n !== 2 && bills(one, world) }, [1, 2])).toBe('never-handled')
     const twice: Handler = ({ id }, world) => [1, 2].forEach(() => world.send('bills', { id, at: world.random() }))
