@@ -1,6 +1,6 @@
 /**
- * `npm run mutate:verdict`: breaks randomly drawn guards of the verdict on services, one at a time in a copy of the
- * tree, and lists those that no test notices.
+ * `npm run mutate:verdict`: breaks randomly drawn guards of the verdict on services and of their input variants, one
+ * at a time in a copy of the tree, and lists those that no test notices.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -12,7 +12,8 @@ import { draw, type Site, sitesOf } from './mutants.ts'
 import { Source } from './syntax.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-const FOLDERS = ['observation', 'baseline', 'verdict'].map(name => `src/service/${name}`)
+const FOLDERS = ['observation', 'baseline', 'verdict', 'variants'].map(name => `src/service/${name}`)
+const TESTS = ['test/service/verdict', 'test/service/variants']
 const COPIED = 'src checkers workloads reports scripts test package.json tsconfig.json vitest.config.ts'.split(' ')
 /** A mutant that never ends counts as killed. */
 const MAX_TESTS_MS = 900_000
@@ -24,7 +25,7 @@ const options = new Command('mutate-verdict')
   .option('--seed <TEXT>', 'seed of the draw', 'verdict')
   .option('--mutants <N>', 'how many are drawn', Number, 40)
   .option('--only <N...>', 'only the mutants with these numbers')
-  .option('--tests <PATH...>', 'the tests that must notice them', ['test/service/verdict'])
+  .option('--tests <PATH...>', 'the tests that must notice them', TESTS)
   .parse()
   .opts<{ seed: string; mutants: number; only?: string[]; tests: string[] }>()
 
