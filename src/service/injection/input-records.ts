@@ -16,6 +16,10 @@ const ENTITY_NUMBERS = /(?<!\d)8[01]\d{5}(?!\d)/g
 
 export const withoutEntityNumbers = (name: string): string => name.replace(ENTITY_NUMBERS, '{id}')
 
+/** Returns `own`, or else the numbers of the known entities in the text. */
+export const idsOrEntities = (text: string, own: readonly number[], isKnown: (entity: number) => boolean) =>
+  own.length > 0 ? own : [...new Set(text.match(ENTITY_NUMBERS))].map(Number).filter(isKnown)
+
 export class InputRecords implements RecordOffsets {
   readonly hasApi: boolean
   /** Tells whether the injection points of a record trigger no fault. */

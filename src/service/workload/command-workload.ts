@@ -139,7 +139,7 @@ function inExperiments(context: ClientContext, state: ExperimentState): ClientCo
 function apply(event: ExperimentEvent, outside: Outside): void {
   const state = EXPERIMENT_STATE.of(outside)
   const processes = PROCESSES.in(outside)
-  if ('feed' in event) state.feed(event.feed, event.isCalm)
+  if ('feed' in event) state.feed(event.feed, event.isCalm, event.held)
   else if ('createsLateTopics' in event) LATE_TOPICS_DUE.of(outside).complete()
   else if ('operator' in event) state.askOperator(event.operator)
   else if ('rejectsLarge' in event) REJECTS_LARGE.set(outside, true)

@@ -18,8 +18,11 @@ export type OperatorTask = 'add-partitions' | 'rewind'
 
 /** An event from the runner. Its ids are those that the service sees. Recordings store these field names. */
 export type ExperimentEvent =
-  /** Sends the records with these ids, and skips those with smaller ids. `isCalm` means that no fault has come yet. */
-  | { readonly feed: readonly number[]; readonly isCalm: boolean }
+  /**
+   * Sends the records with these ids, and skips those with smaller ids. `isCalm` means that no fault has come yet. The
+   * steps of entities in `held` wait until another such event names them.
+   */
+  | { readonly feed: readonly number[]; readonly isCalm: boolean; readonly held?: readonly number[] }
   /** The runner has reset a connection of the process on this host, or has injected another `fault` into one. */
   | { readonly cut: string; readonly text: string; readonly fault?: string }
   | { readonly createsLateTopics: true }
@@ -74,14 +77,17 @@ export class ExperimentState {
   private readonly askedTasks: OperatorTask[] = []
   private finalReadsAsked = 0
   private readonly asked = new Set<number>()
+  private readonly held = new Set<number>()
   private last = 0
   /** The place of each id in the order of feeding, counted from `FIRST_ID`. By default an id is its own place. */
   private places = new Map<number, number>()
   private readonly changed = new Signal()
 
-  feed(ids: readonly number[], isBaseline: boolean): void {
+  feed(ids: readonly number[], isBaseline: boolean, held: readonly number[] = []): void {
     for (const id of ids) {
       this.asked.add(id)
+      if (held.includes(id)) this.held.add(id)
+      else this.held.delete(id)
       if (isBaseline) this.faultFree.add(id)
     }
     // Even an empty list must start the sender of a reference run, which waits until `last` reaches `FIRST_ID`.
@@ -115,13 +121,14 @@ export class ExperimentState {
   }
 
   finish(): void {
+    this.held.clear()
     this.feed([Infinity], false)
     if (!this.stop.isSettled) this.stop.complete()
   }
 
   /** Waits until it is known whether this record is to be sent. */
   *isAsked(id: number): Task<boolean> {
-    while (this.last < this.placeOf(id)) yield* this.changed.wait()
+    while (this.last < this.placeOf(id) || this.held.has(id)) yield* this.changed.wait()
     return this.asked.has(id)
   }
 

@@ -71,6 +71,8 @@ function startEntities({ env, operations, allOperations, isAsked }: ClientContex
     // With real processes, the times of steps count from the start of their experiment.
     const begin = isAsked === undefined ? startedAt : env.now()
     for (const operation of steps) {
+      // The runner may hold a step back until the service has handled the previous one.
+      if (isAsked !== undefined) yield* isAsked(operation.id)
       yield* waitUntil(env, begin, operation.at)
       if (!(yield* sender.send(operation))) return
     }

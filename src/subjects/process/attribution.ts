@@ -10,6 +10,7 @@ import { inProgram } from '../../config/injection-point.ts'
 import { endpointsOf, withEndpoint } from '../../service/injection/call-names.ts'
 import type { ServiceMessage } from '../../service/injection/service-message.ts'
 import type { RecordTracker } from './record-tracker.ts'
+import { type StepPasses, stepPasses, withSteps } from './entity-steps.ts'
 
 /** This suffix names messages without an id, so that `#2` in a token keeps counting only the messages with an id. */
 const NO_ID = ' (no id)'
@@ -23,6 +24,7 @@ export interface AttributionRules {
   readonly endpoints: readonly string[]
   /** How often each injection point without an id occurs per record. */
   readonly occurrences: ReadonlyMap<string, number>
+  readonly passes?: StepPasses
 }
 
 interface TableUse {
@@ -78,12 +80,14 @@ export class Attribution {
    */
   pass(phase: 'before' | 'after', message: ServiceMessage, host: string): ServiceMessage | undefined {
     const { tracker, fetchedBy } = this
-    const { kind, protocol, acks, sink, program, isInternal, inTransaction, ids, tables = [] } = message
-    const general = tracker.isVaried ? withoutEntityNumbers(message.name) : message.name
+    const { kind, protocol, acks, sink, program, isInternal, inTransaction, tables = [] } = message
+    const general = tracker.hasEntityNumbers ? withoutEntityNumbers(message.name) : message.name
     if (protocol === 'http' && phase === 'before' && this.rules === undefined) this.calls.push(general)
     const name = withEndpoint(general, this.endpoints)
+    const done = `${acks === 0 ? 'before' : 'after'} ${inProgram(name, program)}`
+    const ids = withSteps(tracker, message.ids, done, this.rules?.passes)
     if (ids.length === 0) return this.passWithoutId(phase, { ...message, name }, host)
-    const step = { ...message, name: inProgram(name, program) }
+    const step = { ...message, ids, name: inProgram(name, program) }
     const point = `${phase} ${step.name}`
     for (const id of ids) {
       tracker.pass(id, { point, kind, protocol, acks, sink, program, isInternal, inTransaction, host })
@@ -147,7 +151,8 @@ export class Attribution {
         occurrences.set(point, Math.max(1, Math.round(same.length / records)))
     }
     this.tracker.revise(passed => (passed.isByTime !== true || occurrences.has(passed.point) ? [passed] : []))
-    return (this.rules = { periodic: this.periodic, endpoints: this.endpoints, occurrences })
+    const passes = stepPasses(this.tracker)
+    return (this.rules = { periodic: this.periodic, endpoints: this.endpoints, occurrences, passes })
   }
 
   private passWithoutId(phase: 'before' | 'after', step: ServiceMessage, host: string): ServiceMessage | undefined {

@@ -18,6 +18,7 @@ import type { Conditions } from '../../config/conditions.ts'
 import { CallGenerator } from '../../service/api/draw-calls.ts'
 import { sinkName } from '../../base/sink-name.ts'
 import { namedDeadLetters } from '../../service/definition/sinks.ts'
+import { loadedSamplesOf } from '../../service/feeds/samples/sampled-input.ts'
 
 /** The first batch warms the service up, and the second shows its usual behaviour. */
 export const BASELINE_BATCHES = 2
@@ -120,10 +121,13 @@ class BatchGenerator {
     // A feed that defines its keys spreads its records over all partitions, so a full batch needs more records.
     const together = (spread: number): number =>
       full === undefined ? 1 + AFTER_TARGET : full * Math.min(spread, MAX_SPREAD)
-    const ofFeeds = this.singleRecords((partitions, hasKeys) =>
+    const ofFeeds = this.singleRecords((partitions, hasKeys, kinds) =>
       index === 0
-        ? Array.from({ length: Math.min(Math.max(MIN_FIRST_RECORDS, partitions), MAX_FIRST_RECORDS) }, (_, at) => at)
-        : [...Array<number>(together(hasKeys ? partitions : 1)).fill(index), index + 1],
+        ? Array.from(
+            { length: Math.min(Math.max(MIN_FIRST_RECORDS, partitions, kinds), MAX_FIRST_RECORDS) },
+            (_, at) => at,
+          )
+        : [...Array<number>(Math.max(kinds, together(hasKeys ? partitions : 1))).fill(index), index + 1],
     )
     const singles = [...ofFeeds, ...this.requests(index === 0 ? MIN_FIRST_RECORDS : 1 + AFTER_TARGET)]
     const entities = this.entities(isBaseline ? ENTITIES.baseline : ENTITIES.experiment)
@@ -132,8 +136,10 @@ class BatchGenerator {
     const records = [...singles, ...entities, ...others, calls].flat()
     const aimed = singles.map(sends => (full === undefined ? sends : sends.slice((sends.length - 1) >> 1)))
     const targets = [
-      // Generated records may take different paths, so a fault hits the first one that reaches its injection point.
-      ...aimed.flatMap(sends => (sends.some(({ input }) => input) ? sends : sends.slice(0, 1))),
+      // Generated or filtered records take different paths, so a fault hits the first one that reaches its point.
+      ...aimed.flatMap(sends =>
+        sends.some(send => send.input ?? this.mayBeFiltered(send)) ? sends : sends.slice(0, 1),
+      ),
       ...(isBaseline ? entities.flat() : this.laterSteps(entities)),
       ...calls,
     ]
@@ -158,6 +164,10 @@ class BatchGenerator {
   backlog(): readonly InputOperation[] {
     const length = Math.ceil((this.conditions.backlog ?? 0) / Math.max(1, this.service.definition.feeds.length))
     return this.singleRecords(() => Array.from({ length }, (_, at) => (at % 2 === 0 ? 0 : (at + 1) / 2))).flat()
+  }
+
+  private mayBeFiltered(step: InputOperation): boolean {
+    return this.service.definition.feeds.some(({ name, filtered }) => filtered && name === sourceOf(step))
   }
 
   private recordProbes(index: number): readonly (readonly InputOperation[])[] {
@@ -197,30 +207,34 @@ class BatchGenerator {
   }
 
   private singleRecords(
-    partitionsOf: (count: number, hasKeys: boolean) => readonly number[],
+    partitionsOf: (count: number, hasKeys: boolean, kinds: number) => readonly number[],
     keys = KEYS_OF_PARTITION,
   ): readonly (readonly InputOperation[])[] {
     const { definition } = this.service
     const [client = ''] = feederHosts(1)
     return definition.feeds.map((feed, size) => {
       const { name: topic, partitions = 3 } = feed
-      const sends = (hasSingleRecords(definition, feed) ? partitionsOf(partitions, Boolean(feed.key)) : []).map(
-        (wanted): InputOperation => {
-          const partition = wanted % partitions
-          // The records of a key stay in one partition.
-          const key = `k${partition + partitions * (this.lastId % keys)}`
-          return {
-            at: 0,
-            client,
-            f: 'send',
-            topic,
-            partition: feed.key ? null : partition,
-            key,
-            size,
-            id: ++this.lastId,
-          }
-        },
-      )
+      // A batch needs each sample of a filtered feed, or the service might ignore all of its records.
+      const kinds = feed.filtered ? (loadedSamplesOf(feed)?.singles.length ?? MIN_FIRST_RECORDS) : 0
+      const sends = (
+        hasSingleRecords(definition, feed)
+          ? partitionsOf(partitions, Boolean(feed.key), Math.min(kinds, MAX_FIRST_RECORDS))
+          : []
+      ).map((wanted): InputOperation => {
+        const partition = wanted % partitions
+        // The records of a key stay in one partition.
+        const key = `k${partition + partitions * (this.lastId % keys)}`
+        return {
+          at: 0,
+          client,
+          f: 'send',
+          topic,
+          partition: feed.key ? null : partition,
+          key,
+          size,
+          id: ++this.lastId,
+        }
+      })
       return serviceInput(this.service).generate(sends, this.rootKey) as readonly InputOperation[]
     })
   }

@@ -6,7 +6,7 @@ import { sinkName } from '../../base/sink-name.ts'
 import { type Millis, US_PER_MS } from '../../base/time.ts'
 import type { Passed, RecordTracker } from './record-tracker.ts'
 
-/** Maps each feed to the writes that all of its records cause without faults. */
+/** Maps each kind of record (see `StepLabel`) to the writes that all such records cause without faults. */
 export type UsualWrites = ReadonlyMap<string, readonly string[]>
 
 /** Counts the responses to each write, by the name of its injection point. */
@@ -50,7 +50,7 @@ export class Expectations {
   isLacking(id: number): boolean {
     if (this.tracker.isCall(id)) return this.tracker.outcomeOf(id) === undefined
     const { done, lacking } = this.compare(id)
-    if (this.isCombined(id, lacking)) return false
+    if (this.isCombined(id, lacking) || this.seemsFiltered(id)) return false
     // A request that has failed may have all of its writes or none.
     return done.length === 0 ? !this.tracker.hasFailed(id) : lacking.length > 0
   }
@@ -103,7 +103,7 @@ export class Expectations {
   }
 
   get usualWrites(): UsualWrites {
-    return new Map(this.baselineIds.map(id => [this.tracker.feedOf(id), this.usualFor(id)]))
+    return new Map(this.baselineIds.map(id => [this.tracker.kindOf(id), this.usualFor(id)]))
   }
 
   /**
@@ -112,17 +112,31 @@ export class Expectations {
    */
   hasAll(id: number, usual: UsualWrites): boolean {
     const done = confirmedIn(this.tracker.passed(id))
-    const lacking = (usual.get(this.tracker.feedOf(id)) ?? []).filter(name => !done.includes(name))
-    return lacking.length === 0 || this.isCombined(id, lacking)
+    const lacking = (usual.get(this.tracker.kindOf(id)) ?? []).filter(name => !done.includes(name))
+    return lacking.length === 0 || this.isCombined(id, lacking) || this.seemsFiltered(id)
   }
 
-  /** Whether the cache has made each of these writes for another record, between this record's fetch and its commit. */
+  /** Whether the service has fetched the record without a write, as it may, and as it did with its kind in the baseline. */
+  private seemsFiltered(id: number): boolean {
+    const { tracker, baselineIds } = this
+    if (!tracker.mayBeFiltered(id) || tracker.passed(id).length === 0 || this.hasWrites(id)) return false
+    const alike = baselineIds.filter(one => tracker.kindOf(one) === tracker.kindOf(id))
+    // Until some record of the feed has a write, the service may just be slow.
+    const isAtWork = this.baselineOf(tracker.feedOf(id)).some(one => this.hasWrites(one))
+    if (!isAtWork || (alike.length > 0 && alike.every(one => this.hasWrites(one)))) return false
+    return tracker.isCommitted(id) || !alike.some(one => this.hasWrites(one))
+  }
+
+  /**
+   * Whether each of these writes was made for another record, between this record's fetch and its commit. A cache
+   * combines writes, and one request may hold the writes for several steps of an entity.
+   */
   private isCombined(id: number, lacking: readonly string[]): boolean {
     const { tracker } = this
-    if (!this.combinesWrites || lacking.length === 0 || !tracker.isCommitted(id)) return false
+    if (lacking.length === 0 || !tracker.isCommitted(id)) return false
     const own = tracker.passed(id)
     const [from, until] = [own[0]?.time ?? Infinity, own.at(-1)?.time ?? 0]
-    const between = tracker.ids
+    const between = (this.combinesWrites ? tracker.ids : tracker.fetchedStepsOf(tracker.entityOf(id)))
       .flatMap(other => tracker.passed(other))
       .filter(({ time }) => from < time && time <= until)
     return lacking.every(name => between.some(({ point }) => point === name))
@@ -148,8 +162,11 @@ export class Expectations {
   isRepeated(id: number): boolean {
     if (this.tracker.isCall(id)) return false
     const models = this.modelsOf(id).map(passed => writesIn(passed))
-    return [...writesIn(this.tracker.passed(id))].some(([name, count]) =>
-      models.every(model => count > (model.get(name) ?? 1)),
+    return (
+      models.length > 0 &&
+      [...writesIn(this.tracker.passed(id))].some(([name, count]) =>
+        models.every(model => count > (model.get(name) ?? 1)),
+      )
     )
   }
 
@@ -167,11 +184,11 @@ export class Expectations {
     return Math.max(0, ...gaps) / US_PER_MS
   }
 
-  /** Returns the messages of each baseline record that has the same feed and has led to a write. */
+  /** Returns the messages of each baseline record that is of the same kind and has led to a write. */
   private modelsOf(id: number): readonly (readonly Passed[])[] {
     const { tracker } = this
     return this.baselineIds
-      .filter(one => tracker.feedOf(one) === tracker.feedOf(id) && this.hasWrites(one))
+      .filter(one => tracker.kindOf(one) === tracker.kindOf(id) && this.hasWrites(one))
       .map(one => tracker.passed(one))
   }
 }

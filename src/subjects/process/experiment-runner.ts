@@ -43,6 +43,8 @@ import { CLIENT_SETTINGS } from '../../../workloads/user/scripts/client-settings
 import { watchSlowBatch } from './conditions/slow-batch.ts'
 import { Surroundings } from './conditions/surroundings.ts'
 import type { UnknownReason } from '../../../checkers/verdict.ts'
+import { labelOf } from '../../service/injection/step-labels.ts'
+import { releaseSteps } from './entity-steps.ts'
 
 export class ExperimentRunner {
   /** Why the service must run as a single instance. */
@@ -208,8 +210,9 @@ export class ExperimentRunner {
     if (isFirst && !isLate && tracker.readers.size === 0) await cluster.sleep(scaledTimeout(LATE_MS))
     const usual = known?.usualWrites ?? expected.usualWrites
     cluster.attribution.beginBatch()
-    const ids = this.feed(batch.records, true)
+    const ids = this.feed(batch.records, true, known === undefined)
     this.baselineIds.push(...ids)
+    if (known === undefined) await releaseSteps(this.waits, ids)
     if (this.watchesArrival) this.stall = await this.surroundings.watchArrival(ids)
     if (known !== undefined && this.backlogIds.length > 0)
       this.stall ??= await watchSlowBatch(this.waits, this.backlogIds, known, this.seeksRisks)
@@ -361,7 +364,7 @@ export class ExperimentRunner {
   }
 
   /** Registers the records with the tracker and sends them. @returns the ids of those that must have side effects */
-  private feed(records: Batch['records'], isBaseline: boolean): number[] {
+  private feed(records: Batch['records'], isBaseline: boolean, holdsSteps = false): number[] {
     const { tracker, masks } = this.cluster
     for (const steps of inputGroups(records))
       for (const [at, step] of steps.entries()) {
@@ -371,11 +374,13 @@ export class ExperimentRunner {
         // The route is masked because it becomes a part of the names of injection points. All API calls share one
         // route, because concurrent calls need no id, so a message cannot be traced to one operation of the API.
         const source = isOfApi ? API_ROUTE : isRequest ? masks.hideInName(step.route) : step.topic
-        tracker.add(FIRST_ID + step.id, source, { isRequest, isCall: isOfApi, follows })
+        const label = isRequest ? {} : labelOf(this.definition, step)
+        tracker.add(FIRST_ID + step.id, source, { ...label, isRequest, isCall: isOfApi, follows })
         if (!isTarget(this.definition, step) || 'isAborted' in step) this.unchecked.add(FIRST_ID + step.id)
       }
     const ids = records.map(({ id }) => FIRST_ID + id)
-    this.cluster.tell({ feed: ids, isCalm: isBaseline })
+    const held = ids.filter(id => holdsSteps && tracker.positionOf(id) > 0 && !this.unchecked.has(id))
+    this.cluster.tell({ feed: ids, isCalm: isBaseline, ...(held.length > 0 && { held }) })
     return ids.filter(id => !this.unchecked.has(id))
   }
 

@@ -110,7 +110,8 @@ export class Injection {
   private targetsAt(point: string): readonly number[] {
     const { batch, baseline } = this.plan
     const isBranch = baseline.points.find(({ name }) => name === point)?.isBranch === true
-    return isBranch && !hasStoredInput(batch.records) ? batch.records.map(({ id }) => FIRST_ID + id) : batch.targets
+    const isGenerated = hasStoredInput(batch.records.filter(({ id }) => !this.cluster.tracker.entityOf(FIRST_ID + id)))
+    return isBranch && !isGenerated ? batch.records.map(({ id }) => FIRST_ID + id) : batch.targets
   }
 
   private nameFor(id: number, { name }: PassingMessage): string {

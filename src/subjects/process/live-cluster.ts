@@ -35,6 +35,7 @@ import type { RecordedEvent } from '../../service/runtime/process/events.ts'
 import { SERVICE_ACTIVITY } from '../../service/service-activity.ts'
 import { StartOrder } from './start-order.ts'
 import type { Conditions } from '../../config/conditions.ts'
+import { idsOrEntities } from '../../service/injection/input-records.ts'
 
 /** A request or response that is about to pass. */
 export interface PassingMessage {
@@ -116,7 +117,7 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
   /** Maps the machine of each program's first instance to the state that holds back its other instances. */
   private readonly startOrders = new Map<string, StartOrder>()
   /** Follows generated ids, because one program often passes a record to the next under a UUID that it has made. */
-  private readonly follow: FollowIds | undefined
+  private readonly follow: FollowIds
 
   constructor(readiness: ReadonlyMap<string, Readiness>, masks: Masks, rules?: AttributionRules, hasApi = false) {
     super()
@@ -128,7 +129,10 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     for (const { startsAfter } of readiness.values())
       if (startsAfter !== undefined) this.startOrders.set(startsAfter, new StartOrder())
     const generated = new GeneratedIds()
-    this.follow = this.isSystem ? (text, own) => generated.follow(text, own) : undefined
+    this.follow = (text, own) => {
+      const ids = idsOrEntities(text, own, this.tracker.hasEntity)
+      return this.isSystem ? generated.follow(text, ids) : ids
+    }
   }
 
   wants(kind: ObservationKind): boolean {

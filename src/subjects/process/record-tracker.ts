@@ -11,6 +11,7 @@ import type { Observation, ObservationKind, Observer } from '../../sim-api/obser
 import type { PortProtocol } from '../../service/definition/definition.ts'
 import type { ServiceMessage } from '../../service/injection/service-message.ts'
 import type { RequestOutcome } from '../../service/workload/experiment-state.ts'
+import type { StepLabel } from '../../service/injection/step-labels.ts'
 
 /** A request or response that concerned a record, and has passed between a process and a server. */
 export interface Passed extends Pick<ServiceMessage, 'program' | 'isInternal' | 'inTransaction'> {
@@ -27,7 +28,7 @@ export interface Passed extends Pick<ServiceMessage, 'program' | 'isInternal' | 
 }
 
 /** Describes input that is not a plain record: an HTTP request, or a step in the life of an entity. */
-export interface StepOrigin {
+export interface StepOrigin extends Partial<StepLabel> {
   readonly isRequest?: boolean
   /** Whether the request is a call of the definition's `api`, which need not cause a write. */
   readonly isCall?: boolean
@@ -59,6 +60,8 @@ export class RecordTracker implements Observer {
   /** By topic, the groups that have subscribed to it or have committed offsets of it. */
   readonly readers = new Map<string, Set<string>>()
   private readonly records = new Map<number, TrackedRecord>()
+  /** The ids of the steps of each entity that is made from samples, by its number. */
+  private readonly entities = new Map<number, readonly number[]>()
   /** The committed offsets, keyed by group and `topic-partition`. */
   private readonly committed = new Map<string, number>()
   /** The offsets in each producer's open transaction, keyed by the producer id. */
@@ -118,8 +121,35 @@ export class RecordTracker implements Observer {
 
   readonly has = (id: number): boolean => this.records.has(id)
 
+  readonly hasEntity = (number: number): boolean => this.entities.has(number)
+
+  get hasEntityNumbers(): boolean {
+    return this.isVaried || this.entities.size > 0
+  }
+
+  entityOf(id: number): number | undefined {
+    return this.records.get(id)?.entity
+  }
+
+  /** The number of earlier steps in its entity. It is 0 for all input but entities that are made from samples. */
+  positionOf(id: number): number {
+    return this.entities.get(this.entityOf(id) ?? NaN)?.indexOf(id) ?? 0
+  }
+
+  fetchedStepsOf(entity: number | undefined): readonly number[] {
+    return this.entities.get(entity ?? NaN)?.filter(id => this.passed(id).length > 0) ?? []
+  }
+
+  kindOf(id: number): string {
+    return this.records.get(id)!.kind ?? this.feedOf(id)
+  }
+
+  mayBeFiltered(id: number): boolean {
+    return this.records.get(id)!.mayBeFiltered === true
+  }
+
   hiddenIdsOf(record: Pick<ReadRecord, 'headers'>): readonly number[] {
-    const id = this.isVaried ? sendIdOf(record) : undefined
+    const id = this.hasEntityNumbers ? sendIdOf(record) : undefined
     return id !== undefined && this.has(FIRST_ID + id) ? [FIRST_ID + id] : []
   }
 
@@ -129,6 +159,8 @@ export class RecordTracker implements Observer {
 
   add(id: number, feed: string, origin: StepOrigin = {}): void {
     this.records.set(id, { ...origin, feed, passed: [], offsets: new Map() })
+    const { entity } = origin
+    if (entity !== undefined) this.entities.set(entity, [...(this.entities.get(entity) ?? []), id])
     this.progressAt = this.now()
   }
 
@@ -136,8 +168,9 @@ export class RecordTracker implements Observer {
     this.readers.set(topic, (this.readers.get(topic) ?? new Set<string>()).add(group))
   }
 
+  /** @param id may be the number of an entity, whose latest step then waits for the commit of this offset */
   liesAt(id: number, partition: string, offset: number): void {
-    const offsets = this.records.get(id)?.offsets
+    const offsets = this.records.get(this.fetchedStepsOf(id).at(-1) ?? id)?.offsets
     offsets?.set(partition, Math.max(offset, offsets.get(partition) ?? 0))
   }
 

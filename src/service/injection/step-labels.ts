@@ -1,0 +1,30 @@
+/** Tells which input records and requests (steps) are alike, so that those of the baseline can predict the others. */
+import type { InputOperation } from '../../config/input.ts'
+import { loadedSamplesOf } from '../feeds/samples/sampled-input.ts'
+import type { SeededDefinition } from '../feeds/seeds.ts'
+import { sampleStepOf } from '../input/sample-steps.ts'
+import { FIRST_ID } from '../side-effects.ts'
+import { sourceOf } from './input-steps.ts'
+
+export interface StepLabel {
+  readonly id: number
+  /** The topic or route, with the sample if the definition says that the samples of this feed differ in their effects. */
+  readonly kind: string
+  readonly sample?: number | undefined
+  /** The number of its entity, if that is made from samples. */
+  readonly entity?: number | undefined
+  readonly mayBeFiltered?: boolean
+}
+
+export function labelOf(definition: SeededDefinition, step: InputOperation): StepLabel {
+  const [id, source] = [FIRST_ID + step.id, sourceOf(step)]
+  const feed = definition.feeds.find(({ name }) => name === source)
+  const [loaded, ofEntity] = [feed && loadedSamplesOf(feed), sampleStepOf(definition, step)]
+  const mayBeFiltered = feed?.filtered === true
+  const sample =
+    loaded !== undefined && (mayBeFiltered || loaded.steps.length > 0)
+      ? (ofEntity?.sample ?? definition.originOf?.(source, id)?.sample ?? loaded.sampleOf(id).number)
+      : undefined
+  const kind = sample === undefined ? source : `${source} ${sample}`
+  return { id, kind, sample, entity: ofEntity?.entity, mayBeFiltered }
+}
