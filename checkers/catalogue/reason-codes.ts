@@ -250,6 +250,7 @@ export const REASON_CODES = {
     'Correct the name of the function in the recorder, and record all results. An empty poll is `[[:poll {}]]`.',
     'If the [columns of a dump were guessed](../kafka/dumps.md#guessed-columns), dump the topics with `kcat -C ' +
       '-J -e`.',
+    'If different inputs of a dump have the same id, give `--id` a field that is unique.',
   ],
   'duplicate-values': [
     'The checker needs unique values, but one was written twice.',

@@ -68,7 +68,7 @@ describe.each(['kcat-%.jsonl', 'console-%.txt'])('the real dumps %s', name => {
     const lostTombstone = [{ anomaly: 'missing-output', offset: 4 }]
     expect(check(of('orders'), of('invoices'), { id: 'key', drained: true }).findings).toMatchObject(lostTombstone)
     const traces = '{"id":"t0"}\n{"id":"t1"}\n'.repeat(4)
-    expect(check(of('orders'), traces, { id: 'headers.trace', outputId: 'value.id' }).verdict).toBe('valid')
+    expect(check(of('orders'), traces, { id: 'headers.trace', outputId: 'value.id' }).counts).toEqual({})
   })
 
   it('are refused if the last line is cut off', () => {
@@ -192,6 +192,55 @@ describe('columns that were guessed', () => {
     ['key', 'Partition:0,Offset:@,k%,{}', '133', 'invalid'],
   ])('leave the verdict on the %s of %j with the outputs %j %s', (id, format, outputs, verdict) => {
     expect(check(lines(format), lines(format, outputs), { id, drained: true }).verdict).toBe(verdict)
+  })
+})
+
+describe('inputs that share an id', () => {
+  const verdictOf = (id: string, input: string, output: string, options: Options = {}) =>
+    check(input, output, { id, drained: true, ...options }).verdict
+
+  it.each([
+    ['value', 'Partition:0\tOffset:@\torder%\tPAID'],
+    ['value', 'Partition:0\tOffset:@\torder:%\teu\tPAID'],
+    ['headers.id', 'Partition:0\tOffset:@\tid:eu,order:%\tk\t{}'],
+    ['key', 'Partition:0\tOffset:@\tsrc:eu\tk%'],
+    ['key', 'NULL-eu\t{"id":%}'],
+    ['key', 'eu\t{"id":900719925474099200%}'],
+    ['key', '{"topic":"t","partition":0,"offset":@,"key":"eu","payload":"%"}'],
+  ])('and differ need their copies in the output: the %s of %j', (id, format) => {
+    const other = lines(format.replace('@', '9').replace('eu', 'us').replace('PAID', 'NEW'), '9')
+    const [input, faulty, copied] = ['123', '133', '213'].map(ids => lines(format, ids) + other)
+    expect([verdictOf(id, input!, faulty!), verdictOf(id, input!, copied!)]).toEqual(['unknown', 'valid'])
+  })
+
+  it.each<[string, string, Options, string]>([
+    ['112', '122', {}, 'unknown'],
+    ['12', '34', {}, 'unknown'],
+    ['12', '1', {}, 'invalid'],
+    ['11', '34', {}, 'valid'],
+    ['12', '122', { semantics: 'at-least-once' }, 'valid'],
+    ['12', '222', { semantics: 'at-least-once' }, 'unknown'],
+  ])('with the values %s and the outputs %s are, with %j, %s', (input, output, options, verdict) => {
+    const format = 'CreateTime:@\tPartition:0\tOffset:@\ttrace:@\tk\t{"n":%}'
+    expect(verdictOf('key', lines(format, input), lines(format, output), options)).toBe(verdict)
+  })
+
+  it('may differ in the bytes that a tool has replaced', () => {
+    const dump = (topic: string) => lines(`{"topic":"${topic}","key":"\\ufffd","value":"x","partition":0,"offset":@}`)
+    expect(verdictOf('key', dump('in'), dump('out'))).toBe('unknown')
+  })
+})
+
+describe('a separator that is not read', () => {
+  it('gives no false alarm between headers', () => {
+    const dump = (topic: string) => lines(`Partition:0\tOffset:@\tid:%;src:${topic}\tk\t{}`)
+    const expected = { verdict: 'unknown', reason: expect.stringContaining('headers.separator') }
+    expect(check(dump('in'), dump('out'), { id: 'headers.id', drained: true })).toMatchObject(expected)
+  })
+
+  it.each(['key', 'value.id', 'headers.id'])('is named if the %s is not found', id => {
+    const error = expect.objectContaining({ hint: expect.stringContaining('" | "') })
+    expect(() => check(lines('Partition:0 | Offset:@ | k% | {"id":%}'), '', { id })).toThrow(error)
   })
 })
 

@@ -8,6 +8,7 @@ import { type ComparedDumps, dumpFindings, placeOf } from './dump-findings.ts'
 import { checkPairs } from './check-pairs.ts'
 import { Pairing } from './pair-records.ts'
 import { type Dump, IdTable, readDump } from './read-dump.ts'
+import { inputsSharingAnId } from './shared-ids.ts'
 import { coded, deriveVerdict, reasonIn, type UnknownReason } from '../../../../checkers/verdict.ts'
 
 /** @throws TrialError('input') */
@@ -33,7 +34,11 @@ export function checkDumps(request: CheckRequest, files: DumpFiles, report: (pro
   const context = { guarantees: guaranteesFor(request.guarantees), drained: true, logStart: {} }
   const { counts, bad, found, ...ofChecker } = checkPairs(pairs, semantics, context)
   const isInvalid = Object.values(bad).some(instances => instances > 0)
-  const why = coded('malformed-history', ofColumns) ?? reasonIn(ofChecker) ?? whyUnknown(dumps, isInvalid)
+  const why =
+    coded('malformed-history', ofColumns) ??
+    reasonIn(ofChecker) ??
+    whyUnknown(dumps, isInvalid) ??
+    (isInvalid ? undefined : coded('malformed-history', whyIdIsAmbiguous(dumps)))
   const verdict = deriveVerdict({ findings: [], bad, ...why })
   const findings = dumpFindings(found, dumps)
   const outcome: CheckOutcome = {
@@ -61,7 +66,7 @@ function whyColumnsAreInDoubt({ input, output, pairing }: ComparedDumps): string
     `${hasOneId ? `All ${input.records} inputs have the same id` : 'No output has the id of an input'}, so the ` +
     `columns may have been misread. ${guessed.map(({ path, guess }) => `In '${path}', ${guess}. `).join('')}` +
     'Dump the topics with `kcat -C -J -e`, or with print.partition=true, print.headers=true, print.key=true and ' +
-    'the default key.separator in the console consumer.'
+    'the default key.separator and headers.separator in the console consumer.'
   )
 }
 
@@ -84,6 +89,19 @@ function whyUnknown({ input, output, pairing }: ComparedDumps, isInvalid: boolea
       `Both dumps are equal byte for byte, as if ${listed(input.topics)} was dumped twice.`,
     )
   return undefined
+}
+
+function whyIdIsAmbiguous(dumps: ComparedDumps): string | undefined {
+  const sharing = inputsSharingAnId(dumps)
+  if (sharing === undefined) return undefined
+  const { path, id } = dumps.input
+  const isLossy = sharing.every(({ content }) => content === undefined)
+  return (
+    `The inputs in lines ${sharing[0].line} and ${sharing[1].line} of '${path}' have the same ${id}, but ` +
+    `${isLossy ? 'may differ in bytes that the dump has replaced with U+FFFD' : 'are different records'}, so a ` +
+    'duplicate of one would hide the loss of the other. Give --id a field that is unique. If this one is, dump the ' +
+    'topics with `kcat -C -J -e`.'
+  )
 }
 
 function notesOf({ input, output, pairing: { inputs, hasMatch } }: ComparedDumps, hasUnexpected: boolean): string[] {

@@ -103,6 +103,12 @@ function leadingMetadata(columns: string): string | undefined {
   return isMetadataColumn(first) ? first : undefined
 }
 
+/** The signs after the first column of metadata, if the whole line was taken for a value. */
+export function unreadSeparatorOf({ text, value }: DumpRecord): string | undefined {
+  const column = value === text ? leadingMetadata(text) : undefined
+  return column && /^[^\w{["]{1,16}/.exec(text.slice(column.length))?.[0]
+}
+
 /**
  * The console consumer prints its `key.separator` after each column of metadata, too, which shows how long it is.
  * @param ending the last sign before the value, with its spaces
@@ -145,16 +151,19 @@ function ofColumns({ text, line, hasMetadata, isUnterminated }: DumpEntry, readi
     )
   const hasHeaders = before === 2 || (before === 1 && (wantsHeaders || columns[0] === 'NO_HEADERS'))
   const key = before > Number(hasHeaders) ? columns[before - 1] : undefined
+  const headers = hasHeaders && (wantsHeaders || isText) ? headersOfColumn(columns[0]!) : undefined
   return {
     line,
     text,
     format: hasMetadata ? 'columns' : 'values',
     partition: numberOf('Partition:'),
     offset: numberOf('Offset:'),
-    headers: hasHeaders && wantsHeaders ? headersOfColumn(columns[0]!) : undefined,
+    headers,
     key: key === 'null' ? null : key,
     value: data ?? (isText ? value : null),
-    guess: guessOf(columns.slice(0, before), isText && !hasMetadata, reading),
+    guess:
+      guessOf(columns.slice(0, before), isText && !hasMetadata, reading) ??
+      (wantsHeaders ? guessOfHeaders(headers) : undefined),
   } satisfies DumpRecord
 }
 
@@ -167,6 +176,12 @@ function guessOf(before: readonly string[], isPlainText: boolean, reading: DumpR
   // Headers are printed as `name:value`, and a key may look the same.
   if (before.length !== 1 || !/^[^{[].*:/.test(before[0]!)) return undefined
   return `the only column before the value was taken for the ${reading.wantsHeaders ? 'headers' : 'key'}`
+}
+
+/** With another `headers.separator`, the first header seems to have all others in its value. */
+function guessOfHeaders(headers: Record<string, string> = {}): string | undefined {
+  const mayBeJoined = Object.values(headers).some(value => /\W[\w.-]+:/.test(value))
+  return mayBeJoined ? 'only commas were taken to separate the headers' : undefined
 }
 
 const headersOfColumn = (column: string): Record<string, string> =>

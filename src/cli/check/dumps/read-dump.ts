@@ -19,6 +19,8 @@ export interface DumpPartition {
 export interface KeptRecord {
   /** The number that `IdTable` has given to its id. */
   readonly id: number
+  /** See `IdField.contentOf`. */
+  readonly content: number | undefined
   readonly of: DumpPartition
   readonly offset: number | undefined
   readonly line: number
@@ -87,7 +89,8 @@ export function readDump(file: DumpFile, table: IdTable, keepsTombstones: boolea
       else {
         guess ??= record.guess
         const of = partitionOf(record, byName, path)
-        of.records.push({ id: table.numberOf(id), of, offset: wholeNumberOf(record, 'offset', path), line })
+        const offset = wholeNumberOf(record, 'offset', path)
+        of.records.push({ id: table.numberOf(id), content: field.contentOf(record), of, offset, line })
       }
     }
   if (other.total !== undefined && other.total !== seen) {

@@ -1,11 +1,11 @@
 /** Finds the id of a record in a dump. Ids are compared as text, since keys and headers cannot hold numbers. */
-import { createHash } from 'node:crypto'
+import { createHash, hash } from 'node:crypto'
 import { exactJson, WrittenNumber } from '../../../base/exact-json.ts'
 import { shortened } from '../../../base/shortened.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import { headersOf } from '../../../service/feeds/samples/read-samples.ts'
 import type { DumpFile } from '../check-request.ts'
-import { type DumpRecord, type DumpReading, recordsOf, USE_KCAT_JSON } from './dump-record.ts'
+import { type DumpRecord, type DumpReading, recordsOf, unreadSeparatorOf, USE_KCAT_JSON } from './dump-record.ts'
 import { exactStructureOf, mayHaveSchemaPrefix, structureOf } from './structure-of.ts'
 
 /** A longer id is kept as its beginning and its hash. */
@@ -13,6 +13,7 @@ const LONGEST_ID = 80
 const LISTED_FIELDS = 8
 const SEARCHED_DEPTH = 8
 const NUMBER = /-?\d[\d.eE+-]*/g
+const MAY_BE_ROUNDED = /[\d.]{16}/
 
 export class IdField {
   readonly reading: DumpReading
@@ -46,6 +47,20 @@ export class IdField {
     return `${text.slice(0, LONGEST_ID / 2)}…${createHash('sha256').update(text, 'utf16le').digest('base64')}`
   }
 
+  /**
+   * A hash of the key and the value. Headers count only if they may hold the id or a part of it, because a record that
+   * is sent again often has a new trace header. Undefined: the tool has replaced bytes that are not UTF-8, as rpk does.
+   */
+  contentOf(record: DumpRecord): number | undefined {
+    const isParsed = [record.key, record.value].some(part => typeof (part ?? '') !== 'string')
+    const { key, value, headers, format } = isParsed && MAY_BE_ROUNDED.test(record.text) ? this.exactly(record) : record
+    // If the id is plain text in columns, its beginning may have been taken for the headers.
+    const isCut = this.file.id === 'value' && format !== 'json' && typeof value === 'string'
+    const parts = [key, value, this.part === 'headers' || isCut ? headersOf(headers) : null]
+    const text = parts.map(part => (typeof part === 'string' ? part : exactJson(part ?? null))).join('\t')
+    return text.includes('\ufffd') ? undefined : hash('sha1', Buffer.from(text, 'utf16le'), 'buffer').readInt32BE()
+  }
+
   missingIn(record: DumpRecord): TrialError {
     const { path, id } = this.file
     return new TrialError('input', `the record in line ${record.line} of '${path}' has no ${id}`, this.hintFor(record))
@@ -54,6 +69,9 @@ export class IdField {
   /** The hint names fields, but no values, which may be confidential. */
   private hintFor(record: DumpRecord): string {
     const { part, reading } = this
+    const separator = unreadSeparatorOf(record)
+    if (separator !== undefined)
+      return `the key.separator ${JSON.stringify(separator)} cannot be read; use the default, or ${USE_KCAT_JSON}`
     const parts = { value: record.value, key: record.key, headers: headersOf(record.headers) }
     const paths = pathsTo((this.names.at(-1) ?? part).toLowerCase(), parts, reading, SEARCHED_DEPTH)
     if (paths.length > 0)
@@ -76,16 +94,19 @@ export class IdField {
     return `its value is no JSON object; ${advice}take the id from the key or a header`
   }
 
-  /** Reads the record again, with all digits of its numbers. */
   private exactId(record: DumpRecord): string {
+    return exactJson(fieldOf(this.partOf(this.exactly(record)), this.names, this.exactReading))
+  }
+
+  /** Reads the record again, with all digits of its numbers. */
+  private exactly(record: DumpRecord): DumpRecord {
     const entry = {
       text: record.text,
       line: record.line,
       hasMetadata: record.format === 'columns',
       isUnterminated: false,
     }
-    const exact = record.isExact ? record : recordsOf(entry, this.exactReading)[0]!
-    return exactJson(fieldOf(this.partOf(exact), this.names, this.exactReading))
+    return record.isExact ? record : recordsOf(entry, this.exactReading)[0]!
   }
 
   private partOf(record: DumpRecord): unknown {
