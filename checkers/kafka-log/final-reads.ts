@@ -3,6 +3,7 @@
  * final readers of a history. `find-final-reads.ts` compares each of them with the log.
  */
 import type { Json, Operation } from '../../src/history/operation.ts'
+import { LastPolls } from './last-polls.ts'
 import { lacksResult } from './missing-results.ts'
 import type { NameTable } from './name-table.ts'
 import { keysOf, readerOf, rebalancedKeys } from './operation-parts.ts'
@@ -55,9 +56,10 @@ export class FinalReads {
   private readonly drainedAnew = new Set<number>()
   /** By reader: the invocation of its last marked poll, unless that poll succeeded. */
   private readonly unfinished = new Map<string | number, number>()
-  /** The last invocation of a successful poll, and of a successful marked one. */
-  private lastPoll = -1
-  private lastMarkedPoll = -1
+  private readonly lastPolls = new LastPolls()
+  private hasCommittedPoll = false
+  /** Records were returned to a poll without an isolation level, or to a transaction without read_committed. */
+  private needsDefaultIsolation = false
   private endsUncommitted = false
   private hasOrdinaryDrain = false
 
@@ -75,6 +77,11 @@ export class FinalReads {
       : { read: READ, drained: DRAINED }
   }
 
+  /** True if the history itself says that its polls are read_committed, apart from those that say otherwise. */
+  get saysReadCommitted(): boolean {
+    return this.hasCommittedPoll && !this.needsDefaultIsolation
+  }
+
   /** Takes an `assign`, `subscribe`, `unsubscribe`, `seek` or `reset`. */
   move(operation: Operation, at: number): void {
     const { f, type, value } = operation
@@ -87,6 +94,7 @@ export class FinalReads {
     const hasFailed = type === 'fail' || type === 'info'
     const isMove = f === 'seek' || f === 'reset'
     if (!isMove) reader.subscription = f === 'subscribe' && !hasFailed ? (keys ?? []) : undefined
+    if (!isMove) this.lastPolls.assign(id, f === 'assign' && !hasFailed ? keys : undefined)
     if (!isMove || hasFailed || keys === undefined) reader.readings.clear()
     reader.last = undefined
     const movesGroup = isMove && reader.subscription !== undefined
@@ -114,6 +122,8 @@ export class FinalReads {
   poll(operation: Operation, invoked: number, at: number, { keys, records, count }: PolledRecords): number {
     const isCommitted = !isUncommitted(operation)
     const committed = isCommitted ? READ_COMMITTED : 0
+    if (operation['isolation'] === 'read_committed') this.hasCommittedPoll = true
+    else if (count > 0 && (isCommitted || operation.f !== 'poll')) this.needsDefaultIsolation = true
     // `replica`: the poll went to this follower, which may lag behind the leader.
     if (operation['replica'] !== undefined || (operation.f !== 'poll' && count === 0)) return committed
     const isDrain = operation['drain'] === true
@@ -124,8 +134,7 @@ export class FinalReads {
     const id = readerOf(operation)
     const reader = this.readers.get(id)
     if (operation.type === 'ok') {
-      this.lastPoll = Math.max(this.lastPoll, invoked)
-      if (isDrain) this.lastMarkedPoll = Math.max(this.lastMarkedPoll, invoked)
+      this.lastPolls.poll(id, invoked, isDrain)
       if (isDrain || this.unfinished.get(id) === invoked) this.unfinished.delete(id)
     } else if (isDrain) this.unfinished.set(id, invoked)
     if (isDrain) {
@@ -172,8 +181,9 @@ export class FinalReads {
   /** Returns, for the name of a partition, the position at which the last poll of its final reads was invoked. */
   ends(partitions: readonly number[]): (name: number) => number {
     const reads = this.marked(partitions)
-    const last = this.lastMarkedPoll === -1 ? this.lastPoll : this.lastMarkedPoll
-    return name => reads.get(name)?.reduce((most, one) => Math.max(most, one.last.invoked), -1) ?? last
+    const lastOf = this.lastPolls.ends()
+    return name =>
+      reads.get(name)?.reduce((most, one) => Math.max(most, one.last.invoked), -1) ?? lastOf(this.names.text(name))
   }
 
   /** By partition name: the reads that end with a successful poll of the drain. `partitions`: all their names. */

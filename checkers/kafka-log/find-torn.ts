@@ -38,12 +38,7 @@ export function findTorn(scan: Scan, story: Story, context: CheckContext, found:
   let unchecked: SendRecord | undefined
   for (let first = 0, end = 0; first < sends.count; first = end) {
     end = scan.endOfSends(sends.transactions[first]!)
-    if (
-      end - first < 2 ||
-      scan.transactions.isBatch(sends.transactions[first]!) ||
-      sends.outcomes[first] === FAILED ||
-      mayBeHalfWritten(scan, context, first, end)
-    )
+    if (end - first < 2 || scan.transactions.isBatch(sends.transactions[first]!) || sends.outcomes[first] === FAILED)
       continue
     let present = 0
     for (let send = first; send < end; send++) if (isThere(send)) present++
@@ -53,6 +48,10 @@ export function findTorn(scan: Scan, story: Story, context: CheckContext, found:
     const there = checked.filter(({ number }) => isThere(number))
     if (there.length === 0) continue
     const overdue = checked.filter(isOverdue)
+    if (mayBeHalfWritten(scan, context, first, end)) {
+      if (overdue.length > 0) found.add('torn-transaction', () => torn(scan, story, there, overdue), 'never')
+      continue
+    }
     const missing = overdue.filter(send => !mayCommitLate(send, there))
     // The report prefers transactions with an acknowledged commit.
     const priority = sends.outcomes[first] === ACKNOWLEDGED ? 1 : 0

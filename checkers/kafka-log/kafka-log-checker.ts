@@ -62,8 +62,9 @@ export class KafkaLogCheck implements HistoryCheck {
   }
 
   finish(): CheckResult {
-    const { scan, context } = this
+    const { scan } = this
     scan.finish()
+    const context = withRecordedIsolation(this.context, scan)
     const found = new FindingCollector('kafka-log', context.guarantees)
     const { repeated } = scan.sends
     if (repeated !== undefined)
@@ -98,6 +99,13 @@ export class KafkaLogCheck implements HistoryCheck {
     ].filter(why => why !== undefined)
     return found.result(reworded(reasons[0], () => reasons.map(({ reason }) => reason).join(' ')))
   }
+}
+
+/** The isolation level that the polls of a recorded history name overrules that of the options. */
+function withRecordedIsolation(context: CheckContext, { finals }: Scan): CheckContext {
+  if (context.isRecorded !== true || !finals.saysReadCommitted) return context
+  const { guarantees } = context
+  return { ...context, guarantees: { ...guarantees, config: { ...guarantees.config, isolation: 'read_committed' } } }
 }
 
 /** Operations about topics that are checked, besides sends and polls. */

@@ -116,7 +116,7 @@ function verdictOf(history: Iterable<HistoryEvent>, options: CheckHistoryOptions
     results,
     operations,
     independent,
-    warnings: [...notes.map(withPlaces), ...unused],
+    warnings: [...notes.map(note => withOptionNames(withPlaces(note))), ...unused],
   }
 }
 

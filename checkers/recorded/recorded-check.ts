@@ -2,14 +2,14 @@
  * One check of a recorded history, for `trial check` and `checkHistory`: passes each operation to every checker, and
  * merges their results. The history stays in memory only if a checker or the caller needs all of it at once.
  */
-import { count } from '../../src/base/words.ts'
+import { count, listed } from '../../src/base/words.ts'
 import type { HistoryReader } from '../../src/history/history-reader.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import { mergeVerdicts } from '../compose.ts'
 import type { CheckContext, CheckResult, Verdict } from '../contract.ts'
 import { guaranteesFor } from '../guarantees.ts'
 import { IndependenceTest } from '../independent.ts'
-import type { CheckSettings } from './check-settings.ts'
+import { type CheckSettings, DEFAULT_CHECKER } from './check-settings.ts'
 import { CheckedOperations } from './checked-operations.ts'
 import { beginCheck, type RunningCheck } from './running-check.ts'
 import { selectCheckers } from './select-checkers.ts'
@@ -113,6 +113,8 @@ export class RecordedCheck {
           : nothingToCheck(check.name),
       )
     }
+    if (!this.isOfTrial && this.settings.guarantees.isolation === 'read_uncommitted')
+      notes.push(...results.flatMap(isolationNotes))
     return withVerdict()
   }
 }
@@ -134,6 +136,16 @@ export function contextOf(settings: CheckSettings, expired: () => boolean): Chec
     ...(settings.versionOrders === undefined ? {} : { versionOrders: settings.versionOrders }),
     ...(settings.consistencyModel === undefined ? {} : { consistencyModel: settings.consistencyModel }),
   }
+}
+
+/** The default isolation level allows these anomalies, which a user who has forgotten the option should learn. */
+function isolationNotes({ checker, bad, owed }: CheckResult): string[] {
+  const allowed = ['torn-transaction', 'aborted-read', 'precommitted-read'].filter(anomaly => bad?.[anomaly] === 0)
+  if (checker !== DEFAULT_CHECKER || owed !== undefined || allowed.length === 0) return []
+  return [
+    `Polls that name no isolation level count as read_uncommitted, which may allow ${listed(allowed)}. ` +
+      'If the consumers used read_committed, say so with --isolation.',
+  ]
 }
 
 /** An empty file, or a recorder that recorded nothing, proves nothing: the verdict is `unknown`. */

@@ -4,6 +4,7 @@
  * workload.
  */
 import { describe, expect, it } from 'vitest'
+import { checkHistory } from '../../../checkers/recorded/check-history.ts'
 import type { Json } from '../../../src/history/operation.ts'
 import { HistoryBuilder, checkLog, KEY, type Setting, summary } from '../history-fixture.ts'
 
@@ -181,11 +182,15 @@ describe('a transaction of unknown outcome with a record that the final read lac
       .move(9, 'assign', 'y')
   const y = { y: '0:b 1:c' }
   const between: Build = h => h.drain({}, 8).drain(y, 9).drain({}, 9)
+  const inTurn: Build = h => h.drain({}, 8).move(8, 'assign', 'y').drain(y, 8).drain({}, 8)
 
   it.each<[string, string, Build, Setting?]>([
     ['unknown', 'it may have committed between the final reads', between],
     ['unknown', 'those reads have no marks', h => h.poll(8, {}).poll(9, y).poll(9, {}), { isReadToEnd: true }],
     ['unknown', 'only read_uncommitted saw it before', h => between(h.poll(3, y, uncommitted))],
+    ['unknown', 'one reader read the partitions in turn', inTurn],
+    ['invalid', 'that reader came back', h => inTurn(h).op(8, 'assign', ['x'], ['x']).drain({}, 8)],
+    ['invalid', 'a reader of unknown partitions came later', h => inTurn(h).drain({}, 7)],
     ['invalid', 'a reader saw it before', h => between(h.poll(3, y))],
     ['invalid', 'the final read was repeated', h => between(h).drain({}, 8)],
     ['invalid', 'the final read got a later offset', h => h.drain({ x: '2:d' }, 8).drain(y, 9)],
@@ -195,6 +200,18 @@ describe('a transaction of unknown outcome with a record that the final read lac
     const result = checkLog(build(sent()).operations, { config: committed, isRecorded: true, ...setting })
     const bad = verdict === 'invalid' ? { 'torn-transaction': 1 } : {}
     expect([result.verdict, summary(result).bad]).toEqual([verdict, bad])
+  })
+
+  it.each<[string, string, number, Build]>([
+    ['invalid', 'its polls say read_committed', 0, h => h.poll(9, y, committed)],
+    ['invalid', 'its polls name both levels', 0, h => h.poll(3, y, uncommitted).poll(9, y, committed)],
+    ['valid', 'its polls name no level', 1, h => h.poll(9, y)],
+  ])('is %s without the option `isolation` if %s, with %i notes', (verdict, _, notes, build) => {
+    const result = checkHistory(build(sent()).poll(8, {}).operations, { drained: true })
+    expect([result.verdict, result.warnings]).toEqual([
+      verdict,
+      Array(notes).fill(expect.stringContaining('isolation')),
+    ])
   })
 })
 
