@@ -38,6 +38,7 @@ it.each([
   ['', 'ssl.ca.location=ca.crt'],
   [SSL, 'ssl.trustore.location=ca.crt'],
   [SSL, 'ssl.enabled.protocol=TLSv1.3'],
+  [SSL, 'tls.enabled.protocols=TLSv1.3'],
   [SSL, 'ssl.crl.location=missing'],
   [SSL, 'ssl.crl.location=client.properties'],
   [SSL, 'ssl.enabled.protocols=TLSv1.1'],
@@ -53,6 +54,10 @@ it.each([
   [SSL, 'ssl.truststore.type=PKCS11'],
 ])('after %j, %s is refused', (before, line) => {
   expect(() => accessWith([before, line])).toThrow(trialError('input', nameOf(line)))
+})
+
+it.each(['ssl.clr.location', 'ssl.location.crl'])('%s is taken for the name with the same letters', name => {
+  expect(() => accessWith([SSL, `${name}=a`])).toThrow(trialError('input', 'ssl.crl.location'))
 })
 
 it.each(['security protocol=SSL', 'export security.protocol="SASL_SSL"', '-X security.protocol=ssl'])(
@@ -80,6 +85,10 @@ it.each([
   [SSL, 'ssl.providers=default, legacy'],
   [SSL, 'ssl.certificate.location=client.crt'],
   [SSL, 'ssl.truststore.password=other'],
+  [SSL, 'admin.ssl.enabled.protocols=TLSv1.3'],
+  [SSL, 'KAFKA_SASL_MECHANISM=PLAIN'],
+  [SSL, 'tls.version=1.3'],
+  ['security.protocol=PLAINTEXT', 'admin.security.protocol=SSL'],
   [SSL, 'sasl.kerberos.service.name=kafka'],
   [SSL, 'security.inter.broker.protocol=PLAINTEXT'],
   ['security.protocol=PLAINTEXT', 'ssl.ca.location=ca.crt'],
@@ -148,6 +157,13 @@ describe('a TLS server', LONG, () => {
     ['ssl.sigalgs.list=RSA-PSS+SHA256'],
   ])('gets no request if it violates %j', async (settings, options) => {
     expect(await connectWith(settings, options)).toMatchObject({ received: [], error: { problem: 'tls' } })
+  })
+
+  it('is refused with a hint at the revocation list if only its own certificate is trusted', async () => {
+    const { error } = await connectWith('ssl.crl.location=other.crl\nssl.ca.location=broker.crt', {
+      cert: read('broker.crt'),
+    })
+    expect(error).toMatchObject({ hint: expect.stringContaining('ssl.crl.location') })
   })
 
   it.each<[string, string, TlsOptions?]>([

@@ -17,7 +17,7 @@ import { authenticate } from './sasl-client.ts'
 export const TIMEOUT_MS = 10_000
 const CHECK_PROTOCOL = 'check that security.protocol in the file of --command-config is that of this listener'
 const CHECK_REVOCATION_LISTS =
-  'that file needs a current list from each authority of the chain, and the root authority must be trusted'
+  'ssl.crl.location needs a current list from each authority of the chain, and the root authority must be trusted'
 const CHECK_ALGORITHMS =
   'check that the broker supports ssl.enabled.protocols, ssl.protocol, ssl.cipher.suites, ssl.curves.list and ' +
   'ssl.sigalgs.list, and whether it requires a client certificate'
@@ -207,7 +207,10 @@ export class BrokerConnection {
         return new BrokerError('tls', sentence, CHECK_REVOCATION_LISTS)
       }
       const isOfHost = code === 'ERR_TLS_CERT_ALTNAME_INVALID'
-      const hint = isOfHost ? 'connect by a name that it has' : 'name its authority in ssl.truststore.location'
+      const ofLists = this.options.tls?.context.crl === undefined ? '' : `; ${CHECK_REVOCATION_LISTS}`
+      const hint = isOfHost
+        ? 'connect by a name that it has'
+        : `name its authority in ssl.truststore.location${ofLists}`
       const what = isOfHost ? 'is for another host' : `is not trusted (${code})`
       return new BrokerError('tls', `the certificate of ${name} ${what}`, hint)
     }

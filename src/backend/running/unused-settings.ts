@@ -4,7 +4,9 @@ import { errorAt, type PlacedValue, type PlacedValues, placeText } from '../../f
 import { TRUST_SETTINGS } from './tls-settings.ts'
 
 const PROTOCOL = 'security.protocol'
-const SECURITY_SETTING = /^(?:ssl|sasl|security)[._-]/i
+const SECURITY_SETTING = /^(?:ssl|tls|sasl|security)[._-]/i
+/** As in `admin.ssl.protocol`. It may be meant for another client, such as that of a schema registry. */
+const PREFIXED_SETTING = /[._-](?:ssl|tls|sasl)[._-]/i
 /** As in `producer.security.protocol` or `KAFKA_SECURITY_PROTOCOL`. */
 const PREFIXED_PROTOCOL = /security[._-]?protocol$/i
 /** A name ends at its first space, so the value of `export security.protocol=SSL` has the rest of that line. */
@@ -46,7 +48,9 @@ export function checkUnusedSettings(settings: PlacedValues, read: ReadonlySet<st
   // However its name is spelled, such a value shows that the user does not expect the default, PLAINTEXT.
   const secure = settings.has(PROTOCOL) ? undefined : unused.find(({ text }) => SECURE_PROTOCOL.test(text()))
   if (secure !== undefined) throw lacksProtocol(secure, 'names a security protocol')
-  const ignored = unused.filter(({ label }) => SECURITY_SETTING.test(label))
+  const ignored = unused.filter(({ label }) =>
+    [SECURITY_SETTING, PREFIXED_SETTING, PREFIXED_PROTOCOL].some(name => name.test(label)),
+  )
   return ignored.map(setting => {
     const { place, label } = setting
     if (usesTls) refuseUnsupported(setting)

@@ -84,9 +84,14 @@ const MISPLACED: Readonly<Record<string, string>> = {
 }
 
 const lettersOf = (name: string): string => name.toLowerCase().replace(/[^a-z]/g, '')
+const sortedLettersOf = (name: string): string => [...lettersOf(name)].sort().join('')
 
 /** The name among `used` that was probably meant. */
 export function meantName(name: string, used: readonly string[]): string | undefined {
+  // Two swapped letters count as two differences, so `closest` may prefer another name.
+  const letters = sortedLettersOf(name)
+  const reordered = used.find(one => sortedLettersOf(one) === letters)
+  if (reordered !== undefined) return reordered
   const near = closest(name.replace(/[_-]/g, '.'), used)
   if (near === undefined) return undefined
   // `closest` allows a third of the letters to differ, as they do between many of Kafka's own names.
