@@ -13,7 +13,7 @@ import { ADD_RECORDS, sendsOf } from './batches.ts'
 import { type Candidate, candidatesOf, halvesOf } from './candidates.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { INTERRUPTED } from '../core/subject.ts'
-import { experimentWith, isSharedRow, kindOf, listsAll } from './run-findings.ts'
+import { experimentWith, isOfWholeRun, isSharedRow, kindOf, listsAll } from './run-findings.ts'
 import { commitsRarely } from './record-waits.ts'
 import type { ProcessRun } from './run-processes.ts'
 import { shrinkBatches } from './shrink-batches.ts'
@@ -120,7 +120,12 @@ class Confirmation {
     const { finding, input, experiments, conditions } = this.smallest
     // The experiments of a run share the keys of an API, and a key shows only its first violation.
     const namesRecords = this.how.isDefaultCheck && !isSharedRow(finding) && !callEvidenceOf(finding) && !this.isStall
-    if (namesRecords && experiments.length === 1 && (input ?? conditions) === undefined)
+    if (
+      namesRecords &&
+      !isOfWholeRun(finding.anomaly) &&
+      experiments.length === 1 &&
+      (input ?? conditions) === undefined
+    )
       await this.repeatInSharedRuns(experiments[0]!)
     while (this.smallest.runs < RUNS && !this.isEnough)
       this.count(Number(this.sameFailureIn(await this.runAgain(experiments)) !== undefined), 1)

@@ -43,6 +43,9 @@ export function experimentOf(run: ProcessRun, finding: Finding): number | undefi
   return found.length > 0 ? Math.min(...found) : ids.some(id => faultFree.has(id)) ? -1 : undefined
 }
 
+/** A limit applies to a whole run, so its one finding names a record only as an example. */
+export const isOfWholeRun = (anomaly: string): boolean => anomaly === 'limit-exceeded'
+
 /** Whether the result lists every finding of this anomaly. A result keeps only the first few. */
 export const listsAll = (run: ProcessRun, anomaly: string): boolean =>
   run.result.results.reduce((sum, { bad }) => sum + (bad?.[anomaly] ?? 0), 0) <=
@@ -60,7 +63,10 @@ export function triedIn(run: ProcessRun, verdict: ExperimentResult['verdict']): 
   // The other experiments have passed if the check was complete, and each finding belongs to a single experiment.
   const areOthersValid =
     run.result.results.every(({ reason }) => reason === undefined) &&
-    located.every(({ finding, at }) => at !== undefined && at >= 0 && listsAll(run, finding.anomaly))
+    located.every(
+      ({ finding, at }) =>
+        at !== undefined && at >= 0 && !isOfWholeRun(finding.anomaly) && listsAll(run, finding.anomaly),
+    )
   const { conditions } = run.plan
   return run.finished.map(({ experiment, isInjected, seconds }, index) => {
     const failure = failureAt(index)

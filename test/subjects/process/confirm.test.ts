@@ -93,6 +93,24 @@ describe('the confirmation of a loss', () => {
   })
 })
 
+it('repeats an exceeded limit in runs of their own, because a run has one finding for all its experiments', async () => {
+  const runExceeding = (experiments: number) => {
+    const findings = [{ anomaly: 'limit-exceeded', status: 'bad', evidence: { id: 0 } }]
+    return { ...runLosing(Array(experiments).fill(0)), result: { findings, results: [] } } as unknown as ProcessRun
+  }
+  const found = runExceeding(1)
+  const sizes: number[] = []
+  const confirmed = await confirm(found, failuresOf(found)[0]!, {
+    isDefaultCheck: true,
+    shrinks: false,
+    async run({ experiments }) {
+      sizes.push(experiments.length)
+      return runExceeding(experiments.length)
+    },
+  })
+  expect([confirmed.failed, sizes]).toEqual([5, [1, 1, 1, 1, 1]])
+})
+
 it('confirms a broken promise of an API by another one, in runs of their own', async () => {
   const runBreaking = (anomaly: string) => {
     const findings = [{ anomaly, status: 'bad', isBuiltIn: true, evidence: { id: 0, impossible: { id: 0 } } }]
