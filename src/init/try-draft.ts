@@ -20,6 +20,8 @@ import { entitiesOf, firstKinds, hasOnlyLaterSteps } from './records/draft-entit
 
 /** This dummy topic is fed while no input is known, because a definition needs a feed. */
 export const NO_TOPIC = 'trial-init'
+/** The feed of a config file that was written before any topic was known. */
+export const PLACEHOLDER_TOPIC = 'YOUR_TOPIC'
 const RECORDS_PER_TOPIC = 4
 export const MAX_ROUTES = 8
 /** Limits the wait after the last record, since the service may never read the feeds, or may fail for ever. */

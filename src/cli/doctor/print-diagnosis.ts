@@ -25,6 +25,8 @@ export function printStages({ service, verdict, reason, stages }: Diagnosis, out
   output.line(reason === undefined ? answer : `${answer}: ${reason}`)
   for (const state of ['passed', 'skipped', 'failed'] as const)
     printFact(state, stages.flatMap(one => (one.state === state ? one.stage : [])).join(', '), output)
+  if (verdict !== 'valid' && stages.length > 0 && stages.every(({ state }) => state === 'passed'))
+    printFact('failed', 'the check of its results', output)
 }
 
 /** What may hide a part of the service's work. */

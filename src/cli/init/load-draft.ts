@@ -4,14 +4,14 @@ import type { TrialError } from '../../base/trial-error.ts'
 import { configText } from '../../init/config-text.ts'
 import type { Draft } from '../../init/draft.ts'
 import { commandOf } from '../../init/try-command.ts'
-import { type ConfigPlace, workloadOf } from '../../init/try-draft.ts'
+import { type ConfigPlace, PLACEHOLDER_TOPIC, workloadOf } from '../../init/try-draft.ts'
 import { writeConfig } from './draft-file.ts'
 
 /** A definition with an `entry` must have some input, so it gets a placeholder until a topic is known. */
 export const withInput = (draft: Draft): Draft =>
   draft.command !== undefined || draft.feeds.length > 0 || 'requests' in draft.fields
     ? draft
-    : { ...draft, feeds: [{ topic: 'YOUR_TOPIC', fields: {} }] }
+    : { ...draft, feeds: [{ topic: PLACEHOLDER_TOPIC, fields: {} }] }
 
 /** @returns undefined if the draft loads */
 export async function whyNotLoaded(draft: Draft, place: ConfigPlace): Promise<string | undefined> {

@@ -9,6 +9,7 @@ import type { Observed } from '../draft.ts'
 import { hasSideEffects, workingTopics } from '../progress.ts'
 import { openProject } from '../project.ts'
 import { failedStage, inputsOf, passedStages, type Stage } from '../stages.ts'
+import { PLACEHOLDER_TOPIC } from '../try-draft.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { repositoryOf } from '../../service/project-files.ts'
 import { type Advice, adviceFor, isUnset, setupAdvice } from './advice.ts'
@@ -147,6 +148,10 @@ function whyFailed(stage: Stage | undefined, observed: Observed, reason = ''): s
     case 'connected':
       return 'it did not connect to Kafka'
     case 'subscribed':
+      if (inputs.topics.includes(PLACEHOLDER_TOPIC)) {
+        const read = listed([...topics.reads]) || 'no topic'
+        return `it subscribed to ${read}, and \`feeds\` still has the placeholder ${PLACEHOLDER_TOPIC}`
+      }
       return `it did not subscribe to ${listed(inputs.topics.filter(topic => !topics.reads.has(topic))) || 'any topic'}`
     case 'fetched':
       return `it fetched no record of ${listed(inputs.topics)}`

@@ -205,3 +205,10 @@ it('does not call a service working that only writes dead letters', NIGHTLY, asy
   const handler = "await producer.send({ topic: 'parcels-dlq', messages: [{ value: message.value }] })"
   expect(await doctor(project({ before, handler }))).toMatchObject({ code: 2, failed: 'wrote' })
 })
+
+it('says that the feed of an unfinished config is a placeholder', LONG, async () => {
+  const result = await doctor(
+    project({}, "entry: './main.js', feeds: [{ name: 'YOUR_TOPIC' }], writes: [{ name: 'parcels' }]"),
+  )
+  expect(result).toMatchObject({ code: 2, failed: 'subscribed', reason: expect.stringContaining('placeholder') })
+})
