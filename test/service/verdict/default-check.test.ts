@@ -9,6 +9,7 @@ import { OperationLog } from '../../../src/service/operation-log.ts'
 import { idsIn } from '../../../src/service/side-effects.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { type Delivery, type Handler, idOf, type Model, outcomeOf, requestOf, verdictOf } from './model-service.ts'
+import { ON_PURPOSE } from '../../../src/service/service-finding.ts'
 import { LONG } from '../../long.ts'
 
 const bills: Handler = ({ id }, world) => world.put('bills', { id, copy: id, ttl: 1_800_000 })
@@ -52,7 +53,7 @@ describe.each([true, false])('the ids, with `sinks`: %s,', hasSinks => {
     const handle: Handler = (one, world) => one.fault === undefined && bills(one, world)
     const { findings } = await verdictOf({ handle, isFaultFree }, FAULT, hasSinks)
     expect(findings).toMatchObject([{ evidence: { accept: '' } }])
-    expect(findings[0]!.because!.includes('`samples`')).toBe(isFaultFree)
+    expect(findings[0]!.because!.includes(ON_PURPOSE)).toBe(isFaultFree)
   })
 
   it('show a result that is lost behind a marker, and account for it', async () => {
