@@ -1,6 +1,6 @@
 /**
  * Tells what a service did with each of the user's samples in a try. An update often has no id of its record, so a
- * write without ids counts for the records that the service received last. Only learners use this guess, and no verdict.
+ * write without ids counts for the records that the service received last. No verdict uses this guess.
  */
 import { groupBy } from '../base/group-by.ts'
 import type { Micros } from '../base/time.ts'

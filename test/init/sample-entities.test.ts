@@ -68,6 +68,13 @@ it('finds the rare lifecycle in a large dump, and keeps it whole', () => {
   expect(entitiesIn(orders(['0 made', ...usual, '0 void'].join(', ')))).toEqual(['o1 o202', 'o2 o3'])
 })
 
+it('keeps equal lifecycles that differ in a flag', () => {
+  const dump = [false, false, true].flatMap((isGift, n) =>
+    ['made', 'paid'].map(type => record('o', `o-${n}`, { orderId: `o-${n}`, type, isGift })),
+  )
+  expect(entitiesIn(dump)).toEqual(['o1 o2', 'o5 o6'])
+})
+
 it('keeps the first steps of a long entity', () => {
   expect(entitiesIn(orders(Array(40).fill('1 changed').join(', ')))).toEqual(['o1 o2 o3'])
 })

@@ -1,4 +1,4 @@
-/** Finds the samples that are about the same entity, such as one order, and puts them into the order of their events. */
+/** Finds the samples that are about the same entity, such as one order, and orders them as they happened. */
 import { exactJson } from '../../base/exact-json.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { Sample } from '../../service/feeds/samples/read-samples.ts'

@@ -1,4 +1,4 @@
-/** Chooses the entities that a config gets from the user's samples, and makes the plans for the records of each topic. */
+/** Chooses the entities that a config gets from the user's samples, and plans the records of each topic. */
 import { groupBy } from '../../base/group-by.ts'
 import { relationOf } from '../../service/input/sample-steps.ts'
 import { named } from '../progress.ts'
@@ -52,7 +52,9 @@ function relatedRecords(sources: readonly SampleSource[]): readonly (readonly [S
     const missed = groups.flat().flatMap(one => (isOwn(one) && !types.has(typeOf(one)) ? `${one.sample.number}` : []))
     const assumes = [
       ...(samples.length < source.samples.length
-        ? [`samples   ${samples.length} of ${source.samples.length} for ${topic ?? file}: whole entities that differ`]
+        ? [
+            `samples   ${samples.length} of ${source.samples.length} for ${topic ?? file}, without repeated or incomplete entities`,
+          ]
         : []),
       ...(missed.length > 0
         ? [`unchecked sample ${named([...new Set(missed)])} of ${file}: add a short, whole entity with such an event`]
@@ -81,6 +83,13 @@ function shortened(events: Events, typeOf: TypeOf): Events {
   return events.slice(0, Math.max(MIN_STEPS, 1 + types.findLastIndex((type, at) => types.indexOf(type) === at)))
 }
 
+const flagsIn = (data: unknown): readonly string[] =>
+  typeof data === 'object' && data !== null
+    ? Object.entries(data).flatMap(([name, inner]) =>
+        typeof inner === 'boolean' ? `${name} ${inner}` : flagsIn(inner),
+      )
+    : []
+
 /** Keeps the groups with a new type of event, and then those with a new sequence, field or word while there is room. */
 function representatives(groups: readonly Events[], typeOf: TypeOf): readonly Events[] {
   const wordsOf = (events: Events) => events.flatMap(one => [...one.words].map(pair => `${typeOf(one)} ${pair}`))
@@ -91,6 +100,7 @@ function representatives(groups: readonly Events[], typeOf: TypeOf): readonly Ev
   const typesOf = (events: Events): readonly string[] => [...new Set(events.map(typeOf))]
   const detailsOf = (events: Events): readonly string[] => [
     ...events.map((one, at) => `${events.slice(0, at + 1).map(typeOf)} ${one.fields}`),
+    ...events.flatMap(one => flagsIn(one.sample.value).map(flag => `${typeOf(one)} ${flag}`)),
     // A word that only one entity has is more likely a name than something on which the service branches.
     ...wordsOf(events).filter(word => uses.get(word)!.length > 1),
     // Unless the type changes within some entity, any word may be the type.
