@@ -275,7 +275,7 @@ const missingTopics = (names: readonly string[]): readonly Advice[] => [
  */
 function rows(symptoms: Symptoms): readonly Advice[] {
   const { observed, readWhileEmpty } = symptoms
-  const { id } = observed.records.find(record => !hasSideEffects(record)) ?? {}
+  const { id } = observed.records.find(record => !hasSideEffects(record) && !record.isFiltered) ?? {}
   const database = seededTablesOf(observed)
   if (id === undefined || database === undefined) return []
   const ofSetup =

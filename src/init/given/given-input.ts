@@ -98,8 +98,8 @@ function sourcesOf(word: string, inProject: InProject, note?: Note): readonly Sa
   if (topics.includes(undefined) || (named !== undefined && !topics.includes(named)))
     throw new TrialError(
       'input',
-      `'${file}' has samples of several topics, and ${topics.includes(undefined) ? 'some name' : `none names ${named}`}` +
-        (topics.includes(undefined) ? ' no topic' : ''),
+      `'${file}' has samples of several topics, and ` +
+        (topics.includes(undefined) ? 'some name no topic' : `none names ${named}`),
       'give each topic a file of its own: --record TOPIC=FILE',
     )
   return (named === undefined ? topics : [named]).map(topic => ({

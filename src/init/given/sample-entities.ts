@@ -52,9 +52,7 @@ function relatedRecords(sources: readonly SampleSource[]): readonly (readonly [S
     const missed = groups.flat().flatMap(one => (isOwn(one) && !types.has(typeOf(one)) ? `${one.sample.number}` : []))
     const assumes = [
       ...(samples.length < source.samples.length
-        ? [
-            `samples   ${samples.length} of ${source.samples.length} for ${topic ?? file}, without repeated or incomplete entities`,
-          ]
+        ? [`samples   ${samples.length} of ${source.samples.length} for ${topic ?? file} (each whole lifecycle once)`]
         : []),
       ...(missed.length > 0
         ? [`unchecked sample ${named([...new Set(missed)])} of ${file}: add a short, whole entity with such an event`]

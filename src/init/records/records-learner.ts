@@ -14,7 +14,7 @@ import { FeedCode } from './feed-code.ts'
 import { type Hints, hintsOf } from './hints.ts'
 import { isForFailures, regularPlaces, REPLIES, writesWithoutId } from './outcome.ts'
 import { type Learned, MAX_PROBE_MS, Probe } from './probe.ts'
-import { feedOf, isOfRecord, type RecordPlan } from './record-plan.ts'
+import { feedOf, isOfRecord, type RecordKind, type RecordPlan } from './record-plan.ts'
 import { withServiceSeed } from './service-seed.ts'
 import { type Encoding, encodingsOf } from './schemas.ts'
 import { type Change, constant, ID, isLeaf, namesOf, pathOf, type Shape, shownPath, text } from './shape.ts'
@@ -321,10 +321,13 @@ function planOf({ shape, rows, kinds = [], schema, isGiven }: Probed, before: Re
   const { key, headers } = new FeedCode(shape, { keepsUuids: true }).fields()
   const lacks = (root: string): boolean =>
     before.kinds.every(kind => ![...kind.shape].some(([path, field]) => namesOf(path)[0] === root && isLeaf(field)))
+  // The probe has sent only one sample, and a later step may have been given further rows.
+  const rowsOf = (kind: RecordKind): RecordKind['rows'] =>
+    before.samples!.entities?.length ? [...new Map([...rows, ...kind.rows].map(row => [row.path, row])).values()] : rows
   return {
     ...before,
     schema,
-    kinds: before.kinds.map(kind => ({ ...kind, shape: new Map([...kind.shape, ...seeded]), rows })),
+    kinds: before.kinds.map(kind => ({ ...kind, shape: new Map([...kind.shape, ...seeded]), rows: rowsOf(kind) })),
     samples: {
       ...before.samples,
       added: { ...(key && lacks('key') && { key }), ...(headers && lacks('headers') && { headers }) },

@@ -171,6 +171,9 @@ function needsReferences(
   // The traffic has shown no write, but a database function may have written something.
   if (baseline === undefined) return checksState && isSurvey !== true && runner.unknownReason === undefined
   if (isSurvey !== true) return true
+  // Only a reference run shows which records the service ignores, and which steps leave no id of their own.
+  const { feeds, entities = [] } = LEARNED.in(cluster.trial.outside)!
+  if (checksState && (entities.length > 0 || feeds.some(({ filtered }) => filtered))) return true
   // An id in an internal topic is no result, so only the comparison can check an aggregate that is made from it.
   const writes = messages.map(passed =>
     passed.filter(({ kind, point }) => kind === 'write' && !isAtInternalTopic(point, cluster.topics.groups)),
