@@ -21,6 +21,8 @@ export interface RowText {
 export interface TextRun {
   readonly texts: readonly RowText[]
   readonly steps: readonly ObservedStep[]
+  /** How long the service has worked on its slowest step. */
+  readonly slowestMs: number
 }
 
 /** A number or a word of the input, within a text. */
@@ -123,19 +125,19 @@ function namedFields({ id, record, request }: ObservedStep): readonly (readonly 
   return [...cellsOf({ place: '', text: '', fields: { value } })]
 }
 
-/** Whether the numbers are further apart than a counter of the process or a field of a time can be. */
+/** Whether the numbers are further apart than a counter of the process, a field of a time or a duration can be. */
 function variesWidely(runs: readonly PartsOfRun[]): boolean {
   if (runs.some(({ parts }) => parts.some(part => isDuration(part) || Number.isNaN(numberOf(part))))) return false
   // The largest of many numbers may be the duration of the first step, which also opens the connections.
   const numbers = ascending(
     runs.flatMap(({ parts }) => ascending(parts.map(numberOf)).slice(0, parts.length > 3 ? -1 : undefined)),
   )
-  const counts = runs.flatMap(({ steps, texts }) => [steps.length, texts.length])
-  return numbers[0]! <= MAX_AMOUNT && numbers.at(-1)! - numbers[0]! > Math.max(TIME_FIELD_RANGE, ...counts)
+  const ranges = runs.flatMap(({ steps, texts, slowestMs }) => [steps.length, texts.length, slowestMs])
+  return numbers[0]! <= MAX_AMOUNT && numbers.at(-1)! - numbers[0]! > Math.max(TIME_FIELD_RANGE, ...ranges)
 }
 
 const ascending = (numbers: readonly number[]): readonly number[] => numbers.toSorted((a, b) => a - b)
 
-/** In virtual time, a duration can follow the input exactly, so only its unit tells it from an amount. */
+/** A duration may exceed the milliseconds of its step if it has a finer unit, or is a planned delay. */
 const isDuration = ({ word, owner, index }: Part): boolean =>
   TIME_UNIT.test(NUMBER.exec(word)?.[2] || (owner.words[index + 1] ?? ''))

@@ -3,9 +3,10 @@
  * only sees whether they are null.
  */
 import { groupBy } from '../../base/group-by.ts'
+import { usToMs } from '../../base/time.ts'
 import { comparedRows, type RowsPair, type SinkModel } from '../baseline/sink-model.ts'
 import { learnParts, type RowText, wordsOf } from '../baseline/text-parts.ts'
-import type { ObservedStep } from '../observation/observation.ts'
+import { byStep, type RunObservation } from '../observation/observation.ts'
 import type { StateRow } from '../observation/rows.ts'
 import { keyColumns, type RowDifference, signatureOf } from './row-differences.ts'
 
@@ -14,7 +15,7 @@ type Rows = readonly StateRow[]
 /** What the runs without faults have written to the sink. */
 interface References {
   readonly pairs: readonly RowsPair[]
-  readonly runs: readonly { readonly rows: Rows; readonly steps: readonly ObservedStep[] }[]
+  readonly runs: readonly { readonly rows: Rows; readonly run: RunObservation }[]
 }
 
 export function textDifferences(
@@ -29,7 +30,7 @@ export function textDifferences(
     if (texts.every(({ words }) => words.length < 2)) return []
     const partsOf = learnParts(
       pairs.map(pair => pair.map(textsIn)),
-      runs.map(({ rows, steps }) => ({ texts: textsIn(rows), steps })),
+      runs.map(({ rows, run }) => ({ texts: textsIn(rows), steps: run.steps, slowestMs: slowestStepMs(run) })),
       model.method === 'latest',
     )
     const others = groupBy(textsIn(actual), ({ signature }) => signature)
@@ -47,6 +48,14 @@ export function textDifferences(
       key,
     }))
   })
+}
+
+/** Only in virtual time can two runs agree on all their durations, so a run on a real clock counts as zero. */
+function slowestStepMs({ steps, intervals, writes, realTime }: RunObservation): number {
+  if (realTime !== undefined) return 0
+  const during = byStep(intervals, writes)
+  const durations = steps.map(({ id, deliveries: [start = Infinity] }) => (during.get(id)?.at(-1)?.time ?? 0) - start)
+  return usToMs(durations.reduce((most, one) => Math.max(most, one), 0))
 }
 
 function textsOf(model: SinkModel, rows: Rows, column: string): readonly RowText[] {

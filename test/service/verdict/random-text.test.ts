@@ -79,6 +79,18 @@ it.each<[string, Format]>([
   expect(await outcomeOf(ledger(format, 2), [...upTo(8), 1])).toBe('wrong-state')
 })
 
+it.each([
+  ['a duration without a unit', 1000, 'valid'],
+  ['the same number if the steps take no such time', 0, 'wrong-state'],
+])('checks %s', async (_, usPerUnit, outcome) => {
+  const handle: Model['handle'] = ({ n, id, fault }, world) => {
+    const took = 30 * n + (fault === 'slow' ? 500 : 0)
+    world.now += took * usPerUnit
+    world.put('jobs', { key: id, note: `ref ${world.random()} elapsed=${took}` })
+  }
+  expect(await outcomeOf({ value, handle }, [...upTo(5), [5, 'slow']])).toBe(outcome)
+})
+
 it('shows the row and both texts', async () => {
   const { evidence } = await verdictOf(ledger(statement, 3, true), REDELIVERED)
   const values = [{ column: 'note', expected: expect.stringMatching(/^13 /), actual: expect.stringMatching(/^17 /) }]
