@@ -7,6 +7,7 @@ import { entityOrder, queuesOf } from '../baseline/commit-order.ts'
 import type { ReferenceStep } from '../baseline/reference-runs.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { entityStepsIn } from '../observation/entity-effects.ts'
+import { locateSteps } from '../observation/locate-steps.ts'
 import { byStep, type ObservedStep, type RunObservation, writesById } from '../observation/observation.ts'
 import type { CheckedStep } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
@@ -44,6 +45,7 @@ export async function findOvertaking(
   const reordered = await references.serial('patient', withReordered(order, suspects))
   if (hasFailed(reordered)) return {}
   const [expected, actual] = [changedSinks(inOrder, sinks), changedSinks(reordered, sinks)]
+  const written = changedSinks({ ...trial, intervals: [] }, sinks)
   const inReordered = differencesIn(reordered)
   const ignored: Record<number, 'overtaking' | 'racing-steps'> = {}
   const overtaken: Record<number, number> = {}
@@ -52,14 +54,19 @@ export async function findOvertaking(
     for (const [at, step] of own.entries()) {
       const isSkipped =
         step.entity !== undefined && isLost(step) && actual(step).length === 0 && expected(step).length > 0
-      if (isSkipped && own.slice(at).some(one => isBefore(one, step, other) && actual(one).length > 0))
+      // A step that has written a part of its results was not ignored.
+      const hasBegun = written(step).some(sink => expected(step).includes(sink))
+      if (isSkipped && !hasBegun && own.slice(at).some(one => isBefore(one, step, other) && actual(one).length > 0))
         ignored[step.id] = 'racing-steps'
     }
   const early = suspects.filter(entity => inReordered(entity).length > 0).flatMap(overtakingIn)
   const others = order.filter(({ id }) => !early.some(({ step }) => step.id === id))
   const withoutEarly = differencesIn(early.length === 0 ? inOrder : await references.quick(others))
   const atEnd = early.length === 0 ? inTrial : differencesIn((await references.longer()) ?? trial)
+  const located = [inOrder, reordered].map(run => new Map(locateSteps(run, sinks).map(step => [step.id, step])))
   for (const { entity, step, earlier } of early) {
+    // Overtaking does not explain the loss of a result that the step has in both orders.
+    if (isLost(step) && step.missed.some(sink => located.every(run => run.get(step.id)?.results.has(sink)))) continue
     const lacksResult = ({ sink, values }: EntityDifference): boolean => {
       const count = (all: readonly string[]): number => all.filter(one => isSameSink(one, sink)).length
       const hasFewer = (own: readonly CheckedStep[]) => count(own.flatMap(actual)) < count(own.flatMap(expected))
