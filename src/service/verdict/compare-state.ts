@@ -22,6 +22,7 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 import { findMismatches } from './shared-values.ts'
 import { learnPositions } from './stored-positions.ts'
 import { entityExcuses } from './entity-exceptions.ts'
+import { entityLimits } from './entity-limits.ts'
 
 /** The most differences that are reported for one sink. */
 const MAX_REPORTED = 20
@@ -331,11 +332,12 @@ class StateComparison {
         withOtherSteps: [...this.withOtherSteps],
         differences: (one, other) => comparer.differences(sink, one, other),
       }
-      const [uncertain, excuseOf] = [whyUncertain(runs), entityExcuses(runs)]
+      const [uncertain, excuseOf, isWithinLimits] = [whyUncertain(runs), entityExcuses(runs), entityLimits(runs)]
       const unexcused = found.filter(difference => {
         const excuse = excuseOf(difference, uncertain(difference))
-        for (const { id } of excuse?.steps ?? []) excused.set(id, excuse!.exception)
-        return excuse === undefined
+        if (excuse === undefined || !isWithinLimits(difference, excuse.steps)) return true
+        for (const { id } of excuse.steps) excused.set(id, excuse.exception)
+        return false
       })
       for (const difference of unexcused.slice(0, MAX_REPORTED)) {
         const evidence = evidenceOf(sink, difference, this.behaviourOf(sink), runs)
