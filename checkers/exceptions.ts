@@ -87,7 +87,9 @@ export const STEP_EXCEPTIONS = {
     label: 'lost by overtaking',
     evidence:
       'Without faults, a sample has a result after an earlier step of its entity, and lacks it before that step.',
-    limit: 'The two lie in different partitions, and the service got the later one before it had finished the other.',
+    limit:
+      'The two lie in different partitions, and the service got the later one before it had finished the other. ' +
+      'The step keeps the results that it has in both orders.',
     beyond: '`never-handled` or `wrong-state`. Within the limit it is a risk, unless `overtakingSteps` is stated',
   },
   filtered: {
@@ -103,7 +105,8 @@ export const STEP_EXCEPTIONS = {
     evidence: 'Another step of its entity was dead-lettered, refused or skipped, and the writes have no ids.',
     limit:
       'The row of the entity is that of a reference run with or without the failed steps. Otherwise each number is ' +
-      'that of such a run, or lies between them if several steps failed, and other values are fields of a failed step.',
+      'that of such a run, or lies between them if several steps failed, and other values are fields of a failed step. ' +
+      'Its number of rows lies between those of these runs.',
     beyond: 'unknown, or `wrong-state` if the failed steps do not write that row',
   },
   'racing-steps': {
@@ -111,7 +114,9 @@ export const STEP_EXCEPTIONS = {
     evidence: 'The steps of an entity are requests or lie in several partitions, and the writes have no ids.',
     limit:
       'The row of the entity is that of a reference run in another order, or has the values of a step that can be last. ' +
-      'A step with an id may lack its result only if it also does so without faults when a later step overtakes it.',
+      'A step with an id may lack its result only if it also does so without faults when a later step overtakes it. ' +
+      'It must then have written nothing. ' +
+      'No row is missing or surplus in every order, and no value that the entities compete for is given out too often.',
     beyond: 'unknown, or `wrong-state` if the value does not depend on the order',
   },
   'without-id': {
