@@ -49,7 +49,11 @@ export async function goodDeadLetters(
  * loss were allowed, so that another order or a batch is not mistaken for a loss.
  */
 export async function findAllowedLosses(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
-  const { differences } = await compareState(references, sinks, definition, { confirms: true, acceptsLoss: false })
+  const options = { confirms: true, acceptsLoss: false }
+  const { differences, unknown } = await compareState(references, sinks, definition, options)
+  // The exceptions for entities cover other orders and failed steps, so only the allowed loss lets this trial pass.
+  const isBeyondExceptions = unknown?.code === 'order-unknown' || unknown?.code === 'indeterminate-step'
+  if (differences.length === 0 && isBeyondExceptions && references.trial.steps.some(one => one.isUnnamed)) return [[]]
   return differences
     .filter(({ difference, drift }) => difference === 'missing' || (difference !== 'repeated' && drift !== 'surplus'))
     .map(({ writers }) => writers.map(({ id }) => id))

@@ -102,3 +102,14 @@ it('tells equal steps apart by the header that a dead letter has copied', async 
   const record = encodeRecord({ id: 2, key: null, size: 3 }, () => 'paid')
   expect(likeliestSteps(sideEffectOfSent('topic dlq', record), steps)).toMatchObject([{ id: idOf(2) }])
 })
+
+it('reports an allowed loss among racing steps as a risk', async () => {
+  const entityOf = (n: number): number => memberOf(n >> 1)
+  const model: Model = {
+    ...unnamed(entityOf, ({ n }, world) => world.put('prices', { key: entityOf(n), cents: 100 + n })),
+    step: () => ({ deliveries: [0] }),
+    allowed: ['never-handled'],
+  }
+  expect(await told([model, [0, 1, 3, 2, 4, 5, 6, 7]])).toBe('nothing')
+  expect(await told([model, [0, 1, [2, 'drop'], [3, 'drop'], 4, 5, 6, 7]])).toBe('lostRecords')
+})
