@@ -3,6 +3,7 @@
  * that runs on every client machine, a final drain that reads all records back, the checkers that check the history,
  * and the anomalies that the workload allows beyond those allowed by the configuration.
  */
+import type { UpdatesCandidate } from '../src/config/variants.ts'
 import type { Arbitrary } from 'fast-check'
 import type { CheckContext, CheckResult, Finding } from '../checkers/contract.ts'
 import type { GuaranteeId } from '../checkers/guarantees.ts'
@@ -227,6 +228,8 @@ export type RecordedEvents = (host: string) => readonly unknown[]
 export interface InputVariants {
   /** Without the ones that the definition switches off. @param survey of the input as the definition gives it */
   names?(survey: SurveyedPoints): readonly string[]
+  /** The updates that the baseline suggests, which must have run. They are not among `names`. */
+  updates?(): readonly UpdatesCandidate[]
   /** Always the same object for a name. Undefined: the definition has no such variant. */
   workload(name: string | undefined): Workload | undefined
   /** How the service rejects this input without faults, if it does. */
@@ -249,6 +252,8 @@ export interface Workload extends InModes {
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
   /** Absent for workloads that ship with Kafka Trial. */
   readonly input?: WorkloadInput
+  /** Only of a simulated service, after its baseline: the records of each entity whose steps overwrite each other. */
+  overwritingSteps?(operations: readonly PlanOperation[]): readonly (readonly PlanOperation[])[]
   client(context: ClientContext): Task<void>
   drain(context: DrainContext): Task<DrainResult>
   /** Names of the checkers that check the history. */

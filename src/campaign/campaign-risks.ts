@@ -1,6 +1,7 @@
 /** The risks that a campaign has found and the stated bounds that it has not reached, in words. */
 import { clocksText } from '../../reports/clock-sentence.ts'
 import { conditionEntries } from '../config/conditions.ts'
+import { isUpdates, statedUpdatesLine } from '../config/variants.ts'
 import { conditionNamed } from '../plan/conditions/catalogue.ts'
 import { describeConditions } from '../plan/conditions/describe-conditions.ts'
 import { writtenAmount } from '../plan/conditions/units.ts'
@@ -49,7 +50,8 @@ function textOf({ anomaly, cause, conditions, variant, faults, wrongClocks }: Ri
   return parts.filter(Boolean).join(' ') + (faults === undefined ? '' : `, with ${faults}`)
 }
 
-function boundsFor({ conditions }: Risk): string {
+function boundsFor({ conditions, variant = '' }: Risk): string {
+  if (isUpdates(variant) && conditionEntries(conditions).length === 0) return statedUpdatesLine(variant)
   const fields = conditionEntries(conditions).map(([name, value]) => {
     const { kind, scale } = conditionNamed(name)
     if (kind !== 'bounded') return `${name}: true`

@@ -89,6 +89,8 @@ export interface ResolvedConditions {
   readonly ordered: boolean | readonly string[]
   /** The severity of a violation that needs an input variant. */
   readonly variantSeverity: 'failure' | 'risk'
+  /** The variants `updates` that the definition states. Any other updates are inferred, and give only risks. */
+  readonly statedUpdates?: readonly string[]
 }
 
 /** What conditions need to know about a service. */

@@ -1,5 +1,6 @@
 /** A place at which a fault can be injected: before a request of a service arrives, or before its response does. */
 import { looksGenerated } from '../base/secrets/credentials.ts'
+import { draw32 } from '../base/random.ts'
 import type { Millis } from '../base/time.ts'
 
 export interface InjectionPoint {
@@ -50,7 +51,11 @@ export interface Operand {
   readonly name?: string
   /** Distinct values that it had. A text is only listed if the source has it too, and a secret never is. */
   readonly values: readonly OperandValue[]
+  /** The hashes of the values that are not listed. They only tell whether a field of the input has reached it. */
+  readonly unlisted?: readonly number[]
 }
+
+export const hashOfOperand = (value: OperandValue): number => draw32(0, String(value))
 
 /** A comparison in a service's code that had only one outcome. The other one leads to a write that never ran. */
 export interface Guard {

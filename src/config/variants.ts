@@ -1,11 +1,19 @@
 /** The names of a service's input variants. A name and the definition together decide the input. */
 import { listed } from '../base/words.ts'
 
-export const VARIANT_KINDS = ['distinct', 'shared', 'entities', 'small-seeds', 'large-amounts', 'value'] as const
+export const VARIANT_KINDS = [
+  'distinct',
+  'shared',
+  'entities',
+  'small-seeds',
+  'large-amounts',
+  'value',
+  'updates',
+] as const
 
 type VariantKind = (typeof VARIANT_KINDS)[number]
 
-/** Written as `KIND`, `shared:FIELD` or `value:FIELD=JSON`. */
+/** Written as `KIND`, `shared:FIELD`, `updates:FIELD` or `value:FIELD=JSON`. */
 export interface InputVariant {
   readonly kind: VariantKind
   /** Such as `value.accountId`. */
@@ -16,12 +24,35 @@ export interface InputVariant {
 export const variantName = ({ kind, field, value }: InputVariant): string =>
   `${kind}${field === undefined ? '' : `:${field}`}${value === undefined ? '' : `=${JSON.stringify(value)}`}`
 
+export const isUpdates = (name: string): boolean => name.startsWith('updates:')
+
+/** A variant `updates` that may suit a service. Its baseline decides. */
+export interface UpdatesCandidate {
+  readonly name: string
+  /** The variant in which records only share the same field. */
+  readonly shared: string
+  /** The key of the records follows the field, so Kafka keeps the updates in order. */
+  readonly isKeyed: boolean
+  /** In the baseline, the first write of a record to the row that the field selects is an upsert or an update. */
+  readonly isUpsert: boolean
+}
+
+/** The reasons for which a variant does not apply to a field. The service has rejected nothing, so they get no note. */
+export const NOT_APPLICABLE = {
+  eventId: 'the field is the id of an event, by which the service recognizes duplicates',
+  replaced: 'records with the same value in this field replace each other, which the variant `updates` tests',
+  notUpdated: 'the service updates no row by this field',
+}
+
+export const isRejection = (reason: string): boolean => !Object.values(NOT_APPLICABLE).includes(reason)
+
 /** @returns undefined for a text that is no such name */
 export function parseVariant(name: string): InputVariant | undefined {
   if (name.startsWith('shared:')) return { kind: 'shared', field: name.slice('shared:'.length) }
+  if (isUpdates(name)) return { kind: 'updates', field: name.slice('updates:'.length) }
   const [, field, json] = /^value:([^=]+)=(-?(?:0|[1-9]\d*)(?:\.\d+)?|"[^"\\\p{Cc}]*")$/u.exec(name) ?? []
   if (field !== undefined) return { kind: 'value', field, value: JSON.parse(json!) }
-  const kind = VARIANT_KINDS.find(one => one === name && one !== 'shared' && one !== 'value')
+  const kind = VARIANT_KINDS.find(one => one === name && !['shared', 'value', 'updates'].includes(one))
   return kind && { kind }
 }
 
@@ -41,7 +72,7 @@ export const partsOfVariant = (name: string): readonly string[] =>
 export const canBeMixed = (name: string): boolean => !['small-seeds', 'distinct'].includes(name) && !name.includes(AND)
 
 export const sharesEntities = (name: string): boolean =>
-  ['shared', 'entities', 'small-seeds'].includes(parseVariant(name)?.kind ?? '')
+  ['shared', 'entities', 'small-seeds', 'updates'].includes(parseVariant(name)?.kind ?? '')
 
 /** A clause that follows "when", such as `records share accountId`. */
 export function describeVariant(name: string): string {
@@ -53,6 +84,8 @@ export function describeVariant(name: string): string {
       return 'no two records share an entity'
     case 'shared':
       return `records share ${shown}`
+    case 'updates':
+      return `several records update one ${shown}`
     case 'entities':
       return 'the samples are steps of one entity'
     case 'small-seeds':
@@ -66,8 +99,13 @@ export function describeVariant(name: string): string {
   }
 }
 
-/** The line of a definition that switches the variant off, or each part of a mixed input. */
-export function variantOffLine(name: string): string {
-  const entries = partsOfVariant(name).map(part => `'${part.replace(/['\\]/g, '\\$&')}': false`)
+function variantLine(name: string, isOn: boolean): string {
+  const entries = partsOfVariant(name).map(part => `'${part.replace(/['\\]/g, '\\$&')}': ${isOn}`)
   return `variants: { ${entries.join(', ')} }`
 }
+
+/** The line of a definition that switches the variant off, or each part of a mixed input. */
+export const variantOffLine = (name: string): string => variantLine(name, false)
+
+/** The line of a definition that states that production sends these updates. */
+export const statedUpdatesLine = (name: string): string => variantLine(name, true)

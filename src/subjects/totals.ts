@@ -97,7 +97,9 @@ export const provesNothing = ({ sideEffects, invalid }: CampaignTotals): boolean
 
 /** The note that no two inputs can race is about one baseline. It does not hold once a variant has shared entities. */
 export const notesIn = ({ notes = [], conditions }: CampaignTotals): readonly CampaignNote[] =>
-  conditions?.variants.some(sharesEntities) ? notes.filter(({ kind }) => kind !== 'race') : notes
+  conditions?.variants.some(sharesEntities) || conditions?.risks.some(({ variant = '' }) => sharesEntities(variant))
+    ? notes.filter(({ kind }) => kind !== 'race')
+    : notes
 
 /** The counts leave out probes, so they would call broken values untried beside a result of `brokenRecords`. */
 export function shownFaults({ faultsAtWork, conditions }: Pick<CampaignTotals, 'faultsAtWork' | 'conditions'>) {

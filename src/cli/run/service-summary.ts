@@ -2,6 +2,7 @@
 import { count } from '../../base/words.ts'
 import { allProblems, type CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { risksOf } from '../../campaign/campaign-risks.ts'
+import { describeVariant, isUpdates, statedUpdatesLine } from '../../config/variants.ts'
 import { notesIn, shownFaults } from '../../subjects/totals.ts'
 import { joinShards } from '../../plan/sweep/join-shards.ts'
 import type { SweepCell, SweepTable } from '../../plan/sweep/sweep-table.ts'
@@ -50,6 +51,8 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     printField('checked', checked, output)
     if (sideEffects !== undefined) printField('sent', sentParts(sideEffects), output)
     printField('not checked', others.length < notes.length ? [...notChecked, NO_RACE] : notChecked, output)
+    for (const updates of conditions?.unstatedUpdates ?? [])
+      printField('no updates', [`if ${describeVariant(updates)}, add \`${statedUpdatesLine(updates)}\``], output)
     if (word === 'PASS' && sideEffects?.isStrict === false) printField('not strict', [NOT_STRICT], output)
     const neverRan = writesThatNeverRan(code).map(describeWrite)
     if (neverRan.length > 0) printField('never ran', [shortList(neverRan, MAX_WRITES)], output)
@@ -75,8 +78,11 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
 function printRisks(name: string, outcome: CampaignOutcome, output: CliOutput): void {
   const risks = risksOf(outcome).filter(({ workload }) => workload === name)
   for (const { text, command } of risks) printField('risk', [`${text}: ${command}`], output)
-  const entries = risks.filter(({ limit }, at) => at === 0 || limit !== undefined).map(({ require }) => require)
-  if (risks.length > 0) printField('', [`to make a risk a failure, state it, as in ${entries.join(' or ')}`], output)
+  const entries = risks
+    .filter(({ limit, variant = '' }, at) => at === 0 || limit !== undefined || isUpdates(variant))
+    .map(({ require }) => require)
+  if (risks.length > 0)
+    printField('', [`to make a risk a failure, state it, as in ${[...new Set(entries)].join(' or ')}`], output)
 }
 
 function verdictWord(name: string, outcome: CampaignOutcome): string {

@@ -46,4 +46,6 @@ export interface ConditionResults {
   readonly droppedVariants?: { readonly [name: string]: string }
   /** The variants for which a sweep of real processes had no time or no room. */
   readonly untriedVariants?: readonly string[]
+  /** The variants `updates` that only run if the definition states them, because the key does not follow the field. */
+  readonly unstatedUpdates?: readonly string[]
 }

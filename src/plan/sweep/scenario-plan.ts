@@ -3,7 +3,7 @@ import { below, draw32 } from '../../base/random.ts'
 import { type Micros, type Millis, msToUs } from '../../base/time.ts'
 import { type InjectionPoint, isOfStart, type SurveyedPoints } from '../../config/injection-point.ts'
 import { inputGroups } from '../../config/input.ts'
-import { isMixed } from '../../config/variants.ts'
+import { isMixed, isUpdates } from '../../config/variants.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import type { Plan } from '../plan.ts'
@@ -36,17 +36,24 @@ const SETTLING_US = msToUs(8_000)
 export interface ScenarioSetting extends SurveyedPoints {
   readonly outageMs: Millis | undefined
   readonly isService: boolean
+  /** The records of each entity whose steps overwrite each other, in the order in which they are sent. */
+  readonly overwriting?: readonly (readonly PlanOperation[])[]
 }
 
 type Run = Extract<PlanOperation, { readonly f: 'run' }>
 
+const pointNamed = (
+  point: string,
+  points: SurveyedPoints['points'],
+): InjectionPoint & { readonly messages?: number } => ({
+  ...(points.find(({ name }) => name === point || name.startsWith(`${point} for `)) ?? pointOfName(point)),
+  name: point,
+})
+
 /** @param calm a plan without faults */
 export function withScenario(calm: Plan, scenario: Experiment, setting: ScenarioSetting): Plan {
-  const { points, isService } = setting
-  const pointOf = ({ point }: Pick<AimedFault, 'point'>): InjectionPoint & { readonly messages?: number } => ({
-    ...(points.find(({ name }) => name === point || name.startsWith(`${point} for `)) ?? pointOfName(point)),
-    name: point,
-  })
+  const { points, isService, overwriting = [] } = setting
+  const pointOf = ({ point }: Pick<AimedFault, 'point'>) => pointNamed(point, points)
   const [first] = scenario
   const restarts = isService && scenario.length === 1 && first!.nth === undefined && isOfStart(pointOf(first!))
   // These cases run with one instance. A second one would hide that the first does not recover from a fault during
@@ -84,7 +91,8 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   const input = plan.operations.filter(({ f }) => f !== 'run').toSorted((a, b) => a.at - b.at)
   const last = input.length > MAX_NTH ? input.at(-1) : undefined
   // The mixed input variant ends with one step of each long-lived entity, which must arrive after the rebalance.
-  const settlingUs = isMixed(plan.variant ?? '') && scenario.length > 0 ? SETTLING_US + expiryUs(scenario, around) : 0
+  const hasLasting = [isMixed, isUpdates].some(is => is(plan.variant ?? ''))
+  const settlingUs = hasLasting && scenario.length > 0 ? SETTLING_US + expiryUs(scenario, around) : 0
   const isLast = (one: PlanOperation): boolean => one === last || (settlingUs > 0 && one.at === last?.at)
   // Requests are spread over the outage. If all failed at its start, their retries would never be reordered.
   const isSpread = (one: PlanOperation): boolean => settlingUs > 0 && first!.fault === 'refuse' && one.f === 'request'
@@ -97,7 +105,7 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   const afterFaults = (one: PlanOperation): PlanOperation =>
     isEarly(one) ? spread(one) : { ...one, at: Math.max(one.at, lateUs) + delayOf(one) }
   const operations = plan.operations.map(one => (isInstance(one) ? withoutLongWait(one) : afterFaults(one)))
-  return {
+  const timed: Plan = {
     ...plan,
     faults,
     operations: spreadUs === 0 && lateEntity.length === 0 ? operations : operations.toSorted((a, b) => a.at - b.at),
@@ -109,12 +117,27 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
     },
     swarm: [...plan.swarm.filter(word => word !== 'no faults'), experimentText(scenario)],
   }
+  if (first?.fault !== 'pause' || isOfStart(pointOf(first)) || overwriting.length === 0) return timed
+  // A pause begins after the first input and outlasts a session, so it has not ended by this time.
+  return withEntitiesEnding(timed, overwriting, input[0]!.at + msToUs(around.sessionMs))
 }
 
 /** Aims a scenario at the first occurrence of its point. Returns undefined unless the seed has chosen a later one. */
 export function atFirstOccurrence([first, ...rest]: Experiment, { faults: [fault] }: Plan): Experiment | undefined {
   const isLater = fault !== undefined && 'nth' in fault.when && fault.when.nth > 1
   return isLater && first !== undefined && first.nth === undefined ? [{ ...first, nth: 1 }, ...rest] : undefined
+}
+
+/**
+ * Sends the last step of each entity during a pause. The paused instance would repair its stale write if it had already
+ * fetched that step, and so would any step after the pause.
+ */
+function withEntitiesEnding(plan: Plan, entities: readonly (readonly PlanOperation[])[], endUs: Micros): Plan {
+  const times = new Map(entities.flat().map(({ id, at }) => [id, Math.min(at, endUs)]))
+  for (const steps of entities) times.set(steps.at(-1)!.id, endUs)
+  const operations = plan.operations.map(one => ({ ...one, at: times.get(one.id) ?? one.at }))
+  const timing = { ...plan.timing, chaosUs: plan.timing.chaosUs + endUs }
+  return { ...plan, timing, operations: operations.sort((a, b) => a.at - b.at) }
 }
 
 /** The group waits for a member that was killed until its session has expired. */

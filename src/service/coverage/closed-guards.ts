@@ -4,7 +4,7 @@
  */
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import { isInSpan, type Span } from '../../base/insertions.ts'
-import type { Guard, Operand, OperandValue } from '../../config/injection-point.ts'
+import { type Guard, hashOfOperand, type Operand, type OperandValue } from '../../config/injection-point.ts'
 import { credentialsIn, looksGenerated } from '../../base/secrets/credentials.ts'
 import type { CallInCode, GuardInCode, OperandInCode } from './code-outline.ts'
 import { KnownWrites } from './known-writes.ts'
@@ -12,6 +12,8 @@ import type { FileCoverage, RunCoverage } from './run-coverage.ts'
 
 /** Drivers return `numeric` and `bigint` as text. */
 const DECIMAL = /^-?\d+(?:\.\d+)?$/
+/** A compiler may have removed the comment that marks a file as generated. */
+const GENERATED_FOLDER = /(?:^|[\\/])_*generated_*[\\/]/
 
 /** @param hide masks the secrets of the project */
 export function closedGuards(baseline: RunCoverage, folder: string, hide: (text: string) => string): readonly Guard[] {
@@ -25,16 +27,23 @@ export function closedGuards(baseline: RunCoverage, folder: string, hide: (text:
 
   const describe = (file: FileCoverage, { line, operator, wanted, left, right }: GuardInCode): Guard => {
     const operandOf = ({ id, name }: OperandInCode): Operand => {
-      const values = file
+      const all = file
         .valuesOf(id)!
         .map(value => (/[<>]/.test(operator) && DECIMAL.test(String(value)) ? Number(value) : value))
-        .filter(value => isPublic(value, [left.name ?? '', right.name ?? '']))
-      return { ...(name !== undefined && { name }), values: [...new Set(values)] }
+      const values = all.filter(value => isPublic(value, [left.name ?? '', right.name ?? '']))
+      const unlisted = all.filter(value => !values.includes(value)).map(hashOfOperand)
+      return {
+        ...(name !== undefined && { name }),
+        values: [...new Set(values)],
+        ...(unlisted.length > 0 && { unlisted }),
+      }
     }
     const place = `${pathBelow(folder, file.outline.file)}:${line}`
     return { place, operator, outcome: !wanted, left: operandOf(left), right: operandOf(right) }
   }
   return files.flatMap(file => {
+    // A generated client or decoder compares values that are no rules of the service.
+    if (file.outline.isGenerated || GENERATED_FOLDER.test(pathBelow(folder, file.outline.file))) return []
     const closed = file.outline.guards.filter(guard => isClosed(file, guard) && hasMissedWrite(file, guard.branch))
     const distinct = new Map(closed.map(guard => [guard.right.id, describe(file, guard)]))
     return [...distinct.values()]

@@ -42,6 +42,8 @@ export interface GuardInCode {
 
 export interface CodeOutline {
   readonly file: string
+  /** A comment at its top says that a tool has written it. */
+  readonly isGenerated: boolean
   /** The statement counters, in the order of the code. */
   readonly counters: readonly { readonly start: number; readonly line: number }[]
   readonly calls: readonly CallInCode[]

@@ -10,7 +10,10 @@ import { boundsOf, readStated } from '../../plan/conditions/stated-conditions.ts
 import type { ServiceDefinition } from './definition.ts'
 import { checkFields } from './unknown-fields.ts'
 
-type Given = Pick<ServiceDefinition, 'name' | 'conditions' | 'backlog' | 'ordered' | 'brokenRecords' | 'lateTopics'>
+type Given = Pick<
+  ServiceDefinition,
+  'name' | 'conditions' | 'backlog' | 'ordered' | 'brokenRecords' | 'lateTopics' | 'variants'
+>
 
 const NAMES = CATALOGUE.map(({ name }) => name)
 
@@ -24,6 +27,7 @@ export function resolveConditions(given: Given): ResolvedConditions {
   const { backlog = 0, brokenRecords = false, lateTopics = [], ordered = stated?.ordered === true } = given
   const isOn = (field: boolean | readonly unknown[]) => Number(typeof field === 'boolean' ? field : field.length > 0)
   const ofInput = { brokenRecords: isOn(brokenRecords), backlog, lateTopics: isOn(lateTopics) }
+  const statedUpdates = Object.entries(given.variants || {}).flatMap(([name, isStated]) => (isStated ? name : []))
   return {
     stated,
     bounds: stated === undefined ? {} : boundsOf(stated),
@@ -31,6 +35,7 @@ export function resolveConditions(given: Given): ResolvedConditions {
     ofInput: onlyConditions(ofInput, (_, value) => value > 0),
     ordered,
     variantSeverity: stated === undefined ? 'risk' : 'failure',
+    ...(statedUpdates.length > 0 && { statedUpdates }),
   }
 }
 

@@ -10,11 +10,12 @@ import {
   mixedName,
   parseVariant,
   partsOfVariant,
+  type UpdatesCandidate,
   variantName,
 } from '../../config/variants.ts'
 import { isSwitchedOff } from '../feeds/variant-options.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import { idsIn, type SideEffect } from '../side-effects.ts'
+import { idsIn, isStored, type SideEffect } from '../side-effects.ts'
 import { entitySteps } from './entity-steps.ts'
 import { mixedInput } from './mixed-input.ts'
 import { guardedValues, largeAmounts, valueNear } from './other-values.ts'
@@ -24,7 +25,7 @@ import { distinctEntities, sharedField, smallSeeds } from './shared-entities.ts'
 import { isOfKey, type Template } from './template.ts'
 import type { VariableInput, Variation } from './variation.ts'
 
-const MOST = { all: 6, shared: 3, values: 2 }
+const MOST = { all: 6, shared: 3, values: 2, updates: 2 }
 
 /** @returns undefined if the variant would change nothing in this input */
 export function variationOf(input: VariableInput, name: string): Variation | undefined {
@@ -35,6 +36,8 @@ export function variationOf(input: VariableInput, name: string): Variation | und
       return distinctEntities(input)
     case 'shared':
       return sharedField(input, field)
+    case 'updates':
+      return mixedInput(input, [name], () => undefined)
     case 'entities':
       return entitySteps(input)
     case 'small-seeds':
@@ -73,18 +76,45 @@ export function chooseVariants(input: VariableInput, baseline: RunObservation, g
   ].slice(0, MOST.all)
 }
 
+/** Returns the fields by which records may update a row, unless samples show such updates. The likeliest is first. */
+export function updatesCandidates(input: VariableInput, baseline: RunObservation): readonly UpdatesCandidate[] {
+  const found = input.templates.flatMap(template =>
+    examinedIds(template, baseline).flatMap(id =>
+      baseline.state.flatMap(row => {
+        const field = isStored(row.place) && idsIn(row.text).has(id) ? selectorIn(template, id, row) : undefined
+        if (field === undefined || sampledSteps(template, field).length > 0) return []
+        const write = baseline.writes.find(({ sink, ids }) => isSameSink(sink, row.place) && ids.has(id))
+        const isKeyed = [...template.copiesOf(field, id).keys()].some(isOfKey)
+        const [name, shared] = [variantName({ kind: 'updates', field }), variantName({ kind: 'shared', field })]
+        return write === undefined ? [] : { name, shared, isKeyed, isUpsert: write.overwrites === true }
+      }),
+    ),
+  )
+  const rank = ({ isUpsert, isKeyed }: UpdatesCandidate): number => 2 * Number(isUpsert) + Number(isKeyed)
+  const ranked = found.sort((a, b) => rank(b) - rank(a))
+  // Records that never share a field do not update by it either.
+  const isOn = ({ name, shared }: UpdatesCandidate) => ![name, shared].some(one => isSwitchedOff(input.definition, one))
+  return ranked
+    .filter(({ name }, at) => at === ranked.findIndex(other => other.name === name))
+    .filter(one => isOn(one) && variationOf(input, one.name) !== undefined)
+    .slice(0, MOST.updates)
+}
+
+const examinedIds = (template: Template, { steps }: RunObservation): readonly number[] =>
+  steps
+    .flatMap(({ id, source, kind }) => (source === template.name && kind === undefined ? id : []))
+    .slice(0, 4 * template.kinds.length)
+
 /**
  * How promising it is to let records share a field, best first: it is the key that several samples share, it selects a
  * row that is updated, it is the key of its record or of another row, or it is listed in `ids` of the samples.
  */
 const RANKS = { sampledKey: 4, updated: 3, key: 2, declared: 1 }
 
-function identifyingFields(template: Template, { steps, state, writes }: RunObservation) {
+function identifyingFields(template: Template, baseline: RunObservation) {
+  const { state, writes } = baseline
   const updated = [...new Set(writes.flatMap(({ sink, overwrites }) => (overwrites === true ? sink : [])))]
-  const own = steps
-    .filter(({ source, kind }) => source === template.name && kind === undefined)
-    .slice(0, 4 * template.kinds.length)
-  return own.flatMap(({ id }) => {
+  return examinedIds(template, baseline).flatMap(id => {
     const rows = state.filter(({ text }) => idsIn(text).has(id))
     const selectors = (some: readonly SideEffect[]) => some.map(row => selectorIn(template, id, row))
     const ofUpdates = selectors(rows.filter(({ place }) => updated.some(sink => isSameSink(sink, place))))

@@ -1,10 +1,11 @@
 /**
  * Builds the mixed input, which combines several input variants in one plan, so that one experiment tests them all. The
  * part `shared` lets records share an entity, such as an account. The part `entities` adds chains of related samples.
- * The other parts change the values of the remaining single records.
+ * The other parts change the values of the remaining single records. The variant `updates` has the same entities as
+ * the part `shared`, but their versions and times grow although no samples show that.
  */
 import { below, draw32 } from '../../base/random.ts'
-import { parseVariant } from '../../config/variants.ts'
+import { type InputVariant, parseVariant } from '../../config/variants.ts'
 import { lateTopicsOf } from '../feeds/options.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { FIRST_ENTITY } from './field-values.ts'
@@ -18,7 +19,8 @@ import {
   operationIdOf,
 } from './mixed-ids.ts'
 import { type MixedFeed, mixedOperations } from './mixed-plan.ts'
-import { growingFields, grownFields, sampledSteps } from './sampled-entities.ts'
+import { growingFields, grownFields, sampledSteps, updatedFields } from './sampled-entities.ts'
+import { rowsOf } from './seed-rows.ts'
 import { stepOfEntity } from './shared-entities.ts'
 import type { Template } from './template.ts'
 import type { RecordChange, VariableInput, Variation } from './variation.ts'
@@ -45,8 +47,8 @@ export function mixedInput(
   variationOf: (name: string) => Variation | undefined,
 ): Variation | undefined {
   const ofKind = (...kinds: string[]) => parts.filter(name => kinds.includes(parseVariant(name)?.kind ?? ''))
-  const [path] = ofKind('shared').map(name => parseVariant(name)!.field!)
-  const all = input.templates.map(one => [one, path === undefined ? undefined : stepsOf(input, one, path)] as const)
+  const [sharing] = ofKind('shared', 'updates').map(parseVariant)
+  const all = input.templates.map(one => [one, sharing && stepsOf(input, one, sharing)] as const)
   // If an entity has versions, a feed whose samples do not show them would only send the same version again.
   const steps = new Map(all.some(([, own]) => own?.grows) ? all.filter(([, own]) => own?.grows) : all)
   const chains = parts.includes('entities') ? variationOf('entities') : undefined
@@ -98,10 +100,12 @@ export function mixedInput(
 }
 
 /** @returns undefined if the records cannot share this field */
-function stepsOf(input: VariableInput, template: Template, path: string): EntityChanges | undefined {
+function stepsOf(input: VariableInput, template: Template, variant: InputVariant): EntityChanges | undefined {
+  const [path, isInferred] = [variant.field!, variant.kind === 'updates']
   if (template.loaded?.singles.length === 0) return undefined
   const sampled = sampledSteps(template, path)
   const growing = growingFields(template, sampled)
+  const grows = isInferred || growing.size > 0
   const modelOf = (id: number, step: number): number => {
     const { loaded } = template
     if (sampled.some(isModelId)) {
@@ -118,12 +122,23 @@ function stepsOf(input: VariableInput, template: Template, path: string): Entity
   const changeOf = (id: number): RecordChange | undefined => {
     const { entity, step } = entityStepOf(id)!
     const [model, number] = [modelOf(id, step), FIRST_NUMBER + entity]
-    const change = stepOfEntity(input, template, path, { id, model, number, steps: MAX_STEPS }, sampled.length > 0)
-    if (change === undefined || growing.size === 0) return change
+    const change = stepOfEntity(
+      input,
+      template,
+      path,
+      { id, model, number, steps: MAX_STEPS },
+      isInferred || sampled.length > 0,
+    )
+    if (change === undefined || !grows) return change
+    const first = modelOf(FIRST_ID + operationIdOf({ entity, step: 0 }), 0)
+    const grown =
+      growing.size > 0
+        ? grownFields(growing, step)
+        : updatedFields(template, { first, model, step }, rowsOf(input.definition.seed))
     // Kafka keeps the order of the versions only if they have the same key.
     const defaultKey = String(change.fields.get(path))
-    return { ...change, fields: new Map([...change.fields, ...grownFields(growing, step)]), defaultKey }
+    return { ...change, fields: new Map([...change.fields, ...grown]), defaultKey }
   }
   const examined = Array.from({ length: MAX_STEPS }, (_, step) => FIRST_ID + operationIdOf({ entity: 0, step }))
-  return examined.some(changeOf) ? { grows: growing.size > 0, changeOf } : undefined
+  return examined.some(changeOf) ? { grows, changeOf } : undefined
 }

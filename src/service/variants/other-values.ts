@@ -3,7 +3,7 @@
  * large amounts, and values that the service's code compares a field with.
  */
 import { below, draw32 } from '../../base/random.ts'
-import type { Guard } from '../../config/injection-point.ts'
+import { type Guard, hashOfOperand } from '../../config/injection-point.ts'
 import type { InputVariant } from '../../config/variants.ts'
 import { hasNumber, inFormatOf, plainName } from './field-values.ts'
 import { ifItChanges } from './shared-entities.ts'
@@ -46,12 +46,20 @@ export function guardedValues({ templates }: VariableInput, guards: readonly Gua
     template.examined.flatMap(id => [...template.fieldsOf(id)]),
   ))
     if (!isOfKey(path)) sent.set(path, (sent.get(path) ?? new Set<string>()).add(String(field)))
-  const variantFor = ({ name = '', values }: Guard['left'], other: Guard['left']): readonly InputVariant[] => {
+  const variantFor = (
+    { name = '', values, unlisted = [] }: Guard['left'],
+    other: Guard['left'],
+  ): readonly InputVariant[] => {
     const [value] = other.values
     if (other.values.length !== 1 || value === undefined || typeof value === 'boolean') return []
-    const hasValues = (path: string): boolean =>
-      values.length > 1 && values.every(one => [...sent.get(path)!].some(text => text === one || Number(text) === one))
-    const field = [...sent.keys()].find(path => plainName(path) === plainName(name)) ?? [...sent.keys()].find(hasValues)
+    const isSent = (path: string) => (one: unknown) =>
+      [...sent.get(path)!].some(text => text === one || Number(text) === one)
+    const hasValues = (path: string): boolean => values.length > 1 && values.every(isSent(path))
+    // An equal name is not enough, since many objects have a `type`.
+    const hasReached = (path: string): boolean =>
+      values.some(isSent(path)) || [...sent.get(path)!].some(text => unlisted.includes(hashOfOperand(text)))
+    const paths = [...sent.keys()]
+    const field = paths.find(path => plainName(path) === plainName(name) && hasReached(path)) ?? paths.find(hasValues)
     if (field === undefined || (typeof value === 'string' && sent.get(field)!.has(value))) return []
     return [{ kind: 'value', field, value }]
   }

@@ -5,11 +5,14 @@
 import { exactNumber } from '../../base/exact-json.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { fieldsOfSample, type FieldValue } from '../feeds/samples/sample-fields.ts'
-import type { Fields, Template } from './template.ts'
+import { inFormatOf } from './field-values.ts'
+import { type Fields, isOfKey, type Template } from './template.ts'
+import { refersTo, type TableRow } from './seed-rows.ts'
 import { FIRST_ID } from '../side-effects.ts'
 
 const INTEGER = /^\d+$/
-const TIME = /^(\d{4}-\d\d-\d\d)(?:([T ])(\d\d:\d\d:\d\d))?/
+export const TIME = /^(\d{4}-\d\d-\d\d)(?:([T ])(\d\d:\d\d:\d\d))?/
+const DECIMAL = /^\d+\.\d+$/
 const SECOND_MS = 1_000
 const DAY_MS = 86_400_000
 
@@ -48,6 +51,30 @@ export function growingFields(
 /** The first steps have the values of the samples. Each later step adds one, or one second to a time. */
 export const grownFields = (growing: ReadonlyMap<string, readonly FieldValue[]>, step: number): Fields =>
   new Map([...growing].map(([path, all]) => [path, all[step] ?? increased(all.at(-1)!, step - all.length + 1)]))
+
+/**
+ * Returns the fields of an update for which no samples exist. Any number or time may be the version, so all of them
+ * grow, except for those that differ from record to record anyway, and those that select a row.
+ * @param first the record that is the model of the entity's first step
+ * @param seeded the rows of the service's `seed`
+ */
+export function updatedFields(
+  template: Template,
+  { first, model, step }: Readonly<Record<'first' | 'model' | 'step', number>>,
+  seeded: readonly TableRow[],
+): Fields {
+  const [initial, identities] = [template.fieldsOf(first), template.identitiesOf(model)]
+  const isKept = (path: string): boolean =>
+    isOfKey(path) || identities.has(path) || template.amounts.includes(path) || !!template.loaded?.shared.has(path)
+  const updated = new Map<string, FieldValue>()
+  for (const [path, own] of template.fieldsOf(model)) {
+    const field = initial.get(path) ?? own
+    if (isKept(path) || seeded.some(row => refersTo(path, field, row))) continue
+    if (!Number.isNaN(positionOf(field))) updated.set(path, increased(field, step))
+    else if (DECIMAL.test(String(field))) updated.set(path, inFormatOf(field, Number(field) + step))
+  }
+  return updated
+}
 
 /** A field that is neither an integer nor a time gives NaN, so no comparison with it holds. */
 function positionOf(field: FieldValue | undefined): number | bigint {

@@ -46,14 +46,22 @@ export const withQuantities = (seed: Seed, constant: readonly TableRow[], change
     return { ...one.row, ...Object.fromEntries(changed) }
   })
 
+const isNamedAfter = (path: string, table: string, column: string): boolean =>
+  `${plainName(table)} ${plainName(column)}`.includes(plainName(path).replace(/id$/, '') || path)
+
+/** Whether a constant field, such as `tenantId: 1`, holds the key of this row, which is its first column. */
+export function refersTo(path: string, field: unknown, { table, row }: TableRow): boolean {
+  const [column = '', key] = Object.entries(row)[0] ?? []
+  return String(key) === String(field) && isNamedAfter(path, table, column)
+}
+
 /** Returns the record's field that selects this row by an equal value. If several fields do, their names decide. */
 export function selectorOf(template: Template, id: number, { table, row }: TableRow): string | undefined {
   const identities = [...template.identitiesOf(id)]
   const found = [...Object.entries(row), [table, table.split(':').at(-1)] as const].flatMap(([column, cell]) =>
     identities.flatMap(([path, field]) => {
       if (String(field) !== String(cell)) return []
-      const isNamed = `${plainName(table)} ${plainName(column)}`.includes(plainName(path).replace(/id$/, '') || path)
-      return { path, isCertain: isNamed || String(field) !== String(id) }
+      return { path, isCertain: isNamedAfter(path, table, column) || String(field) !== String(id) }
     }),
   )
   return (found.find(({ isCertain }) => isCertain) ?? found[0])?.path

@@ -4,7 +4,7 @@
  * differ only in how they make those runs.
  */
 import { TrialError } from '../../base/trial-error.ts'
-import { isMixed, parseVariant, partsOfVariant } from '../../config/variants.ts'
+import { isMixed, isUpdates, NOT_APPLICABLE, parseVariant, partsOfVariant } from '../../config/variants.ts'
 import { commitOrder } from '../baseline/commit-order.ts'
 import type { ReferenceRuns } from '../baseline/reference-runs.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
@@ -16,7 +16,9 @@ import type { ServiceComparison } from '../verdict/comparison.ts'
 import { defaultVerdict } from '../verdict/default-verdict.ts'
 import { variationOf } from './choose-variants.ts'
 import { entityStepOf } from './mixed-ids.ts'
-import { newProblem, whyNotEncoded, whyRejected, whySameEvent } from './rejection.ts'
+import { newProblem, whyNotEncoded, whyRejected } from './rejection.ts'
+import { updatedCells } from './overwrites.ts'
+import { roleOfField } from './shared-rows.ts'
 import { growingFields, sampledSteps } from './sampled-entities.ts'
 import { distinctEntities } from './shared-entities.ts'
 import { isOfKey, Template } from './template.ts'
@@ -26,6 +28,12 @@ export const variableInput = (definition: ResolvedService): VariableInput => ({
   definition,
   templates: Template.allOf(definition),
 })
+
+function whyNotUpdated(run: RunObservation): string | undefined {
+  // A service that is stuck has rejected the input, unless a unique key has shown that the field is an event's id.
+  if (run.isStuck && !run.errors.some(({ isConflict }) => isConflict)) return undefined
+  return updatedCells(run).length === 0 ? NOT_APPLICABLE.notUpdated : undefined
+}
 
 export class VariedService {
   readonly name: string
@@ -71,7 +79,8 @@ export class VariedService {
     if (unfit !== undefined) return unfit
     try {
       const run = await baseline()
-      return this.whyOneEvent(plain, run) ?? whyRejected(definition, run) ?? newProblem(definition, run)
+      const unsuited = isUpdates(this.name) ? whyNotUpdated(run) : this.whyNotShared(plain, run)
+      return unsuited ?? whyRejected(definition, run) ?? newProblem(definition, run)
     } catch (error) {
       // A database may refuse the variant's seeded rows.
       if (error instanceof TrialError && error.code === 'config') return error.message
@@ -102,7 +111,7 @@ export class VariedService {
     return variantRejection === undefined ? comparison : { ...comparison, variantRejection }
   }
 
-  private whyOneEvent(plain: RunObservation, run: RunObservation): string | undefined {
+  private whyNotShared(plain: RunObservation, run: RunObservation): string | undefined {
     const { sharedField: field, name } = this
     const { definition, templates } = this.input
     if (field === undefined || run.isStuck) return undefined
@@ -114,6 +123,8 @@ export class VariedService {
     const isOrderedKey = templates
       .filter(({ given }) => orderedFeedsOf(definition).some(feed => feed === given))
       .some(template => template.kinds.some(id => [...template.copiesOf(field, id).keys()].some(isOfKey)))
-    return whySameEvent(definition, plain, run, isOrderedKey, shares)
+    const role = roleOfField(definition, plain, run, shares)
+    // A definition that requires the order of a key states that its records replace each other.
+    return role === 'accumulated' || (role === 'replaced' && isOrderedKey) ? undefined : NOT_APPLICABLE[role]
   }
 }

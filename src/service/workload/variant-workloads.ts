@@ -7,9 +7,10 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 import { hasVariants } from '../feeds/variant-options.ts'
 import { observeRun } from '../observation/observe-run.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
-import { chooseVariants } from '../variants/choose-variants.ts'
+import { chooseVariants, updatesCandidates } from '../variants/choose-variants.ts'
 import { entityStepOf, isChained } from '../variants/mixed-ids.ts'
-import { hidesLosses } from '../variants/rejection.ts'
+import { overwritingSteps } from '../variants/overwrites.ts'
+import { hidesLosses } from '../variants/shared-rows.ts'
 import type { VariableInput } from '../variants/variation.ts'
 import { variableInput, VariedService } from '../variants/varied-service.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
@@ -21,7 +22,11 @@ type WorkloadOf = (definition: ResolvedService, references: SimulatedReferences)
 /** Returns the workload of a simulated service. */
 export function withVariants(definition: ResolvedService, schemas: TopicSchemas, workloadOf: WorkloadOf): Workload {
   const plain = new SimulatedReferences(definition)
-  if (!hasVariants(definition)) return workloadOf(definition, plain)
+  const given: Workload = {
+    ...workloadOf(definition, plain),
+    overwritingSteps: all => overwritingSteps(definition, plain.knownBaseline, all),
+  }
+  if (!hasVariants(definition)) return given
   let names: readonly string[] | undefined
   const varied = byName(definition, service => {
     const references = new SimulatedReferences(service.definition)
@@ -33,6 +38,10 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
       const baseline = plain.knownBaseline
       if (baseline === undefined || baseline.isStuck) return []
       return (names ??= chooseVariants(variableInput(definition), baseline, guards))
+    },
+    updates() {
+      const baseline = plain.knownBaseline
+      return baseline === undefined || baseline.isStuck ? [] : updatesCandidates(variableInput(definition), baseline)
     },
     workload: name => (name === undefined ? workload : varied(name)?.workload),
     async whyDropped(name, runsOf) {
@@ -48,7 +57,7 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
       return hidesLosses(definition, baselineOf(single), baselineOf(name), isStep)
     },
   }
-  const workload: Workload = { ...workloadOf(definition, plain), variants }
+  const workload: Workload = { ...given, variants }
   return workload
 }
 
@@ -81,6 +90,7 @@ function simulated(service: VariedService, references: SimulatedReferences, work
   return {
     ...workload,
     input: { ...usual, generate: (all, seed) => usual.generate(service.variation.arrange?.(all) ?? all, seed) },
+    overwritingSteps: all => overwritingSteps(service.definition, references.knownBaseline, all, service.name),
     async compare(trial, runs, stateCheck) {
       await workload.compare!(trial, runs, stateCheck)
       const found = COMPARISON.in(trial.outside)

@@ -8,7 +8,7 @@ import { inTurns } from '../../base/in-turns.ts'
 import { below, draw32 } from '../../base/random.ts'
 import { without } from '../../base/without.ts'
 import { hasConditions, onlyConditions } from '../../config/conditions.ts'
-import { sharesEntities } from '../../config/variants.ts'
+import { isRejection, sharesEntities } from '../../config/variants.ts'
 import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import { chooseConditions } from '../../plan/conditions/choose-conditions.ts'
 import { CHEAP } from '../../plan/conditions/combinations.ts'
@@ -236,7 +236,7 @@ export class ConditionSchedule {
   private async unlessDropped(variant: string | undefined): Promise<string | undefined> {
     const why = variant && (await whyDropped(this.trial.workload, variant, this.trial.progress))
     if (why === undefined) return variant
-    this.droppedVariants[variant!] = why
+    if (isRejection(why)) this.droppedVariants[variant!] = why
     return undefined
   }
 

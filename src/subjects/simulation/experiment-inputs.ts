@@ -1,6 +1,6 @@
 /**
  * Runs an experiment of a simulated service with the mixed input, whose fault hits a step of an entity. If a later step
- * could hide what the fault has done, the experiment first runs with single records.
+ * could hide what the fault has done, the experiment first runs with single records. Updates run last.
  */
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
@@ -13,7 +13,12 @@ import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
 import { homeOf, reproduceLines, seedCommand } from '../../replay/reproduce-lines.ts'
 import type { SeededFailure } from '../../replay/run-store/report-failure.ts'
 import type { RunOptions } from '../../trial/run-plan.ts'
-import { experimentInputs, reasonOfError, variantRunCountsAs } from '../../trial/users/input-variants.ts'
+import {
+  experimentInputs,
+  givesOnlyRisks,
+  reasonOfError,
+  variantRunCountsAs,
+} from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
 import type { TrialSummary } from '../trial-summary.ts'
 import type { WorkerOptions } from './options.ts'
@@ -37,13 +42,18 @@ const mixesInput = ({ generate, sweepsEvery }: WorkerOptions, { variants }: Work
   (generate.conditions ?? generate.variant) === undefined &&
   allowsTypical({ ...generate, families: [], exotic: false })
 
-/** Returns the injection points of the definition's input, and the points that only the mixed input reaches. */
+/** Returns the injection points of the definition's input, and the points that only the variants of its experiments reach. */
 export async function sweptPoints(workload: Workload, options: WorkerOptions, progress: Progress) {
   const given = await surveyPoints(workload, progress)
   if (!mixesInput(options, workload)) return given
-  const mixed = await surveyPoints(inVariant(workload, (await experimentInputs(workload, progress)).mixed), progress)
+  const { mixed, updates } = await experimentInputs(workload, progress)
   const onlyIn = (one: SurveyedPoints, other: SurveyedPoints) => one.points.filter(({ name }) => !has(other, name))
-  return onlyIn(mixed, given).length === 0 ? given : { ...mixed, points: [...mixed.points, ...onlyIn(given, mixed)] }
+  let all = given
+  for (const variant of [mixed, ...updates]) {
+    const own = await surveyPoints(inVariant(workload, variant), progress)
+    if (onlyIn(own, all).length > 0) all = { ...own, points: [...own.points, ...onlyIn(all, own)] }
+  }
+  return all
 }
 
 const has = ({ points }: SurveyedPoints, point: string): boolean =>
@@ -64,6 +74,7 @@ class ExperimentRuns {
   private readonly done = new Map<string | undefined, TrialSummary>()
   private readonly risks: Risk[] = []
   private readonly dropped: Record<string, string> = {}
+  private unstatedUpdates: readonly string[] = []
   private isAbandoned = false
 
   constructor(experiment: ScheduledExperiment) {
@@ -77,9 +88,10 @@ class ExperimentRuns {
     // A scenario keeps the result that it has with the input of the definition, which also needs no further baseline.
     if (options.generate.scenario !== undefined && (await this.hasPoints(undefined))) await this.runGiven()
     if (this.isDecided) return
-    const { all, dropped } = await experimentInputs(workload, this.progress)
+    const { all, updates, unstatedUpdates, dropped } = await experimentInputs(workload, this.progress)
     Object.assign(this.dropped, dropped)
-    for (const variant of all) {
+    this.unstatedUpdates = unstatedUpdates
+    for (const variant of [...all, ...updates]) {
       this.isAbandoned = this.done.size > 0 && running.checkOptions.isInterrupted?.() === true
       if (this.isAbandoned) return
       const isTested = variant !== undefined && (await this.hasPoints(variant)) && (await this.runVariant(variant))
@@ -91,17 +103,19 @@ class ExperimentRuns {
   }
 
   get summary(): TrialSummary {
-    const { risks, dropped: droppedVariants, isAbandoned } = this
+    const { risks, dropped: droppedVariants, unstatedUpdates, isAbandoned } = this
     const all = [...this.done.values()]
     const shown = all.find(isDeciding) ?? all.findLast(isInjected) ?? all.at(-1)!
     const runs = all.flatMap(({ conditions }) => conditions?.runs ?? [])
     const damage = all.flatMap(one => one.damage ?? [])
-    const hasResults = runs.length + risks.length + Object.keys(droppedVariants).length > 0
+    const hasResults = runs.length + risks.length + unstatedUpdates.length + Object.keys(droppedVariants).length > 0
     return {
       ...shown,
       wallMs: all.reduce((ms, { wallMs }) => ms + wallMs, 0),
       ...(damage.length > 0 && { damage }),
-      ...(hasResults && { conditions: { runs, risks, droppedVariants } }),
+      ...(hasResults && {
+        conditions: { runs, risks, droppedVariants, ...(unstatedUpdates.length > 0 && { unstatedUpdates }) },
+      }),
       ...(isAbandoned && { isAbandoned }),
     }
   }
@@ -124,15 +138,15 @@ class ExperimentRuns {
   /** @returns false if the run says nothing about the verdict of the experiment */
   private async runVariant(variant: string): Promise<boolean> {
     const { run, choice, workload, running } = this.experiment
-    const isRisk = workload.facts!.conditions.variantSeverity === 'risk'
+    const isRisk = givesOnlyRisks(workload.facts!.conditions, variant)
     // The campaign must not hear of a violation that may only be a risk.
     const given = isRisk ? { ...running, host: { ...running.host, onFailure: async () => false } } : running
     const varied = withConditions<TrialChoice>(choice, { ...choice, variant })
     const summary = await run(varied, given).catch((error: unknown) => {
-      this.dropped[variant] = `in some trials, ${reasonOfError(workload, error)}`
+      this.dropped[variant] = `in some trials, ${reasonOfError(workload, variant, error)}`
     })
     if (summary === undefined || summary.isUntested === true) return false
-    const countsAs = variantRunCountsAs(workload.facts!.conditions, summary.verdict)
+    const countsAs = variantRunCountsAs(workload.facts!.conditions, variant, summary.verdict)
     if (countsAs === 'warning') this.dropped[variant] = `in some trials, ${summary.reason}`
     if (countsAs === 'risk') {
       await this.runGiven()

@@ -45,6 +45,7 @@ export async function runScheduled(
     const { notTried = NOT_SCHEDULED } = schedule ?? {}
     const droppedVariants = { ...one.conditions?.droppedVariants, ...schedule?.droppedVariants }
     const conditions = {
+      ...one.conditions,
       ...(stated && { stated }),
       runs,
       risks: [...(one.conditions?.risks ?? []), ...(probed?.risks ?? [])],

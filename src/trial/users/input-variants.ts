@@ -6,7 +6,14 @@ import { TrialError } from '../../base/trial-error.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { ExceededLimit } from '../../../workloads/outside.ts'
 import { limitedControlRuns, type RunOptions } from '../run-plan.ts'
-import { canBeMixed, mixedName, partsOfVariant } from '../../config/variants.ts'
+import {
+  canBeMixed,
+  isRejection,
+  isUpdates,
+  mixedName,
+  partsOfVariant,
+  type UpdatesCandidate,
+} from '../../config/variants.ts'
 import { baselinePlan } from './control-runs.ts'
 import { withMaskedErrors } from './masked-run.ts'
 import { surveyPoints } from './scenario-trial.ts'
@@ -39,37 +46,50 @@ export async function whyDropped(workload: Workload, name: string, options: Prog
   return reason
 }
 
-/**
- * Says what a finished run with a variant means for its campaign, in both runtimes. No result is discarded: it counts
- * for the verdict, unless the definition has neither `strict` nor `conditions`.
- */
+/** Updates give only risks unless the definition states them, and other variants without `strict` or `conditions`. */
+export function givesOnlyRisks(conditions: ResolvedConditions, name: string): boolean {
+  const { variantSeverity, statedUpdates = [] } = conditions
+  return isUpdates(name) ? !statedUpdates.includes(name) : variantSeverity === 'risk'
+}
+
+/** Says what a finished run with a variant means for its campaign, in both runtimes. No result is discarded. */
 export function variantRunCountsAs(
-  { variantSeverity }: Pick<ResolvedConditions, 'variantSeverity'>,
+  conditions: ResolvedConditions,
+  name: string,
   verdict: Verdict,
 ): 'verdict' | 'risk' | 'warning' {
-  if (variantSeverity !== 'risk' || verdict === 'valid') return 'verdict'
+  if (!givesOnlyRisks(conditions, name) || verdict === 'valid') return 'verdict'
   return verdict === 'invalid' ? 'risk' : 'warning'
 }
 
 /** Input that can only give risks must not end a campaign. @throws the error itself for any other input */
-export function reasonOfError(workload: Workload, error: unknown): string {
-  if (workload.facts!.conditions.variantSeverity !== 'risk') throw error
+export function reasonOfError(workload: Workload, name: string, error: unknown): string {
+  if (!givesOnlyRisks(workload.facts!.conditions, name)) throw error
   return masked(isError(error) ? error.message : String(error))
 }
 
 const whyUnusable = (workload: Workload, name: string, options: Progress): Promise<string | undefined> =>
-  whyDropped(workload, name, options).catch((error: unknown) => reasonOfError(workload, error))
+  whyDropped(workload, name, options).catch((error: unknown) => reasonOfError(workload, name, error))
+
+interface ChosenUpdates {
+  /** The variants `updates` to run. They run after all other input, so that a risk hides no failure. */
+  readonly updates: readonly string[]
+  /** The updates that the service accepts, but that are not sent, because the key does not follow their field. */
+  readonly unstatedUpdates: readonly string[]
+  /** The reason for each variant that the service rejects. */
+  readonly dropped: Readonly<Record<string, string>>
+}
+
+type WhyNot = (name: string) => Promise<string | undefined>
 
 /** The inputs that the experiments of a service get. A variant that is undefined is the input of the definition. */
-export interface ExperimentInputs {
+export interface ExperimentInputs extends ChosenUpdates {
   /** The name of the mixed input. It is undefined if the service accepts none of its parts. */
   readonly mixed: string | undefined
   /** The last is the mixed input. If that can hide a loss, an input of single records comes before it. */
   readonly all: readonly (string | undefined)[]
   /** The variants that are no part of the mixed input, and so need trials of their own. */
   readonly others: readonly string[]
-  /** The reason for each part that the service rejects. */
-  readonly dropped: Readonly<Record<string, string>>
 }
 
 const inputs = new WeakMap<Workload, ExperimentInputs>()
@@ -77,24 +97,66 @@ const inputs = new WeakMap<Workload, ExperimentInputs>()
 export async function experimentInputs(workload: Workload, options: Progress = {}): Promise<ExperimentInputs> {
   if (inputs.has(workload)) return inputs.get(workload)!
   const names = await variantsOf(workload, options)
-  const { mixed, dropped } = await acceptedMix(names.filter(canBeMixed), name => whyUnusable(workload, name, options))
+  const whyNot: WhyNot = name => whyUnusable(workload, name, options)
+  const { mixed, dropped, inapplicable } = await acceptedMix(names.filter(canBeMixed), whyNot)
   const hasDistinct = names.includes('distinct') && (await whyUnusable(workload, 'distinct', options)) === undefined
   const single = hasDistinct ? 'distinct' : undefined
   const needsSingle = single !== mixed && workload.variants!.hidesLosses!(mixed, single)
   // A service that rejects the many steps of a lasting entity may still accept the variant alone.
   const isUsed = (name: string): boolean =>
     (needsSingle && name === single) || partsOfVariant(mixed ?? '').includes(name)
-  const others = names.filter(name => !isUsed(name) && workload.variants!.workload(name) !== undefined)
-  return inputs.set(workload, { mixed, all: needsSingle ? [single, mixed] : [mixed], others, dropped }).get(workload)!
+  const others = names.filter(name => !isUsed(name) && !(name in inapplicable) && workload.variants!.workload(name))
+  // If the mixed input shows that each step adds to its entity, updates would test nothing new.
+  const candidates = (workload.variants?.updates?.() ?? []).filter(
+    one => !isUsed(one.shared) || (one.isKeyed && needsSingle),
+  )
+  const chosen = await chooseUpdates(workload, candidates, whyNot)
+  const stated = chosen.updates.filter(name => !givesOnlyRisks(workload.facts!.conditions, name))
+  const all = needsSingle ? [single, mixed] : [mixed]
+  inputs.set(workload, {
+    ...chosen,
+    mixed,
+    all,
+    others: [...others, ...stated],
+    dropped: { ...dropped, ...chosen.dropped },
+  })
+  return inputs.get(workload)!
+}
+
+export async function chooseUpdates(
+  workload: Workload,
+  candidates: readonly UpdatesCandidate[],
+  whyNot: WhyNot,
+): Promise<ChosenUpdates> {
+  const { statedUpdates = [] } = workload.facts!.conditions
+  const chosen = { updates: [] as string[], unstatedUpdates: [] as string[], dropped: {} as Record<string, string> }
+  const why: WhyNot = async name =>
+    workload.variants?.workload(name) ? whyNot(name) : 'no input that may be varied has an id in this field'
+  for (const name of statedUpdates) {
+    const reason = await why(name)
+    if (reason === undefined) chosen.updates.push(name)
+    else chosen.dropped[name] = reason
+  }
+  for (const { name, shared, isKeyed, isUpsert } of candidates.filter(one => !statedUpdates.includes(one.name))) {
+    const reason = await why(name)
+    if (reason !== undefined) {
+      if (!isUpsert && !isRejection(reason)) continue
+      const what = isRejection(reason) ? reason : 'the generated updates change no row'
+      chosen.dropped[name] = `${what}; to test updates, give two samples with the same value in this field`
+    } else if (isKeyed) chosen.updates.push(name)
+    else if ((await why(mixedName([shared]))) !== undefined) chosen.unstatedUpdates.push(name)
+  }
+  return chosen
 }
 
 /** Each try costs a baseline, so the parts run one by one only if the service rejects their mix. */
-export async function acceptedMix(names: readonly string[], whyNot: (name: string) => Promise<string | undefined>) {
+export async function acceptedMix(names: readonly string[], whyNot: WhyNot) {
   const isShared = (name: string): boolean => name.startsWith('shared:')
   // The steps of an entity share one field. The next field only takes its place if the service rejects it.
   const fits = (name: string, others: readonly string[]): boolean => !isShared(name) || !others.some(isShared)
   const why = (parts: readonly string[]) => whyNot(mixedName(parts))
   const dropped: Record<string, string> = {}
+  const inapplicable: Record<string, string> = {}
   let parts = names.filter((name, at) => fits(name, names.slice(0, at)))
   if (parts.length > 0 && (await why(parts)) !== undefined) {
     parts = []
@@ -102,11 +164,12 @@ export async function acceptedMix(names: readonly string[], whyNot: (name: strin
       if (!fits(name, parts)) continue
       const reason = await why([name])
       if (reason === undefined) parts.push(name)
-      else dropped[name] = `in the mixed input, ${reason}`
+      else if (isRejection(reason)) dropped[name] = `in the mixed input, ${reason}`
+      else inapplicable[name] = reason
     }
     while (parts.length > 1 && (await why(parts)) !== undefined) parts.pop()
   }
-  return { mixed: parts.length === 0 ? undefined : mixedName(parts), dropped }
+  return { mixed: parts.length === 0 ? undefined : mixedName(parts), dropped, inapplicable }
 }
 
 /** @param name what the user has asked for. @throws TrialError('config') if its trials would prove nothing */

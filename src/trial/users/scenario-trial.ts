@@ -57,6 +57,7 @@ export async function planOfSeed(
     ...survey,
     outageMs: workload.outageMs,
     isService: workload.isService === true,
+    overwriting: inVariant(workload, calm.variant).overwritingSteps?.(calm.operations) ?? [],
   })
 }
 

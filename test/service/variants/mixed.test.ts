@@ -140,9 +140,11 @@ it('names only the part that a failure needs', async () => {
   expect(variantOffLine(variant!)).toBe("variants: { 'shared:value.accountId': false }")
 })
 
-it('drops only the part that the service refuses', NIGHTLY, async () => {
-  const { mixed, dropped } = await experimentInputs(stockroom({ variants: { 'shared:value.sku': false } }))
-  expect(Object.keys(dropped)).toEqual(['shared:value.orderId'])
+it('leaves out the id of an event without a note', NIGHTLY, async () => {
+  const { mixed, dropped, others, updates } = await experimentInputs(
+    stockroom({ variants: { 'shared:value.sku': false } }),
+  )
+  expect([dropped, others, updates]).toEqual([{}, ['small-seeds'], []])
   expect(mixed).toBe('mixed:value:value.quantity=40+large-amounts')
 })
 

@@ -115,7 +115,11 @@ describe('a sweep', () => {
     const plain = Object.assign(new SweepRuns(stock(), OPTIONS), { baseline: { commitMs } })
     const [id, sink] = [FIRST_ID + 1, 'table stock']
     const row = { place: sink, text: `LAMP-${id}`, key: ['sku'], row: { sku: `LAMP-${id}` } }
-    const observed = { steps: [{ id, source: 'orders' }], state: [row], writes: [{ sink, overwrites: true }] }
+    const observed = {
+      steps: [{ id, source: 'orders' }],
+      state: [row],
+      writes: [{ sink, ids: new Set([id]), overwrites: true }],
+    }
     const { verdict = 'valid', finished = { isInjected: true }, checks = 0, dropped = rejects } = one
     const run = { result: { verdict, findings: [], results: [] }, finished: [finished] }
     const check = vi.fn(async () => {})

@@ -52,6 +52,7 @@ export async function wholeVerdict({ model, deliveries, variant, aborted }: Mode
   await runUserCheck(definition, [], outside)
   const result = allowAnomalies(workload.check!([], CONTEXT, outside), definition.allowed)
   const { verdict } = compose([result])
-  const countsAs = variant === undefined ? 'verdict' : variantRunCountsAs(definition.resolvedConditions, verdict)
+  const countsAs =
+    variant === undefined ? 'verdict' : variantRunCountsAs(definition.resolvedConditions, variant, verdict)
   return { ...result, verdict, countsAs }
 }

@@ -3,14 +3,21 @@
  * are still tested with the definition's input, in which no later record or request can hide the loss of an earlier
  * one. Each variant costs at least four starts of the service, so only a few variants are tried.
  */
-import { canBeMixed, describeVariant, partsOfVariant } from '../../../config/variants.ts'
+import { canBeMixed, describeVariant, isRejection, NOT_APPLICABLE, partsOfVariant } from '../../../config/variants.ts'
 import type { ConditionResults } from '../../../plan/conditions/condition-results.ts'
 import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
 import type { SweepPlan } from '../../../plan/sweep/plan-sweep.ts'
-import { chooseVariants } from '../../../service/variants/choose-variants.ts'
+import { chooseVariants, updatesCandidates } from '../../../service/variants/choose-variants.ts'
 import { variableInput } from '../../../service/variants/varied-service.ts'
 import { commandOf } from '../../../service/workload/command-workload.ts'
-import { acceptedMix, reasonOfError, unusableVariant, variantRunCountsAs } from '../../../trial/users/input-variants.ts'
+import {
+  acceptedMix,
+  chooseUpdates,
+  givesOnlyRisks,
+  reasonOfError,
+  unusableVariant,
+  variantRunCountsAs,
+} from '../../../trial/users/input-variants.ts'
 import type { Scheduler } from '../../core/scheduler.ts'
 import { INTERRUPTED } from '../../core/subject.ts'
 import { confirm, type Confirmed } from '../confirm.ts'
@@ -39,7 +46,9 @@ export class SweepVariants {
   /** Maps each variant to the reason why the service rejects it, or to undefined if the service accepts the variant. */
   private readonly reasons = new Map<string, string | undefined>()
   private untried: readonly string[] = []
+  private unstatedUpdates: readonly string[] = []
   private hasBegun = false
+  private hasBegunUpdates = false
 
   /** @param plain makes the runs with the input of the definition */
   constructor(plain: SweepRuns, options: SweepOptions) {
@@ -63,30 +72,81 @@ export class SweepVariants {
 
   /** Tries the variants once they are due. Later calls do nothing. */
   async tryIfDue(plan: SweepPlan, scheduler: Scheduler<Experiment>, check: Check): Promise<void> {
-    if (this.hasBegun || !this.isDue(plan, scheduler)) return
+    if (!this.isDue(plan, scheduler)) return
+    if (!this.hasBegun) await this.tryVariants(scheduler, check)
+    // Inferred updates give only risks, so they must not take the time of experiments that can fail.
+    const { statedUpdates } = this.plain.workload.facts!.conditions
+    const isLast = scheduler.waiting.length === 0 && scheduler.failures === 0
+    if (this.hasBegunUpdates || !(isLast || statedUpdates !== undefined)) return
+    await this.tryUpdates(scheduler, check).catch((error: unknown) => {
+      if (error !== INTERRUPTED || statedUpdates !== undefined) throw error
+    })
+  }
+
+  private async tryVariants(scheduler: Scheduler<Experiment>, check: Check): Promise<void> {
     this.hasBegun = true
     const names = this.names()
     const tried: string[] = []
     const mayGoOn = (): boolean =>
       tried.length < MAX_VARIANTS &&
       [...this.reasons.values()].filter(Boolean).length < MAX_REJECTED &&
-      scheduler.limit === undefined &&
-      // A variant takes about as long as the first run did with its reference runs.
-      Date.now() + this.plain.firstRunMs < scheduler.deadline
+      this.hasTime(scheduler)
     try {
       for await (const name of this.accepted(names, mayGoOn)) {
         tried.push(name)
-        await this.run(name, scheduler, check).catch((error: unknown) => (this.dropped[name] = this.reasonOf(error)))
+        await this.run(name, scheduler, check).catch(
+          (error: unknown) => (this.dropped[name] = this.reasonOf(name, error)),
+        )
       }
     } catch (error) {
       // The sweep only looks for risks after it has passed, so an interruption here does not change its verdict.
       if (error !== INTERRUPTED || !this.seeksRisks) throw error
     }
-    this.untried = names.filter(name => !(name in this.dropped) && !tried.flatMap(partsOfVariant).includes(name))
+    const isOpen = (name: string): boolean => !(name in this.dropped) && this.reasons.get(name) === undefined
+    this.untried = names.filter(name => isOpen(name) && !tried.flatMap(partsOfVariant).includes(name))
+  }
+
+  private async tryUpdates(scheduler: Scheduler<Experiment>, check: Check): Promise<void> {
+    this.hasBegunUpdates = true
+    const { workload, serialBaseline: baseline } = this.plain
+    if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return
+    // Each candidate costs a start of the service, so a field is only tried if a run has shown an update by it.
+    const candidates = updatesCandidates(variableInput(commandOf(workload)!.definition), baseline)
+      .filter(({ isUpsert, shared }) => isUpsert || this.reasons.get(shared) === NOT_APPLICABLE.replaced)
+      .filter(({ isKeyed, shared }) => isKeyed || !this.passed.flatMap(partsOfVariant).includes(shared))
+    if (!this.hasTime(scheduler)) {
+      const { statedUpdates = [] } = workload.facts!.conditions
+      const inferred = candidates.flatMap(({ name, isKeyed }) =>
+        isKeyed && givesOnlyRisks(workload.facts!.conditions, name) ? name : [],
+      )
+      this.untried = [...this.untried, ...statedUpdates, ...inferred]
+      return
+    }
+    const { updates, unstatedUpdates, dropped } = await chooseUpdates(workload, candidates, name => this.whyNot(name))
+    this.unstatedUpdates = unstatedUpdates
+    Object.assign(this.dropped, dropped)
+    for (const name of updates)
+      await this.run(name, scheduler, check).catch(
+        (error: unknown) => (this.dropped[name] = this.reasonOf(name, error)),
+      )
+  }
+
+  /** A variant takes about as long as the first run did with its reference runs. */
+  private hasTime({ limit, deadline }: Scheduler<Experiment>): boolean {
+    return limit === undefined && Date.now() + this.plain.firstRunMs < deadline
+  }
+
+  private async whyNot(name: string): Promise<string | undefined> {
+    const { plain, reasons } = this
+    if (!reasons.has(name))
+      reasons.set(name, await plain.whyRejects(name).catch((error: unknown) => this.reasonOf(name, error)))
+    return reasons.get(name)
   }
 
   /** @param runs the runs of the sweep */
-  results(runs: readonly ProcessRun[]): Pick<ConditionResults, 'runs' | 'droppedVariants' | 'untriedVariants'> {
+  results(
+    runs: readonly ProcessRun[],
+  ): Pick<ConditionResults, 'runs' | 'droppedVariants' | 'untriedVariants' | 'unstatedUpdates'> {
     const others = [...runs, ...this.risks.map(({ run }) => run)].flatMap(run => {
       const [{ variant }, { verdict }] = [run.plan, verdictOf(run)]
       return variant === undefined || verdict === 'unknown' ? [] : { variant, isValid: verdict === 'valid' }
@@ -96,6 +156,7 @@ export class SweepVariants {
       runs: all.map(one => ({ conditions: {}, ...one })),
       droppedVariants: this.dropped,
       ...(this.untried.length > 0 && { untriedVariants: this.untried }),
+      ...(this.unstatedUpdates.length > 0 && { unstatedUpdates: this.unstatedUpdates }),
     }
   }
 
@@ -123,23 +184,21 @@ export class SweepVariants {
   /** Yields the variants that the service accepts. A mix of several variants is yielded in place of the first one. */
   private async *accepted(names: readonly string[], mayGoOn: () => boolean): AsyncIterable<string> {
     const { plain, reasons, dropped } = this
-    const why = async (name: string): Promise<string | undefined> => {
-      if (reasons.has(name)) return reasons.get(name)
-      if (!mayGoOn()) return 'the sweep had no time for it'
-      return reasons.set(name, await plain.whyRejects(name).catch((error: unknown) => this.reasonOf(error))).get(name)
-    }
+    const why = async (name: string) =>
+      reasons.has(name) || mayGoOn() ? this.whyNot(name) : 'the sweep had no time for it'
     let mix: Awaited<ReturnType<typeof acceptedMix>> | undefined
     for (const name of names) {
       if (mix === undefined && canBeMixed(name) && mayGoOn()) {
         mix = await acceptedMix(names.filter(canBeMixed), why)
         Object.assign(dropped, mix.dropped)
+        for (const [part, reason] of Object.entries(mix.inapplicable)) reasons.set(part, reason)
         if (mix.mixed !== undefined) yield mix.mixed
       }
       if (!mayGoOn()) return
       if (partsOfVariant(mix?.mixed ?? '').includes(name) || !plain.workload.variants!.workload(name)) continue
       const reason = await why(name)
       if (reason === undefined) yield name
-      else dropped[name] = reason
+      else if (isRejection(reason)) dropped[name] = reason
     }
   }
 
@@ -158,7 +217,7 @@ export class SweepVariants {
     })
     runner.baseline = run.baseline
     const [{ verdict, reason }, [finding]] = [verdictOf(run), failuresOf(run)]
-    const countsAs = variantRunCountsAs(plain.workload.facts!.conditions, verdict)
+    const countsAs = variantRunCountsAs(plain.workload.facts!.conditions, name, verdict)
     if (verdict === 'valid' && run.finished.some(({ isInjected }) => isInjected)) this.passed.push(name)
     else if (verdict === 'valid') this.dropped[name] = 'no fault has hit it'
     else if (countsAs === 'verdict') await check(run)
@@ -171,8 +230,8 @@ export class SweepVariants {
     }
   }
 
-  private reasonOf(error: unknown): string {
+  private reasonOf(name: string, error: unknown): string {
     if (error === INTERRUPTED) throw error
-    return reasonOfError(this.plain.workload, error)
+    return reasonOfError(this.plain.workload, name, error)
   }
 }

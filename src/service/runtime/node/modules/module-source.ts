@@ -76,6 +76,9 @@ const LOOKS_LIKE_MODULE = /(?:import|export) statement|import\.meta|Unexpected t
 
 /** A longer module gets no coverage counters. It is a bundle or generated code, and would take seconds to parse. */
 const MAX_COUNTED_LENGTH = 250_000
+/** By convention, code generators put one of these markers into a comment at the top of a file. */
+const GENERATED = /(?:\/\/|\*).*(?:@generated\b|\bgenerated\b.*\bdo not edit\b)/i
+const HEADER_LENGTH = 500
 
 export class ModuleSources {
   readonly schemas = new KnownSchemas()
@@ -87,6 +90,7 @@ export class ModuleSources {
   private resolver: ModuleResolver
   private declarations: Declarations
   private readonly compiled = new Map<string, Code>()
+  private readonly generated = new Set<string>()
 
   constructor(globals: GlobalNames, resolver: ModuleResolver) {
     this.globals = globals
@@ -111,6 +115,8 @@ export class ModuleSources {
 
   private compileAnew(file: string, rewrite = (source: string) => source): Code {
     const source = rewrite(decodeLeniently(readFileSync(file))).replace(/^#!/, '//')
+    if (GENERATED.test(source.slice(0, HEADER_LENGTH))) this.generated.add(file)
+    else this.generated.delete(file)
     const type = this.resolver.packages.of(file)?.type
     const isModule = /\.m[jt]s$/.test(file) || (type === 'module' && !/\.c[jt]s$/.test(file))
     if (TYPED.test(file)) return this.compileTyped(file, source, !isModule)
@@ -166,7 +172,8 @@ export class ModuleSources {
     const text = `${before}${edited.text}\n})${closing}})`
     const build = (coverage: RunCoverage | undefined) => {
       const map = new CodeMap(file, before.length, edited.shifts, transformed)
-      const script = { file, text, functionAt: outside.length, codeAt: before.length }
+      const isGenerated = this.generated.has(file)
+      const script = { file, text, isGenerated, functionAt: outside.length, codeAt: before.length }
       const counted = coverage && map.counting(text, lineAt => addCounters({ ...script, lineAt }, coverage.isSurveyed))
       showInStacks(file, map)
       const outer = new Script((counted?.text ?? text) + comment, { filename: file }).runInThisContext() as Outer

@@ -17,6 +17,7 @@ const ASSERTS = /^.*(?:\bassert|\.ok|\$trialModule\w+\.default(?=\)))\)?\(.*$/gm
 
 export interface CompiledScript {
   readonly file: string
+  readonly isGenerated: boolean
   readonly text: string
   /** `functionAt` is the offset of the module's wrapper function, and `codeAt` that of the module's code. */
   readonly functionAt: number
@@ -74,6 +75,7 @@ class Counting {
     const surveyed = this.isSurveyed ? [...this.parents] : []
     const outline: CodeOutline = {
       file,
+      isGenerated: this.script.isGenerated,
       counters: this.counters,
       calls: [...this.calls].map(([node, context], index) => this.callOf(node, context, index)),
       guards: surveyed.flatMap(([node, parent]) => this.guardsAt(node, parent)),
