@@ -32,7 +32,8 @@ const firstTimeIn = (times: ReadonlyMap<number, readonly Micros[]>) => (step: Ob
 
 /**
  * Returns three orders in which a sink may have seen the steps, which overlap in a trial: by their first write to it,
- * by their last write after a redelivery, and by their start, when they read the data that they later wrote.
+ * by their last write after a redelivery, and by their start, when they read the data that they later wrote. The
+ * steps of entities whose writes have no ids get a fourth order, by the commits of their offsets.
  */
 export function ordersFor(
   sink: string,
@@ -46,7 +47,9 @@ export function ordersFor(
     own.has(step.id)
       ? Math.max(step.deliveries.findLast(time => time <= first(step)) ?? 0, previous ? first(previous) : 0)
       : first(step)
-  return [first, last, start].map(timeOf => inOrder(steps, timeOf))
+  const isHidden = ({ id, entity }: ObservedStep): boolean => entity !== undefined && !all.has(id)
+  const commit = (step: ObservedStep): Micros => (isHidden(step) && step.committedAt) || first(step)
+  return [first, last, start, ...(steps.some(isHidden) ? [commit] : [])].map(timeOf => inOrder(steps, timeOf))
 }
 
 /** Two orders that disagree on every pair of steps from different partitions. They show what depends on the order. */

@@ -51,7 +51,7 @@ export const wordsOf = (text: string): readonly string[] =>
   (text.match(WORD) ?? []).map(word => (/^-?\d+\.\d+$/.test(word) ? roundedSum([word]) : word))
 
 /**
- * Returns a function that gives the comparable words of a text, in their order.
+ * Returns functions that give the comparable words of a text in their order, and the sums among them that only grow.
  * @param pairs the texts of runs without faults that got the same input
  * @param runs runs without faults, which may have got different inputs
  * @param isAggregate true if each row is the latest value of a key, so that a count of steps in it is a result
@@ -60,7 +60,7 @@ export function learnParts(
   pairs: readonly (readonly (readonly RowText[])[])[],
   runs: readonly TextRun[],
   isAggregate: boolean,
-): (text: RowText) => readonly string[] {
+) {
   const steps = runs.flatMap(run => run.steps)
   const ids = new Set(steps.map(({ id }) => String(id)))
   const inputWords = new Set(steps.flatMap(inputFields).flatMap(wordsOf))
@@ -70,9 +70,10 @@ export function learnParts(
       ({ position }) => position,
     )
   const [inPairs, inRuns] = [pairs.map(pair => pair.map(byPosition)), runs.map(({ texts }) => byPosition(texts))]
+  const partsAt = (position: string) => runs.map((run, at) => ({ ...run, parts: inRuns[at]!.get(position) ?? [] }))
   const isComparable = (position: string): boolean => {
     if (inPairs.some(([a, b]) => contentOf(a!.get(position)) !== contentOf(b!.get(position)))) return false
-    const found = runs.map((run, at) => ({ ...run, parts: inRuns[at]!.get(position) ?? [] }))
+    const found = partsAt(position)
     const words = new Set(found.flatMap(({ parts }) => parts.map(({ word }) => word)))
     if ([...words].every(word => ids.has(word) || !NUMBER.test(word))) return words.size > 1
     // A small constant, such as the first attempt, may equal a field of the input by chance.
@@ -80,10 +81,13 @@ export function learnParts(
     return isDistinctive && (found.every(run => addsUpToInput(run, isAggregate)) || variesWidely(found))
   }
   const compared = new Set([...new Set(inPairs.flatMap(([first]) => [...first!.keys()]))].filter(isComparable))
-  return text => {
-    const indexes = new Set(partsOf(text, inputWords).flatMap(one => (compared.has(one.position) ? one.index : [])))
+  const mayFall = [...inputWords].some(word => Number(word) < 0)
+  const isSum = (position: string) => !mayFall && partsAt(position).every(run => addsUpToInput(run, isAggregate))
+  const wordsAt = (positions: ReadonlySet<string>) => (text: RowText) => {
+    const indexes = new Set(partsOf(text, inputWords).flatMap(one => (positions.has(one.position) ? one.index : [])))
     return text.words.filter((_, index) => indexes.has(index))
   }
+  return { partsOf: wordsAt(compared), sumsOf: wordsAt(new Set([...compared].filter(isSum))) }
 }
 
 /** Lists each part with its position from the left and again from the right, because either side may be random. */

@@ -29,7 +29,8 @@ export const ANOMALY_OF = {
 
 export function driftOf(difference: RowDifference, behaviour: SinkBehaviour): Drift | undefined {
   if (difference.kind === 'unexpected') return difference.expected === undefined ? undefined : 'surplus'
-  if (difference.laterMs !== undefined) return difference.laterMs > 0 ? 'surplus' : 'deficit'
+  const growth = difference.laterMs ?? difference.sumGrowth
+  if (growth !== undefined) return growth === 0 ? 'either' : growth > 0 ? 'surplus' : 'deficit'
   const drifts = new Set(changedValues(difference).map(value => driftOfValue(value, behaviour)))
   if (drifts.size > 1) drifts.delete('either')
   return drifts.size === 1 ? [...drifts][0] : undefined

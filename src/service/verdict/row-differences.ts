@@ -22,6 +22,8 @@ export interface RowDifference {
   readonly key: readonly string[]
   /** Set if the rows differ in a clock time: how much later the actual time is. */
   readonly laterMs?: number
+  /** Set if the rows differ in a text with a random part: how much larger its sum is, or 0 if that is not known. */
+  readonly sumGrowth?: number
 }
 
 export const rowsOf = ({ expected, actual }: RowDifference): Rows => [expected ?? [], actual ?? []].flat()

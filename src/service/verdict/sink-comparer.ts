@@ -160,8 +160,6 @@ export class SinkComparer {
   }
 
   private changedTexts(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
-    // The direction in which steps move a total within a text is not known, so a loss and a repeat look alike.
-    if (this.sinks.of(sink).allowed.length > 0) return []
     const runs = [this.runs.baseline, expected].map(run => ({ rows: this.rowsOf(run, sink), run }))
     const rows: RowsPair = [this.rowsOf(expected, sink), this.rowsOf(actual, sink)]
     return textDifferences(this.modelOf(sink), rows, { pairs: this.pairsOf(sink), runs })

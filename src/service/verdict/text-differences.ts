@@ -28,7 +28,7 @@ export function textDifferences(
     const textsIn = (rows: Rows) => textsOf(model, rows, column)
     const texts = textsIn(expected)
     if (texts.every(({ words }) => words.length < 2)) return []
-    const partsOf = learnParts(
+    const { partsOf, sumsOf } = learnParts(
       pairs.map(pair => pair.map(textsIn)),
       runs.map(({ rows, run }) => ({ texts: textsIn(rows), steps: run.steps, slowestMs: slowestStepMs(run) })),
       model.method === 'latest',
@@ -46,6 +46,7 @@ export function textDifferences(
       actual: shown(b),
       equals: [shown(a)],
       key,
+      sumGrowth: parseFloat(sumsOf(b)[0] ?? '') - parseFloat(sumsOf(a)[0] ?? '') || 0,
     }))
   })
 }

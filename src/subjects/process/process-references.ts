@@ -112,7 +112,6 @@ export class ProcessReferences {
   private repeated: ReferenceRun | Promise<ReferenceRun | undefined> | undefined = undefined
   private parallel: ParallelRunner | undefined = undefined
   private hasCrossedMinute = false
-  private hasWarned = false
   private readonly cache: ReferenceCache
 
   constructor(workload: Workload) {
@@ -151,7 +150,6 @@ export class ProcessReferences {
   /** @returns the comparison as JSON without secrets, or undefined if the verdict needs only the trial itself */
   async compare(definition: ResolvedService, trial: RunObservation, source: ReferenceSource) {
     this.pairs.clear()
-    if (this.hasWarned) return undefined
     const runs = this.runsFor(trial, source)
     let comparison = await compareRun(definition, trial, runs)
     if (isSuspect(comparison) && !this.hasCrossedMinute && !commitsRarely(this.baseline!.source.baseline)) {
@@ -167,8 +165,6 @@ export class ProcessReferences {
     }
     const { varied } = commandOf(this.workload)!
     if (comparison && varied) comparison = await varied.reviewed(trial, comparison, runs)
-    // Further reference runs would only repeat the warning.
-    this.hasWarned = definition.severities.wrongState === 'warning' && (comparison?.state?.differences.length ?? 0) > 0
     this.plain ??= comparison && storable({ baseline: comparison.baseline, exceptions: {} })
     return comparison && storable(comparison)
   }

@@ -100,6 +100,7 @@ it('shows the row and both texts', async () => {
 it.each<[Partial<Model>, string]>([
   [{ sinks: { 'table accounts': { ignore: ['note'] } } }, 'valid'],
   [{ sinks: { 'table accounts': { allowed: ['handled-twice'] } } }, 'valid'],
+  [{ sinks: { 'table accounts': { allowed: ['never-handled'] } } }, 'wrong-state'],
   [{ allowed: ['handled-twice'] }, 'wrong-state'],
 ])('obeys %j', async (settings, outcome) => {
   expect(await outcomeOf({ ...ledger(statement, 3, true), ...settings }, REDELIVERED)).toBe(outcome)
