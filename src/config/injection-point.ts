@@ -2,6 +2,7 @@
 import { looksGenerated } from '../base/secrets/credentials.ts'
 import { draw32 } from '../base/random.ts'
 import type { Millis } from '../base/time.ts'
+import type { PlanOperation } from './workload.ts'
 
 export interface InjectionPoint {
   /** Such as `after Fetch orders`, `before OffsetCommit`, `before postgres COMMIT` or `after JoinGroup`. */
@@ -39,6 +40,39 @@ export interface InjectionPoint {
   readonly isUncertain?: boolean
   /** Only for a write that no target has reached: most other records of the baseline have, and with their ids. */
   readonly isCommon?: true
+  /** The samples of entities that change something here, if there are several. */
+  readonly samples?: readonly number[]
+}
+
+/** An injection point as one input record or request has passed it in the baseline. */
+export interface StepPoint extends Pick<InjectionPoint, 'name' | 'kind' | 'endsTransaction'> {
+  readonly sink?: string | undefined
+  /** It is the response to a write that has changed nothing. */
+  readonly isUnchanged?: true | undefined
+}
+
+export interface Aim {
+  readonly fault: string
+  /** The name of an `InjectionPoint`. */
+  readonly point: string
+  /** The fault hits a record that was made from the sample with this position in its file. */
+  readonly sample?: number
+}
+
+/** The sweep tries these for each sample that shares a point. They find swallowed errors and repeated work. */
+export const FAULTS_BY_SAMPLE: readonly string[] = ['kill', 'refuse']
+
+/** Aims a fault of a simulated service at a write whose loss would show. */
+export interface InputAims {
+  /** False if every record that reaches the point has such a write. */
+  isNeeded(aim: Aim): boolean
+  isPossible(aim: Aim): boolean
+  /** Returns the target as a trigger names it, and the operations without the steps that would overwrite it. */
+  choose(
+    aim: Aim,
+    operations: readonly PlanOperation[],
+    random: number,
+  ): { readonly input: number; readonly nth: number; readonly operations: readonly PlanOperation[] } | undefined
 }
 
 export const withViews = <T extends InjectionPoint>(points: readonly T[]): readonly T[] =>
@@ -79,6 +113,7 @@ export interface SurveyedPoints {
   /** In the order in which they first came. */
   readonly points: readonly SurveyedPoint[]
   readonly commitsByTimer: boolean
+  readonly aims?: InputAims
   /** By file, in the order of the code. */
   readonly guards?: readonly Guard[]
   /** The number of its steps, the time that one took, and how many records of a partition fit into a fetch. */
@@ -93,6 +128,11 @@ export const PERIODIC_MS = 250
 /** @param feed only if the service has several */
 export const pointName = (point: string, occurrence: number, feed: string | undefined): string =>
   `${point}${occurrence > 1 ? ` #${occurrence}` : ''}${feed === undefined ? '' : ` for ${feed}`}`
+
+/** Removes what `pointName` has added. */
+export const withoutPlace = (name: string): string => name.split(/ #| for /)[0]!
+
+export const occurrenceOf = (name: string): number => Number(/ #(\d+)/.exec(name)?.[1] ?? 1)
 
 export const inProgram = (name: string, program: string | undefined): string =>
   program === undefined ? name : `${name} in ${program}`

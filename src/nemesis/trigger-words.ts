@@ -164,7 +164,8 @@ export function deedOf({ on }: Occurrence): string {
 export function describeOccurrence({ on, nth, after, since, onOthers }: Omit<Occurrence, 'within'>): string {
   // With `since`, the first `fault` event that counts is the start of the earlier fault itself.
   const isNext = on.kind === 'fault' && nth === 1 && since !== undefined
-  const event = isNext ? 'start of the earlier fault' : `${ordinal(nth)} ${wordsOf(on).event}`
+  const ofInput = on.input === undefined ? '' : ` for ${on.input}`
+  const event = isNext ? 'start of the earlier fault' : `${ordinal(nth)} ${wordsOf(on).event}${ofInput}`
   return `${after === 0 ? '' : `${duration(after)} after `}the ${event}${onOthers ? ' of another client' : ''}`
 }
 

@@ -13,7 +13,7 @@ import {
   isText,
   isWholeWithin,
 } from '../base/value-checks.ts'
-import { fitsPoint } from '../config/injection-point.ts'
+import { withoutPlace, fitsPoint } from '../config/injection-point.ts'
 import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../sim-api/observation.ts'
 
 /** The events that are no observations. */
@@ -44,6 +44,8 @@ export interface TriggerEvent {
   readonly name?: string
   /** Only for injection-point: other points that the `*` in `name` would also stand for. */
   readonly except?: readonly string[]
+  /** Only for injection-point: all such messages for this record or entity count, and no others. */
+  readonly input?: number
   /** Only for raft-role and zk-role: the new role. */
   readonly role?: RaftRole | ObservationOf<'zk-role'>['role']
   /** Only for client-transaction and database-commit. */
@@ -91,6 +93,7 @@ export const isOccurrence = isShaped({
     orApiKey: isOptional(isCount),
     asLeader: isOptional(isFlag),
     name: isOptional(isText),
+    input: isOptional(isCount),
     except: isOptional(isListOf(isText)),
     role: isOptional(isText),
     phase: isOptional(isText),
@@ -128,7 +131,9 @@ export function matches(on: TriggerEvent, event: Observation, node: string): boo
   if (event.kind === 'mark' && on.name !== undefined) return on.name === event.name
   if (event.kind === 'dependency-used' && on.name !== undefined) return event.operations.some(one => one === on.name)
   if (event.kind === 'injection-point' && on.name !== undefined) {
-    const fits = (pattern: string): boolean => event.names.some(name => fitsPoint(name, pattern))
+    if (on.input !== undefined && event.inputs?.includes(on.input) !== true) return false
+    const compared = (name: string): string => (on.input === undefined ? name : withoutPlace(name))
+    const fits = (pattern: string): boolean => event.names.some(name => fitsPoint(compared(name), compared(pattern)))
     return fits(on.name) && on.except?.some(fits) !== true
   }
   if (on.asLeader !== undefined && (!('asLeader' in event) || event.asLeader !== on.asLeader)) return false

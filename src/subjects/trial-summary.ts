@@ -29,6 +29,8 @@ export interface CampaignJob {
 export interface TrialExperiment {
   readonly faults: Experiment
   readonly isInjected: boolean
+  /** As in `TriedExperiment`. */
+  readonly isWeak?: boolean
   /** The injection points of a record, in their order. */
   readonly points: readonly string[]
   /** All experiments of the sweep, such as `kill before OffsetCommit`. */

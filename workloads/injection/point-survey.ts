@@ -9,10 +9,12 @@ import {
   isOfStart,
   PERIODIC_MS,
   pointName,
+  type StepPoint,
   type SurveyedPoint,
   type SurveyedPoints,
   withoutGenerated,
 } from '../../src/config/injection-point.ts'
+import type { InputOperation } from '../../src/config/input.ts'
 
 export const POINT_SURVEY = optionalKey<PointSurvey>('service-point-survey')
 
@@ -26,6 +28,7 @@ interface Place {
   /** How often the point has come for one record. */
   readonly occurrence: number
   readonly feed: string | undefined
+  readonly step?: InputOperation | undefined
 }
 
 export class PointSurvey {
@@ -41,7 +44,12 @@ export class PointSurvey {
     this.workedAt = time
   }
 
-  result(hide: HideSecrets = text => text, namerOf?: CallNamer): SurveyedPoints {
+  /** @param bySteps gets the points that each input record or request has passed */
+  result(
+    hide: HideSecrets = text => text,
+    namerOf?: CallNamer,
+    bySteps?: Map<InputOperation, StepPoint[]>,
+  ): SurveyedPoints {
     const { commitsByTimer } = this
     const isCall = ({ protocol }: InjectionPoint): boolean => protocol === 'http'
     const namesHosts = new Set(this.passed.flatMap(({ point }) => (isCall(point) ? point.scope : []))).size > 1
@@ -55,7 +63,7 @@ export class PointSurvey {
     }
     const points = new Map<string, SurveyedPoint & Place>()
     const lastMessages = new Map<string, InjectionPoint>()
-    for (const { point, occurrence, feed } of passed) {
+    for (const { point, occurrence, feed, step } of passed) {
       const { kind, protocol, acks, timeoutMs, endsTransaction } = point
       const message = isCall(point) ? callName(point) : point.name
       const name = pointName(
@@ -63,6 +71,7 @@ export class PointSurvey {
         occurrence,
         namesFeeds ? feed && withoutSecrets(feed, hide) : undefined,
       )
+      if (step !== undefined) bySteps?.set(step, [...(bySteps.get(step) ?? []), { ...point, name }])
       const earlier = points.get(name)
       const count = (earlier?.count ?? 0) + 1
       const messages = (earlier?.messages ?? 0) + Number(lastMessages.get(name) !== point)

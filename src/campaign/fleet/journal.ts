@@ -153,7 +153,8 @@ export class Journal {
     // The table of a sweep needs one trial for each outcome of each experiment.
     const { experiment, workload, verdict } = trial
     const cell =
-      experiment && `experiment ${workload} ${experimentText(experiment.faults)} ${verdict} ${experiment.isInjected}`
+      experiment &&
+      `experiment ${workload} ${experimentText(experiment.faults)} ${verdict} ${experiment.isInjected} ${experiment.isWeak}`
     if (cell !== undefined && !this.kinds.has(cell)) {
       this.kinds.set(cell, 1)
       return true

@@ -144,7 +144,9 @@ const TRIAL = {
   owed: isTexts,
   reason: isOptional(isString),
   reasonCode: isOptional(isString),
-  experiment: isOptional(isShaped({ faults: isScenario, isInjected: isFlag, points: isTexts, sweep: isTexts })),
+  experiment: isOptional(
+    isShaped({ faults: isScenario, isInjected: isFlag, isWeak: isOptional(isFlag), points: isTexts, sweep: isTexts }),
+  ),
   conditions: isOptional(isShaped({ ...CONDITIONS, runs: isListOf(isShaped({ ...INPUT, isValid: isFlag })) })),
   choice: isOptional(isShaped({ ...INPUT, conditions: isOptional(isConditions), scenario: isOptional(isScenario) })),
   countsFrom: isOptional(isCount),

@@ -5,12 +5,14 @@ import { table } from '../table.ts'
 
 const WORDS: Readonly<Record<SweepCell['outcome'], string>> = {
   passed: 'ok',
+  weak: 'weak',
   failed: 'FAIL',
   unknown: '?',
   missed: 'missed',
   'not tried': '-',
 }
 const LEGEND: Partial<typeof WORDS> = {
+  weak: 'valid, but the fault may have hit a write whose loss would not show',
   unknown: 'no verdict',
   missed: 'the fault did not fire',
   'not tried': 'not tried',

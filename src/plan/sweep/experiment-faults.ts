@@ -6,6 +6,7 @@ import { type Chain, RECEIVER, SENDER } from '../scenarios/services.ts'
 import type { AimedFault } from './experiment.ts'
 import type { ExperimentFault } from './fault-catalogue.ts'
 import { refusalOf } from './refusals.ts'
+import { without } from '../../base/without.ts'
 
 /** Longer than the usual interval of automatic commits. */
 const TIMER_HOLD_US = msToUs(7_000)
@@ -51,15 +52,21 @@ export interface FaultSetting extends FaultTimes {
 interface Aim extends FaultSetting, Pick<AimedFault, 'leaderOf'> {
   readonly point: InjectionPoint
   readonly nth: number
+  /** `nth` counts only the messages for this record or entity. */
+  readonly input?: number
   readonly until?: InjectionPoint
 }
 
 const isBefore = ({ point }: Aim): boolean => point.name.startsWith('before')
 const isCall = ({ point }: Aim): boolean => point.protocol === 'http'
 
-function atPoint({ point, nth, pointNames }: Aim, name = point.name): Occurrence {
+function atPoint({ point, nth, input, pointNames }: Aim, name = point.name): Occurrence {
   const except = pointNames.filter(other => other !== name && fitsPoint(other, name))
-  return { on: { kind: 'injection-point', name, ...(except.length > 0 && { except }) }, nth, after: 0 }
+  return {
+    on: { kind: 'injection-point', name, ...(except.length > 0 && { except }), ...(input && { input }) },
+    nth,
+    after: 0,
+  }
 }
 
 const atRequest = (aim: Aim): Occurrence => atPoint(aim, aim.point.name.replace(/^after/, 'before'))
@@ -160,7 +167,7 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
  * first client acts exactly there, and does not race with the following requests.
  */
 function endedAt(point: InjectionPoint, chain: Chain, aim: Aim): Chain {
-  const other = { ...aim, point, nth: 1 }
+  const other = { ...without(aim, ['input']), point, nth: 1 }
   const { when, action } = chain.at(-1)!
   const ending: FaultAction =
     action.kind === 'delay-message'

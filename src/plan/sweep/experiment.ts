@@ -1,10 +1,9 @@
 /** An experiment feeds a few records to a service, and injects faults at injection points. */
 import type { ExperimentFault } from './fault-catalogue.ts'
+import type { Aim } from '../../config/injection-point.ts'
 
-export interface AimedFault {
+export interface AimedFault extends Aim {
   readonly fault: ExperimentFault
-  /** The name of an `InjectionPoint`. */
-  readonly point: string
   /** Which occurrence of the point triggers the fault, counted over all instances. Only scenarios set this. */
   readonly nth?: number
   /** Targets the leader of this partition instead of the broker of the message. Only scenarios set this. */
@@ -16,8 +15,8 @@ export interface AimedFault {
 /** The faults of an experiment, possibly none. Each fault waits until the previous one has been injected. */
 export type Experiment = readonly AimedFault[]
 
-const stepText = ({ fault, point, until }: AimedFault): string =>
-  `${fault} ${point}${until === undefined ? '' : ` until ${until}`}`
+const stepText = ({ fault, point, sample, until }: AimedFault): string =>
+  `${fault} ${point}${sample === undefined ? '' : ` of sample ${sample}`}${until === undefined ? '' : ` until ${until}`}`
 
 /** Describes an experiment, for example as `kill before OffsetCommit`. */
 export const experimentText = (experiment: Experiment): string =>

@@ -4,7 +4,7 @@ import { below, draw32 } from '../../base/random.ts'
 import { rootOf } from '../seed-random.ts'
 import type { AimedFault, Experiment } from './experiment.ts'
 import { EXPERIMENT_FAULTS, type ExperimentFault, FAULT_CATALOGUE } from './fault-catalogue.ts'
-import { type InjectionPoint, isOfStart } from '../../config/injection-point.ts'
+import { FAULTS_BY_SAMPLE, type InjectionPoint, isOfStart } from '../../config/injection-point.ts'
 
 const PAIRS = 3
 /** With generated input, brief faults are tried this many times, because their effect may depend on the record. */
@@ -36,7 +36,8 @@ export function planSweep(points: readonly InjectionPoint[], request: SweepReque
     inTurn([...chosen.map(fault => among(fault).map(({ name }) => [{ fault, point: name }])), more], points)
   const ofTier = (wanted: RecordTier, more?: readonly Experiment[]): readonly Experiment[] =>
     tier(fault => recordPointsFor(fault, points).filter(point => tierOf(fault, point) === wanted), more)
-  const firstTier = ofTier('writes', faults.includes('pause') ? pausesUntil(points) : [])
+  const ofWrites = ofTier('writes', faults.includes('pause') ? pausesUntil(points) : [])
+  const firstTier = [...ofWrites, ...forOtherSamples(ofWrites, points)]
   const ofRecords = [...firstTier, ...LATER_TIERS.flatMap(later => ofTier(later))]
   // Experiments on startup must kill the service first, so they are skipped if the user has excluded `kill`.
   const startPoints = faults.includes('kill') ? points.filter(isOfStart) : []
@@ -58,6 +59,17 @@ const pausesUntil = (points: readonly InjectionPoint[]): readonly Experiment[] =
   inTurns(
     points.map(({ name, untils = [] }) => untils.map((until): Experiment => [{ fault: 'pause', point: name, until }])),
   )
+
+/** Several types of event may share the name of a statement, although each has its own handler. */
+function forOtherSamples(experiments: readonly Experiment[], points: readonly InjectionPoint[]): readonly Experiment[] {
+  const all = experiments.flat().map(aimed => {
+    const { kind, samples = [] } = points.find(({ name }) => name === aimed.point)!
+    // The error of a commit goes to the client library, and not to a handler.
+    const isRepeated = FAULTS_BY_SAMPLE.includes(aimed.fault) && (kind === 'write' || aimed.fault === 'kill')
+    return isRepeated ? samples.slice(1).map((sample): Experiment => [{ ...aimed, sample }]) : []
+  })
+  return inTurns(all)
+}
 
 const LATER_TIERS = ['reads', 'within-transactions', 'internal-topics'] as const
 type RecordTier = 'writes' | (typeof LATER_TIERS)[number]
@@ -116,7 +128,7 @@ function overPrograms(ordered: readonly Experiment[], programOf: (one: Experimen
 /** Picks two faults. The first interrupts the processing of a record, so that the second hits its redelivery. */
 function drawPair(singles: readonly Experiment[], seed: string, index: number): Experiment {
   const { rootKey } = rootOf(seed)
-  const all = singles.flat()
+  const all = singles.flat().filter(({ sample }) => sample === undefined)
   const pick = (among: readonly AimedFault[], purpose: string): AimedFault =>
     among[below(draw32(rootKey, purpose, index), among.length)]!
   const interrupting = all.filter(

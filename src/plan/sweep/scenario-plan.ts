@@ -38,6 +38,8 @@ export interface ScenarioSetting extends SurveyedPoints {
   readonly isService: boolean
   /** The records of each entity whose steps overwrite each other, in the order in which they are sent. */
   readonly overwriting?: readonly (readonly PlanOperation[])[]
+  /** The message that the only fault of the scenario hits. */
+  readonly target?: { readonly input: number; readonly nth: number } | undefined
 }
 
 type Run = Extract<PlanOperation, { readonly f: 'run' }>
@@ -81,8 +83,8 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
     const isInBatch = plan.conditions?.fullBatches !== undefined && (point.kind === 'read' || point.kind === 'write')
     const { nth = isInBatch ? choices : 1 + below(draw32(plan.rootKey, 'nth'), choices), leaderOf } = aimed
     const until = aimed.until !== undefined && { until: pointOf({ point: aimed.until }) }
-    const chain = chainOf(aimed.fault, { ...around, point, nth, ...(leaderOf && { leaderOf }), ...until })
-    faults.push(...numberChains([chain], faults.length).map(after(faults.at(-1)?.id)))
+    const aim = { ...around, point, nth, ...setting.target, ...(leaderOf && { leaderOf }), ...until }
+    faults.push(...numberChains([chainOf(aimed.fault, aim)], faults.length).map(after(faults.at(-1)?.id)))
   }
   const { stepUs = WAIT_US, idleUs = 0 } = ofWorkload ?? {}
   const waitUs = (scenario.length + Number(restarts)) * stepUs + (restarts ? msToUs(around.sessionMs) : 0) + idleUs
@@ -124,7 +126,7 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
 
 /** Aims a scenario at the first occurrence of its point. Returns undefined unless the seed has chosen a later one. */
 export function atFirstOccurrence([first, ...rest]: Experiment, { faults: [fault] }: Plan): Experiment | undefined {
-  const isLater = fault !== undefined && 'nth' in fault.when && fault.when.nth > 1
+  const isLater = fault !== undefined && 'nth' in fault.when && (fault.when.nth > 1 || 'input' in fault.when.on)
   return isLater && first !== undefined && first.nth === undefined ? [{ ...first, nth: 1 }, ...rest] : undefined
 }
 

@@ -36,6 +36,8 @@ export interface ScenarioStep {
    * @default one of the first three, chosen by the seed; in later steps the first
    */
   readonly nth?: number
+  /** The fault hits a record from the sample with this position in its file. Only in a scenario of one step. */
+  readonly sample?: number
   /** A topic: the fault hits the leader of its `partition`, and not the broker of the request. Not for a `command`. */
   readonly leaderOf?: string
   /**
@@ -51,6 +53,7 @@ const FIELDS: Readonly<Record<keyof ScenarioStep, (value: unknown) => boolean>> 
   after: isOptional(isText),
   until: value => value === undefined || (isText(value) && /^(?:before|after) \S/.test(value)),
   nth: isOptional(isWholeWithin(1)),
+  sample: isOptional(isWholeWithin(1)),
   leaderOf: isOptional(isText),
   partition: isOptional(isCount),
 }
@@ -64,6 +67,7 @@ export const isScenario = isListOf(
   isShaped({
     fault: isOneOf(...EXPERIMENT_FAULTS),
     point: isText,
+    sample: isOptional(isWholeWithin(1)),
     until: isOptional(isText),
     nth: isOptional(isWholeWithin(1)),
     leaderOf: isOptional(isShaped({ topic: isText, partition: isCount })),
@@ -78,17 +82,30 @@ export function scenarioOf(given: string | readonly ScenarioStep[]): Experiment 
   if (given === experimentText([])) return []
   const steps = typeof given === 'string' ? given.split(', then ').map(stepOfText) : given
   if (steps.length === 0) throw new TrialError('usage', '--scenario has no step', EXAMPLE)
-  return steps.map(aimedFaultOf)
+  const scenario = steps.map(aimedFaultOf)
+  if (scenario.some(({ sample, nth }) => sample !== undefined && (nth !== undefined || scenario.length > 1)))
+    throw new TrialError(
+      'usage',
+      '--scenario can name a sample only in a single step without `nth`',
+      'remove the sample',
+    )
+  return scenario
 }
 
 function stepOfText(text: string): ScenarioStep {
   const [step = '', ...ends] = text.trim().replace(/ +/g, ' ').split(' until ')
-  const [fault, phase, ...request] = step.split(' ')
+  const [aimed = '', sample] = step.split(' of sample ')
+  const [fault, phase, ...request] = aimed.split(' ')
   const until = ends.length > 0 && { until: ends.join(' until ') as NonNullable<ScenarioStep['until']> }
   if (text.includes(', '))
     throw new TrialError('usage', `--scenario cannot read '${text}'`, "join its steps with ', then '")
   if (phase === 'before' || phase === 'after')
-    return { fault: fault as FaultName, [phase]: request.join(' '), ...until }
+    return {
+      fault: fault as FaultName,
+      [phase]: request.join(' '),
+      ...until,
+      ...(sample && { sample: Number(sample) }),
+    }
   throw new TrialError('usage', `--scenario cannot read '${text}'`, "for example 'kill before OffsetCommit'")
 }
 
@@ -101,7 +118,7 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
   for (const [name, isValid] of Object.entries(FIELDS))
     if (!isValid(given[name]))
       refuse(`has ${name}: ${shownValue(given[name])}`, name === 'until' ? UNTIL_EXAMPLE : EXAMPLE)
-  const { before, after, until, nth, leaderOf, partition } = step
+  const { before, after, until, nth, sample, leaderOf, partition } = step
   if ((before === undefined) === (after === undefined)) refuse('needs either `before` or `after`')
   const fault = faultNamed(oneOf<FaultName | 'crash'>('fault', step.fault, [...FAULT_NAMES, 'crash']))
   const point = pointOfName(before === undefined ? `after ${after}` : `before ${before}`)
@@ -127,6 +144,7 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
     fault,
     point: point.name,
     ...(until !== undefined && { until: pointOfName(until).name }),
+    ...(sample !== undefined && { sample }),
     ...(nth !== undefined && { nth }),
     ...(leaderOf !== undefined && { leaderOf: { topic: leaderOf, partition: partition ?? 0 } }),
   }

@@ -3,8 +3,8 @@ import type { Sweep, TriedExperiment } from './sweep.ts'
 import { count } from '../../base/words.ts'
 
 export interface SweepCell {
-  /** `missed`: the experiment ran, but its fault did not fire. */
-  readonly outcome: 'passed' | 'failed' | 'unknown' | 'missed' | 'not tried'
+  /** `missed`: the experiment ran, but its fault did not fire. `weak`: a loss might not have shown. */
+  readonly outcome: 'passed' | 'weak' | 'failed' | 'unknown' | 'missed' | 'not tried'
   readonly anomaly?: string
   /** The path of its report. */
   readonly report?: string
@@ -85,5 +85,6 @@ function outcomeOf(runs: readonly TriedExperiment[]): SweepCell {
   if (failed !== undefined) return { outcome: 'failed', ...(failed.anomaly && { anomaly: failed.anomaly }) }
   const injected = runs.filter(({ isInjected }) => isInjected)
   if (injected.length === 0) return { outcome: runs.length === 0 ? 'not tried' : 'missed' }
-  return { outcome: injected.every(({ verdict }) => verdict === 'valid') ? 'passed' : 'unknown' }
+  if (injected.some(({ verdict }) => verdict !== 'valid')) return { outcome: 'unknown' }
+  return { outcome: injected.every(({ isWeak }) => isWeak) ? 'weak' : 'passed' }
 }

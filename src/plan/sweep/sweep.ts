@@ -7,6 +7,8 @@ export interface TriedExperiment {
   readonly faults: number
   /** False if one of its injection points was never reached. */
   readonly isInjected: boolean
+  /** The fault may have hit a write that changes nothing or is overwritten, so that its loss would not show. */
+  readonly isWeak?: boolean
   readonly verdict: 'valid' | 'invalid' | 'unknown'
   readonly seconds: number
   /** The anomaly that was found, if the experiment failed. */

@@ -3,13 +3,14 @@
  * is not yet committed. Injection points use this to tell which records a message of the service concerns.
  */
 import { type ReadRecord, sendIdOf } from '../../../workloads/clients/records.ts'
-import { isInputOperation } from '../../config/input.ts'
+import { type InputOperation, isInputOperation } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { SeededDefinition } from '../feeds/seeds.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { isTarget, sourceOf } from './input-steps.ts'
 import type { RecordOffsets } from './kafka-messages.ts'
 import { sampleStepsOf } from '../feeds/samples/sampled-input.ts'
+import { sampleStepOf } from '../input/sample-steps.ts'
 
 /** Matches the number of an entity. These numbers begin at `FIRST_ENTITY`. */
 const ENTITY_NUMBERS = /(?<!\d)8[01]\d{5}(?!\d)/g
@@ -25,7 +26,9 @@ export class InputRecords implements RecordOffsets {
   /** Tells whether the injection points of a record trigger no fault. */
   readonly isSpared: (id: number) => boolean
   private readonly hasEntityNumbers: boolean
-  private readonly feeds: ReadonlyMap<number, string>
+  readonly steps: ReadonlyMap<number, InputOperation>
+  /** By the id of a step, the number of its entity if that is made from samples. */
+  private readonly entities: ReadonlyMap<number, number | undefined>
   /** By `topic-partition`, the offset of each record that no commit has passed. */
   private readonly uncommitted = new Map<string, Map<number, number>>()
 
@@ -35,10 +38,19 @@ export class InputRecords implements RecordOffsets {
       definition.isSpared !== undefined || (definition.entities ?? []).some(one => sampleStepsOf(one).length > 0)
     this.isSpared = id => definition.isSpared?.(this.feedOf(id), id) === true
     const steps = operations.filter(isInputOperation).filter(step => isTarget(definition, step))
-    this.feeds = new Map(steps.map(step => [FIRST_ID + step.id, sourceOf(step)]))
+    this.steps = new Map(steps.map(step => [FIRST_ID + step.id, step]))
+    this.entities = new Map(steps.map(step => [FIRST_ID + step.id, sampleStepOf(definition, step)?.entity]))
   }
 
-  readonly has = (id: number): boolean => this.feeds.has(id)
+  readonly has = (id: number): boolean => this.steps.has(id)
+
+  readonly isEntity = (number: number): boolean => [...this.entities.values()].includes(number)
+
+  readonly follow = (text: string, own: readonly number[]) => idsOrEntities(text, own, this.isEntity)
+
+  withEntities(ids: readonly number[]): readonly number[] {
+    return [...new Set(ids.flatMap(id => [id, this.entities.get(id) ?? id]))]
+  }
 
   /**
    * Reads the id from a record's headers. The data of an entity's step may name only that entity.
@@ -55,7 +67,7 @@ export class InputRecords implements RecordOffsets {
 
   /** Returns the topic or route of the input with this id. */
   feedOf(id: number): string {
-    return this.feeds.get(id)!
+    return sourceOf(this.steps.get(id)!)
   }
 
   liesAt(id: number, partition: string, offset: number): void {

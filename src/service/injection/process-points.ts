@@ -22,6 +22,7 @@ import { POINT_SURVEY, withHost } from '../../../workloads/injection/point-surve
 import { StatementMessages, messageOfCall } from './statement-messages.ts'
 import { mergeMessages, type ServiceMessage, type ServiceMessageReader } from './service-message.ts'
 import { RUN_COVERAGE } from '../coverage/run-coverage.ts'
+import type { InputOperation } from '../../config/input.ts'
 
 type Phase = 'before' | 'after'
 type Message = InjectionPoint & Pick<ServiceMessage, 'ids'>
@@ -32,6 +33,7 @@ const RECORDS = new OutsideKey<InputRecords | undefined>('service-input-records'
 interface Place {
   readonly occurrence: number
   readonly feed: string | undefined
+  readonly step?: InputOperation | undefined
 }
 
 const namesAt = (name: string, places: readonly Place[]): readonly string[] => [
@@ -48,6 +50,8 @@ export class ProcessPoints {
   private readonly counts = new Map<number, Map<string, number>>()
   /** A message without an id belongs to the records that the process has last worked on. */
   private current: readonly number[] = []
+  /** Like `current`, but a message that has only the number of an entity also changes it. */
+  private inputs: readonly number[] = []
 
   private constructor(context: ClientContext, records: InputRecords) {
     this.context = context
@@ -76,7 +80,7 @@ export class ProcessPoints {
   }
 
   call(phase: Phase, request: HttpRequest): void {
-    const step = messageOfCall(request, this.records.has)
+    const step = messageOfCall(request, this.records.has, this.records.follow)
     for (const name of [step.name, withHost(step.name, step.scope!)]) this.pass(phase, { ...step, name }, null)
   }
 
@@ -91,7 +95,7 @@ export class ProcessPoints {
 
   /** Notes that the process has received the input request with this id. */
   requested(id: number): void {
-    if (this.records.has(id)) this.current = [id]
+    if (this.records.has(id)) this.inputs = this.current = [id]
   }
 
   private readerOf(peer: string, port: number): ServiceMessageReader<Frame> | undefined {
@@ -102,12 +106,18 @@ export class ProcessPoints {
         tracker: records,
         topics: this.topics,
         topicOf,
+        follow: records.follow,
         hasApi: records.hasApi,
       })
     }
     const protocol = DATABASES.find(name => name === peer)
     if (protocol === undefined) return undefined
-    const statements = new StatementMessages({ protocol, peer }, context.outside, records.has, () => {})
+    const statements = new StatementMessages(
+      { protocol, peer, isEntity: records.isEntity },
+      context.outside,
+      records.has,
+      () => {},
+    )
     return {
       request: ({ body }) => statements.request((body as Chunk).bytes),
       response: ({ body }) => statements.response((body as Chunk).bytes),
@@ -115,12 +125,20 @@ export class ProcessPoints {
   }
 
   /** @param releasedName another name for which a fault may wait. It has its own occurrences, and is not surveyed. */
-  private pass(phase: Phase, message: Message, peer: string | null, releasedName?: string): void {
+  private pass(phase: Phase, given: Message, peer: string | null, releasedName?: string): void {
     const { env, outside, stop } = this.context
+    const message = { ...given, ids: given.ids.filter(this.records.has) }
+    const inputs = given.ids.length > 0 ? this.records.withEntities(given.ids) : this.inputs
+    if (given.kind !== 'commit') this.inputs = inputs
     const name = `${phase} ${this.records.withoutEntities(message.name)}`
     if (phase === 'before' && message.kind === 'write' && !message.endsTransaction) RUN_COVERAGE.of(outside).wrote()
     const places = isOfStart(message) ? [{ occurrence: 1, feed: undefined }] : this.count(name, message)
-    if (phase === 'after' && message.kind === 'commit') this.records.commit(message.ids)
+    if (phase === 'after' && message.kind === 'commit') this.records.commit(given.ids)
+    // The steps of one fetch share their counts, so a message for an entity may be beyond the limit without any loop.
+    if (places.length === 0 && (given.kind === 'write' ? inputs : given.ids).some(this.records.isEntity)) {
+      const names = [pointName(name, MAX_OCCURRENCES + 1, undefined)]
+      env.observe({ kind: 'injection-point', names, isOfRecord: true, peer, inputs })
+    }
     if (places.length === 0) return
     // The requests with which a process leaves its group are no part of its work.
     if (!stop.isSettled) POINT_SURVEY.in(outside)?.add({ ...message, name }, places, env.now())
@@ -131,7 +149,7 @@ export class ProcessPoints {
       ...namesAt(name, places),
       ...(released === name ? [] : namesAt(released, this.count(released, message))),
     ]
-    env.observe({ kind: 'injection-point', names: [...new Set(names)], isOfRecord: !isOfStart(message), peer })
+    env.observe({ kind: 'injection-point', names: [...new Set(names)], isOfRecord: !isOfStart(message), peer, inputs })
   }
 
   private count(name: string, { kind, ids }: Message): readonly Place[] {
@@ -143,7 +161,7 @@ export class ProcessPoints {
       counts.set(name, occurrence)
       // Reads without an id that come again and again are those of a poller.
       const limit = kind === 'read' && ids.length === 0 ? 1 : MAX_OCCURRENCES
-      return occurrence > limit ? [] : { occurrence, feed: this.records.feedOf(id) }
+      return occurrence > limit ? [] : { occurrence, feed: this.records.feedOf(id), step: this.records.steps.get(id) }
     })
   }
 }

@@ -14,6 +14,8 @@ export interface ServiceMessage extends Pick<InjectionPoint, OfPoint> {
   readonly ids: readonly number[]
   /** The sink that the message writes to, if there is exactly one. */
   readonly sink?: string | undefined
+  /** Only in a response: the database says that the write has changed nothing. */
+  readonly isUnchanged?: true | undefined
   /** A statement without its values. It tells a periodic statement from others with the same name. */
   readonly shape?: string
   /** The tables that an SQL statement uses. */
@@ -35,6 +37,7 @@ export function mergeMessages(messages: readonly ServiceMessage[]): readonly Ser
   for (const message of messages)
     byName.set(message.name, {
       ...message,
+      ...(message.isUnchanged && { isUnchanged: (byName.get(message.name) ?? message).isUnchanged }),
       ids: [...new Set([...(byName.get(message.name)?.ids ?? []), ...message.ids])],
     })
   return [...byName.values()]

@@ -12,12 +12,14 @@ import { possibleIds } from '../feeds/encoded-ids.ts'
 import type { ByteTap, HttpRequest } from '../runtime/runtime.ts'
 import { idsIn, sideEffectOfCall } from '../side-effects.ts'
 import type { FollowIds, ServiceMessage, ServiceMessageReader } from './service-message.ts'
+import { idsOrEntities } from './input-records.ts'
 
 /** The database at the other end of a connection. */
 interface Wire {
   readonly protocol: ServiceMessage['protocol']
   readonly peer: string
   readonly follow?: FollowIds | undefined
+  readonly isEntity?: (number: number) => boolean
 }
 
 type Statement = Extract<Observation, { readonly kind: 'service-queried' }>
@@ -25,6 +27,8 @@ type Statement = Extract<Observation, { readonly kind: 'service-queried' }>
 /** The commands that commit a transaction in SQL, Redis and MongoDB. */
 const COMMITS = new Set(['COMMIT', 'EXEC', 'COMMITTRANSACTION'])
 const BOUNDARIES = new Set(['BEGIN', 'SET', 'SAVEPOINT', 'RELEASE', 'ROLLBACK'])
+/** The result of PostgreSQL or MySQL for a write that has found no row. */
+const NO_ROWS = /^(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b|^0 rows changed$/
 const READING_METHODS = /^(?:GET|HEAD|OPTIONS)$/
 
 /** Drivers send ids as text or in binary. */
@@ -63,7 +67,8 @@ export class StatementMessages implements ServiceMessageReader {
     const { running } = this
     const before = running.size
     this.found = []
-    this.ids.push(...idsAmong(Buffer.from(bytes).toString('latin1'), bytes, this.isKnown))
+    const text = Buffer.from(bytes).toString('latin1')
+    this.ids.push(...idsOrEntities(text, idsAmong(text, bytes, this.isKnown), this.wire.isEntity ?? (() => false)))
     this.tap?.sends(bytes, () => {})
     if (running.size > before) this.ids = []
     return this.found
@@ -85,7 +90,8 @@ export class StatementMessages implements ServiceMessageReader {
       const { name, step } = this.running.get(event.id) ?? {}
       this.running.delete(event.id)
       if (name !== undefined && event.error !== null) this.onError(`${name} failed: ${event.error}`)
-      if (step !== undefined && event.error === null) this.found.push(step)
+      const isUnchanged = event.isUnchanged ?? (step?.sink !== undefined && NO_ROWS.test(event.result))
+      if (step !== undefined && event.error === null) this.found.push(isUnchanged ? { ...step, isUnchanged } : step)
       // The result may contain a key that the database has generated, by which later messages refer to the record.
       if (step?.kind === 'write' && step.ids.length > 0) this.wire.follow?.(event.result, step.ids)
       this.isInTransaction = event.isOpen

@@ -2,14 +2,19 @@
 import type { InputOperation } from '../../config/input.ts'
 import { loadedSamplesOf } from '../feeds/samples/sampled-input.ts'
 import type { SeededDefinition } from '../feeds/seeds.ts'
-import { sampleStepOf } from '../input/sample-steps.ts'
+import { recordOfSample, sampleStepOf } from '../input/sample-steps.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { sourceOf } from './input-steps.ts'
+import { samplePart } from '../../../workloads/user/input/record-parts.ts'
+import { toJson } from '../../../workloads/user/input/stored-data.ts'
+import { textOfBytes } from '../feeds/encoded-ids.ts'
 
 export interface StepLabel {
   readonly id: number
   /** The topic or route, with the sample if the definition says that the samples of this feed differ in their effects. */
   readonly kind: string
+  /** Its value without numbers. It tells types of event apart that a function or an input variant has made. */
+  readonly content?: string | undefined
   readonly sample?: number | undefined
   /** The number of its entity, if that is made from samples. */
   readonly entity?: number | undefined
@@ -26,5 +31,9 @@ export function labelOf(definition: SeededDefinition, step: InputOperation): Ste
       ? (ofEntity?.sample ?? definition.originOf?.(source, id)?.sample ?? loaded.sampleOf(id).number)
       : undefined
   const kind = sample === undefined ? source : `${source} ${sample}`
-  return { id, kind, sample, entity: ofEntity?.entity, mayBeFiltered }
+  const valueOf = (): unknown =>
+    ofEntity ? recordOfSample(definition, step).value : (step.input?.data ?? samplePart(feed?.value, id, 'k1'))
+  const differs = mayBeFiltered || sample !== undefined || step.input !== undefined
+  const content = differs ? toJson([valueOf()], textOfBytes).replace(/\d+/g, '') : undefined
+  return { id, kind, content, sample, entity: ofEntity?.entity, mayBeFiltered }
 }

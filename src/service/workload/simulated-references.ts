@@ -18,7 +18,7 @@ import { observeRun } from '../observation/observe-run.ts'
 import { CALLER_HOST } from '../requests/sent-requests.ts'
 import { WAITS_LONG } from '../traffic/expectations.ts'
 import { IS_INPUT_SENT, type ReadonlyOutside } from '../../../workloads/outside.ts'
-import { type SurveyedPoints, withViews } from '../../config/injection-point.ts'
+import { type StepPoint, type SurveyedPoints, withViews } from '../../config/injection-point.ts'
 import { type HideSecrets, POINT_SURVEY, PointSurvey } from '../../../workloads/injection/point-survey.ts'
 import { endpointsOf, withEndpoint } from '../injection/call-names.ts'
 import { loadOf } from './baseline-load.ts'
@@ -27,6 +27,8 @@ import { closedGuards } from '../coverage/closed-guards.ts'
 import { KnownWrites } from '../coverage/known-writes.ts'
 import { COMPARISON } from '../verdict/comparison.ts'
 import type { CheckResult } from '../../../checkers/contract.ts'
+import type { InputOperation } from '../../config/input.ts'
+import { withAims } from '../injection/aimed-input.ts'
 
 const MAX_RECENT_RUNS = 12
 const MIN_BASELINE_STEPS = 60
@@ -65,12 +67,14 @@ export class SimulatedReferences {
   /** Returns the injection points that the baseline has shown, so they cost no extra run. */
   async injectionPoints(runs: ControlRuns, hide: HideSecrets, folder: string): Promise<SurveyedPoints> {
     const load = loadOf(await this.baseline(runs))
-    const { points, commitsByTimer } = this.survey!.result(hide, calls => {
+    const namerOf = (calls: readonly string[]) => {
       const endpoints = endpointsOf(calls)
-      return name => withEndpoint(name, endpoints)
-    })
+      return (name: string) => withEndpoint(name, endpoints)
+    }
+    const bySteps = new Map<InputOperation, StepPoint[]>()
+    const { points, commitsByTimer } = this.survey!.result(hide, namerOf, bySteps)
     return {
-      points: this.definition.api ? withViews(points) : points,
+      ...withAims(this.definition, this.definition.api ? withViews(points) : points, bySteps),
       commitsByTimer,
       guards: closedGuards(this.coverage!, folder, hide),
       load,

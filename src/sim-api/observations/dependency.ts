@@ -20,6 +20,8 @@ export type DependencyObservation =
       readonly kind: 'injection-point'
       /** First without a feed, and then with each feed of its records. */
       readonly names: readonly string[]
+      /** Only of a service: the ids of its records, and the numbers of their entities. */
+      readonly inputs?: readonly number[]
       /** False: it belongs to no record, as a request to join a group. */
       readonly isOfRecord: boolean
       /** The broker or database; null for an HTTP call. */

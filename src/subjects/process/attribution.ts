@@ -89,8 +89,9 @@ export class Attribution {
     if (ids.length === 0) return this.passWithoutId(phase, { ...message, name }, host)
     const step = { ...message, ids, name: inProgram(name, program) }
     const point = `${phase} ${step.name}`
+    const effect = { endsTransaction: message.endsTransaction, isUnchanged: message.isUnchanged }
     for (const id of ids) {
-      tracker.pass(id, { point, kind, protocol, acks, sink, program, isInternal, inTransaction, host })
+      tracker.pass(id, { point, kind, protocol, acks, sink, program, isInternal, inTransaction, host, ...effect })
       if (kind === 'fetch') fetchedBy.set(id, (fetchedBy.get(id) ?? new Set<string>()).add(host))
     }
     if (kind === 'write') for (const table of tables) this.written.add(table)

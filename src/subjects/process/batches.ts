@@ -6,7 +6,7 @@ import type { Random } from 'fast-check'
 import { feederHosts } from '../../../workloads/user/fed-topics.ts'
 import { rootOf } from '../../base/seeded-random.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { InputOperation } from '../../config/input.ts'
+import { hasStoredInput, type InputOperation } from '../../config/input.ts'
 import { feedingOf, lateTopicsOf } from '../../service/feeds/options.ts'
 import { hasSingleRecords, type InputDefinition, newEntity } from '../../service/input/generate-entity.ts'
 import { serviceInput } from '../../service/input/service-input.ts'
@@ -18,7 +18,9 @@ import type { Conditions } from '../../config/conditions.ts'
 import { CallGenerator } from '../../service/api/draw-calls.ts'
 import { sinkName } from '../../base/sink-name.ts'
 import { namedDeadLetters } from '../../service/definition/sinks.ts'
-import { loadedSamplesOf } from '../../service/feeds/samples/sampled-input.ts'
+import { loadedSamplesOf, sampleStepsOf } from '../../service/feeds/samples/sampled-input.ts'
+import type { EntityDefinition } from '../../service/input/definition.ts'
+import { sampleStepOf } from '../../service/input/sample-steps.ts'
 
 /** The first batch warms the service up, and the second shows its usual behaviour. */
 export const BASELINE_BATCHES = 2
@@ -87,6 +89,10 @@ export function generateBatches(
   return late.length === 0 ? batches : withLateTopics(batches, late)
 }
 
+/** The steps that are made from samples are stored too, but are alike in every batch. */
+export const hasGeneratedValues = (service: InputDefinition, seed: string): boolean =>
+  hasStoredInput(sendsOf(generateBatches(service, seed, 0)).filter(step => !sampleStepOf(service.definition, step)))
+
 function withLateTopics(batches: readonly Batch[], topics: readonly string[]): readonly Batch[] {
   const isLate = (step: InputOperation): boolean => topics.includes(sourceOf(step))
   return batches.map((batch, index) => {
@@ -130,7 +136,9 @@ class BatchGenerator {
         : [...Array<number>(Math.max(kinds, together(hasKeys ? partitions : 1))).fill(index), index + 1],
     )
     const singles = [...ofFeeds, ...this.requests(index === 0 ? MIN_FIRST_RECORDS : 1 + AFTER_TARGET)]
-    const entities = this.entities(isBaseline ? ENTITIES.baseline : ENTITIES.experiment)
+    const entities = isBaseline
+      ? this.entities(ENTITIES.baseline)
+      : this.withEachEnd(this.entities(ENTITIES.experiment))
     const others = isBaseline ? [] : this.ofConditions(index)
     const calls = this.calls(isBaseline ? CALLS.baselineUs : CALLS.experimentUs)
     const records = [...singles, ...entities, ...others, calls].flat()
@@ -256,17 +264,37 @@ class BatchGenerator {
 
   private entities(ofEachKind: number): readonly (readonly InputOperation[])[] {
     const { entities = [] } = this.service.definition
-    return Array.from({ length: ofEachKind * entities.length }, (_, index) => {
-      const number = ++this.entityCount
-      const start = { number, firstId: this.lastId + 1, seed: this.rootKey + number }
-      const steps = newEntity(this.service, entities[index % entities.length]!, start) as readonly InputOperation[]
-      this.lastId += steps.length
-      let at = 0
-      return steps.map((step, position) => {
-        if (position > 0 && sourceOf(step) !== sourceOf(steps[position - 1]!)) at += BETWEEN_TOPICS_US
-        return { ...step, at }
-      })
+    return Array.from({ length: ofEachKind * entities.length }, (_, index) =>
+      this.entity(entities[index % entities.length]!),
+    )
+  }
+
+  private entity(kind: EntityDefinition): readonly InputOperation[] {
+    const number = ++this.entityCount
+    const start = { number, firstId: this.lastId + 1, seed: this.rootKey + number }
+    const steps = newEntity(this.service, kind, start) as readonly InputOperation[]
+    this.lastId += steps.length
+    let at = 0
+    return steps.map((step, position) => {
+      if (position > 0 && sourceOf(step) !== sourceOf(steps[position - 1]!)) at += BETWEEN_TOPICS_US
+      return { ...step, at }
     })
+  }
+
+  /** Adds entities until each sample is the last step of one, where no later step can hide the loss of its write. */
+  private withEachEnd(given: readonly (readonly InputOperation[])[]): readonly (readonly InputOperation[])[] {
+    const all = [...given]
+    for (const kind of this.service.definition.entities ?? []) {
+      const has = (length: number): boolean =>
+        all.some(steps => steps.length === length && steps[0]!.input!.entity!.name === kind.name)
+      // The first sample is also sent as a single record.
+      for (let length = 2; length <= sampleStepsOf(kind).length; length++)
+        while (!has(length)) {
+          const steps = this.entity(kind)
+          if (steps.length >= length) all.push(steps.slice(0, length))
+        }
+    }
+    return all
   }
 
   /** Picks targets among the steps of entities, from a random position on, so that faults also hit later steps. */

@@ -66,7 +66,9 @@ export function experimentToken(pinned: PinnedFailure): string {
     workload,
     anomaly,
     instances,
-    experiments.map(experiment => experiment.map(({ fault, point }) => [fault, point])),
+    experiments.map(experiment =>
+      experiment.map(({ fault, point, sample }) => [fault, point, ...(sample ? [String(sample)] : [])]),
+    ),
   ]
   const isFormat4 = CONDITIONS_4.some(name => name in conditions)
   const withConditions = [...content, input ?? null, metadata ?? 'kraft', conditions]
@@ -88,7 +90,11 @@ export function readExperimentToken(token: string): PinnedFailure {
     const fields = JSON.parse(bytes.toString()) as TokenFields
     const [workload, anomaly, instances, all, input, metadata, conditions, variant] = fields
     const experiments = all.map(experiment =>
-      experiment.map(([name, point]) => ({ fault: EXPERIMENT_FAULTS.find(one => one === name)!, point: point! })),
+      experiment.map(([name, point, sample]) => ({
+        fault: EXPERIMENT_FAULTS.find(one => one === name)!,
+        point: point!,
+        ...(sample && { sample: Number(sample) }),
+      })),
     )
     const texts = [workload, anomaly, ...experiments.flat().flatMap(({ fault, point }) => [fault, point])]
     if (

@@ -14,6 +14,7 @@ import { isOfStart, pointName } from '../../config/injection-point.ts'
 import type { LiveCluster, PassingMessage } from './live-cluster.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { recordReactions } from './record-reactions.ts'
+import { StepTargets } from '../../service/injection/step-targets.ts'
 
 /** Replication stalls for longer than a broker's session, so that a follower leads before it gets the records. */
 const REPLICATION_STALL_US = msToUs(3_500)
@@ -30,6 +31,10 @@ export class Injection {
   count = 0
   /** This becomes false if an injected fault has had no effect. */
   hasHit = true
+  /** The fault has hit a record for which a loss might not show. */
+  isWeak = false
+  /** The records for which a loss would show, unless that holds for all that reach the injection point. */
+  private preferred: readonly number[] | undefined = undefined
   /** Number of faults whose procedure is running. */
   private running = 0
   /** Whether the next fault waits for its injection point. */
@@ -48,6 +53,15 @@ export class Injection {
     return this.running > 0
   }
 
+  /** @param ids the checked records of the experiment, once they are fed */
+  chooseTargets(ids: readonly number[]): void {
+    const [first, second] = this.plan.experiment
+    const targets = new StepTargets(this.plan.baseline.steps)
+    if (first === undefined || second !== undefined || !targets.isNeeded(first)) return
+    const steps = ids.map(id => this.cluster.tracker.labelOf(id))
+    this.preferred = targets.among(first, steps).flatMap(({ step, isOverwritten }) => (isOverwritten ? [] : step.id))
+  }
+
   readonly aim = (message: PassingMessage): Hold => {
     const { cluster } = this
     const next = this.plan.experiment[this.count]
@@ -55,6 +69,7 @@ export class Injection {
     if (next.fault === 'crash') this.delayReplication(next.point, message)
     const target = this.targetOf(next, message)
     if (target === undefined) return undefined
+    this.isWeak = this.preferred?.includes(target) === false
     this.isArmed = false
     this.running++
     return new Promise(release => {
@@ -108,9 +123,13 @@ export class Injection {
    * unless the input is generated: then the batch has already chosen targets that may take different paths.
    */
   private targetsAt(point: string): readonly number[] {
-    const { batch, baseline } = this.plan
+    const { batch, baseline, experiment } = this.plan
+    const { tracker } = this.cluster
+    // Other input keeps its targets, because the tokens of earlier releases must hit the same records.
+    const preferred = this.preferred?.filter(id => tracker.labelOf(id).sample ?? tracker.mayBeFiltered(id)) ?? []
+    if (preferred.length > 0 || experiment[0]!.sample !== undefined) return preferred
     const isBranch = baseline.points.find(({ name }) => name === point)?.isBranch === true
-    const isGenerated = hasStoredInput(batch.records.filter(({ id }) => !this.cluster.tracker.entityOf(FIRST_ID + id)))
+    const isGenerated = hasStoredInput(batch.records.filter(({ id }) => !tracker.entityOf(FIRST_ID + id)))
     return isBranch && !isGenerated ? batch.records.map(({ id }) => FIRST_ID + id) : batch.targets
   }
 

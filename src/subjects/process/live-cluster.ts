@@ -242,10 +242,15 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
       ? new KafkaFrames(
           new KafkaMessages(instance, { tracker, topics, activity, follow, topicOf, hasApi: this.hasApi }),
         )
-      : new StatementMessages({ ...wire, follow }, this.trial.outside, tracker.has, text => {
-          activity.fails(text)
-          if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
-        })
+      : new StatementMessages(
+          { ...wire, follow, isEntity: tracker.hasEntity },
+          this.trial.outside,
+          tracker.has,
+          text => {
+            activity.fails(text)
+            if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
+          },
+        )
     const place = { host, peer, cut }
     // Statements are recorded as they are, but a secret in a key of Redis must not get into a token.
     const named = (steps: readonly ServiceMessage[]): readonly ServiceMessage[] =>

@@ -10,9 +10,12 @@ import { type InjectionPoint, MAX_OCCURRENCES, PERIODIC_MS, pointName } from '..
 import type { Passed, RecordTracker } from './record-tracker.ts'
 import { withStreamsRanks } from './streams-points.ts'
 import { LATE_MS, RARE_COMMITS_MS } from './wait-limits.ts'
+import { type BaselineStep, StepTargets } from '../../service/injection/step-targets.ts'
 
 export interface ProcessBaseline {
   readonly points: readonly InjectionPoint[]
+  /** What each record has done. It is absent under an input variant, whose faults hit the middle of entities. */
+  readonly steps?: readonly BaselineStep[] | undefined
   /** Whether the service has several feeds, so that the name of each point ends with its feed. */
   readonly namesFeeds: boolean
   /** The longest time from a record's last write to its commit, or undefined if the service commits no offsets. */
@@ -68,6 +71,14 @@ function pointsOf(
   })
 }
 
+function baselineStep(tracker: RecordTracker, id: number, namesFeeds: boolean): BaselineStep {
+  const feed = namesFeeds ? tracker.feedOf(id) : undefined
+  const points = [...groupBy(tracker.passed(id), ({ point }) => point)].flatMap(([point, all]) =>
+    all.map((passed, at) => ({ ...passed, name: pointName(point, at + 1, feed) })),
+  )
+  return { ...tracker.labelOf(id), points }
+}
+
 /** Collects the injection points of the target records, and the writes that only other records of their feeds cause. */
 function injectionPoints(
   tracker: RecordTracker,
@@ -102,7 +113,10 @@ export function processBaselineOf(
   namesFeeds = false,
   rules?: AttributionRules,
 ): ProcessBaseline {
-  const points = injectionPoints(tracker, targets, id => pointsOf(tracker, id, namesFeeds, rules))
+  const records = tracker.ids.filter(id => !tracker.isCall(id))
+  const steps = tracker.isVaried ? undefined : records.map(id => baselineStep(tracker, id, namesFeeds))
+  const found = injectionPoints(tracker, targets, id => pointsOf(tracker, id, namesFeeds, rules))
+  const points = new StepTargets(steps).withSamples(found)
   const commitsEarly = turnsOf(tracker).some(passed => {
     const commit = passed.findIndex(({ point }) => point.startsWith('before OffsetCommit'))
     return commit >= 0 && commit < passed.findLastIndex(({ kind }) => kind === 'write')
@@ -112,6 +126,7 @@ export function processBaselineOf(
   const commitMs = tracker.hasCommits ? commitMsOf(tracker, targets) : undefined
   return {
     points,
+    steps,
     ...(tracker.hasStreams && { points: withStreamsRanks(points, groups), hasStreams: true }),
     namesFeeds,
     // A write that has waited in the cache of Kafka Streams may wait for a whole commit interval the next time.

@@ -8,7 +8,6 @@ import type { Sweep } from '../../plan/sweep/sweep.ts'
 import { count } from '../../base/words.ts'
 import type { Scheduler } from '../core/scheduler.ts'
 import type { CaseProgress, Subject, SubjectEnding } from '../core/subject.ts'
-import { hasStoredInput } from '../../config/input.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { planSweep } from '../../plan/sweep/plan-sweep.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
@@ -19,7 +18,7 @@ import { singleInstanceWarnings } from './instances.ts'
 import { networkReport, networkWarnings } from '../../service/runtime/process/network/network-report.ts'
 import { projectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
 import { type CommandService, commandOf } from '../../service/workload/command-workload.ts'
-import { generateBatches, sendsOf } from './batches.ts'
+import { hasGeneratedValues } from './batches.ts'
 import { SweepConditions } from './conditions/sweep-conditions.ts'
 import { whyIncomplete } from './incomplete-sweep.ts'
 import { programCoverage, systemWarnings, whyProgramUnchecked } from './programs.ts'
@@ -355,7 +354,7 @@ export class ProcessSubject implements Subject<Experiment> {
     const experiments = this.pinned?.first() ?? (scenario && [scenario])
     if (experiments !== undefined)
       return (this.planned = new PlannedSweep(scheduler, points, { experiments, firstTier: [], singles: [] }, outageMs))
-    const hasGeneratedInput = hasStoredInput(sendsOf(generateBatches(this.service, seed, 0)))
+    const hasGeneratedInput = hasGeneratedValues(this.service, seed)
     const plan = planSweep(points, { faults, seed, hasGeneratedInput, length })
     this.planned = new PlannedSweep(scheduler, points, plan, outageMs)
     const { planned, moments } = this.planned.coverage()

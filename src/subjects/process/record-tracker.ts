@@ -14,7 +14,10 @@ import type { RequestOutcome } from '../../service/workload/experiment-state.ts'
 import type { StepLabel } from '../../service/injection/step-labels.ts'
 
 /** A request or response that concerned a record, and has passed between a process and a server. */
-export interface Passed extends Pick<ServiceMessage, 'program' | 'isInternal' | 'inTransaction'> {
+export interface Passed extends Pick<
+  ServiceMessage,
+  'program' | 'isInternal' | 'inTransaction' | 'endsTransaction' | 'isUnchanged'
+> {
   /** The name of the injection point, such as `before OffsetCommit`. */
   readonly point: string
   readonly kind: ServiceMessage['kind']
@@ -138,6 +141,11 @@ export class RecordTracker implements Observer {
 
   fetchedStepsOf(entity: number | undefined): readonly number[] {
     return this.entities.get(entity ?? NaN)?.filter(id => this.passed(id).length > 0) ?? []
+  }
+
+  labelOf(id: number): StepLabel {
+    const { content, sample, entity } = this.records.get(id)!
+    return { id, kind: this.kindOf(id), content, sample, entity, mayBeFiltered: this.mayBeFiltered(id) }
   }
 
   kindOf(id: number): string {

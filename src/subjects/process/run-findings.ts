@@ -68,11 +68,12 @@ export function triedIn(run: ProcessRun, verdict: ExperimentResult['verdict']): 
         at !== undefined && at >= 0 && !isOfWholeRun(finding.anomaly) && listsAll(run, finding.anomaly),
     )
   const { conditions } = run.plan
-  return run.finished.map(({ experiment, isInjected, seconds }, index) => {
+  return run.finished.map(({ experiment, isInjected, isWeak, seconds }, index) => {
     const failure = failureAt(index)
     return {
       experiment,
       isInjected,
+      ...(isWeak && { isWeak }),
       verdict: located.length === 0 ? verdict : failure ? 'invalid' : areOthersValid ? 'valid' : 'unknown',
       seconds,
       ...(conditions && { conditions }),

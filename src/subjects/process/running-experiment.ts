@@ -35,6 +35,7 @@ export interface FinishedExperiment {
   /** The trailing records whose commit was not waited for. The fault of the next experiment may hit them too. */
   readonly uncommitted: readonly number[]
   readonly isInjected: boolean
+  readonly isWeak?: boolean
   /** Whether the traffic suggests missing or repeated writes. Only the check at the end of the run decides. */
   readonly suspicion: 'lacking' | 'repeated' | undefined
   readonly stall?: Stall | undefined
@@ -83,6 +84,7 @@ export class RunningExperiment {
       ids,
       uncommitted: (this.trailers ?? []).filter(id => !cluster.tracker.isCommitted(id)),
       isInjected: injection.count === experiment.length && injection.hasHit,
+      ...(injection.isWeak && { isWeak: true }),
       suspicion: ids.some(id => expected.isLacking(id)) ? 'lacking' : isRepeated ? 'repeated' : undefined,
       stall,
       seconds: Math.round(performance.now() - began) / 1_000,
@@ -115,6 +117,7 @@ export class RunningExperiment {
     cluster.aim = message => (outage && this.areFaultsOver ? outage.aim(message) : injection.aim(message))
     cluster.attribution.beginBatch()
     ids.push(...feed(batch.records))
+    injection.chooseTargets(ids)
     await this.settle()
     if (outage?.begin() !== undefined) await this.settle()
     const isCommitted = ids.every(id => cluster.tracker.isCommitted(id))

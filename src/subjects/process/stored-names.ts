@@ -65,5 +65,5 @@ export function withCurrentNames(
     // An unknown path is hidden: it may be a secret that was replaced since, or that only the token's author has.
     return (found ?? masks.hideInName(message).replace(/ \/.+/, ' /…')) + stored.slice(message.length)
   }
-  return experiments.map(experiment => experiment.map(({ fault, point }) => ({ fault, point: current(point) })))
+  return experiments.map(experiment => experiment.map(aimed => ({ ...aimed, point: current(aimed.point) })))
 }

@@ -53,7 +53,8 @@ export async function sweptPoints(workload: Workload, options: WorkerOptions, pr
     const own = await surveyPoints(inVariant(workload, variant), progress)
     if (onlyIn(own, all).length > 0) all = { ...own, points: [...own.points, ...onlyIn(all, own)] }
   }
-  return all
+  const samplesAt = (point: string) => given.points.find(({ name }) => name === point)?.samples ?? []
+  return { ...all, points: all.points.map(point => ({ ...point, samples: samplesAt(point.name) })) }
 }
 
 const has = ({ points }: SurveyedPoints, point: string): boolean =>
@@ -61,7 +62,7 @@ const has = ({ points }: SurveyedPoints, point: string): boolean =>
 
 export async function runExperiment(experiment: ScheduledExperiment): Promise<TrialSummary> {
   const { options, workload, choice, run } = experiment
-  if (!mixesInput(options, workload)) return run(choice)
+  if (!mixesInput(options, workload) || experiment.faults[0]?.sample !== undefined) return run(choice)
   const runs = new ExperimentRuns(experiment)
   await runs.runAll()
   return runs.summary
@@ -99,13 +100,16 @@ class ExperimentRuns {
       if (!isTested && (await this.hasPoints(undefined))) await this.runGiven()
       if (this.isDecided) return
     }
-    if (this.done.size === 0) await this.runGiven()
+    const { aims } = await surveyPoints(workload, this.progress)
+    const areWeak = [...this.done.values()].every(({ experiment }) => experiment?.isWeak)
+    if (this.done.size === 0 || (areWeak && aims?.isPossible(this.experiment.faults[0]!))) await this.runGiven()
   }
 
   get summary(): TrialSummary {
     const { risks, dropped: droppedVariants, unstatedUpdates, isAbandoned } = this
     const all = [...this.done.values()]
-    const shown = all.find(isDeciding) ?? all.findLast(isInjected) ?? all.at(-1)!
+    const aimed = all.findLast(one => isInjected(one) && !one.experiment?.isWeak)
+    const shown = all.find(isDeciding) ?? aimed ?? all.findLast(isInjected) ?? all.at(-1)!
     const runs = all.flatMap(({ conditions }) => conditions?.runs ?? [])
     const damage = all.flatMap(one => one.damage ?? [])
     const hasResults = runs.length + risks.length + unstatedUpdates.length + Object.keys(droppedVariants).length > 0

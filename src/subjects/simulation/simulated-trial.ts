@@ -15,6 +15,7 @@ import { runTrial } from '../../trial/run-plan.ts'
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
 import { firstBad, type TrialResult } from '../../trial/trial-result.ts'
 import {
+  isWeak,
   planOfSeed,
   recordPointNames,
   surveyPoints,
@@ -104,6 +105,7 @@ export class SimulatedTrial {
     const failed = failure === undefined ? {} : this.failing(result, failure)
     const { isRepeated, turn } = this
     const why = result.verdict === 'valid' ? await this.whyUntested(plan, result) : undefined
+    const weak = (await isWeak(turn?.experiment?.faults ?? [], plan, workload)) && { isWeak: true }
     const trial: TrialSummary = {
       ...job,
       ...summary,
@@ -112,7 +114,7 @@ export class SimulatedTrial {
       ...this.allowedDamage(plan, result),
       ...followingOf(checked),
       ...failed,
-      ...(turn?.experiment && { experiment: { ...turn.experiment, isInjected: wasInjected(plan, result) } }),
+      ...(turn?.experiment && { experiment: { ...turn.experiment, isInjected: wasInjected(plan, result), ...weak } }),
       ...(why && { verdict: deriveVerdict({ ...result, ...why }), ...why, isUntested: true }),
       ...(isRepeated && { isRepeated }),
       ...(nondeterminism && { nondeterminism }),
@@ -170,7 +172,8 @@ export class SimulatedTrial {
     const { generate } = this.options
     const { scenario } = generate
     const hasNoFault = this.turn?.sweepTurns === 0 && !hasRandomTrials(generate)
-    if (!hasNoFault && (scenario === undefined || wasInjected(plan, result)))
+    const lacksSample = scenario?.[0]?.sample !== undefined && (await isWeak(scenario, plan, this.workload))
+    if (!hasNoFault && !lacksSample && (scenario === undefined || wasInjected(plan, result)))
       return generate.conditions && coded('condition-not-met', whyNotAsNamed(plan, this.workload, result))
     const names = recordPointNames(await surveyPoints(this.workload)).join(', ') || 'none'
     const what = scenario ? unfiredText(scenario) : 'the chosen faults fit no injection point'

@@ -71,16 +71,17 @@ export class SweepTally {
     this.experiment = first
   }
 
-  add({ seed, verdict, wallMs, failure }: FinishedTrial, { faults, isInjected }: TrialExperiment): void {
+  add({ seed, verdict, wallMs, failure }: FinishedTrial, { faults, isInjected, isWeak }: TrialExperiment): void {
     const round = experimentText(faults)
     if (verdict === 'valid' && !isInjected) this.missed++
-    const key = `${round} ${verdict} ${isInjected}`
+    const key = `${round} ${verdict} ${isInjected} ${isWeak}`
     const seconds = Math.round(wallMs) / 1_000
     if (!this.tried.has(key))
       this.tried.set(key, {
         round,
         faults: 1,
         isInjected,
+        ...(isWeak && { isWeak }),
         verdict,
         seconds,
         seed,

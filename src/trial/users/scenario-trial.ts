@@ -17,6 +17,7 @@ import { limitedControlRuns, type RunOptions } from '../run-plan.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { baselinePlan, safeCluster } from './control-runs.ts'
 import { withMaskedErrors } from './masked-run.ts'
+import { draw32 } from '../../base/random.ts'
 
 type Progress = Pick<RunOptions, 'progress'>
 
@@ -53,11 +54,16 @@ export async function planOfSeed(
   if (scenario === undefined) return generatePlan(seed, options, workload)
   const calm = calmPlanFor(seed, options, workload)
   const survey = await surveyPoints(inVariant(workload, calm.variant), progress)
-  return withScenario(calm, scenario, {
+  const [first] = scenario
+  const isAimed = scenario.length === 1 && first!.nth === undefined && survey.aims?.isNeeded(first!)
+  const chosen = isAimed ? survey.aims!.choose(first!, calm.operations, draw32(calm.rootKey, 'target')) : undefined
+  const { operations } = chosen ?? calm
+  return withScenario({ ...calm, operations }, scenario, {
     ...survey,
+    target: chosen && { input: chosen.input, nth: chosen.nth },
     outageMs: workload.outageMs,
     isService: workload.isService === true,
-    overwriting: inVariant(workload, calm.variant).overwritingSteps?.(calm.operations) ?? [],
+    overwriting: inVariant(workload, calm.variant).overwritingSteps?.(operations) ?? [],
   })
 }
 
@@ -100,6 +106,12 @@ function checkPartition(wanted: AimedFault['leaderOf'], { topics, workload }: Pl
 export function wasInjected(plan: Plan, result: TrialResult): boolean {
   const hasHit = ({ action }: Fault): boolean => !('error' in action) || gotErrorMark(action.error) in result.marks
   return unfiredFaults(plan, result).length === 0 && plan.faults.every(hasHit)
+}
+
+/** Whether the fault was free to hit a write whose loss would not show, or a record of another sample than it names. */
+export async function isWeak([first]: Experiment, { faults }: Plan, workload: Workload): Promise<boolean> {
+  if (first === undefined || faults.some(({ when }) => 'on' in when && when.on.input !== undefined)) return false
+  return first.sample !== undefined || (await surveyPoints(workload)).aims?.isNeeded(first) === true
 }
 
 export const recordPointNames = ({ points }: SurveyedPoints): readonly string[] =>
