@@ -70,6 +70,14 @@ export function linksOf(own: StepModel, all: readonly StepModel[]) {
   return new Map(links)
 }
 
+/**
+ * Counts the other shared values that a field has had before this one, such as an earlier hold of the same account. Each
+ * gets a number of its own, which no other entity has, because an entity has more steps than such values.
+ */
+function earlierValues({ path, value }: { path: string; value: string }, all: readonly StepModel[]): number {
+  return [...new Set(all.flatMap(step => linksOf(step, all).get(path)?.value ?? []))].indexOf(value)
+}
+
 /** @param key is used if neither the sample nor the feed has a key */
 function partsOf({ feed, model }: StepModel, key: string): SampleParts {
   const headers = evaluate(feed.headers ?? {}, model, key)
@@ -89,7 +97,8 @@ export function recordOfSample(definition: Definition, operation: InputOperation
   // Each sample numbers its UUIDs by itself, so a shared value takes its text from the first step that has it.
   const linkedText = (path: string): string => {
     const first = links.get(path)!
-    return renumbered(String(fieldsOfSample(partsOf(first.step, key)).get(first.path)), first.step.model, entity)
+    const text = String(fieldsOfSample(partsOf(first.step, key)).get(first.path))
+    return renumbered(text, first.step.model, entity + earlierValues(first, all))
   }
   const isPartOf = (path: string, other: string): boolean =>
     isOfKey(other) && identities.get(other)?.includes(identities.get(path)!) === true

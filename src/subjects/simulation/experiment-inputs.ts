@@ -42,7 +42,7 @@ const mixesInput = ({ generate, sweepsEvery }: WorkerOptions, { variants }: Work
   (generate.conditions ?? generate.variant) === undefined &&
   allowsTypical({ ...generate, families: [], exotic: false })
 
-/** Returns the injection points of the definition's input, and the points that only the variants of its experiments reach. */
+/** Returns the injection points of the definition's input, and those that only the variants of experiments reach. */
 export async function sweptPoints(workload: Workload, options: WorkerOptions, progress: Progress) {
   const given = await surveyPoints(workload, progress)
   if (!mixesInput(options, workload)) return given

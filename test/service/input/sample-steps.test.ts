@@ -16,10 +16,16 @@ import { LONG } from '../../long.ts'
 
 const [file, amounts] = ['./bookings.jsonl', ['value.cents']]
 const BOOKINGS = { name: 'bookings', filtered: true, samples: { file, amounts, ids: ['key', 'value.bookingId'] } }
-const REFUNDS = { name: 'refunds', samples: { file, amounts, ids: ['key', 'value.refundId', 'value.booking'] } }
+const REFUNDS = {
+  name: 'refunds',
+  samples: { file, amounts, only: [3], ids: ['key', 'value.refundId', 'value.booking'] },
+}
 const stepsOf = (...samples: number[]) => ({
   entities: [
-    { name: 'booking', steps: samples.map(sample => ({ topic: sample === 3 ? 'refunds' : 'bookings', sample })) },
+    {
+      name: 'booking',
+      steps: samples.map(sample => ({ topic: sample === 3 || sample > 4 ? 'refunds' : 'bookings', sample })),
+    },
   ],
 })
 const service = (more: Partial<ServiceOptions> = {}) =>
@@ -38,8 +44,8 @@ interface Sent {
   readonly value: Record<string, unknown>
 }
 
-function inputOf(variant?: string) {
-  const workload = inVariant(service(), variant)
+function inputOf(variant?: string, more?: Partial<ServiceOptions>) {
+  const workload = inVariant(service(more), variant)
   const definition = workload.serviceDefinition as ResolvedService
   const { operations } = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, operations: 100 }, workload)
   const entities = inputGroups(operations.filter(isEntityStep)).map(steps =>
@@ -75,6 +81,13 @@ it.each([undefined, 'large-amounts', 'mixed:large-amounts'])(
     expect(whole.some(([made]) => Number(made!.value['cents']) > 900)).toBe(variant !== undefined)
   },
 )
+
+it('keeps two refunds of one booking apart', () => {
+  const feeds = [BOOKINGS, { ...REFUNDS, samples: { ...REFUNDS.samples, only: [3, 5] } }]
+  const steps = inputOf(undefined, { feeds, ...stepsOf(1, 3, 5, 3, 5) }).entities.find(({ length }) => length === 5)!
+  const ids = steps.slice(1).map(({ value }) => value['refundId'])
+  expect(ids.map(id => ids.indexOf(id))).toEqual([0, 1, 0, 1])
+})
 
 it.each<[string, Partial<ServiceOptions>]>([
   ['a sample that the file lacks', stepsOf(1, 9)],
