@@ -302,6 +302,7 @@ class StateComparison {
     const mismatches = findMismatches(comparer, this.sinks, [this.baseline, reference], trial)
     return {
       differences,
+      ...(this.hasFindings && { isPartial: true }),
       ...(excused.size > 0 && { excused: Object.fromEntries(excused) }),
       ...(begun.length > 0 && { begun }),
       ...(shiftedTimes.length > 0 && { shiftedTimes }),

@@ -32,6 +32,8 @@ export type EntityException = 'racing-steps' | 'incomplete-entity'
 
 export interface StateResult {
   readonly differences: readonly StateEvidence[]
+  /** The id check has findings, so their rows were left out, and any other difference is only a reason for doubt. */
+  readonly isPartial?: true
   /** The steps of the entities whose rows have needed an exception. */
   readonly excused?: ByStep<EntityException>
   /** Differences in times from the clock, if the definition has no `conditions`. They are only warnings. */

@@ -72,7 +72,8 @@ export function defaultVerdict(
   found.sort((a, b) => Number(a.anomaly === NEW_GROUP) - Number(b.anomaly === NEW_GROUP))
   const broken = whyBroken(checked)
   const absences = findAbsences(checked, comparison)
-  const unchecked = whyNothingChecked(checked, state, waitsForLateWork)
+  const whole = state?.isPartial ? undefined : state
+  const unchecked = whyNothingChecked(checked, whole, waitsForLateWork)
   const accounted = accountForSteps(checked, absences)
   const damage = findDamage(accounted, checked, comparison)
   const late = lateRepeatVerdict(comparison.lateRepeat, definition.allowed)
@@ -103,7 +104,7 @@ export function defaultVerdict(
       ...(!definition.strict && { isStrict: false }),
       ...(isDefault && uncheckedFeeds.length > 0 && { unchecked: uncheckedFeeds }),
       ...((isDefault ? hasValues : run.effects.length > 0) && { hasOthers: true }),
-      ...(state && { state: state.coverage.map(one => ({ ...one, sink: withoutCredentials(one.sink) })) }),
+      ...(whole && { state: whole.coverage.map(one => ({ ...one, sink: withoutCredentials(one.sink) })) }),
     },
     warnings: isDefault
       ? [...sinkWarnings(checked, state), ...late.warnings, ...shortfallWarnings(shortfalls, sinks)]
