@@ -38,6 +38,8 @@ export interface StepOrigin {
   readonly entity?: number
   /** That number has replaced the step's id in all fields, so no side effect can have the id. */
   readonly isUnnamed?: true
+  /** The further numbers of its entity, if the samples share several values in one field. */
+  readonly otherNumbers?: readonly number[]
   /** The position of its sample in the file. */
   readonly sample?: number | undefined
   /** For a step of `entities`, the id of the step before it. */

@@ -6,7 +6,7 @@
 import { isOfKey, exactData } from '../variants/template.ts'
 import { FIRST_ENTITY, isPlain, plainName, renumbered } from '../variants/field-values.ts'
 import { mergedSeeds } from '../variants/seed-rows.ts'
-import { type FieldValue, fieldsOfSample, mapFields, type SampleParts } from '../feeds/samples/sample-fields.ts'
+import { type FieldValue, fieldsOfSample, mapFields, type SampleParts, withId } from '../feeds/samples/sample-fields.ts'
 import { dataOf, loadedSamplesOf, sampleStepsOf } from '../feeds/samples/sampled-input.ts'
 import { evaluate, type RecordParts, samplePart } from '../../../workloads/user/input/record-parts.ts'
 import { inputGroups, type InputOperation, storedInputOf } from '../../config/input.ts'
@@ -75,7 +75,23 @@ export function linksOf(own: StepModel, all: readonly StepModel[]) {
  * gets a number of its own, which no other entity has, because an entity has more steps than such values.
  */
 function earlierValues({ path, value }: { path: string; value: string }, all: readonly StepModel[]): number {
-  return [...new Set(all.flatMap(step => linksOf(step, all).get(path)?.value ?? []))].indexOf(value)
+  const values = all.flatMap(({ identities }) => identities.get(path) ?? [])
+  const isShared = (one: string): boolean =>
+    all.filter(({ identities }) => [...identities].some(field => relationOf(...field) === relationOf(path, one)))
+      .length > 1
+  // Values of different forms stay apart anyway, and a key such as `of:bk-1` must keep the number of its booking.
+  const hasSameForm = (one: string): boolean => withId(one, FIRST_ID, []) === withId(value, FIRST_ID, [])
+  return [...new Set(values.slice(0, values.indexOf(value)))].filter(one => hasSameForm(one) && isShared(one)).length
+}
+
+/** Returns the numbers that the shared values of these steps of one entity have, other than that of the entity. */
+export function otherNumbersOf(definition: Definition, steps: readonly PlanOperation[]): readonly number[] {
+  const numbers = steps
+    .flatMap(step => sampleStepOf(definition, step) ?? [])
+    .flatMap(({ own, all, entity }) =>
+      [...linksOf(own, all).values()].map(first => entity + earlierValues(first, all)).filter(one => one !== entity),
+    )
+  return [...new Set(numbers)]
 }
 
 /** @param key is used if neither the sample nor the feed has a key */
@@ -126,13 +142,15 @@ export function recordOfSample(definition: Definition, operation: InputOperation
   }
 }
 
-/** Returns the rows that the feeds seed for the number of each entity, since its steps refer to them by that number. */
+/** Returns the rows that the feeds seed for the numbers of each entity, since its steps refer to them by these. */
 export function seedsOfSamples(definition: Definition, plan: readonly PlanOperation[]): readonly Seed[] {
-  return inputGroups(plan).flatMap(([first]) => {
-    const { all = [], entity = 0 } = sampleStepOf(definition, first!) ?? {}
-    return mergedSeeds(
-      all.map(({ feed, model }) => renumbered(feed.seed?.(model) ?? {}, model, entity)),
-      entity,
+  return inputGroups(plan).flatMap(steps => {
+    const { all = [], entity = 0 } = sampleStepOf(definition, steps[0]!) ?? {}
+    return [entity, ...otherNumbersOf(definition, steps)].flatMap(number =>
+      mergedSeeds(
+        all.map(({ feed, model }) => renumbered(feed.seed?.(model) ?? {}, model, number)),
+        number,
+      ),
     )
   })
 }

@@ -5,19 +5,24 @@ import type { PlanOperation } from '../../config/workload.ts'
 import type { SeededDefinition, StepOrigin } from '../feeds/seeds.ts'
 import { textOfBytes } from '../feeds/encoded-ids.ts'
 import { FIRST_ID, idsIn } from '../side-effects.ts'
-import { recordOfSample, sampleStepOf } from './sample-steps.ts'
+import { otherNumbersOf, recordOfSample, sampleStepOf } from './sample-steps.ts'
 
 /** @returns the origins by the id of each step */
 export function stepOrigins(
   definition: SeededDefinition,
   plan: readonly PlanOperation[],
 ): ReadonlyMap<number, StepOrigin> {
-  const origins = inputGroups(plan.filter(isEntityStep)).flatMap(steps =>
-    steps.map((step, at): [number, StepOrigin] => [
+  const origins = inputGroups(plan.filter(isEntityStep)).flatMap(steps => {
+    const otherNumbers = otherNumbersOf(definition, steps)
+    return steps.map((step, at): [number, StepOrigin] => [
       FIRST_ID + step.id,
-      { ...originOfSample(definition, step), ...(at > 0 && { follows: FIRST_ID + steps[at - 1]!.id }) },
-    ]),
-  )
+      {
+        ...originOfSample(definition, step),
+        ...(otherNumbers.length > 0 && { otherNumbers }),
+        ...(at > 0 && { follows: FIRST_ID + steps[at - 1]!.id }),
+      },
+    ])
+  })
   return new Map(origins)
 }
 

@@ -6,12 +6,17 @@ import type { SideEffect } from '../side-effects.ts'
 import type { ObservedStep } from './observation.ts'
 import { groupBy } from '../../base/group-by.ts'
 
+export const numbersOf = ({ entity, otherNumbers = [] }: ObservedStep): readonly number[] =>
+  entity === undefined ? [] : [entity, ...otherNumbers]
+
 /** Returns a function that finds all steps of the entities whose numbers are in a side effect. */
 export function entityStepsIn<Step extends ObservedStep>(steps: readonly Step[]) {
   const byNumber = groupBy(
-    steps.filter(({ entity }) => entity !== undefined),
-    ({ entity }) => String(entity),
+    steps.flatMap(step => numbersOf(step).map(number => ({ number, step }))),
+    ({ number }) => String(number),
   )
-  return ({ text }: Pick<SideEffect, 'text'>): readonly Step[] =>
-    byNumber.size === 0 ? [] : [...new Set(text.match(/\d+/g))].flatMap(number => byNumber.get(number) ?? [])
+  return ({ text }: Pick<SideEffect, 'text'>): readonly Step[] => {
+    const found = byNumber.size === 0 ? [] : [...new Set(text.match(/\d+/g))].flatMap(one => byNumber.get(one) ?? [])
+    return [...new Set(found.map(({ step }) => step))]
+  }
 }

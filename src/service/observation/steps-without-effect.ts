@@ -4,6 +4,7 @@ import type { Sinks } from '../definition/sinks.ts'
 import { locateSteps } from './locate-steps.ts'
 import { byStep, type ObservedStep, type RunObservation, writesById } from './observation.ts'
 import { inputFields } from './rows.ts'
+import { numbersOf } from './entity-effects.ts'
 
 /** @param run has sent one step at a time, so a write without an id belongs to the step during which it happened */
 export function stepsWithoutEffect(run: RunObservation, sinks: Sinks): readonly ObservedStep[] {
@@ -38,9 +39,10 @@ export function ignoredSteps(run: RunObservation, sinks: Sinks): ReadonlySet<num
 
 /** Equal for steps that differ only in their ids and entities. A sample may have its type in a header. */
 export function contentOfStep(step: ObservedStep): string {
-  const { id, source, sample, entity } = step
+  const { id, source, sample } = step
   const fields = JSON.stringify(inputFields(step)).replaceAll(String(id), '{id}')
-  return `${source} ${sample} ${entity === undefined ? fields : fields.replaceAll(String(entity), '{entity}')}`
+  const content = numbersOf(step).reduce((text, number) => text.replaceAll(String(number), '{entity}'), fields)
+  return `${source} ${sample} ${content}`
 }
 
 /** Tells for the content of each step of the run whether the service has ignored all steps with that content. */
