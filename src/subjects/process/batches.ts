@@ -191,10 +191,12 @@ class BatchGenerator {
       this.singleRecords(() => [index, index, index]).map(sends =>
         sends.map((send, at) => (at === 1 ? { ...send, ...change } : send)),
       )
+    const laterSamples = () =>
+      this.withEachEnd([]).map(steps => steps.with(-1, { ...steps.at(-1)!, repeatsAfterUs: 0 }))
     return [
       ...(keyBursts === undefined ? [] : this.singleRecords(() => Array<number>(keyBursts).fill(index + 2), 1)),
       ...(brokenRecords === undefined ? [] : [this.broken()]),
-      ...(repeatedEvents === undefined ? [] : betweenOthers({ repeatsAfterUs: 0 })),
+      ...(repeatedEvents === undefined ? [] : [...betweenOthers({ repeatsAfterUs: 0 }), ...laterSamples()]),
       ...(abortedRecords === undefined ? [] : betweenOthers({ isAborted: true })),
     ]
   }

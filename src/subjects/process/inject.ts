@@ -59,7 +59,11 @@ export class Injection {
     const targets = new StepTargets(this.plan.baseline.steps)
     if (first === undefined || second !== undefined || !targets.isNeeded(first)) return
     const steps = ids.map(id => this.cluster.tracker.labelOf(id))
-    this.preferred = targets.among(first, steps).flatMap(({ step, isOverwritten }) => (isOverwritten ? [] : step.id))
+    // A record that is sent twice would make up for the write that a fault has lost.
+    const repeated = this.plan.batch.records.flatMap(one => (one.repeatsAfterUs === undefined ? [] : FIRST_ID + one.id))
+    this.preferred = targets
+      .among(first, steps)
+      .flatMap(({ step, isOverwritten }) => (isOverwritten || repeated.includes(step.id) ? [] : step.id))
   }
 
   readonly aim = (message: PassingMessage): Hold => {

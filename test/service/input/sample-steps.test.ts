@@ -1,12 +1,20 @@
 /** Samples as the steps of entities. */
 import { expect, it } from 'vitest'
+import type { Conditions } from '../../../src/config/conditions.ts'
 import { inputGroups, isEntityStep, isSingleSend } from '../../../src/config/input.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import type { ResolvedService } from '../../../src/service/definition/resolved-service.ts'
 import { partOf } from '../../../src/service/feeds/fed-records.ts'
-import { recordOfSample } from '../../../src/service/input/sample-steps.ts'
+import { recordOfSample, sampleStepOf, seedsOfSamples } from '../../../src/service/input/sample-steps.ts'
+import { stepOrigins } from '../../../src/service/input/step-origins.ts'
+import { entityStepsIn } from '../../../src/service/observation/entity-effects.ts'
+import type { ObservedStep } from '../../../src/service/observation/observation.ts'
+import { rowsOf } from '../../../src/service/variants/seed-rows.ts'
+import { commandOf } from '../../../src/service/workload/command-workload.ts'
+import { generateBatches } from '../../../src/subjects/process/batches.ts'
+import { appliedToBatches } from '../../../src/subjects/process/conditions/applied-conditions.ts'
 import { FIRST_ID } from '../../../src/service/side-effects.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
@@ -54,7 +62,7 @@ function inputOf(variant?: string, more?: Partial<ServiceOptions>) {
   const singles = operations
     .filter(isSingleSend)
     .map(({ size, id }) => partOf(definition.feeds[size]!, 'value', FIRST_ID + id, null))
-  return { operations, entities, singles: singles as Sent['value'][] }
+  return { definition, operations, entities, singles: singles as Sent['value'][] }
 }
 
 it('sends no step without its predecessors, and stores no sample in the plan', () => {
@@ -83,10 +91,63 @@ it.each([undefined, 'large-amounts', 'mixed:large-amounts'])(
 )
 
 it('keeps two refunds of one booking apart', () => {
-  const feeds = [BOOKINGS, { ...REFUNDS, samples: { ...REFUNDS.samples, only: [3, 5] } }]
-  const steps = inputOf(undefined, { feeds, ...stepsOf(1, 3, 5, 3, 5) }).entities.find(({ length }) => length === 5)!
+  const steps = twoRefunds().entities.find(({ length }) => length === 5)!
   const ids = steps.slice(1).map(({ value }) => value['refundId'])
   expect(ids.map(id => ids.indexOf(id))).toEqual([0, 1, 0, 1])
+  expect(steps[1]!.key).toBe(`of:${steps[0]!.key}`)
+})
+
+function twoRefunds() {
+  const seed = (id: number) => ({ refunds: { id: `rf-${id}` } })
+  const feeds = [BOOKINGS, { ...REFUNDS, seed, samples: { ...REFUNDS.samples, only: [3, 5] } }]
+  return inputOf(undefined, { feeds, postgres: {}, ...stepsOf(1, 3, 5, 3, 5) })
+}
+
+it('seeds the row of each shared value once', () => {
+  const { definition, operations, entities } = twoRefunds()
+  const seeded = seedsOfSamples(definition, operations)
+    .flatMap(rowsOf)
+    .map(({ row }) => row['id'])
+  const needed = new Set(entities.flat().flatMap(({ value }) => value['refundId'] ?? []))
+  expect(seeded.sort()).toEqual([...needed].sort())
+})
+
+it('finds the entity of a row that has only a second shared value', () => {
+  const { definition, operations, entities } = twoRefunds()
+  const steps = [...stepOrigins(definition, operations)].map(([id, origin]) => ({ id, ...origin }) as ObservedStep)
+  const whole = entities.find(({ length }) => length === 5)!
+  const found = entityStepsIn(steps)({ text: String(whole[2]!.value['refundId']) })
+  expect(found.map(({ id }) => id)).toEqual(whole.map(({ id }) => id))
+})
+
+function stepsOfProcesses(conditions: Conditions) {
+  const workload = defineService({
+    name: 'a',
+    command: ['node', 'main.js'],
+    strict: true,
+    feeds: [BOOKINGS, REFUNDS],
+    ...stepsOf(1, 2, 3),
+  })
+  const command = commandOf(workload)!
+  const plan = { ...generatePlan('a', DEFAULT_GENERATE_OPTIONS, service()), conditions }
+  const batches = appliedToBatches(generateBatches(command, 'a', 1, conditions), {
+    ...command,
+    facts: workload.facts!,
+    plan,
+  })
+  return batches
+    .at(-1)!
+    .records.filter(isEntityStep)
+    .map(step => ({ ...step, ...sampleStepOf(command.definition, step) }))
+}
+
+it('sends later steps twice to real processes with repeatedEvents', () => {
+  const repeated = stepsOfProcesses({ repeatedEvents: 1 }).filter(step => step.repeatsAfterUs !== undefined)
+  expect(repeated.map(({ sample }) => sample)).toEqual([2, 3])
+})
+
+it('gives real processes no time between topics with overtakingSteps', () => {
+  expect([{}, { overtakingSteps: 1 }].map(one => stepsOfProcesses(one).some(({ at }) => at > 0))).toEqual([true, false])
 })
 
 it.each<[string, Partial<ServiceOptions>]>([

@@ -41,6 +41,7 @@ export function appliedToBatches(batches: readonly Batch[], service: PlannedServ
     let records = asInSimulation('recordAge', batch.records, service)
     // Only the first batch after the baseline gets large records, because the run's recording stores every byte.
     if (index === BASELINE_BATCHES) records = asInSimulation('recordSize', records, service)
+    if (index >= BASELINE_BATCHES) records = asInSimulation('overtakingSteps', records, service)
     if (repeatedRequests && index >= BASELINE_BATCHES)
       records = records.map(step => (isRepeated(step) ? repeated(step) : step))
     // All keys change partition once, while no record is being processed, so that each key keeps its order.
@@ -73,7 +74,7 @@ function withLateFeeds(plan: Plan, feeds: readonly string[]): Plan {
 }
 
 /** Changes the steps as the condition changes the input of a simulated trial, and keeps their order. */
-function asInSimulation(name: 'recordAge' | 'recordSize', steps: Steps, { plan, facts }: PlannedService): Steps {
+function asInSimulation(name: keyof Conditions, steps: Steps, { plan, facts }: PlannedService): Steps {
   const value = plan.conditions?.[name]
   if (value === undefined) return steps
   const { operations } = conditionNamed(name).apply!({ ...plan, rootKey: 0, operations: steps }, value, facts)
