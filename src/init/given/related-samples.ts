@@ -37,7 +37,13 @@ export function relatedSamples(sources: readonly SampleSource[]): readonly Event
   const files = sources.map(({ file }) => file)
   const last = Math.max(...sources.map(({ samples }) => samples.at(-1)!.number))
   const groups = sources.flatMap(source => groupsOfTopic(eventsOf(source, files.indexOf(source.file) * last)))
-  return acrossTopics(groups).map(inOrder)
+  return acrossTopics(groups).map(inOrder).map(withoutCopies)
+}
+
+/** A record that was sent twice in a row is one step of its entity. */
+function withoutCopies(events: Events): Events {
+  const contents = events.map(({ source, sample }) => exactJson([source.topic ?? null, sample.headers, sample.value]))
+  return events.filter((_, at) => contents[at] !== contents[at - 1])
 }
 
 function eventsOf(source: SampleSource, start: number): Events {
