@@ -128,10 +128,14 @@ class ExperimentRuns {
     return [...this.done.values()].some(isDeciding)
   }
 
+  /** A point that no baseline names may still be reached: after an earlier fault, or under a name with its host. */
   private async hasPoints(variant: string | undefined): Promise<boolean> {
-    const { faults, workload } = this.experiment
+    const { faults, workload, options } = this.experiment
     const survey = await surveyPoints(inVariant(workload, variant), this.progress)
-    return faults.every(({ point }) => has(survey, point))
+    const lacking = faults.filter(({ point }) => !has(survey, point))
+    if (lacking.length === 0) return true
+    const known = await sweptPoints(workload, options, this.progress)
+    return !lacking.some(({ point }) => has(known, point))
   }
 
   private async runGiven(): Promise<void> {
