@@ -32,6 +32,9 @@ export const variableInput = (definition: ResolvedService): VariableInput => ({
 function whyNotUpdated(run: RunObservation): string | undefined {
   // A service that is stuck has rejected the input, unless a unique key has shown that the field is an event's id.
   if (run.isStuck && !run.errors.some(({ isConflict }) => isConflict)) return undefined
+  const replaced = run.state.flatMap(({ replaces }) => replaces ?? [])
+  // A PUT and a record in a compacted topic are updates too.
+  if (new Set(replaced).size < replaced.length) return undefined
   return updatedCells(run).length === 0 ? NOT_APPLICABLE.notUpdated : undefined
 }
 
