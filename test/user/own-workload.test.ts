@@ -113,9 +113,9 @@ describe("what a workload of one's own may do", () => {
   it('allows what the definition allows', LONG, async () => {
     const definition = {
       name: 'allows',
-      clients: { idle: async () => {} },
+      clients: { reader: async context => void context.record('read', null).ok(1) },
       check: () => [{ anomaly: 'mine', title: 'always' }],
-    }
+    } satisfies Parameters<typeof defineWorkload>[0]
     expect(
       await failureOf(runTrials({ workload: defineWorkload(definition), ...one, profile: 'acks-all-min-2' })),
     ).toMatch(/^FAIL mine/)
