@@ -115,7 +115,13 @@ const numberOf = ({ word }: Part): number => Number(NUMBER.exec(word)?.[1])
 /** Whether the numbers of all rows, or of the latest record of each key, have the same sum as a field of a feed. */
 function addsUpToInput({ parts, steps }: PartsOfRun, isAggregate: boolean): boolean {
   const latest = new Map(parts.map(part => [part.owner.row.source.fields?.['key'] ?? part, part]))
-  const sums = [parts, [...latest.values()]].map(all => roundedSum(all.map(part => String(numberOf(part)))))
+  const hasDecimals = !parts.some(isDuration) && parts.some(({ word }) => word.includes('.'))
+  // The input may count the smallest unit of such a number, as it has cents for euros.
+  const sums = [parts, [...latest.values()]].flatMap(all =>
+    (hasDecimals ? [1, 10, 100, 1_000] : [1]).map(factor =>
+      roundedSum(all.map(part => String(factor * numberOf(part)))),
+    ),
+  )
   return [...groupBy(steps, ({ source }) => source).values()].some(feed => {
     const fields = groupBy(feed.flatMap(namedFields), ([name]) => name)
     const totals = [...fields.values()].map(all => roundedSum(all.map(([, value]) => value)))

@@ -47,6 +47,7 @@ describe.each([1, 3, 100])('with %i accounts', accounts => {
     ['between such tokens', v => `${token(v.random)} total=${v.total} ${token(v.random * 7)}`],
     ['joined to a random number', v => `${v.random}-${v.total}`],
     ['with a currency', v => `${v.total}.00EUR ${v.random}`],
+    ['in a larger unit', v => `EUR ${(v.total / 100).toFixed(2)} (ref ${v.random.toString(36)})`],
     ['that is computed and negative', v => `balance ${v.total * -119.5} ref ${v.random}`],
     ['beside the amount', beside(v => `added ${centsOf(v.n)}`)],
     ['beside a count of attempts', beside(v => `attempt ${v.attempt}`)],
