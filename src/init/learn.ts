@@ -9,6 +9,7 @@ import { CandidatesLearner, type RecordGuesses } from './learners/candidates-lea
 import { ChecksLearner } from './learners/checks-learner.ts'
 import { lastTopicsLearner } from './learners/last-topics-learner.ts'
 import { ownGuessesLearner } from './learners/own-guesses-learner.ts'
+import { PartialEntitiesLearner } from './learners/partial-entities-learner.ts'
 import { RoutesLearner } from './learners/routes-learner.ts'
 import { SeedsLearner } from './learners/seeds-learner.ts'
 import { missingNames } from './learners/tables-learner.ts'
@@ -110,7 +111,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   const [checks, variety] = [new ChecksLearner(given.records), new VarietyLearner()]
   const candidates = new CandidatesLearner(given.records, own.guesses)
   const [givenLearner, routes] = [new GivenLearner(given), new RoutesLearner(given.routes)]
-  const common = [routes, new SeedsLearner(own.hints ?? NO_HINTS), candidates]
+  const common = [routes, new PartialEntitiesLearner(), new SeedsLearner(own.hints ?? NO_HINTS), candidates]
   const closing = [new SamplesLearner(), ownGuessesLearner(), checks, lastTopicsLearner(), variety]
   const learners: readonly Learner[] = [...own.starting, ...common, ...(own.later ?? []), ...closing]
   let left = MAX_TRIES[first.command === undefined ? 'entry' : 'command']

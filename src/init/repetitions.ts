@@ -50,9 +50,11 @@ export function recordsFor({ records }: Pick<Observed, 'records'>, eachUs = 0): 
 }
 
 /** Estimates the time that the service takes for a record, as the median gap between two finished records. */
-export function timeOfRecord({ outside }: Pick<Observed, 'outside'>): number {
+export function timeOfRecord({ outside, records }: Pick<Observed, 'outside' | 'records'>): number {
   const { arrivals = [], firstFetchAt = 0 } = TRAFFIC.in(outside)?.lateWork ?? {}
-  const ends = [firstFetchAt, ...new Map(arrivals).values()].sort((a, b) => a - b)
+  // The time until the first result says nothing if the service has ignored the records before it.
+  const start = records.some(({ isFiltered }) => isFiltered) ? [] : [firstFetchAt]
+  const ends = [...start, ...new Map(arrivals).values()].sort((a, b) => a - b)
   const gaps = ends.slice(1).map((end, nth) => end - ends[nth]!)
   return gaps.sort((a, b) => a - b)[gaps.length >> 1] ?? 0
 }

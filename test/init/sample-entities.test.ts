@@ -10,14 +10,18 @@ import { emptyFolder } from '../cli/run-cli.ts'
 const record = (topic: string, key: string | null, value: object, ts?: number): string =>
   JSON.stringify({ topic, partition: 0, offset: 0, ts, key, payload: JSON.stringify(value) })
 
-/** Returns each entity as the topics and positions of its steps. */
-function entitiesIn(...files: (readonly string[])[]): readonly string[] {
+function feedsIn(...files: (readonly string[])[]) {
   const paths = files.map(lines => {
     const path = join(emptyFolder(), 'samples.jsonl')
     writeFileSync(path, lines.join('\n'))
     return path
   })
-  const feeds = givenRecords(paths, String).map(({ topic, plans }) => feedOf(topic!, plans[0]!))
+  return givenRecords(paths, String).map(({ topic, plans }) => feedOf(topic!, plans[0]!))
+}
+
+/** Returns each entity as the topics and positions of its steps. */
+function entitiesIn(...files: (readonly string[])[]): readonly string[] {
+  const feeds = feedsIn(...files)
   return entitiesOf({ feeds }).map(({ steps }) => steps.map(({ topic, sample }) => topic + sample).join(' '))
 }
 
@@ -57,10 +61,27 @@ it('puts a parent before each child, without chaining the children', () => {
   expect(entitiesIn(dump)).toEqual(['t1 o2 o4', 't1 o3 o5'])
 })
 
-it('leaves out an entity whose parent is not in the dump', () => {
-  const others = ['made', 'void'].map(type => record('o', 'o-9', { tenantId: 't-2', orderId: 'o-9', type }))
+it.each([
+  ['paid', []],
+  ['void', ['o4 o5']],
+])('keeps an entity without its parent only for a new type of event: %s', (last, kept) => {
+  const others = ['made', last].map(type => record('o', 'o-9', { tenantId: 't-2', orderId: 'o-9', type }))
   const dump = [record('t', 't-1', { tenantId: 't-1' }), ...orders('1 made, 1 paid'), ...others]
-  expect(entitiesIn(dump)).toEqual(['t1 o2 o3'])
+  expect(entitiesIn(dump)).toEqual(['t1 o2 o3', ...kept])
+})
+
+const scans = (...codes: string[]) =>
+  feedsIn(codes.map((code, at) => record('hub.scans', `P-${at >> 1}`, { no: `P-${at >> 1}`, code })))
+
+it.each([
+  ['HUB', false],
+  ['VAN', true],
+])('takes a word that recurs in another entity for a type, and not for an id: %s', (third, isId) => {
+  expect(scans('HUB', 'DOOR', third)[0]!.fields['samples']!.includes('value.code')).toBe(isId)
+})
+
+it('names an entity after its topic if no field names it', () => {
+  expect(entitiesOf({ feeds: scans('HUB', 'DOOR') })).toMatchObject([{ name: 'hub-scans' }])
 })
 
 it('finds the rare lifecycle in a large dump, and keeps it whole', () => {

@@ -187,6 +187,38 @@ it('keeps a step that the service ignores, and leaves out one that it rejects', 
   expect([code, isUneditedDraft(join(cwd, 'trial.config.ts'))]).toEqual([0, false])
 })
 
+const LABEL = "await fetch('http://labels.example/' + record.code, { method: 'POST', body: record.parcelId })"
+
+it('learns a service that ignores the first step, and whose type of event is named like an id', LONG, async () => {
+  const cwd = installed({
+    'a.json': ['made', 'sent'].map(code => kcat('P-1', { parcelId: 'P-1', code })).join(''),
+    'main.js': program({ handler: `if (record.code === 'sent') ${LABEL}` }),
+  })
+  const { code, stdout } = await trial(cwd, 'init', '--record', 'a.json')
+  expect([code, configIn(cwd)], stdout).toEqual([0, expect.stringMatching(/filtered: true.*sinks: .*labels/s)])
+  expect(configIn(cwd)).not.toContain('records: [')
+})
+
+variants.each([
+  ['ignores', 'return', '1,2'],
+  ['rejects', "throw new Error('unknown parcel')", '1,2'],
+  ['accepts', '{}', '1,2,3,4'],
+])('chooses the steps for a service that %s an entity without its beginning', async (_, reaction, steps) => {
+  const events = ['P-1 made', 'P-1 sent', 'P-2 sent', 'P-2 lost'].map(event => event.split(' '))
+  const cwd = installed({
+    'a.json': events.map(([parcelId, code]) => kcat(parcelId!, { parcelId, code })).join(''),
+    'main.js': program({
+      before: 'const known = new Set()',
+      handler: `if (record.code === 'made') known.add(record.parcelId)
+        if (!known.has(record.parcelId)) ${reaction}
+        ${LABEL}`,
+    }),
+  })
+  const { code, stdout } = await trial(cwd, 'init', '--record', 'a.json')
+  expect([code, String(configIn(cwd).match(/(?<=sample: )\d/g))], stdout).toEqual([0, steps])
+  expect(configIn(cwd)).not.toContain('filtered')
+})
+
 const replying = (accepts: string) =>
   installed({
     'a.json': JSON.stringify({ topic: 'parcels', headers: { replyTo: 'receipts' }, value: { id: 1, depotId: 3 } }),

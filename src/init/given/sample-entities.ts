@@ -34,11 +34,14 @@ export function recordsOfSources(sources: readonly SampleSource[]): readonly Giv
 function relatedRecords(sources: readonly SampleSource[]): readonly (readonly [SampleSource, GivenRecords])[] {
   const groups = relatedSamples(sources)
   const typeOf = typesIn(groups)
-  const whole = withBeginnings(groups, typeOf)
-  const chosen = representatives(
-    whole.map(events => shortened(events, typeOf)),
-    typeOf,
-  )
+  const complete = new Set(withBeginnings(groups, typeOf))
+  const whole = [...complete].map(events => shortened(events, typeOf))
+  const partial = groups.filter(one => !complete.has(one) && one.length > 1).map(events => shortened(events, typeOf))
+  const chosen = representatives(whole, partial, typeOf)
+  const counterpartOf = (events: Events): number | undefined =>
+    partial.includes(events)
+      ? chosen.flatMap(other => other.slice(1)).find(one => typeOf(one) === typeOf(events[0]!))?.sample.number
+      : undefined
   const types = new Set(chosen.flat().map(typeOf))
   return sources.map(source => {
     const { topic, file, hasMore } = source
@@ -48,11 +51,13 @@ function relatedRecords(sources: readonly SampleSource[]): readonly (readonly [S
     if (entities.length === 0) return [source, { topic, plans: samplePlans(source.samples, file, count) }]
     const kept = new Set(chosen.flat().map(({ sample }) => sample))
     const samples = source.samples.filter(sample => kept.has(sample))
-    const plans = samplePlans(samples, file, count, entities.map(entityOf))
+    const related = entities.map(events => ({ ...entityOf(events), counterpart: counterpartOf(events) }))
+    const ofSource = groups.map(events => events.filter(isOwn))
+    const plans = samplePlans(samples, file, count, related, typeFields(ofSource, typeOf))
     const missed = groups.flat().flatMap(one => (isOwn(one) && !types.has(typeOf(one)) ? `${one.sample.number}` : []))
     const assumes = [
       ...(samples.length < source.samples.length
-        ? [`samples   ${samples.length} of ${source.samples.length} for ${topic ?? file} (each whole lifecycle once)`]
+        ? [`samples   ${samples.length} of ${source.samples.length} for ${topic ?? file} (each lifecycle once)`]
         : []),
       ...(missed.length > 0
         ? [`unchecked sample ${named([...new Set(missed)])} of ${file}: add a short, whole entity with such an event`]
@@ -60,6 +65,16 @@ function relatedRecords(sources: readonly SampleSource[]): readonly (readonly [S
     ]
     return [source, { topic, plans, assumes }]
   })
+}
+
+/** Returns the fields that tell the type of each event. Unlike the id of an event, a type recurs in other entities. */
+function typeFields(groups: readonly Events[], typeOf: TypeOf): readonly string[] {
+  const events = [...new Set(groups.flat())]
+  const firsts = [...new Set(groups.flatMap(own => [...groupBy(own, typeOf).values()].map(([first]) => first!)))]
+  if (groupBy(firsts, typeOf).size === firsts.length) return []
+  return [...events[0]!.words.keys()].filter(name =>
+    events.every(one => typeOf(one).endsWith(` ${one.words.get(name)}`)),
+  )
 }
 
 /** A dump may begin in the middle of an entity. Its first event is then one that other entities only have later. */
@@ -88,8 +103,11 @@ const flagsIn = (data: unknown): readonly string[] =>
       )
     : []
 
-/** Keeps the groups with a new type of event, and then those with a new sequence, field or word while there is room. */
-function representatives(groups: readonly Events[], typeOf: TypeOf): readonly Events[] {
+/**
+ * Keeps the groups with a new type of event, and then those with a new sequence, field or word while there is room.
+ * @param partial groups without their beginning, which are kept only for a type that no other group has
+ */
+function representatives(groups: readonly Events[], partial: readonly Events[], typeOf: TypeOf): readonly Events[] {
   const wordsOf = (events: Events) => events.flatMap(one => [...one.words].map(pair => `${typeOf(one)} ${pair}`))
   const uses = groupBy(
     groups.flatMap(events => [...new Set(wordsOf(events))]),
@@ -104,14 +122,16 @@ function representatives(groups: readonly Events[], typeOf: TypeOf): readonly Ev
     // Unless the type changes within some entity, any word may be the type.
     ...events.flatMap(one => (typeOf(one).endsWith(String(one.fields)) ? wordsOf([one]) : [])),
   ]
-  const richestFirst = groups.toSorted((a, b) => typesOf(b).length - typesOf(a).length || b.length - a.length)
+  const richestFirst = (some: readonly Events[]) =>
+    some.toSorted((a, b) => typesOf(b).length - typesOf(a).length || b.length - a.length)
   const kept: Events[] = []
-  for (const [featuresOf, limit] of [
-    [typesOf, MAX_STEPS],
-    [detailsOf, MAX_SAMPLES],
+  for (const [candidates, featuresOf, limit] of [
+    [groups, typesOf, MAX_STEPS],
+    [groups, detailsOf, MAX_SAMPLES],
+    [partial, typesOf, MAX_STEPS],
   ] as const) {
     const seen = new Set(kept.flatMap(featuresOf))
-    for (const events of richestFirst) {
+    for (const events of richestFirst(candidates)) {
       const features = featuresOf(events)
       if (features.every(one => seen.has(one))) continue
       const ofTopics = groupBy([...kept.flat(), ...events], ({ source }) => source)

@@ -60,6 +60,7 @@ export function fieldsIn(sample: SampleParts): readonly SampleField[] {
  * @param file the sample file, relative to the project
  * @param count the number of samples that the definition would take from the file
  * @param related the entities with steps among the samples, which have then been chosen already
+ * @param typeFields the names of the fields that seem to hold the type of the event
  * @returns the ways to make input from the samples, the likeliest first
  */
 export function samplePlans(
@@ -67,6 +68,7 @@ export function samplePlans(
   file: string,
   count = all.length,
   related: readonly SampledEntity[] = [],
+  typeFields: readonly string[] = [],
 ): readonly RecordPlan[] {
   const samples = related.length > 0 ? all : representatives(all)
   const fields = samples.flatMap(fieldsIn)
@@ -81,16 +83,25 @@ export function samplePlans(
     // Varied amounts are tried first, which saves a run. The originals follow, as amounts may have to match each other.
     return amounts.length === 0 ? [plain] : [{ ...plain, amounts: pathsOf(amounts) }, plain]
   }
+  const plansFor = (ids: ReadonlySet<Path>): readonly RecordPlan[] => {
+    // A service may branch on a plain word, even if its field has a name such as `code`.
+    const words = [...ids].filter(id => fields.every(({ path, value }) => path !== id || !/[\d@]/.test(String(value))))
+    const types = words.filter(path => typeFields.includes(namesOf(path).join('.')))
+    const without = (paths: readonly Path[]) => plansWith(new Set([...ids].filter(id => !paths.includes(id))))
+    if (words.length === 0 || words.length === ids.size) return without(types.length < ids.size ? types : [])
+    const withOtherIds = without(types.length < words.length ? words : []).at(-1)
+    return without(types).map(plan => ({ ...plan, samples: { ...plan.samples!, withOtherIds } }))
+  }
   const references = related
     .flatMap(({ steps }) => steps)
     .flatMap(step =>
       step.file === file && samples.some(({ number }) => number === step.sample) ? step.references : [],
     )
   const [usual, ofEntities] = [idFields(samples), idFields(samples, [...entityFields(entities), ...references])]
-  if (String([...usual].sort()) === String([...ofEntities].sort())) return plansWith(usual)
+  if (String([...usual].sort()) === String([...ofEntities].sort())) return plansFor(usual)
   // A key that is a plain word may name the type of an event instead of an entity.
   const isWord = references.length === 0 && entities.every(([first]) => !/[\d@]/.test(exactJson(first!.key)))
-  return (isWord ? [usual, ofEntities] : [ofEntities, usual]).flatMap(plansWith)
+  return (isWord ? [usual, ofEntities] : [ofEntities, usual]).flatMap(plansFor)
 }
 
 /** Groups the samples that have the same key. Each group holds the steps of one entity, in the order of the file. */

@@ -24,6 +24,7 @@ export class CandidatesLearner implements Learner {
   private readonly guesses: RecordGuesses | undefined
   /** The candidates of each topic that have not been tried yet. */
   private readonly open = new Map<string, readonly RecordPlan[]>()
+  private readonly triedIds = new Set<RecordPlan>()
 
   constructor(given: readonly GivenRecords[], guesses?: RecordGuesses) {
     this.given = given
@@ -64,7 +65,22 @@ export class CandidatesLearner implements Learner {
     const failingEntirely = failing.filter(
       feed => feed.records!.kinds.length === 1 || workingKinds(feed, observed).length === 0,
     )
-    return this.corrected(draft, failingEntirely, observed) ?? (await this.chosen(draft, failingEntirely, run))
+    return (
+      this.corrected(draft, failingEntirely, observed) ??
+      this.withOtherIds(draft, failingEntirely) ??
+      (await this.chosen(draft, failingEntirely, run))
+    )
+  }
+
+  private withOtherIds(draft: Draft, failing: readonly DraftFeed[]): Proposal | undefined {
+    for (const { topic, records } of failing) {
+      const { withOtherIds: other, added = {} } = records!.samples ?? {}
+      if (other === undefined || this.triedIds.has(other)) continue
+      this.triedIds.add(other)
+      const plans = new Map([[topic, { ...other, schema: records!.schema, samples: { ...other.samples!, added } }]])
+      return { draft: withPlans(draft, plans), because: `with other \`ids\` for ${topic}`, isKept: hasMoreEffects }
+    }
+    return undefined
   }
 
   private corrected(draft: Draft, failing: readonly DraftFeed[], observed: Observed): Proposal | undefined {

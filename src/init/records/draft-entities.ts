@@ -7,6 +7,8 @@ import type { Path } from './shape.ts'
 /** Related samples, in their order. A file need not name its topic, so a step names its file. */
 export interface SampledEntity {
   readonly name: string | undefined
+  /** If the beginning is missing: a sample with the same type as the first step, which does have earlier steps. */
+  readonly counterpart?: number | undefined
   readonly steps: readonly {
     readonly file: string
     readonly sample: number
@@ -28,7 +30,8 @@ export function entitiesOf({ feeds }: Pick<Draft, 'feeds'>): readonly DraftEntit
   for (const feed of sampled)
     for (const entity of feed.records?.samples?.entities ?? []) {
       const steps = stepsOf(entity, [feed, ...sampled])
-      if (steps.length > 1) found.set(JSON.stringify(steps), { name: entity.name ?? 'entity', steps })
+      if (steps.length > 1)
+        found.set(JSON.stringify(steps), { name: entity.name ?? steps[0]!.topic.replaceAll('.', '-'), steps })
     }
   return [...found.values()].map(({ name, steps }, at, all) => {
     const earlier = all.slice(0, at).filter(other => other.name === name).length

@@ -38,6 +38,8 @@ export interface RecordPlan extends Variety {
     readonly added?: Code
     /** The entities that have a step among these samples. */
     readonly entities?: readonly SampledEntity[]
+    /** The plan with the other choice for fields that are named like identifiers, but hold plain words. */
+    readonly withOtherIds?: RecordPlan | undefined
   }
   /** The service ignores some of the samples. */
   readonly isFiltered?: boolean

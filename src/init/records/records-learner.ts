@@ -296,10 +296,17 @@ export class RecordsLearner implements Learner {
   }
 }
 
-/** The probe sends a record without the steps before it, so the try knows better whether such a topic works. */
-const worksAsLaterStep = (topic: string, observed: Observed): boolean =>
-  workingTopics(observed).includes(topic) &&
-  observed.records.every(one => one.topic !== topic || one.follows !== undefined)
+/** The probe sends a record without the steps before it, so the try knows better if only later steps have results. */
+function worksAsLaterStep(topic: string, observed: Observed): boolean {
+  const own = observed.records.filter(one => one.topic === topic)
+  const sinks = own.flatMap(({ sideEffects, changed = [] }) => [...sideEffects.map(({ place }) => place), ...changed])
+  // If later steps only report failures, the service should probably not have ignored the first one.
+  const mayIgnore = !sinks.every(isForFailures)
+  return (
+    workingTopics(observed).includes(topic) &&
+    own.every(({ follows, isFiltered }) => follows !== undefined || (isFiltered && mayIgnore))
+  )
+}
 
 /** Prefers a sample that needs no earlier step, and that the service does not ignore. */
 function probedSample(draft: Draft, feed: DraftFeed, { records }: Observed): Shape {
