@@ -73,7 +73,8 @@ export async function tellCommand(
   const hasInput = draft.feeds.length > 0 || 'requests' in draft.fields
   const isReady = survey ? hasSideEffects && survey.verdict === 'valid' : hasInput && foreignAddress === undefined
   writeDraft(draft, isReady && learned.failedSamples.length === 0, request)
-  const answer = survey ? `tried it once, without faults: each record reached ${survey.places.join(', ')}` : UNTRIED
+  const which = draft.feeds.some(({ records }) => records?.isFiltered) ? 'records' : 'each record'
+  const answer = survey ? `tried it once, without faults: ${which} reached ${survey.places.join(', ')}` : UNTRIED
   const facts = masked([...factsOf(start, learned)])
   const warnings = survey?.warnings?.map(sentence => `${found.name}: ${sentence}`)
   const lacks = isReady ? [] : [...lacksOf(start, learned), ...learned.lacks]

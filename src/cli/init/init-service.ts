@@ -226,7 +226,12 @@ function isWorthMore(one: LearnedService, other: LearnedService): boolean {
 }
 
 /** Says how the whole trial went. */
-function confirmed(tried: TriedService, { bufferedTopics = [] }: LearnedService, inputs: string, output: CliOutput) {
+function confirmed(
+  tried: TriedService,
+  { bufferedTopics = [], observed }: LearnedService,
+  inputs: string,
+  output: CliOutput,
+) {
   const { verdict, records, finding, reason, isReferenceStuck } = tried
   // Only the trials of a run have entities, and so an order to compare.
   const sideEffects = tried.sideEffects && without(tried.sideEffects, ['orderedPairs'])
@@ -257,7 +262,7 @@ function confirmed(tried: TriedService, { bufferedTopics = [] }: LearnedService,
   const hasDetails = output.verbose || !works
   const { checked = [], notChecked = [] } = sideEffects === undefined || hasDetails ? {} : checkedParts(sideEffects)
   const facts = masked([
-    ...filteredFacts(sideEffects?.filtered),
+    ...filteredFacts(sideEffects?.filtered, observed),
     ...factLine('checked', [checked.join('; ')]),
     ...factLine('unchecked', [notChecked.join('; ')]),
   ])

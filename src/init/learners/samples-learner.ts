@@ -22,9 +22,11 @@ export function withFiltered(draft: Draft, topics: readonly string[]): Draft | u
   return feeds.every(feed => draft.feeds.includes(feed)) ? undefined : { ...draft, feeds }
 }
 
-/** Names the samples that the verdict of a run has accepted as filtered. */
-export function filteredFacts(filtered: PlaceCounts['filtered'] = {}): readonly string[] {
-  const samples = named(Object.keys(filtered).sort((a, b) => a.localeCompare(b, 'en', { numeric: true })))
+/** Names the samples that the verdict of a run has accepted as filtered. If it counts none, the try tells them. */
+export function filteredFacts(filtered: PlaceCounts['filtered'], observed?: Observed): readonly string[] {
+  const ofTry = observed?.records.flatMap(one => (one.isFiltered ? `sample ${one.sample} of ${one.topic}` : []))
+  const names = filtered === undefined ? [...new Set(ofTry)] : Object.keys(filtered)
+  const samples = named(names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })))
   return samples === '' ? [] : [`filtered  the service ignores ${samples}. If it should not, remove \`filtered\``]
 }
 
@@ -34,13 +36,19 @@ export class SamplesLearner implements Learner {
 
   propose(draft: Draft, observed: Observed): Proposal | undefined {
     const { verdict, anomaly } = observed.process ?? {}
-    if (missingNames(observed).length > 0 || verdict === 'valid' || anomaly === 'handled-twice') return undefined
-    return this.filtering(draft, observed) ?? this.withoutRejected(draft, observed)
+    if (missingNames(observed).length > 0 || anomaly === 'handled-twice') return undefined
+    return this.filtering(draft, observed) ?? (verdict === 'valid' ? undefined : this.withoutRejected(draft, observed))
   }
 
   private filtering(draft: Draft, { records, process, isStuck }: Observed): Proposal | undefined {
+    const isValid = process?.verdict === 'valid'
     const topics = draft.feeds.flatMap(({ topic }) => {
       const own = records.filter(record => record.topic === topic)
+      // If only later steps have results, the comparison of values passes, but experiments would wait for the first.
+      if (isValid) {
+        const first = own.filter(({ follows }) => follows === undefined)
+        return first.length > 0 && first.every(one => one.isIgnored) && own.some(hasSideEffects) ? topic : []
+      }
       // A real process gets its records together, so only its verdict can tell which of them it has ignored.
       const ignored = own.filter(one => (process === undefined ? one.isIgnored : one.sideEffects.length === 0))
       return ignored.length > 0 && ignored.length < own.length ? topic : []
@@ -49,7 +57,8 @@ export class SamplesLearner implements Learner {
     const samples = JSON.stringify([topics, draft.feeds.map(({ fields }) => fields)])
     if (next === undefined || this.triedFilters.has(samples)) return undefined
     this.triedFilters.add(samples)
-    const isKept = (now: Observed): boolean => now.process === undefined || now.process.filtered !== undefined
+    const isKept = (now: Observed): boolean =>
+      isValid ? now.process?.verdict === 'valid' : now.process === undefined || now.process.filtered !== undefined
     return { draft: next, because: `with samples that it ignores in ${named(topics)}`, isKept }
   }
 
@@ -75,7 +84,8 @@ export class SamplesLearner implements Learner {
       )
       return `entities  ${name}: samples ${texts.join(', ')}`
     })
-    return { assumes: [...entities, ...filteredFacts(observed?.process?.filtered), ...this.rejected] }
+    const filtered = observed?.process ? filteredFacts(observed.process.filtered, observed) : []
+    return { assumes: [...entities, ...filtered, ...this.rejected] }
   }
 }
 
