@@ -18,6 +18,7 @@ import {
   givesOnlyRisks,
   reasonOfError,
   variantRunCountsAs,
+  valuesAlone,
 } from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
 import type { TrialSummary } from '../trial-summary.ts'
@@ -92,7 +93,8 @@ class ExperimentRuns {
     const { all, updates, unstatedUpdates, dropped } = await experimentInputs(workload, this.progress)
     Object.assign(this.dropped, dropped)
     this.unstatedUpdates = unstatedUpdates
-    for (const variant of [...all, ...updates]) {
+    const values = this.experiment.faults[0]?.fault === 'refuse' ? await valuesAlone(workload, this.progress) : []
+    for (const variant of [...all, ...values, ...updates]) {
       this.isAbandoned = this.done.size > 0 && running.checkOptions.isInterrupted?.() === true
       if (this.isAbandoned) return
       const isTested = variant !== undefined && (await this.hasPoints(variant)) && (await this.runVariant(variant))

@@ -13,6 +13,7 @@ import {
   mixedName,
   partsOfVariant,
   type UpdatesCandidate,
+  sharesEntities,
 } from '../../config/variants.ts'
 import { baselinePlan } from './control-runs.ts'
 import { withMaskedErrors } from './masked-run.ts'
@@ -147,6 +148,17 @@ export async function chooseUpdates(
     else if ((await why(mixedName([shared]))) !== undefined) chosen.unstatedUpdates.push(name)
   }
   return chosen
+}
+
+/**
+ * Returns the mixed input without its entities, if it has both entities and other values. A service that retries spends
+ * a whole outage on the steps of entities, so no record with another value would ever meet an error.
+ */
+export async function valuesAlone(workload: Workload, options: Progress): Promise<readonly string[]> {
+  const { mixed } = await experimentInputs(workload, options)
+  const values = mixed === undefined ? [] : partsOfVariant(mixed).filter(part => !sharesEntities(part))
+  const name = mixedName(values)
+  return values.length === 0 || name === mixed || (await whyUnusable(workload, name, options)) ? [] : [name]
 }
 
 /** Each try costs a baseline, so the parts run one by one only if the service rejects their mix. */

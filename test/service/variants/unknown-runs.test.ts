@@ -32,7 +32,9 @@ it('does not pass a service that only sends an alert for a large amount that it 
   expect(undeclared.code).toBe(2)
   expect(JSON.parse(undeclared.stdout)).toMatchObject(unknownWith('large-amounts'))
   const withHost = scenario.replace('/', 'pay.example.com/')
-  const declared = await run('alert', ['value.id'], withHost, { sinks: { 'topic alerts': { role: 'bookkeeping' } } })
+  const declared = await run('alert', ['value.id', 'value.account', 'key'], withHost, {
+    sinks: { 'topic alerts': { role: 'bookkeeping' } },
+  })
   expect(declared.code).toBe(1)
   expect(JSON.parse(declared.stdout)).toMatchObject({ failures: [{ anomaly: 'never-handled' }] })
 })
