@@ -292,7 +292,8 @@ function lineSteps({ id }: Case, { timeline, trace, nameOf }: ServiceRun): Ranke
 /** Returns the closing step, which says that nothing was written, and where the next consumer resumed. */
 function conclusion({ name, record, reads, writes, where }: Case, run: ServiceRun): RankedStep[] {
   const last = reads.at(-1)
-  if (last === undefined || writes.length > 0) return []
+  // A step that has overtaken another may have written its result without its id, before the other overwrote it.
+  if (last === undefined || writes.length > 0 || serviceEvidence(run.finding).overtaken !== undefined) return []
   const { timeline, trace, nameOf } = run
   const next = factsOf('client-polled', 'polled', timeline, trace).find(
     one =>

@@ -83,10 +83,11 @@ export async function findOvertaking(
 }
 
 const overtakingIn = (entity: Entity) =>
-  entity.steps.flatMap((step, at) => {
-    const earlier = entity.steps.slice(0, at).find(one => isBefore(step, one, entity.reordered))
-    return earlier === undefined ? [] : { entity, step, earlier }
-  })
+  entity.steps.flatMap((step, at) =>
+    entity.steps
+      .slice(0, at)
+      .flatMap(earlier => (isBefore(step, earlier, entity.reordered) ? { entity, step, earlier } : [])),
+  )
 
 const isBefore = <T>(one: T, other: T, order: readonly T[]): boolean => order.indexOf(one) < order.indexOf(other)
 

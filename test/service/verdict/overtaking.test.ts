@@ -47,6 +47,16 @@ it.each<[string, Model, readonly Delivery[], string]>([
   expect(await told([model, deliveries])).toBe(expected)
 })
 
+it('finds a step that is overwritten by the second of the steps that it overtakes', async () => {
+  const follows: Record<number, number> = { 2: idOf(0), 3: idOf(2) }
+  const model: Model = {
+    strict: true,
+    handle: ({ n }, world) => n % 4 > 1 && world.put('members', { key: memberOf(n >> 1), status: n % 4 }),
+    origin: n => ({ entity: memberOf(n >> 1), isUnnamed: true, ...(n in follows && { follows: follows[n]! }) }),
+  }
+  expect(await told([model, [3, 0, 2]])).toBe('overtakingSteps')
+})
+
 const isWanted = (n: number): boolean => n % 4 < 2
 const FILTERS: Model = {
   feeds: [{ name: 'orders', filtered: true }],
