@@ -41,6 +41,8 @@ export interface CheckedStep extends LocatedStep {
   readonly exception: StepException | undefined
 }
 
+export const isLacking = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
+
 const isCall = (sink: string): boolean => parseSink(sink).kind === 'call'
 
 export function checkIds(run: RunObservation, comparison: ServiceComparison, sinks: Sinks): readonly CheckedStep[] {

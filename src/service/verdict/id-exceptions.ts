@@ -15,7 +15,7 @@ import { type ObservedStep, type RunObservation, writesById } from '../observati
 import { stateOf } from '../observation/rows.ts'
 import { isStored } from '../side-effects.ts'
 import { findCachedTopics, withCachedTopics } from './cached-topics.ts'
-import { type CheckedStep, checkIds } from './check-ids.ts'
+import { type CheckedStep, checkIds, isLacking } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
 import { signatureOf } from './row-differences.ts'
 import type { TrialReferences } from './trial-references.ts'
@@ -24,8 +24,6 @@ import { ordersFor } from '../baseline/commit-order.ts'
 import { isOnlyMentioned } from './guessed-dead-letters.ts'
 import { withoutRefused } from './large-records.ts'
 import { findIgnoredSteps } from './ignored-steps.ts'
-
-const isLacking = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
 
 export async function findExceptions(
   references: TrialReferences,
@@ -56,9 +54,9 @@ export async function findExceptions(
   exceptions = withoutRefused(await withBatchedTopics(exceptions, references, baseline, sinks), trial)
   if (!sinks.areDeclared && trial.realTime)
     exceptions = await withBatchedResults(exceptions, references, baseline, sinks)
-  const lackingNow = () => checkIds(trial, { baseline, exceptions }, sinks).filter(isLacking)
-  exceptions = { ...exceptions, ...(await findIgnoredSteps(lackingNow(), references, sinks)) }
-  const left = lackingNow()
+  const checked = () => checkIds(trial, { baseline, exceptions }, sinks)
+  exceptions = { ...exceptions, ...(await findIgnoredSteps(checked(), references, sinks)) }
+  const left = checked().filter(isLacking)
   // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
   const longer = left.length === 0 ? undefined : await references.longer()
   if (longer === undefined) return exceptions

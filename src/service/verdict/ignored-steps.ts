@@ -10,20 +10,22 @@ import {
   filteredContents,
   ignoredSteps,
 } from '../observation/steps-without-effect.ts'
-import type { CheckedStep } from './check-ids.ts'
+import { type CheckedStep, isLacking } from './check-ids.ts'
 import type { IdExceptions } from './comparison.ts'
 import type { TrialReferences } from './trial-references.ts'
 
-/** @param lacking the steps that no other exception excuses */
+/** @param steps have all other exceptions */
 export async function findIgnoredSteps(
-  lacking: readonly CheckedStep[],
+  steps: readonly CheckedStep[],
   references: TrialReferences,
   sinks: Sinks,
 ): Promise<Pick<IdExceptions, 'ignored'>> {
   const { trial, selection } = references
-  const delivered = lacking.filter(({ hasResult, deliveries }) => !hasResult && deliveries.length > 0)
+  const delivered = steps.filter(isLacking).filter(({ hasResult, deliveries }) => !hasResult && deliveries.length > 0)
   const mayBeFiltered = delivered.filter(step => step.isVaried ?? step.mayBeFiltered)
-  const filtered = await filteredSteps(mayBeFiltered, references, sinks)
+  // A service that keeps no ids has all its steps excused, but the summary must still name those that it ignores.
+  const withoutId = steps.filter(step => step.mayBeFiltered && step.hasResult && step.results.size === 0)
+  const filtered = await filteredSteps([...mayBeFiltered, ...withoutId], references, sinks)
   // If the step that creates an entity has failed, the later steps find nothing to change.
   const incomplete = new Set(trial.steps.flatMap(({ id, entity }) => (selection.optional.has(id) ? entity : [])))
   const orphans = delivered.filter(({ entity, isUnnamed }) => isUnnamed && incomplete.has(entity))
@@ -43,7 +45,9 @@ async function filteredSteps(steps: readonly CheckedStep[], references: TrialRef
   if (steps.length === 0) return []
   const inBaseline = filteredContents(await references.runs.baseline(), sinks)
   const known = steps.filter(step => inBaseline.get(contentOfStep(step)) === true)
-  let open = steps.filter(step => !known.includes(step) && (step.isVaried || !inBaseline.has(contentOfStep(step))))
+  let open = steps.filter(
+    step => !known.includes(step) && !step.hasResult && (step.isVaried || !inBaseline.has(contentOfStep(step))),
+  )
   const order = commitOrder(references.selection.possible, references.trial.writes)
   // A quick run may have ended a step before its write.
   for (const pace of ['quick', 'patient'] as const) {

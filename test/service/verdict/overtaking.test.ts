@@ -65,10 +65,13 @@ const FILTERS: Model = {
   origin: n => ({ sample: 1 + (n % 4), mayBeFiltered: true }),
 }
 
-it('counts ignored records by their sample', async () => {
-  expect(await verdictOf(FILTERS, upTo(7))).toMatchObject({
+it.each<[string, Handler]>([
+  ['checked', FILTERS.handle],
+  ['without-id', ({ n }, world) => isWanted(n) && world.add('totals', 'all', 1)],
+])('counts ignored records by their sample, beside others that are %s', async (account, handle) => {
+  expect(await verdictOf({ ...FILTERS, handle }, upTo(7))).toMatchObject({
     outcome: 'valid',
-    counts: { steps: { checked: 4, filtered: 3 }, filtered: { 'sample 3 of orders': 2, 'sample 4 of orders': 1 } },
+    counts: { steps: { [account]: 4, filtered: 3 }, filtered: { 'sample 3 of orders': 2, 'sample 4 of orders': 1 } },
   })
 })
 
