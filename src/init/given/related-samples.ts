@@ -42,7 +42,9 @@ export function relatedSamples(sources: readonly SampleSource[]): readonly Event
 
 /** A record that was sent twice in a row is one step of its entity. */
 function withoutCopies(events: Events): Events {
-  const contents = events.map(({ source, sample }) => exactJson([source.topic ?? null, sample.headers, sample.value]))
+  const contents = events.map(({ source, sample }) =>
+    exactJson([source.topic ?? null, sample.key ?? null, sample.headers, sample.value]),
+  )
   return events.filter((_, at) => contents[at] !== contents[at - 1])
 }
 
