@@ -29,12 +29,12 @@ export const variableInput = (definition: ResolvedService): VariableInput => ({
   templates: Template.allOf(definition),
 })
 
-function whyNotUpdated(run: RunObservation): string | undefined {
+function whyNotUpdated(run: RunObservation, isStated: boolean): string | undefined {
   // A service that is stuck has rejected the input, unless a unique key has shown that the field is an event's id.
   if (run.isStuck && !run.errors.some(({ isConflict }) => isConflict)) return undefined
-  const replaced = run.state.flatMap(({ replaces }) => replaces ?? [])
-  // A PUT and a record in a compacted topic are updates too.
-  if (new Set(replaced).size < replaced.length) return undefined
+  const replaced = run.state.flatMap(({ place, replaces }) => (replaces === undefined ? [] : `${place} ${replaces}`))
+  // A PUT and a record in a compacted topic are updates too, but only the definition can say by which field.
+  if (isStated && new Set(replaced).size < replaced.length) return undefined
   return updatedCells(run).length === 0 ? NOT_APPLICABLE.notUpdated : undefined
 }
 
@@ -82,7 +82,8 @@ export class VariedService {
     if (unfit !== undefined) return unfit
     try {
       const run = await baseline()
-      const unsuited = isUpdates(this.name) ? whyNotUpdated(run) : this.whyNotShared(plain, run)
+      const isStated = definition.resolvedConditions.statedUpdates?.includes(this.name) === true
+      const unsuited = isUpdates(this.name) ? whyNotUpdated(run, isStated) : this.whyNotShared(plain, run)
       return unsuited ?? whyRejected(definition, run) ?? newProblem(definition, run)
     } catch (error) {
       // A database may refuse the variant's seeded rows.
