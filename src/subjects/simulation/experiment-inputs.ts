@@ -109,7 +109,7 @@ class ExperimentRuns {
 
   get summary(): TrialSummary {
     const { risks, dropped: droppedVariants, unstatedUpdates, isAbandoned } = this
-    const all = [...this.done.values()]
+    const all = this.tested.length > 0 ? this.tested : [...this.done.values()]
     const aimed = all.findLast(one => isInjected(one) && !one.experiment?.isWeak)
     const shown = all.find(isDeciding) ?? aimed ?? all.findLast(isInjected) ?? all.at(-1)!
     const runs = all.flatMap(({ conditions }) => conditions?.runs ?? [])
@@ -126,8 +126,13 @@ class ExperimentRuns {
     }
   }
 
+  /** A named fault that has not fired with one input may still fire with another. */
+  private get tested(): readonly TrialSummary[] {
+    return [...this.done.values()].filter(({ isUntested }) => !isUntested)
+  }
+
   private get isDecided(): boolean {
-    return [...this.done.values()].some(isDeciding)
+    return this.tested.some(isDeciding)
   }
 
   /** A point that no baseline names may still be reached: after an earlier fault, or under a name with its host. */
