@@ -115,12 +115,10 @@ const numberOf = ({ word }: Part): number => Number(NUMBER.exec(word)?.[1])
 /** Whether the numbers of all rows, or of the latest record of each key, have the same sum as a field of a feed. */
 function addsUpToInput({ parts, steps }: PartsOfRun, isAggregate: boolean): boolean {
   const latest = new Map(parts.map(part => [part.owner.row.source.fields?.['key'] ?? part, part]))
-  const hasDecimals = !parts.some(isDuration) && parts.some(({ word }) => word.includes('.'))
-  // The input may count the smallest unit of such a number, as it has cents for euros.
+  // The input may count in a smaller unit, such as cents for euros.
+  const factors = parts.some(isDuration) ? [1] : [1, 10, 100, 1_000]
   const sums = [parts, [...latest.values()]].flatMap(all =>
-    (hasDecimals ? [1, 10, 100, 1_000] : [1]).map(factor =>
-      roundedSum(all.map(part => String(factor * numberOf(part)))),
-    ),
+    factors.map(factor => roundedSum(all.map(part => String(factor * numberOf(part))))),
   )
   return [...groupBy(steps, ({ source }) => source).values()].some(feed => {
     const fields = groupBy(feed.flatMap(namedFields), ([name]) => name)

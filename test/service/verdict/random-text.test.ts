@@ -98,6 +98,12 @@ it('shows the row and both texts', async () => {
   expect(evidence).toMatchObject({ row: { key: 'a1' }, values })
 })
 
+it('compares whole euros if the input has cents', async () => {
+  const inCents = (n: number): string => JSON.stringify({ cents: 100 * centsOf(n) })
+  const model = { ...ledger(v => `EUR ${v.total}.00 ref ${v.random}`, 100, true), value: inCents }
+  expect(await outcomeOf(model, REDELIVERED)).toBe('wrong-state')
+})
+
 it.each<[Partial<Model>, string]>([
   [{ sinks: { 'table accounts': { ignore: ['note'] } } }, 'valid'],
   [{ sinks: { 'table accounts': { allowed: ['handled-twice'] } } }, 'valid'],
