@@ -95,8 +95,8 @@ export const STEP_EXCEPTIONS = {
   filtered: {
     label: 'ignored by the service',
     evidence:
-      'The feed has `filtered: true`, and no step with the same content has a side effect without faults. For a step of ' +
-      'an input variant, it suffices that the step has none in the reference run.',
+      'The feed has `filtered: true`, and no step with the same content has a side effect without faults. For a ' +
+      'step of an input variant, it suffices that the step has none in the reference run.',
     limit: 'The service got the step, and has no error for it without faults. Another step of its feed has a result.',
     beyond: '`never-handled`, or unknown if the service rejects the input of the variant',
   },
@@ -105,17 +105,17 @@ export const STEP_EXCEPTIONS = {
     evidence: 'Another step of its entity was dead-lettered, refused or skipped, and the writes have no ids.',
     limit:
       'The row of the entity is that of a reference run with or without the failed steps. Otherwise each number is ' +
-      'that of such a run, or lies between them if several steps failed, and other values are fields of a failed step. ' +
-      'Its number of rows lies between those of these runs.',
+      'that of such a run, or lies between them if several steps failed, and other values are fields of a ' +
+      'failed step. Its number of rows lies between those of these runs.',
     beyond: 'unknown, or `wrong-state` if the failed steps do not write that row',
   },
   'racing-steps': {
     label: 'in an order that the writes do not show',
     evidence: 'The steps of an entity are requests or lie in several partitions, and the writes have no ids.',
     limit:
-      'The row of the entity is that of a reference run in another order, or has the values of a step that can be last. ' +
-      'A step with an id may lack its result only if it also does so without faults when a later step overtakes it. ' +
-      'It must then have written nothing. ' +
+      'The row of the entity is that of a reference run in another order, or has the values of a step that can ' +
+      'be last. A step with an id may lack its result only if it also does so without faults when a later step ' +
+      'overtakes it. It must then have written nothing. ' +
       'No row is missing or surplus in every order, and no value that the entities compete for is given out too often.',
     beyond: 'unknown, or `wrong-state` if the value does not depend on the order',
   },
@@ -168,8 +168,8 @@ export const VALUE_EXCEPTIONS = {
     label: 'different in runs without faults',
     evidence: 'Two runs without faults disagree, as on random keys.',
     limit:
-      'The value is null only where it is null without faults. Two sinks that share it without faults still share it. ' +
-      'A text still has the parts on which those runs agree and which come from the input.',
+      'The value is null only where it is null without faults. Two sinks that share it without faults still ' +
+      'share it. A text still has the parts on which those runs agree and which come from the input.',
     beyond: '`wrong-state`; the risk `mismatchedValues`',
   },
   ignored: {

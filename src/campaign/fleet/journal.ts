@@ -154,7 +154,8 @@ export class Journal {
     const { experiment, workload, verdict } = trial
     const cell =
       experiment &&
-      `experiment ${workload} ${experimentText(experiment.faults)} ${verdict} ${experiment.isInjected} ${experiment.isWeak}`
+      `experiment ${workload} ${experimentText(experiment.faults)} ${verdict} ` +
+        `${experiment.isInjected} ${experiment.isWeak}`
     if (cell !== undefined && !this.kinds.has(cell)) {
       this.kinds.set(cell, 1)
       return true

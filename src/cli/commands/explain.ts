@@ -1,4 +1,4 @@
-/** `trial explain THING`: explains an anomaly, reason code, defect, fix, guarantee, checker, fault, exit code or run. */
+/** `trial explain THING` explains an anomaly, reason code, defect, fix, guarantee, checker, fault, exit code or run. */
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Command } from 'commander'

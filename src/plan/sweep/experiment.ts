@@ -16,7 +16,8 @@ export interface AimedFault extends Aim {
 export type Experiment = readonly AimedFault[]
 
 const stepText = ({ fault, point, sample, until }: AimedFault): string =>
-  `${fault} ${point}${sample === undefined ? '' : ` of sample ${sample}`}${until === undefined ? '' : ` until ${until}`}`
+  `${fault} ${point}${sample === undefined ? '' : ` of sample ${sample}`}` +
+  (until === undefined ? '' : ` until ${until}`)
 
 /** Describes an experiment, for example as `kill before OffsetCommit`. */
 export const experimentText = (experiment: Experiment): string =>

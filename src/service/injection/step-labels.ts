@@ -11,7 +11,7 @@ import { textOfBytes } from '../feeds/encoded-ids.ts'
 
 export interface StepLabel {
   readonly id: number
-  /** The topic or route, with the sample if the definition says that the samples of this feed differ in their effects. */
+  /** The topic or route, with the sample if the definition says that the feed's samples differ in their effects. */
   readonly kind: string
   /** Its value without numbers. It tells types of event apart that a function or an input variant has made. */
   readonly content?: string | undefined

@@ -71,7 +71,7 @@ export function linksOf(own: StepModel, all: readonly StepModel[]) {
 }
 
 /**
- * Counts the other shared values that a field has had before this one, such as an earlier hold of the same account. Each
+ * Counts the other shared values that a field has had before this one, such as an earlier hold of the account. Each
  * gets a number of its own, which no other entity has, because an entity has more steps than such values.
  */
 function earlierValues({ path, value }: { path: string; value: string }, all: readonly StepModel[]): number {
