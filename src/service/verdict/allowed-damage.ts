@@ -134,7 +134,7 @@ function shiftedTimes(steps: readonly AccountedStep[], { state }: ServiceCompari
   }))
 }
 
-function mostCopies(checked: CheckedRun): readonly Damage[] {
+function mostCopies(checked: CheckedRun, { state }: ServiceComparison): readonly Damage[] {
   const all = checked.steps.flatMap(step =>
     step.repeats
       .filter(repeat => ['allowed-repeat', 'equal-copy'].includes(accountOfRepeat(repeat, checked)))
@@ -143,6 +143,12 @@ function mostCopies(checked: CheckedRun): readonly Damage[] {
         return { limit: 'copies', amount: length - expected, step, text }
       }),
   )
+  for (const { sink, entity, amount } of state?.copies ?? []) {
+    // A repeat that the sink does not accept is a finding already.
+    if (state!.differences.some(({ place }) => place === sink)) continue
+    const text = `a step of the entity ${entity} is ${amount + 1} times in ${withoutCredentials(sink)}`
+    all.push({ limit: 'copies', amount, step: undefined, text })
+  }
   return all.sort((a, b) => b.amount - a.amount).slice(0, 1)
 }
 
@@ -199,7 +205,7 @@ function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, com
       },
     ),
     ...shiftedTimes(steps, comparison),
-    ...mostCopies(checked),
+    ...mostCopies(checked, comparison),
   ]
 }
 

@@ -23,6 +23,7 @@ import { findMismatches } from './shared-values.ts'
 import { learnPositions } from './stored-positions.ts'
 import { entityExcuses } from './entity-exceptions.ts'
 import { entityLimits } from './entity-limits.ts'
+import { unnamedCopies } from './unnamed-copies.ts'
 
 /** The most differences that are reported for one sink. */
 const MAX_REPORTED = 20
@@ -298,12 +299,14 @@ class StateComparison {
     const hasComparedValues = coverage.some(one => this.showsWork(one))
     const unused = [...suspects.keys()].filter(isUnused)
     const begun = this.begunSteps()
+    const copies = unnamedCopies(comparer, reference, trial)
     const shiftedTimes = written.flatMap(sink => this.shiftedTimesIn(sink))
     const mismatches = findMismatches(comparer, this.sinks, [this.baseline, reference], trial)
     return {
       differences,
       ...(this.hasFindings && { isPartial: true }),
       ...(excused.size > 0 && { excused: Object.fromEntries(excused) }),
+      ...(copies.length > 0 && { copies }),
       ...(begun.length > 0 && { begun }),
       ...(shiftedTimes.length > 0 && { shiftedTimes }),
       ...(mismatches.length > 0 && { mismatches }),

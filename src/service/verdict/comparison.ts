@@ -42,6 +42,7 @@ export interface StateResult {
    * Failed steps whose id is in no sink, but which must have had an effect: only a run with them explains the state.
    */
   readonly begun?: readonly number[]
+  readonly copies?: readonly UnnamedCopies[]
   readonly shiftedTimes?: readonly ShiftedTime[]
   readonly mismatches?: readonly Mismatch[]
   /** `never-handled` in `allowed` has accepted a difference, for which no harmless explanation was then sought. */
@@ -52,6 +53,13 @@ export interface StateResult {
   /** The result sinks that stay empty without faults. */
   readonly unused: readonly string[]
   readonly unknown?: { readonly code: StateUnknown; readonly text: string } | undefined
+}
+
+/** A step of this entity, which has no id, has `amount` more copies in the sink than without faults. */
+export interface UnnamedCopies {
+  readonly sink: string
+  readonly entity: number
+  readonly amount: number
 }
 
 /** A step has different values in two columns that have the same one in runs without faults. */
