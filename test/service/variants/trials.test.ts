@@ -30,7 +30,8 @@ it("drops an event's own id, and input that the service skips", LONG, async () =
   const workload = stockroom({ env: { SOLD_OUT: 'skips' } })
   expect(await whyDropped(workload, 'shared:value.orderId')).toBeDefined()
   expect(await whyDropped(workload, 'small-seeds')).toBeDefined()
-  expect((await run(workload, 'small-seeds')).verdict).not.toBe('invalid')
+  const { verdict, results } = await run(workload, 'small-seeds')
+  expect([verdict, results.flatMap(({ reasonCode }) => reasonCode ?? [])]).toEqual(['unknown', ['variant-rejected']])
 })
 
 it('lets records of one key overwrite a row only if their order is stated', NIGHTLY, async () => {
