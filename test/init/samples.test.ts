@@ -277,7 +277,8 @@ it('seeds the row that a later step looks up, but not the row that an earlier st
     'schema.sql': 'CREATE TABLE depots (id text PRIMARY KEY); CREATE TABLE parcels (id text PRIMARY KEY, state text)',
     'main.js': program({
       before: "const pool = new (require('pg').Pool)({ host: 'db', user: 'me' })",
-      handler: `if (record.type === 'sent') await pool.query('INSERT INTO parcels VALUES ($1) ON CONFLICT DO NOTHING', [record.parcelId])
+      handler: `if (record.type === 'sent')
+        await pool.query('INSERT INTO parcels VALUES ($1) ON CONFLICT DO NOTHING', [record.parcelId])
         else if ((await pool.query('SELECT * FROM depots WHERE id = $1', [record.depotId])).rowCount > 0)
           await pool.query("UPDATE parcels SET state = 'stored' WHERE id = $1", [record.parcelId])`,
     }),

@@ -5,7 +5,7 @@
  */
 import { groupBy } from '../../base/group-by.ts'
 import type { ObservedStep } from '../observation/observation.ts'
-import { cellsOf, inputFields, type StateRow } from '../observation/rows.ts'
+import { inputFields, type StateRow, inputCells } from '../observation/rows.ts'
 import { roundedSum } from './summed-fields.ts'
 
 /** The text that one row has in the varying column. */
@@ -121,16 +121,14 @@ function addsUpToInput({ parts, steps }: PartsOfRun, isAggregate: boolean): bool
     factors.map(factor => roundedSum(all.map(part => String(factor * numberOf(part))))),
   )
   return [...groupBy(steps, ({ source }) => source).values()].some(feed => {
-    const fields = groupBy(feed.flatMap(namedFields), ([name]) => name)
+    const fields = groupBy(
+      feed.flatMap(step => [...inputCells(step)]),
+      ([name]) => name,
+    )
     const totals = [...fields.values()].map(all => roundedSum(all.map(([, value]) => value)))
     // Without faults, the attempts add up to the number of steps too.
     return sums.some(sum => (Number(sum) === feed.length ? isAggregate : Number(sum) && totals.includes(sum)))
   })
-}
-
-function namedFields({ id, record, request }: ObservedStep): readonly (readonly [string, string])[] {
-  const value = record?.value?.replace(`${id} in `, '') ?? request?.body
-  return [...cellsOf({ place: '', text: '', fields: { value } })]
 }
 
 /** Whether the numbers are further apart than a counter of the process, a field of a time or a duration can be. */

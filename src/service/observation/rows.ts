@@ -51,11 +51,13 @@ export function cellsOf({ row, fields }: SideEffect): Cells {
 }
 
 /** The values in a step's record or request, in the form that they would have in cells. */
-export function inputFields({ id, record, request }: ObservedStep): readonly string[] {
+export function inputCells({ id, record, request }: ObservedStep): Cells {
   // The drained log puts the id before a value that does not show it.
   const value = record?.value?.replace(`${id} in `, '') ?? request?.body
-  return [...cellsOf({ place: '', text: '', fields: { value } }).values()]
+  return cellsOf({ place: '', text: '', fields: { value } })
 }
+
+export const inputFields = (step: ObservedStep): readonly string[] => [...inputCells(step).values()]
 
 export const cellsWithout = (effect: SideEffect, ignore: readonly string[]): Cells =>
   new Map([...cellsOf(effect)].filter(([column]) => !ignore.some(name => isWithin(column, name))))

@@ -1,5 +1,5 @@
 /**
- * Finds the step to which a message belongs that has only the number of an entity. The first baseline sends the steps of
+ * Finds the step behind a message that has only the number of an entity. The first baseline sends the steps of
  * each entity one at a time, and so shows which messages each sample causes. Later, several steps may arrive in one
  * fetch, and a message belongs to the first of them that still lacks it.
  */

@@ -116,7 +116,7 @@ export class Expectations {
     return lacking.length === 0 || this.isCombined(id, lacking) || this.seemsFiltered(id)
   }
 
-  /** Whether the service has fetched the record without a write, as it may, and as it did with its kind in the baseline. */
+  /** Whether the service has fetched a record that it may ignore, and has ignored its kind in the baseline. */
   private seemsFiltered(id: number): boolean {
     const { tracker, baselineIds } = this
     if (!tracker.mayBeFiltered(id) || tracker.passed(id).length === 0 || this.hasWrites(id)) return false

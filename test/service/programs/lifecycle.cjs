@@ -1,4 +1,4 @@
-// Keeps the status of bookings, and ignores views. With SWALLOWS, a failed update for that type of event is only logged.
+// Keeps the status of bookings, and ignores views. With SWALLOWS, a failed update for that event type is only logged.
 const { Kafka } = require('kafkajs')
 const { Pool } = require('pg')
 

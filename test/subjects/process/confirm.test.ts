@@ -93,7 +93,7 @@ describe('the confirmation of a loss', () => {
   })
 })
 
-it('repeats an exceeded limit in runs of their own, because a run has one finding for all its experiments', async () => {
+it('repeats an exceeded limit in runs of their own, because a run has one finding for all experiments', async () => {
   const runExceeding = (experiments: number) => {
     const findings = [{ anomaly: 'limit-exceeded', status: 'bad', evidence: { id: 0 } }]
     return { ...runLosing(Array(experiments).fill(0)), result: { findings, results: [] } } as unknown as ProcessRun
