@@ -299,7 +299,8 @@ class StateComparison {
     const hasComparedValues = coverage.some(one => this.showsWork(one))
     const unused = [...suspects.keys()].filter(isUnused)
     const begun = this.begunSteps()
-    const copies = unnamedCopies(comparer, reference, trial)
+    const references = [reference, ...this.inOtherOrders, ...this.withOtherSteps]
+    const copies = unknown === undefined ? unnamedCopies(comparer, references, trial) : []
     const shiftedTimes = written.flatMap(sink => this.shiftedTimesIn(sink))
     const mismatches = findMismatches(comparer, this.sinks, [this.baseline, reference], trial)
     return {

@@ -7,7 +7,7 @@ import type { SinkComparer } from './sink-comparer.ts'
 
 export function unnamedCopies(
   comparer: SinkComparer,
-  reference: RunObservation,
+  references: readonly RunObservation[],
   trial: RunObservation,
 ): readonly UnnamedCopies[] {
   if (!trial.steps.some(({ isUnnamed }) => isUnnamed)) return []
@@ -19,10 +19,11 @@ export function unnamedCopies(
         signatureOf,
       )
     }
-    const expected = equalRowsIn(reference)
+    const expected = references.map(equalRowsIn)
     return [...equalRowsIn(trial)].flatMap(([signature, rows]) => {
       // Several steps of an entity may write equal rows, so the repeats are divided among them.
-      const amount = Math.ceil(rows.length / (expected.get(signature)?.length ?? rows.length)) - 1
+      const usual = Math.max(...expected.map(all => all.get(signature)?.length ?? 0)) || rows[0]!.unnamed!.length
+      const amount = Math.ceil(rows.length / usual) - 1
       return amount > 0 ? { sink, entity: rows[0]!.unnamed![0]!.entity!, amount } : []
     })
   })
