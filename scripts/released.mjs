@@ -39,6 +39,11 @@ const RELEASES = [
     commit: '80e967c29be8870f627c881774ab9b9bd68ecd09',
     folder: join(ROOT, '.released/.later/80e967c2'),
   },
+  {
+    name: 'c31f6158',
+    commit: 'c31f6158221aaecdaadbb94cd6a31c58328fdca3',
+    folder: join(ROOT, '.released/.later/c31f6158'),
+  },
 ]
 
 const mainOf = ({ folder }) => join(folder, 'dist/src/cli/main.js')

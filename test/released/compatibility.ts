@@ -2,6 +2,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, type TestOptions } from 'vitest'
+import { readPlanFile } from '../../src/trial/input/plan-file.ts'
+import { resolveToken } from '../../src/trial/input/resolve-token.ts'
+import { type Release, releaseOfBuild } from '../../src/trial/released/releases.ts'
 import { trial } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { runAll } from './project.ts'
@@ -26,6 +29,19 @@ export function itReplays(cwd: string, runs: readonly ReleasedRun[]): void {
         stdout: expect.stringMatching(`(FAIL|KNOWN) ${anomaly} `),
       })
     })
+}
+
+export function itRecognises(
+  cwd: string,
+  runs: readonly ReleasedRun[],
+  { release, recordingFormat }: { readonly release: Release; readonly recordingFormat: number },
+): void {
+  it('tokens and recordings are recognised as those of the release', async () => {
+    for (const { run } of runs.filter(token => token.run.startsWith('t5')))
+      expect((await resolveToken(run, [])).release).toBe(release)
+    const { build, plan } = readPlanFile(join(cwd, 'runs/real/repro.trial.json'))
+    expect([releaseOfBuild(build), plan.served?.format]).toEqual([release, recordingFormat])
+  })
 }
 
 export function itOpensRunFolder(cwd: string): void {

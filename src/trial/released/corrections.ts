@@ -194,6 +194,7 @@ const CORRECTIONS: Corrections = {
       rule: 'the topics of a foreign-key join in Kafka Streams are internal, so they are neither fed nor results',
     })),
   ],
+  c31f6158: [],
 }
 
 /**

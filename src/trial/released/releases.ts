@@ -8,6 +8,7 @@ export const RELEASES = [
   { commit: 'ccbae3c2', version: '0.2.0', build: '786acf410573f2f8' },
   { commit: 'efab4926', version: '0.3.0', build: '1c25a28145b29280' },
   { commit: '80e967c2', version: '0.4.0', build: '5c6678723d86a476' },
+  { commit: 'c31f6158', version: '0.5.0', build: '22d8c9e47e8b0e3e' },
 ] as const
 
 export type Release = (typeof RELEASES)[number]['commit']

@@ -4,12 +4,9 @@
  * the services logged when the release replayed those plans.
  */
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
-import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
-import { resolveToken } from '../../../src/trial/input/resolve-token.ts'
-import { releaseOfBuild } from '../../../src/trial/released/releases.ts'
 import { removeFolders, trial } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
-import { itKeepsInterface, itReplays } from '../compatibility.ts'
+import { itKeepsInterface, itRecognises, itReplays } from '../compatibility.ts'
 import { releasedProject, runAll } from '../project.ts'
 import released from './interface.json' with { type: 'json' }
 import received from './received.json' with { type: 'json' }
@@ -21,13 +18,7 @@ const cwd = releasedProject('80e967c2')
 
 itReplays(cwd, tokens.runs)
 itKeepsInterface(cwd, released, LONG)
-
-it('tokens and recordings are recognised as those of the release', async () => {
-  for (const { run } of tokens.runs.filter(token => token.run.startsWith('t5')))
-    expect((await resolveToken(run, [])).release).toBe('80e967c2')
-  const { build, plan } = readPlanFile(`${cwd}/runs/real/repro.trial.json`)
-  expect([releaseOfBuild(build), plan.served?.format]).toEqual(['80e967c2', 6])
-})
+itRecognises(cwd, tokens.runs, { release: '80e967c2', recordingFormat: 6 })
 
 // These services fail with any input, so their anomalies alone would not show that the input has changed.
 for (const [name, expected] of Object.entries(received))
