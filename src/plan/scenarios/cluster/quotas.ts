@@ -4,16 +4,20 @@
  * A client may still be throttled after its quota has been removed, so the recovery time after the faults is extended
  * by the longest possible throttle time. For a byte rate, that is the time to transfer all of the client's bytes at
  * that rate, doubled for retries. For a request quota, it is one quota window. For the controller mutation rate, it is
- * the time for the largest possible request.
+ * the time for the largest possible request. If the plan does not tell how many bytes its clients send, the throttle
+ * time of a byte rate has no limit, so the plan gets a request quota instead.
  */
 import fc, { type Random } from 'fast-check'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
 import type { ClientSpec, PlanOperation } from '../../../config/workload.ts'
 import type { Fault, FaultFamily, QuotaName } from '../../../nemesis/fault.ts'
+import type { PlanBasis } from '../../plan-basis.ts'
+import { bytesByClient } from '../planned-traffic.ts'
 import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface QuotaBounds extends ScenarioSlot {
+  readonly basis: PlanBasis
   readonly clients: readonly ClientSpec[]
   readonly operations: readonly PlanOperation[]
   readonly families: readonly FaultFamily[]
@@ -40,29 +44,8 @@ const SERVER = {
   controllerQuotaWindowSizeSeconds: 1,
 }
 const WINDOW_MS = 1_000
-/** The approximate size of a record without its padding. */
-const RECORD_BYTES = 100
 /** The assumed maximum number of partitions that one request creates or deletes. */
 const MAX_PARTITIONS = 12
-
-/** Approximate number of bytes that these operations send. */
-function bytesSent(operations: readonly PlanOperation[]): number {
-  return operations.reduce((sum, operation) => {
-    if (operation.f === 'send') return sum + operation.size + RECORD_BYTES
-    if (operation.f === 'transact') return sum + operation.sends.length * RECORD_BYTES
-    return operation.f === 'transfer' ? sum + 2 * RECORD_BYTES : sum
-  }, 0)
-}
-
-/** The most that any client sends, or reads when it reads all records. */
-function mostBytes(name: QuotaName, operations: readonly PlanOperation[]): number {
-  if (name === 'consumer_byte_rate') return bytesSent(operations)
-  return Math.max(
-    ...[...new Set(operations.map(({ client }) => client))].map(client =>
-      bytesSent(operations.filter(operation => operation.client === client)),
-    ),
-  )
-}
 
 /**
  * Returns the quotas that can limit this client. A quota that is listed twice is chosen twice as often. Share consumers
@@ -87,7 +70,7 @@ function limitsOf(client: ClientSpec, clocksFail: boolean): readonly QuotaName[]
 }
 
 export function drawQuotas(
-  { clients, operations, families, chaosUs, firstId, room, clocksFail }: QuotaBounds,
+  { basis, clients, operations, families, chaosUs, firstId, room, clocksFail }: QuotaBounds,
   random: Random,
 ): QuotaPlan {
   const possible = clients.flatMap(client =>
@@ -110,20 +93,20 @@ export function drawQuotas(
   // At most one of five plans has quotas.
   if (drawn.share >= 20 || limited === undefined || room <= 0 || !families.includes('config'))
     return { server: {}, faults: [], words: [], settleMs: 0 }
-  const [value, settleMs] = ((): readonly [number, Millis] => {
-    switch (limited.name) {
-      case 'request_percentage':
-        return [drawn.percentage, WINDOW_MS]
-      case 'controller_mutation_rate':
-        return [drawn.partitions, (MAX_PARTITIONS / drawn.partitions) * 1_000]
-      default:
-        return [Math.max(1, Math.ceil(mostBytes(limited.name, operations) / drawn.seconds)), 2 * drawn.seconds * 1_000]
-    }
+  const bytes = bytesByClient(basis, operations)
+  const [name, value, settleMs] = ((): readonly [QuotaName, number, Millis] => {
+    if (limited.name === 'controller_mutation_rate')
+      return [limited.name, drawn.partitions, (MAX_PARTITIONS / drawn.partitions) * 1_000]
+    if (limited.name === 'request_percentage' || bytes === undefined)
+      return ['request_percentage', drawn.percentage, WINDOW_MS]
+    // A consumer may read the records of all clients.
+    const most = limited.name === 'consumer_byte_rate' ? bytes.reduce((sum, one) => sum + one, 0) : Math.max(...bytes)
+    return [limited.name, Math.max(1, Math.ceil(most / drawn.seconds)), 2 * drawn.seconds * 1_000]
   })()
   const action: Fault['action'] = {
     kind: 'alter-client-quota',
     clientId: drawn.everybody ? null : limited.clientId,
-    name: limited.name,
+    name,
     value,
     durationUs: drawn.durationMs * US_PER_MS,
   }

@@ -10,6 +10,7 @@ import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { type Focus, micros } from '../../../nemesis/draw-action.ts'
 import type { Fault, TriggerEvent } from '../../../nemesis/fault.ts'
+import { likelyWrites } from '../planned-traffic.ts'
 import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { ownPartitions, sometimes, survivesLoss } from '../cluster/stalls.ts'
 
@@ -90,11 +91,9 @@ function faultsAround(writes: readonly Write[], machine: boolean, bounds: Scenar
 /** Returns the last three writes that leave time for the faults. A script's writes are unknown, and are guessed. */
 function lastWrites(bounds: ScenarioBounds): readonly Write[] {
   const latest = bounds.isChaosFixed ? bounds.chaosUs / 3 : bounds.chaosUs
-  const planned = bounds.operations.flatMap(operation => {
-    if (operation.at > latest) return []
-    const sends = operation.f === 'send' ? [operation] : operation.f === 'transact' ? operation.sends : []
-    return sends.map(({ topic, partition }) => ({ at: operation.at, focus: { topic, partition: partition ?? 0 } }))
-  })
-  if (planned.length > 0) return planned.sort((a, b) => a.at - b.at).slice(-3)
+  const known = likelyWrites(bounds.operations, ownPartitions(bounds))
+    .filter(({ at }) => at <= latest)
+    .map(({ at, topic, partition }) => ({ at, focus: { topic, partition: partition ?? 0 } }))
+  if (known.length > 0) return known.slice(-3)
   return ownPartitions(bounds).map(focus => ({ at: Math.floor(0.7 * latest), focus }))
 }

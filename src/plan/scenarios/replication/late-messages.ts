@@ -9,6 +9,7 @@ import type { PlanOperation } from '../../../config/workload.ts'
 import { type Focus, micros } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
 import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
+import { likelyWrites } from '../planned-traffic.ts'
 import type { ScenarioSlot, ScenarioParts } from '../scenario.ts'
 import { stranding } from './exposure.ts'
 import { drawOne } from '../../seed-random.ts'
@@ -129,16 +130,11 @@ const lateFetch = ({
       ...stranding(firstId + 2, { nth: 1, within, durationUs: silentUs }),
     ])
 
-/** Returns when the longest pause after a planned write to this partition starts, or 0 if no write is planned. */
+/** Returns when the longest pause after a write to this partition starts, or 0 if no write is known. */
 function longestPause(operations: readonly PlanOperation[], focus: Focus, chaosUs: Micros): Micros {
-  const isWrite = ({ topic, partition }: { readonly topic: string; readonly partition: number | null }): boolean =>
-    topic === focus.topic && (partition ?? focus.partition) === focus.partition
-  const times = operations
-    .filter(operation =>
-      operation.f === 'send' ? isWrite(operation) : operation.f === 'transact' && operation.sends.some(isWrite),
-    )
+  const times = likelyWrites(operations, [focus])
+    .filter(({ topic, partition }) => topic === focus.topic && (partition ?? focus.partition) === focus.partition)
     .map(({ at }) => at)
-    .sort((a, b) => a - b)
   let start = 0
   let longest = 0
   times.forEach((at, index) => {
