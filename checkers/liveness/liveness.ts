@@ -18,13 +18,19 @@ export interface LivePartition {
   /** Host of the leader; null: no leader. `isr`, `replicas` and `electable` contain hosts too. */
   readonly leader: string | null
   readonly isr: readonly string[]
-  /** Replicas on machines that run at the end. */
+  /** The replicas that must be in the ISR. */
   readonly replicas: readonly string[]
   /**
    * The members of `replicas` that the controller may elect: ISR and ELR, or all with unclean elections. Absent: all.
    */
   readonly electable?: readonly string[]
 }
+
+const replicasOutsideIsr = ({ replicas, isr }: LivePartition): string[] => replicas.filter(host => !isr.includes(host))
+
+/** A trial waits until this holds for every partition, and `checkLiveness` demands no more of a partition. */
+export const hasPartitionRecovered = (state: LivePartition): boolean =>
+  state.leader !== null && replicasOutsideIsr(state).length === 0
 
 /** The state of a trial at its end; times in virtual microseconds. */
 export interface LivenessInput {
@@ -89,15 +95,15 @@ export function checkLiveness(input: LivenessInput, guarantees: GuaranteeSet): C
         `cluster rejects it again and again: ${refused}.`,
     }))
   }
-  for (const { topic, partition, leader, isr, replicas, electable = replicas } of input.partitions) {
+  for (const unrecovered of input.partitions.filter(one => !hasPartitionRecovered(one))) {
+    const { topic, partition, leader, isr, replicas, electable = replicas } = unrecovered
     // No running replica may be elected, so the partition cannot have a leader.
     if (electable.length === 0) continue
     const key = `${topic}-${partition}`
     const state = `${key}: leader ${leader ?? 'none'}, ISR [${isr.join(' ')}], running replicas [${replicas.join(' ')}].`
-    const absent = replicas.filter(host => !isr.includes(host))
+    const absent = replicasOutsideIsr(unrecovered)
     if (leader === null) miss(`${key} has no leader.`, { isr, replicas }, state, key)
-    else if (absent.length > 0)
-      miss(`${absent.join(', ')} is not back in the ISR of ${key}.`, { leader, isr, replicas }, state, key)
+    else miss(`${absent.join(', ')} is not back in the ISR of ${key}.`, { leader, isr, replicas }, state, key)
   }
   for (const client of input.clientsUnfinished)
     miss(`${client} never returned after all faults had ended.`, { client }, `A request of ${client} is still open.`)

@@ -6,7 +6,7 @@ import { withClientCauses } from '../../checkers/clients/client-causes.ts'
 import { allowAnomalies, compose, requireGuarantees, runCheckersOnTrial } from '../../checkers/compose.ts'
 import type { CheckContext, CheckResult, Finding } from '../../checkers/contract.ts'
 import { kafkaLogChecker } from '../../checkers/kafka-log/kafka-log-checker.ts'
-import { checkLiveness, type LivePartition, neverCameUp } from '../../checkers/liveness/liveness.ts'
+import { checkLiveness, neverCameUp } from '../../checkers/liveness/liveness.ts'
 import type { DrainResult } from '../../workloads/contract.ts'
 import { withResourceWarnings } from '../../workloads/user/globals/real-resources.ts'
 import { isShipped, BUILT_IN_WORKLOADS } from '../../workloads/index.ts'
@@ -17,6 +17,7 @@ import { rejectDatabaseCrash } from '../base/database-failure.ts'
 import type { Micros } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { isAboutServers, markClusterBugs } from './attribution/cluster-bugs.ts'
+import { finalPartitions } from './cluster-health.ts'
 import { hasAcknowledgedWrite, NO_WRITE } from './coverage/acknowledged-writes.ts'
 import { brokenValueMarks } from './coverage/faults-at-work.ts'
 import { withClientHints } from './users/client-hints.ts'
@@ -123,17 +124,13 @@ function checkHistory(
 }
 
 export function checkRecovery(trial: RunningTrial, { healedAt, drain, unread }: Recovery): CheckResult {
-  const { plan, view, clients, lostMarkers, simulation, guarantees } = trial
-  const topics = new Set(trial.topics.map(({ name }) => name))
+  const { plan, clients, lostMarkers, simulation, guarantees } = trial
   return checkLiveness(
     {
       healedAt,
       endedAt: simulation.now,
       boundUs: plan.timing.settleUs + (clients.unfinished.length === 0 ? 0 : CLIENT_SETTINGS.in(trial.outside).extraUs),
-      partitions: view
-        .partitions()
-        .filter(({ topic }) => topics.has(topic))
-        .map(({ topic, partition }) => livePartition(trial, topic, partition)),
+      partitions: finalPartitions(trial),
       clientsUnfinished: clients.unfinished.map(trial.describeClient),
       drained: drain?.complete === true,
       unread,
@@ -142,23 +139,6 @@ export function checkRecovery(trial: RunningTrial, { healedAt, drain, unread }: 
     },
     guarantees,
   )
-}
-
-function livePartition(trial: RunningTrial, topic: string, partition: number): LivePartition {
-  const { view, isRunning } = trial
-  const replicas = view.replicasOf(topic, partition).filter(isRunning)
-  const isr = view.isrOf(topic, partition)
-  const elr = view.elrOf(topic, partition)
-  return {
-    topic,
-    partition,
-    replicas,
-    isr,
-    leader: view.leaderOf(topic, partition) ?? null,
-    electable: trial.guaranteesOf(topic).config.uncleanLeaderElection
-      ? replicas
-      : replicas.filter(host => isr.includes(host) || elr.includes(host)),
-  }
 }
 
 /** @throws TrialError('config') when Kafka's clients rejected a configuration of the user */

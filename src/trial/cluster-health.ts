@@ -1,4 +1,5 @@
 /** When the cluster of a running trial is up, and when it has recovered from the faults. */
+import { hasPartitionRecovered, type LivePartition } from '../../checkers/liveness/liveness.ts'
 import { uncertainTopics } from '../../workloads/clients/requested-changes.ts'
 import { LATE_TOPICS_DUE } from '../../workloads/outside.ts'
 import type { TopicSpec } from '../config/workload.ts'
@@ -15,14 +16,18 @@ export function hasAllLeaders({ topics, view }: RunningTrial): boolean {
     )
 }
 
+/** True when every partition has a leader, and an ISR with all replicas that are not permanently down. */
+function hasClusterRecovered(trial: RunningTrial): boolean {
+  return trial.topics.every(topic => isHealthy(trial, topic))
+}
+
 /**
- * True when all clients are done, and every partition has a leader and an ISR with all replicas that are not
- * permanently down. Each call also restarts replicas without which a partition could not get a leader any more
- * (`Nemesis.completeCore`).
+ * True when all clients are done, and the cluster has recovered. Each call also restarts replicas without which a
+ * partition could not get a leader any more (`Nemesis.completeCore`).
  */
 export function hasRecovered(trial: RunningTrial): boolean {
   trial.nemesis?.completeCore()
-  return trial.clients.unfinished.length === 0 && trial.topics.every(topic => isHealthy(trial, topic))
+  return trial.clients.unfinished.length === 0 && hasClusterRecovered(trial)
 }
 
 /** True when no fault lasts or waits for a time, the ensemble is whole, and every partition has a leader and its whole ISR. */
@@ -38,10 +43,8 @@ export function isIdle(trial: RunningTrial): boolean {
 const isAwaited = ({ plan, outside }: RunningTrial, { createdAt }: TopicSpec): boolean =>
   createdAt !== undefined && plan.served !== undefined && !LATE_TOPICS_DUE.in(outside).isSettled
 
-function isHealthy(
-  { view, recreated, outside, isPermanentlyDown }: RunningTrial,
-  { name, partitions }: TopicSpec,
-): boolean {
+function isHealthy(trial: RunningTrial, { name, partitions }: TopicSpec): boolean {
+  const { view, recreated, outside } = trial
   const present = view.partitions().filter(({ topic }) => topic === name)
   // A topic that was deleted and could not be created again is healthy without partitions.
   if (
@@ -49,9 +52,38 @@ function isHealthy(
     !(present.length === 0 && (recreated.has(name) || uncertainTopics(outside).has(name)))
   )
     return false
-  return present.every(({ partition }) => {
-    const isr = view.isrOf(name, partition)
-    if (view.leaderOf(name, partition) === undefined) return false
-    return !view.replicasOf(name, partition).some(host => !isPermanentlyDown(host) && !isr.includes(host))
-  })
+  return present.every(({ partition }) => hasPartitionRecovered(stateOf(trial, name, partition)))
+}
+
+/** A broker that a fault stops permanently need not be in the ISR, even while its controlled shutdown still runs. */
+function stateOf({ view, isPermanentlyDown }: RunningTrial, topic: string, partition: number): LivePartition {
+  return {
+    topic,
+    partition,
+    leader: view.leaderOf(topic, partition) ?? null,
+    isr: view.isrOf(topic, partition),
+    replicas: view.replicasOf(topic, partition).filter(host => !isPermanentlyDown(host)),
+  }
+}
+
+/**
+ * The partitions as the liveness checker gets them. The trial has waited for brokers that are down, because they may
+ * restart. Those that still do not run cannot join an ISR or be elected.
+ */
+export function finalPartitions(trial: RunningTrial): LivePartition[] {
+  const { view, topics, isRunning } = trial
+  return view
+    .partitions()
+    .filter(({ topic }) => topics.some(({ name }) => name === topic))
+    .map(({ topic, partition }) => {
+      const state = stateOf(trial, topic, partition)
+      const replicas = state.replicas.filter(isRunning)
+      const eligible = [...state.isr, ...view.elrOf(topic, partition)]
+      const { uncleanLeaderElection } = trial.guaranteesOf(topic).config
+      return {
+        ...state,
+        replicas,
+        electable: replicas.filter(host => uncleanLeaderElection || eligible.includes(host)),
+      }
+    })
 }
