@@ -13,6 +13,7 @@ import type { Conditions } from '../src/config/conditions.ts'
 import type { CodeCounts } from '../src/base/code-counts.ts'
 import type { AllowedDamage, StepException } from './exceptions.ts'
 import type { ReasonCode } from './catalogue/reason-codes.ts'
+import type { OperationStats } from '../src/history/operation-stats.ts'
 
 export type Verdict = 'valid' | 'invalid' | 'unknown'
 
@@ -161,6 +162,8 @@ export interface CheckResult {
   readonly ruledOut?: { readonly not: readonly string[]; readonly alsoNot: readonly string[] }
   /** Orders that explain a valid history, one for each key; only with `isExplained`, and from some checkers. */
   readonly orders?: readonly ExplainingOrder[]
+  /** The outcomes of your generated and recorded operations, by function. */
+  readonly stats?: OperationStats
   /** Only of services: where the ids of their records were found. */
   readonly sideEffects?: PlaceCounts
   /** Only of simulated services, and not in a run with a trace. */

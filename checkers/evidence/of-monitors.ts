@@ -100,6 +100,8 @@ export type LivenessEvidence =
   | (Unrecovered & Numbers<'healedAt' | 'endedAt' | 'boundUs'>)
   | { refused: string; healedAt: number; endedAt: number }
   | { topics: string[]; waitedUs: number }
+  // A client of a generator that has not recovered. `error` is null if its call never returned.
+  | { client: string; f: string | null; error: string | null; healthyUs: number }
   // A client library that stalls: its last delivery, or null if there was none.
   | { node: string; lastOffset: number }
   | null

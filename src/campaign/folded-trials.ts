@@ -8,6 +8,7 @@ import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
 import type { TrialRecord } from './trial-record.ts'
 import { addCodeCounts } from '../base/code-counts.ts'
 import { worstDamage } from '../trial/users/damage-risks.ts'
+import { addStats } from '../history/operation-stats.ts'
 
 export interface Sums {
   /** By workload. */
@@ -68,6 +69,7 @@ export function addMarks(into: CampaignTotals, more: CampaignTotals): void {
 export function addTotalsWithoutMarks(into: CampaignTotals, more: CampaignTotals): void {
   for (const name of NUMBERS) into[name] += more[name]
   if (more.operations !== undefined) into.operations = (into.operations ?? 0) + more.operations
+  if (more.stats !== undefined) into.stats = addStats(into.stats, more.stats)
   addCounts(into.anomalies, more.anomalies)
   if (more.allowedOfUsers !== undefined) addCounts((into.allowedOfUsers ??= {}), more.allowedOfUsers)
   if (more.sideEffects !== undefined) into.sideEffects = addPlaceCounts(into.sideEffects, more.sideEffects)

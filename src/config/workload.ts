@@ -135,6 +135,8 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly deployment?: Deployment
         /** The trial waits for late work even if each record has had a side effect. */
         readonly waitsLong?: true
+        /** The client performs generated operations, and must recover. Plans of version 0.5.0 lack this field. */
+        readonly recovers?: true
         /** The process starts only when a fault adds an instance on this machine. */
         readonly isSpare?: true
         /** Only of a store: that of the real server with which the plan was made, such as `Redis 7.0.15`. */

@@ -9,6 +9,7 @@ import { addPlaceCounts } from '../trial/users/place-counts.ts'
 import type { TrialSummary } from './trial-summary.ts'
 import { addCodeCounts, type CodeCounts } from '../base/code-counts.ts'
 import { type DamageRisk, worstDamage } from '../trial/users/damage-risks.ts'
+import { addStats, type OperationStats } from '../history/operation-stats.ts'
 
 /** The sums over all trials of a campaign, which `runTrials` returns. */
 export interface CampaignTotals {
@@ -22,6 +23,8 @@ export interface CampaignTotals {
   events: number
   /** The operations of clients in the checked histories. */
   operations?: number
+  /** The outcomes of your generated and recorded operations, by function. */
+  stats?: OperationStats
   /** Trials without a result, because of an error in Kafka Trial itself. */
   crashes: number
   /** Trials that gave another digest in a second run. */
@@ -79,6 +82,7 @@ export function addWithoutMarks(totals: CampaignTotals, summary: CountedTrial): 
   totals.virtualUs += summary.virtualUs
   totals.events += summary.events
   if (summary.operations !== undefined) totals.operations = (totals.operations ?? 0) + summary.operations
+  if (summary.stats !== undefined) totals.stats = addStats(totals.stats, summary.stats)
   if (summary.crash !== undefined) totals.crashes++
   if (summary.nondeterminism !== undefined) totals.nondeterminism++
   addCounts(totals.anomalies, summary.anomalies)

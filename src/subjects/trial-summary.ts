@@ -17,6 +17,7 @@ import type { CodeCounts } from '../base/code-counts.ts'
 import type { DamageRisk } from '../trial/users/damage-risks.ts'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
+import type { OperationStats } from '../history/operation-stats.ts'
 
 export interface CampaignJob {
   readonly index: number
@@ -45,6 +46,7 @@ export interface TrialSummary extends CampaignJob {
   readonly events: number
   /** The operations that clients invoked. Absent without a result, and in files of older versions. */
   readonly operations?: number
+  readonly stats?: OperationStats
   readonly digest: string
   /** How often rare events were reached, by the name of their mark. */
   readonly marks: MarkCounts
@@ -151,6 +153,7 @@ export function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummar
     wallMs,
     events: result.digests.eventCount,
     operations: result.history.filter(({ type, process }) => type === 'invoke' && process !== 'nemesis').length,
+    ...(result.stats && { stats: result.stats }),
     digest: result.digests.events,
     marks: result.marks,
     ...(result.reached === undefined ? {} : { reached: result.reached }),

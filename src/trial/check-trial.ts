@@ -152,6 +152,7 @@ export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], d
     trial,
     withClientCauses(results, trial.invariants.clientRules, isAboutServers).map(one => withClientHints(trial, one)),
   )
+  const { stats } = results.find(one => one.stats) ?? {}
   const isServed = trial.backend.hasRealClients
   return {
     verdict,
@@ -161,6 +162,7 @@ export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], d
     get history() {
       return history.operations
     },
+    ...(stats && { stats }),
     digests: { events: simulation.digest.events, history: history.digest, eventCount: simulation.digest.count },
     checkpoints: simulation.digest.checkpoints,
     marks: marksOf(trial),

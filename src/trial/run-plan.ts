@@ -47,6 +47,8 @@ import { DRAIN_HOST } from '../backend/reserved-hosts.ts'
 import { type RunOptions, RunningTrial } from './running-trial.ts'
 import type { TrialResult } from './trial-result.ts'
 import { needsReferences, tracedReferences } from './users/traced-references.ts'
+import { awaitOperations, hadFaults, recoveryObstacle } from './users/await-operations.ts'
+import { rejectOutsideWait, rethrowWithSocket } from './users/outside-waits.ts'
 
 export type { RunOptions } from './running-trial.ts'
 
@@ -89,11 +91,10 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
     const trial = new RunningTrial(plan, workload, options)
     const recovery = await finishAsync(trial)
     await runUserCheck(trial, recovery)
-    const hadFaults = (trial.nemesis?.fired.length ?? 0) > 0 || trial.simulation.choicesFired.length > 0
-    if (plan.checksRecovery && (hadFaults || plan.conditions !== undefined))
-      RECOVERABLE_PLAN.set(trial.outside, { ...trial.plan, obstacle: whyNotContinued(trial) })
+    if (plan.checksRecovery && (hadFaults(trial) || plan.conditions !== undefined))
+      RECOVERABLE_PLAN.set(trial.outside, { ...trial.plan, obstacle: recoveryObstacle(trial) })
     // A plan with faults may end before late work, also if none of them fires. The race of a service needs no fault.
-    const isCompared = hadFaults || plan.faults.length > 0 || workload.isService === true
+    const isCompared = hadFaults(trial) || plan.faults.length > 0 || workload.isService === true
     if (workload.compare !== undefined && isCompared && trial.checkers.names.size > 0)
       await compare(trial, recovery, options)
     const result = checkedResult(trial, recovery)
@@ -103,11 +104,6 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
   } finally {
     workload.ended?.()
   }
-}
-
-function whyNotContinued({ backend, plan, isPermanentlyDown }: RunningTrial): string | undefined {
-  if (!backend.isDeterministic) return 'a trial on real brokers cannot be repeated'
-  return bootstrapServersOf(plan).some(isPermanentlyDown) ? 'a broker stayed down' : undefined
 }
 
 async function runUserCheck(trial: RunningTrial, recovery: Recovery | undefined): Promise<void> {
@@ -221,7 +217,7 @@ async function finishAsync(trial: RunningTrial): Promise<Recovery | undefined> {
     const step = steps.next()
     if (step.done === true) return step.value
     const { simulation, until } = step.value
-    await (trial.driver.advance?.(until) ?? simulation.runAsync(until))
+    await (trial.driver.advance?.(until) ?? simulation.runAsync(until)).catch(error => rethrowWithSocket(trial, error))
   }
 }
 
@@ -287,7 +283,8 @@ function* recover(trial: RunningTrial): Steps<Recovery> {
   const deadline = healedAt + settleUs
   stopClients.complete()
   const isRecovered = (): boolean => hasRecovered(trial)
-  yield* until(trial, settleUs, isRecovered)
+  for (const time of awaitOperations(trial)) yield { simulation, until: time }
+  yield* until(trial, deadline - simulation.now, isRecovered)
   yield* awaitUsersClients(trial, deadline)
 
   const drain = startDrain(trial)
@@ -365,15 +362,6 @@ function startDrain(trial: RunningTrial): Drain {
 /** The partition of the offsets topic that has the committed offsets of a group. */
 function offsetsPartitionOf(group: string, { cluster }: Plan): string {
   return partitionName('__consumer_offsets', partitionForId(group, cluster.server.offsetsTopicNumPartitions))
-}
-
-function rejectOutsideWait({ simulation, workload }: RunningTrial): void {
-  if (!simulation.edge.isStuck) return
-  throw new TrialError(
-    'input',
-    `a client of workload ${workload.name} waits for something outside the simulation`,
-    'await only timers and what the context gives: no sockets, child processes or threads',
-  )
 }
 
 /** Waits until the in-sync replicas have equal logs, then checks that. Skipped when the cluster has not recovered. */

@@ -7,6 +7,7 @@ import type { LateFix } from '../plan/plan.ts'
 import type { MarkCounts } from './coverage/coverage.ts'
 import type { Reached } from './coverage/situations.ts'
 import { firstReason, reasonIn, type UnknownReason } from '../../checkers/verdict.ts'
+import type { OperationStats } from '../history/operation-stats.ts'
 
 export interface Digests {
   /** Over every kernel event. */
@@ -25,6 +26,8 @@ export interface TrialResult {
   /** Ids of the guarantees that the configuration gives. */
   readonly owed: readonly string[]
   readonly history: readonly Operation[]
+  /** The outcomes of your generated and recorded operations, by function. */
+  readonly stats?: OperationStats
   readonly digests: Digests
   /** Digest after every 1 024 events. */
   readonly checkpoints: readonly string[]

@@ -40,16 +40,18 @@ import { callingFolder } from './scripts/user-place.ts'
 import { clientHost, consumerSpec, inTimeOrder } from '../draft-parts.ts'
 import type { Outside, ReadonlyOutside } from '../outside.ts'
 import { type HistoryChecker, type NamedChecker, operationCheckers, trialCheckers } from './scripts/history-checkers.ts'
-import { withoutRecorded } from './scripts/run-checkers.ts'
+import { recordedStats, withoutRecorded } from './scripts/run-checkers.ts'
 import { runUserCheck, runUserCheckers, userVerdict } from './scripts/user-check.ts'
 import type { ArbitraryOf, Generated, RecordData, RecordHeaders } from './input/record-parts.ts'
 import { workloadInput, workloadPayload } from './input/workload-records.ts'
 import { isError } from '../../src/base/kinds.ts'
 import { coded, reasonIn, unknownResult, withReason } from '../../checkers/verdict.ts'
 import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
-import { clientNames, type GeneratorDefinition, hasGenerator, type Invocation } from './operations/definition.ts'
+import { clientNames, type GeneratedClients, generatedClients, type GeneratorDefinition, hasGenerator, type Invocation } from './operations/definition.ts'
 import { drawOperations } from './operations/generate.ts'
-import { OPERATION_PROGRESS, performOperations, whyIncomplete } from './operations/perform.ts'
+import { clientScript } from './operations/client-script.ts'
+import { OPERATION_PROGRESS } from './operations/progress.ts'
+import { compareRecovery, recoveryVerdict } from './operations/recovery.ts'
 
 /** The argument of `defineWorkload`. */
 export interface WorkloadDefinition {
@@ -188,7 +190,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     describes: definition.describes ?? 'a workload of your own',
     given: warnings.length === 0 ? given : { ...given, warnings: [...warnings, ...(given.warnings ?? [])] },
     draw: shape => draw(definition, shape),
-    input: workloadInput(definition),
+    input: workloadInput(definition, generatedClientsOf(definition)),
     client: context =>
       context.operations.some(({ f }) => f === 'run')
         ? runOwnScript(definition, context, surroundings)
@@ -207,11 +209,13 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     userCode: { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 },
     async runUserCheck(history, outside) {
       await runUserCheck(definition, history, outside)
-      await runUserCheckers(definition, history, outside)
+      await runUserCheckers(definition, history, outside, hostLabelsOf(definition))
     },
-    check(_history, context, outside) {
-      const note = UNUSED_FACTOR.in(outside)
-      return { ...userResult(definition, context, outside), ...(note && { notes: [note] }) }
+    ...(hasGenerator(definition) && { compare: compareRecovery }),
+    check(history, context, outside) {
+      const notes = [UNUSED_FACTOR.in(outside) ?? [], recoveryVerdict(outside).notes].flat()
+      const result = userResult(definition, context, outside)
+return { ...result, ...recordedStats(history, outside), ...(notes.length > 0 && { notes }) }
     },
   }
 }
@@ -222,6 +226,13 @@ function withAllClients(options: object): WorkloadDefinition {
   checkGenerator(options, refuserFor(options.name))
   const own = clientNames(options).map(name => [name, options.client])
   return { ...options, topics: options.topics ?? [], clients: { ...Object.fromEntries(own), ...options.clients } }
+}
+
+function generatedClientsOf(definition: WorkloadDefinition): GeneratedClients | undefined {
+  if (!hasGenerator(definition)) return undefined
+  const hostOf = (name: string) => clientHost(feedersOf(definition).length + Object.keys(definition.clients).indexOf(name))
+  const hosts = new Map(clientNames(definition).map(name => [name, hostOf(name)]))
+  return generatedClients(definition, `workload '${definition.name}'`, hosts)
 }
 
 function givenOf(definition: WorkloadDefinition, folder: string): GivenSettings {
@@ -271,14 +282,10 @@ function draw(definition: WorkloadDefinition, shape: WorkloadShape): Arbitrary<W
     script,
     spec: consumerSpec(shape, clientHost(feeders.length + index)),
   }))
-  const starts = scripts.map(({ script, spec }): OperationDraft => ({ at: 0, client: spec.host, f: 'run', script }))
+  const generated = generatedClientsOf(definition)
+  const starts = scripts.map(({ script, spec }): OperationDraft => ({ at: 0, client: spec.host, f: 'run', script, ...(generated?.hosts.has(script) && { recovers: true }) }))
   let input = drawSends(shape, feeders, fed, definition.records ?? [20, 120])
-  if (hasGenerator(definition)) {
-    const hosts = clientNames(definition).map(
-      name => [name, scripts.find(one => one.script === name)!.spec.host] as const,
-    )
-    input = fc.tuple(input, drawOperations(definition, shape, new Map(hosts))).map(all => all.flat())
-  }
+  if (generated !== undefined) input = fc.tuple(input, drawOperations(generated, shape)).map(all => all.flat())
   return input.map(sends => ({
     topics: topicsOf(definition).map(topic => userTopicSpec(shape, topic)),
     clients: [
@@ -298,8 +305,9 @@ function* runOwnScript(
   surroundings: ScriptSurroundings,
 ): Task<void> {
   const run = context.operations.find(operation => operation.f === 'run')!
-  const isGenerated = hasGenerator(definition) && clientNames(definition).includes(run.script)
-  const script = isGenerated ? performOperations(run.script, definition, context) : definition.clients[run.script]
+  const clients = generatedClientsOf(definition)
+  const isGenerated = hasGenerator(definition) && clients?.hosts.has(run.script)
+  const script = isGenerated ? clientScript(definition, clients!, context) : definition.clients[run.script]
   if (script === undefined)
     throw new TrialError(
       'config',
@@ -329,7 +337,7 @@ function userResult(definition: WorkloadDefinition, context: CheckContext, outsi
   const activity = SCRIPT_ACTIVITY.in(outside)
   const [endless] = activity.endless
   // An operation that never ends has the outcome `info`, so the history can still show a violation.
-  if (endless !== undefined && OPERATION_PROGRESS.in(outside).isDone) {
+  if (endless !== undefined && OPERATION_PROGRESS.in(outside).clients.every(({ phase }) => phase === 'done')) {
     const [client, isIdle] = endless
     if (isIdle)
       return unknown(
@@ -341,7 +349,9 @@ function userResult(definition: WorkloadDefinition, context: CheckContext, outsi
       `client '${client}' never returned: end its loop when \`context.isStopping\` is true`,
     )
   }
-  const { findings, isOfLog, ...ofCheckers } = userVerdict(outside)
+  const { findings: ofUser, isOfLog, ...ofCheckers } = userVerdict(outside)
+  const recovery = recoveryVerdict(outside)
+  const findings = [...ofUser, ...recovery.findings]
   const result = checkFindings(
     { name: checker, findings, requires, allowed, written: activity.writtenTopics },
     context,
@@ -349,7 +359,7 @@ function userResult(definition: WorkloadDefinition, context: CheckContext, outsi
   )
   const { topics, hasRecords } = DRAINED_LOG.in(outside)
   const emptiness = activity.emptiness(topics, hasRecords, isOfLog)
-  if (emptiness === undefined) return withReason(result, whyIncomplete(outside) ?? reasonIn(ofCheckers))
+  if (emptiness === undefined) return withReason(result, recovery.incomplete ?? reasonIn(ofCheckers))
   return withReason(becauseOf(emptiness, result), coded('nothing-checked', emptiness))
 }
 

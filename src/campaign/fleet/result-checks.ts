@@ -27,6 +27,8 @@ import { isCodeCounts } from '../../base/code-counts.ts'
 import { VALUE_EXCEPTIONS } from '../../../checkers/exceptions.ts'
 
 export const isCounts = check('an object of numbers', value => isFields(value) && Object.values(value).every(isNumber))
+const isOutcomes = (one: unknown): boolean => isFields(one) && [one['ok'], one['fail'], one['info']].every(isCount)
+const isStats = check('counts by function', value => isFields(value) && Object.values(value).every(isOutcomes))
 const isTexts = isListOf(isString)
 const isAbsent = check('absent', value => value === undefined)
 
@@ -120,6 +122,7 @@ const COUNTS = {
   virtualUs: isNumber,
   events: isNumber,
   operations: isOptional(isCount),
+  stats: isOptional(isStats),
   marks: isCounts,
   anomalies: isCounts,
   allowedOfUsers: isOptional(isCounts),

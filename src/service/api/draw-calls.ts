@@ -12,7 +12,7 @@ import {
   NESTED_ARBITRARY,
 } from '../../../workloads/user/input/record-parts.ts'
 import { generateUsable, storedParts, UnusableValue } from '../../../workloads/user/input/store-input.ts'
-import { storeData } from '../../../workloads/user/input/stored-data.ts'
+import { refuseLostContent, storeData } from '../../../workloads/user/input/stored-data.ts'
 import { rootOf } from '../../base/seeded-random.ts'
 import { map, type Shrinkable } from '../../base/shrinkable.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
@@ -119,6 +119,7 @@ export function generateCall(service: InputDefinition, operation: CallOperation,
   const source = evaluate(definition.api!.operations[operation.route]!.argument, id, null)
   return map(generatePart(source, `${seed}/${id}/argument`), (given): CallOperation => {
     if (containsArbitrary(given)) throw new Error(`it has an arbitrary in a field; ${NESTED_ARBITRARY}`)
+    refuseLostContent({ argument: given })
     const value = asJson(given)
     refuseCredentials(service, { value: [value] })
     checkIds(definition, id, { value: [value] }, undefined)

@@ -132,6 +132,7 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Va
     alsoSubscribes: isOptional(isText),
     deployment: isOneOf(undefined, 'running', 'first'),
     waitsLong: isTrueOrAbsent,
+    recovers: isTrueOrAbsent,
     isSpare: isTrueOrAbsent,
     version: isOptional(isText),
     busy: isOptional(isShaped({ at: isTime, forUs: isTime })),

@@ -1,14 +1,19 @@
-/** Warns of the lines at which a client or a nemesis uses something of Node that has no virtual replacement. */
+/**
+ * Warns of the lines at which a client or a nemesis uses something of Node that has no virtual replacement. A client
+ * that waits for a real socket cannot be tested at all, and ends the campaign.
+ */
 import type { CheckResult, Note } from '../../../checkers/contract.ts'
 import type { ClientContext } from '../../contract.ts'
-import { OutsideKey } from '../../outside.ts'
+import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 import { thrownAt } from '../scripts/thrown-at.ts'
+import { TrialError } from '../../../src/base/trial-error.ts'
 
+const NETWORK = 'the real network'
 /** By their types in `node:async_hooks`, the resources whose results depend on real time or randomness. */
 const RESOURCES = new Map(
   Object.entries({
     'a real timer': ['Timeout', 'Immediate'],
-    'the real network': ['TCPWRAP', 'TCPSERVERWRAP', 'PIPECONNECTWRAP', 'UDPWRAP', 'GETADDRINFOREQWRAP', 'QUERYWRAP'],
+    [NETWORK]: ['TCPWRAP', 'TCPSERVERWRAP', 'PIPECONNECTWRAP', 'UDPWRAP', 'GETADDRINFOREQWRAP', 'QUERYWRAP'],
     'another process or thread': ['PROCESSWRAP', 'WORKER'],
     'real randomness': ['RANDOMBYTESREQUEST', 'RANDOMPRIMEREQUEST', 'KEYGENREQUEST', 'KEYPAIRGENREQUEST'],
   }).flatMap(([what, types]) => types.map(type => [type, what] as const)),
@@ -19,6 +24,25 @@ const FRAMES = 50
 /** One warning for each place in the user's code. */
 const REAL_RESOURCES = new OutsideKey('real-resources', () => new Map<string, Note>())
 
+/** The first real socket of a client. A library may open it from a callback, with no line of the user on the stack. */
+const FIRST_SOCKET = optionalKey<{ readonly place: string | undefined }>('first-real-socket')
+
+export const hasUsedRealResources = (outside: ReadonlyOutside): boolean =>
+  REAL_RESOURCES.in(outside).size > 0 || FIRST_SOCKET.in(outside) !== undefined
+
+/** Call this if a client has waited for something outside the simulation. @throws TrialError('config') for a socket */
+export function rejectRealSocket(workload: string, outside: ReadonlyOutside): void {
+  const socket = FIRST_SOCKET.in(outside)
+  if (socket === undefined) return
+  throw new TrialError(
+    'config',
+    `a client of workload '${workload}' waits for a real socket${socket.place ? `, opened at ${socket.place}` : ''}`,
+    'only a module gets simulated sockets for kafkajs, pg or fetch: make `client` the default export of client.ts, and ' +
+      `write defineService({ name: '${workload}', entry: './client.ts', writes, generator, finalOperations, checkers }). ` +
+      'See docs/start/property-suite.md',
+  )
+}
+
 /** @returns whether the resource gets a warning */
 export function noteRealResource(outside: ClientContext['outside'], who: string, type: string): boolean {
   const what = RESOURCES.get(type)
@@ -28,6 +52,7 @@ export function noteRealResource(outside: ClientContext['outside'], who: string,
   const call = new Error(type)
   Error.stackTraceLimit = stackTraceLimit
   const place = thrownAt(call)
+  if (what === NETWORK && who === 'a client' && FIRST_SOCKET.in(outside)?.place === undefined) FIRST_SOCKET.set(outside, { place })
   // Test runners collect the output of the console with timers of their own.
   if (place === undefined || call.stack!.includes('node:internal/console/')) return false
   const text = `${who} uses ${what} at ${place}. No fault affects it, and a replay may differ`

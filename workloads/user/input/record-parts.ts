@@ -3,7 +3,7 @@ import { types } from 'node:util'
 import { rootOf } from '../../../src/base/seeded-random.ts'
 import { chain, constant, generate, isArbitrary, map, type Shrinkable, tuple } from '../../../src/base/shrinkable.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
-import { bytesOf, loadData, showData, storeData } from './stored-data.ts'
+import { bytesOf, loadData, refuseLostContent, showData, storeData } from './stored-data.ts'
 
 /** A key or a value: text, bytes, or data that is sent as JSON or encoded by the topic's schema. */
 export type RecordData = string | number | Uint8Array | object | null
@@ -70,6 +70,7 @@ export function checkParts<T extends GivenParts>(parts: T): T & RecordParts {
     if (name === 'headers' && !isHeaders(data)) throw new Error('`headers` must be texts, numbers or bytes by name')
     if (!isData(data)) throw new Error(`\`${name}\` is ${shownValue(data)}, not a text, bytes, an object or null`)
   }
+  refuseLostContent(parts)
   return parts as T & RecordParts
 }
 

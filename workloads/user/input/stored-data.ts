@@ -6,6 +6,7 @@ import { inspect, types } from 'node:util'
 import { writtenJsonOf } from '../../../src/base/exact-json.ts'
 import { encodeUtf8 } from '../../../src/base/utf8.ts'
 import { masked } from '../../../src/base/secrets/secrets.ts'
+import { isError, isPlainObject } from '../../../src/base/kinds.ts'
 
 const TAGS: Readonly<Record<string, (text: string) => unknown>> = {
   $bytes: text => Buffer.from(text, 'base64'),
@@ -33,6 +34,30 @@ function untagged(json: unknown): unknown {
   const [tag = '', text] = entries[0] ?? []
   if (Object.hasOwn(TAGS, tag)) return TAGS[tag]!(text as string)
   return Object.fromEntries(entries.map(([name, one]) => [name.replace(/^\$\$/, '$'), untagged(one)]))
+}
+
+/**
+ * Names the first part of the data whose content JSON would lose. JSON keeps only enumerable fields, so it loses the
+ * entries of a collection, the message of an error, and an instance of a class with nothing but private state.
+ */
+export function lostContentIn(data: unknown, path: string, parents: readonly unknown[] = []): string | undefined {
+  if (typeof data !== 'object' || data === null || types.isTypedArray(data) || types.isDate(data)) return undefined
+  if (parents.includes(data)) return `\`${path}\` contains itself`
+  if ('toJSON' in data && typeof data.toJSON === 'function') return undefined
+  const isInstance = !Array.isArray(data) && !isPlainObject(data)
+  if (isInstance && (Object.keys(data).length === 0 || types.isMap(data) || types.isSet(data) || isError(data)))
+    return `\`${path}\` is an instance of ${data.constructor?.name}, whose content JSON would lose`
+  for (const [name, one] of Object.entries(data)) {
+    const lost = lostContentIn(one, path === '' ? name : `${path}.${name}`, [...parents, data])
+    if (lost !== undefined) return lost
+  }
+  return undefined
+}
+
+/** @throws Error if a plan cannot store these generated parts */
+export function refuseLostContent(parts: object): void {
+  const lost = lostContentIn(parts, '')
+  if (lost !== undefined) throw new Error(`${lost}; use a list or a plain object`)
 }
 
 export const storeData = (data: object): string => JSON.stringify(tagged(data))

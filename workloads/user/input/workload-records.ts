@@ -19,32 +19,31 @@ import {
   samplePart,
 } from './record-parts.ts'
 import { singleInput, storedParts, storedPartsIn } from './store-input.ts'
-import { bytesOf, showData } from './stored-data.ts'
+import { bytesOf } from './stored-data.ts'
 import { isError } from '../../../src/base/kinds.ts'
-import { hasGenerator } from '../operations/definition.ts'
-import { generateOperation, invocationOf } from '../operations/generate.ts'
+import type { GeneratedClients } from '../operations/definition.ts'
+import { describeOperation, finalLinesOf, generateOperation } from '../operations/generate.ts'
 
 const encode = (data: RecordData): Uint8Array | null => (data === null ? null : Uint8Array.from(bytesOf(data)))
 const textOfKey = (key: RecordData): string | null => (key === null ? null : decodeUtf8(bytesOf(key)))
 
-export function workloadInput(definition: WorkloadDefinition): WorkloadInput {
+export function workloadInput(definition: WorkloadDefinition, clients?: GeneratedClients): WorkloadInput {
   const value = checkedValue(definition)
-  const finalOperations = hasGenerator(definition) ? (definition.finalOperations ?? []) : []
   return {
     ...singleInput(
       `workload '${definition.name}'`,
       (operation, seed) => {
-        if (operation.f === 'request' && hasGenerator(definition))
-          return generateOperation(definition, operation.id, seed)
+        if (operation.f === 'request' && clients !== undefined)
+          return generateOperation(clients, operation.route, operation.id, seed)
         const { id, key } = operation as SendOperation
         envelopeOf(definition, id, key)
         return generateRecord({ ...definition, value }, { id, key, seed, textOfKey })
       },
       'an operation of',
     ),
-    finalLines: finalOperations.map(operation => `finally, every client: ${showData(operation)}`),
+    finalLines: finalLinesOf(clients),
     describe(operation) {
-      if (operation.f === 'request') return `${operation.route}: ${showData(invocationOf(operation))}`
+      if (operation.f === 'request') return describeOperation(operation)
       const { id, topic, key: planned } = operation
       const stored = storedParts(operation)
       const { key } = envelopeOf(definition, id, planned, stored)

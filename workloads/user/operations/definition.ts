@@ -21,13 +21,26 @@ export interface Invocation {
  */
 export type Invoke<Op> = (operation: Op, phase: { readonly isFinal: boolean }) => Promise<Json | void>
 
+/** One of the clients that perform generated operations. */
+export interface ClientIdentity {
+  /** Its name in reports: `n1` in a workload, and `ledger-1` in a service named `ledger`. */
+  readonly name: string
+  /** 0 for the first client, then 1, 2, ... */
+  readonly index: number
+}
+
+export type OperationGenerator<Op> = ArbitraryOf<Op> | ((id: number, client: ClientIdentity) => ArbitraryOf<Op>)
+
 /** The argument of `defineWorkload` for generated operations. Here `topics` is empty by default. */
 export interface GeneratorDefinition<Op extends Invocation = Invocation, Final extends Invocation = Op> extends Omit<
   WorkloadDefinition,
   'clients'
 > {
-  /** An arbitrary of operations, or a function that returns one. It gets a number that is unique in the trial. */
-  readonly generator: ArbitraryOf<Op> | ((id: number) => ArbitraryOf<Op>)
+  /**
+   * An arbitrary of operations, or a function that returns one. It gets a number that is unique in the trial, and the
+   * client that will perform the operation.
+   */
+  readonly generator: OperationGenerator<Op>
   /** Opens a client, and returns the function that performs its operations. It is called again after each crash. */
   readonly client: (context: ScriptContext) => Invoke<NoInfer<Op | Final>> | Promise<Invoke<NoInfer<Op | Final>>>
   /**
@@ -45,6 +58,11 @@ export interface GeneratorDefinition<Op extends Invocation = Invocation, Final e
    * @default [30, 90]
    */
   readonly operations?: readonly [number, number]
+  /**
+   * How long clients may go on getting errors after the cluster has recovered from the faults, in virtual time.
+   * @default 60000
+   */
+  readonly recoveryMs?: number
   /** Further clients with loops of their own, such as the server that responds to the operations. */
   readonly clients?: WorkloadDefinition['clients']
 }
@@ -65,7 +83,24 @@ export class OperationFailed extends Error {
   override readonly name = 'OperationFailed'
 }
 
-export const GENERATOR_FIELDS = ['generator', 'client', 'finalOperations', 'concurrency', 'operations'] as const
+/** The generator of a workload or a service, with the clients that perform its operations. */
+export interface GeneratedClients extends Required<Pick<GeneratorDefinition, 'generator' | 'finalOperations' | 'operations' | 'recoveryMs'>> {
+  /** Such as `workload 'register'`. */
+  readonly owner: string
+  /** The machine of each client, by its name, which is also the route of its operations in a plan. */
+  readonly hosts: ReadonlyMap<string, string>
+}
+
+export function generatedClients(
+  given: Pick<GeneratorDefinition, 'generator' | 'finalOperations' | 'operations' | 'recoveryMs'>,
+  owner: string,
+  hosts: GeneratedClients['hosts'],
+): GeneratedClients {
+  const { generator, finalOperations = [], operations = [30, 90], recoveryMs = 60_000 } = given
+  return { generator, finalOperations, operations, recoveryMs, owner, hosts }
+}
+
+export const GENERATOR_FIELDS = ['generator', 'client', 'finalOperations', 'concurrency', 'operations', 'recoveryMs'] as const
 
 /** Released versions ignored a field `generator` or `client` beside `clients`, so one of them alone changes nothing. */
 export const hasGenerator = (definition: object): definition is GeneratorDefinition =>

@@ -7,19 +7,15 @@ import { map } from '../../../src/base/shrinkable.ts'
 import { msToUs } from '../../../src/base/time.ts'
 import type { PlanOperation, WorkloadShape, OperationDraft } from '../../../src/config/workload.ts'
 import { operationCount } from '../../draft-parts.ts'
-import { evaluate, generatePart } from '../input/record-parts.ts'
-import { storedParts } from '../input/store-input.ts'
-import { type GeneratorDefinition, type Invocation, isInvocation } from './definition.ts'
+import { generatePart } from '../input/record-parts.ts'
+import { generateUsable, storedParts } from '../input/store-input.ts'
+import { type GeneratedClients, type Invocation, isInvocation } from './definition.ts'
+import { loadData, refuseLostContent, showData, storeData } from '../input/stored-data.ts'
 
 /** About the time that an operation takes without faults. */
 const NEAR_US = msToUs(10)
 
-/** @param hosts the machine of each client, by its name, which becomes the route of its operations */
-export function drawOperations(
-  { operations: range = [30, 90] }: GeneratorDefinition,
-  shape: WorkloadShape,
-  hosts: ReadonlyMap<string, string>,
-): Arbitrary<readonly OperationDraft[]> {
+export function drawOperations({ operations: range, hosts }: GeneratedClients, shape: WorkloadShape): Arbitrary<readonly OperationDraft[]> {
   const drawn = fc.record({
     route: fc.constantFrom(...hosts.keys()),
     at: fc.nat(shape.chaosUs),
@@ -35,10 +31,25 @@ export function drawOperations(
   })
 }
 
-export const generateOperation = ({ generator }: GeneratorDefinition, id: number, seed: string) =>
-  map(generatePart(evaluate(generator, id, null), seed), value => {
+export function generateOperation({ generator, hosts }: GeneratedClients, name: string, id: number, seed: string) {
+  const client = { name, index: [...hosts.keys()].indexOf(name) }
+  return map(generatePart(typeof generator === 'function' ? generator(id, client) : generator, seed), value => {
     if (!isInvocation(value)) throw new Error(`\`generator\` gave ${shownValue(value)}, and not just { f, value }`)
+    refuseLostContent(value)
     return { value }
   })
+}
+
+/** Generates an operation while the trial runs. Its client gets it in the same form as one from a plan. */
+export const addedOperation = (clients: GeneratedClients, name: string, id: number, seed: number): Invocation =>
+  generateUsable(`an operation of ${name} for ${clients.owner}`, seed, next =>
+    loadData(storeData(generateOperation(clients, name, id, `${next}/${id}`).value.value)),
+  )
+
+export const describeOperation = (operation: PlanOperation & { readonly route: string }): string =>
+  `${operation.route}: ${showData(invocationOf(operation))}`
+
+export const finalLinesOf = (clients: GeneratedClients | undefined): string[] =>
+  (clients?.finalOperations ?? []).map(operation => `finally, every client: ${showData(operation)}`)
 
 export const invocationOf = (operation: PlanOperation): Invocation => storedParts(operation).value as Invocation

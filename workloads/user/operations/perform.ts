@@ -1,122 +1,187 @@
-/** The script of a client with generated operations: it performs them one at a time, and records the history. */
-import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
+/**
+ * Performs the operations of one client, one at a time, and records the history. There are three phases: the operations
+ * of the plan, further ones after the faults until the client has recovered, and the final operations.
+ */
 import { copyValue } from '../../../src/base/copy-value.ts'
 import { isError } from '../../../src/base/kinds.ts'
-import { shownValue } from '../../../src/base/shown-value.ts'
-import { usToMs } from '../../../src/base/time.ts'
+import { type Millis, msToUs, usToMs } from '../../../src/base/time.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
-import type { ClientContext } from '../../contract.ts'
-import { OutsideKey, type ReadonlyOutside } from '../../outside.ts'
+import type { Json } from '../../../src/history/operation.ts'
+import type { ClientContext, OpenOperation } from '../../contract.ts'
+import { lostContentIn } from '../input/stored-data.ts'
 import { isFailedAssertion } from '../scripts/run-check.ts'
-import { callsOf, type ScriptContext } from '../scripts/script-context.ts'
-import { clientNames, type GeneratorDefinition, type Invocation, type Invoke } from './definition.ts'
-import { invocationOf } from './generate.ts'
+import type { GeneratedClients, Invocation } from './definition.ts'
+import { addedOperation, invocationOf } from './generate.ts'
+import { ClientProgress, OPERATION_PROGRESS, type OperationProgress, TESTS_RECOVERY } from './progress.ts'
 
 const WAIT_MS = 50
 const FINAL_ATTEMPTS = 8
-/** Faults may well hit all operations of a function that has fewer. */
-const MIN_ERRORS = 5
+const MAX_BACKOFF_MS = 10_000
+/** Each `info` makes the search for a linearizable order harder, so a long time for recovery gets longer pauses. */
+const SLOW_RETRIES = 6
 /** These errors show a mistake in the code, which an outcome of `info` would hide. */
 const MISTAKES = ['TypeError', 'ReferenceError', 'SyntaxError', 'RangeError', 'TrialError']
 
-/** How far the clients of a trial have come. It outlives their processes, so that no operation is invoked twice. */
-class Progress {
-  readonly invoked = new Set<number>()
-  readonly phases = new Map<string, 'generated' | 'final' | 'done'>()
-  /** By function, the errors of its operations. A function with any definite outcome has null. */
-  readonly errors = new Map<string, string[] | null>()
-  /** The hosts that have made a final `read`. */
-  readonly finalReaders = new Set<string>()
-  failedFinal: string | undefined = undefined
-
-  get isDone(): boolean {
-    return [...this.phases.values()].every(phase => phase === 'done')
-  }
+/** The process in which the user's code runs: a script of a workload, or an instance of a service. */
+export interface ClientProcess {
+  readonly isStopping: boolean
+  sleep(ms: Millis): Promise<void>
+  record(f: string, value: Json): OpenOperation & { readonly index: number }
+  /** @param id of an operation of the plan */
+  invoke(operation: Invocation, isFinal: boolean, id?: number): Promise<Json | void>
 }
 
-export const OPERATION_PROGRESS = new OutsideKey('operation-progress', () => new Progress())
+export class Performer {
+  readonly progress: OperationProgress
+  private readonly client: ClientProgress
+  private readonly clients: GeneratedClients
+  private readonly context: ClientContext
+  /** The operations that became due while the process was down are not listed here, and begin at once. */
+  private readonly dueAt: ReadonlyMap<number, number>
+  private deadline = Infinity
 
-export function performOperations(name: string, definition: GeneratorDefinition, own: ClientContext) {
-  const { env, stop, spec, settleUs } = own
-  const progress = OPERATION_PROGRESS.of(own.outside)
-  const { invoked, phases } = progress
-  for (const one of clientNames(definition)) if (!phases.has(one)) phases.set(one, 'generated')
-  // The operations that became due while the process was down are not listed here, and begin at once.
-  const dueAt = new Map(own.operations.map(({ id, at }) => [id, env.now() + at]))
-  const planned = own.allOperations.filter(({ f, client }) => f === 'request' && client === spec.host)
-  let deadline = Infinity
-  stop.onSettled(() => void (deadline = env.now() + settleUs / 4))
-  return async (context: ScriptContext): Promise<void> => {
+  /** Call this when the process starts, before the client is opened. */
+  constructor(clients: GeneratedClients, context: ClientContext) {
+    const { env, stop, spec, settleUs, operations, allOperations } = context
+    const progress = (this.progress = OPERATION_PROGRESS.of(context.outside))
+    if (progress.clients.length === 0)
+      progress.clients = clientsIn(allOperations, clients)
+    if (operations.some(one => one.f === 'run' && one.recovers)) progress.recoveryUs = msToUs(clients.recoveryMs)
+    this.client = progress.clients.find(({ host }) => host === spec.host)!
+    this.client.pending = { since: progress.healthyUs }
+    this.clients = clients
+    this.context = context
+    this.dueAt = new Map(operations.map(({ id, at }) => [id, env.now() + at]))
+    stop.onSettled(() => void (this.deadline = env.now() + settleUs / 4))
+  }
+
+  async run(process: ClientProcess): Promise<void> {
+    const { client, progress } = this
+    const { stop } = this.context
     const waitFor = async (isReady: () => boolean): Promise<void> => {
-      while (!isReady() && !context.isStopping) await context.sleep(WAIT_MS)
+      while (!isReady() && !process.isStopping) await process.sleep(WAIT_MS)
     }
-    const invoke = await definition.client(context)
-    if (typeof invoke !== 'function')
-      throw new TrialError(
-        'config',
-        `\`client\` of workload '${definition.name}' returned ${shownValue(invoke)}`,
-        'return the async function that performs one operation',
-      )
-    const perform = performer(invoke, context, progress)
-    for (const operation of planned.filter(({ id }) => !invoked.has(id))) {
-      const waitUs = (dueAt.get(operation.id) ?? 0) - env.now()
-      if (waitUs > 0) await context.sleep(usToMs(waitUs))
-      // A slow client leaves out the rest, so that the final operations have time.
-      if (env.now() > deadline) break
-      invoked.add(operation.id)
-      await perform(invocationOf(operation), false)
+    client.pending = undefined
+    await this.performPlanned(process)
+    if (progress.recoveryUs !== undefined) {
+      await waitFor(() => stop.isSettled)
+      await this.recover(process)
     }
-    phases.set(name, 'final')
-    await waitFor(() => stop.isSettled && ![...phases.values()].includes('generated'))
-    for (const operation of definition.finalOperations ?? []) {
-      if (operation.f === 'read') progress.finalReaders.add(spec.host)
-      let error = await perform(operation, true)
-      for (let attempt = 1; error !== undefined && attempt < FINAL_ATTEMPTS && !context.isStopping; attempt++) {
-        await context.sleep(WAIT_MS * 2 ** attempt)
-        error = await perform(operation, true)
-      }
-      if (error !== undefined)
-        progress.failedFinal ??= `the final ${operation.f} of client '${name}' ended with ${error}`
-    }
-    phases.set(name, 'done')
+    if (progress.abandoned.isSettled) return
+    client.phase = 'final'
+    await waitFor(() => stop.isSettled && !progress.hasGeneratedLeft)
+    for (const operation of this.clients.finalOperations) await this.performFinal(process, operation)
+    if (progress.abandoned.isSettled) return
+    client.phase = 'done'
     // The others may still need this process, for example as their leader.
     await waitFor(() => progress.isDone)
   }
-}
 
-/** The function returns the error of an operation whose outcome is unknown, or of a final one that has failed. */
-const performer =
-  (invoke: Invoke<Invocation>, context: ScriptContext, { errors }: Progress) =>
-  async (operation: Invocation, isFinal: boolean): Promise<string | undefined> => {
+  private async performPlanned(process: ClientProcess): Promise<void> {
+    const { env, spec, allOperations } = this.context
+    const { invoked } = this.progress
+    for (const operation of allOperations) {
+      if (operation.f !== 'request' || operation.client !== spec.host || invoked.has(operation.id)) continue
+      const waitUs = (this.dueAt.get(operation.id) ?? 0) - env.now()
+      if (waitUs > 0) await process.sleep(usToMs(waitUs))
+      // A slow client leaves out the rest, so that the final operations have time.
+      if (env.now() > this.deadline || this.client.phase !== 'generated') break
+      invoked.add(operation.id)
+      await this.perform(process, invocationOf(operation), false, operation.id)
+    }
+  }
+
+  /** Each attempt is a new operation, because checkers such as `list-append` rely on values being written once. */
+  private async recover(process: ClientProcess): Promise<void> {
+    const { client, clients, progress } = this
+    const { env, outside, allOperations } = this.context
+    // A further write could hide a lost one from the final reads, so these alone test a client that seems to work.
+    const isUntested = clients.finalOperations.length === 0 && TESTS_RECOVERY.in(outside) && !client.hasRecovered
+    if (client.phase !== 'generated' || (client.indefinite.length === 0 && !isUntested)) return
+    const lastId = allOperations.reduce((last, { id }) => Math.max(last, id), 0)
+    client.hasRecovered = false
+    await this.retry(process, 1, () => {
+      const id = lastId + ++progress.addedOperations
+      return this.perform(process, addedOperation(clients, client.name, id, env.draw('added-operation', id)), false)
+    })
+  }
+
+  private async performFinal(process: ClientProcess, operation: Invocation): Promise<void> {
+    const { client } = this
+    if (this.progress.abandoned.isSettled) return
+    client.hasFinalRead ||= operation.f === 'read'
+    const error = await this.retry(process, FINAL_ATTEMPTS, () => this.perform(process, operation, true))
+    if (error !== undefined)
+      client.failedFinal ??= `the final ${operation.f} of client '${client.name}' ended with ${error}`
+  }
+
+  /** Tries until an attempt succeeds, or has begun after the time for recovery. @returns the last error */
+  private async retry(process: ClientProcess, minAttempts: number, attempt: () => Promise<string | undefined>) {
+    const { client, progress } = this
+    const since = (client.retriesSince ??= progress.healthyUs)
+    for (let attempts = 1; ; attempts++) {
+      const isLast = attempts >= minAttempts && progress.healthyUs - since >= progress.allowedUs
+      const error = await attempt()
+      if (error === undefined) client.retriesSince = undefined
+      if (error === undefined || isLast || process.isStopping || !client.isWorking) return error
+      const longestMs = Math.max(MAX_BACKOFF_MS, Math.round(usToMs(progress.allowedUs) / SLOW_RETRIES))
+      await process.sleep(Math.min(WAIT_MS * 2 ** attempts, longestMs))
+    }
+  }
+
+  /** @returns the error of an operation whose outcome is unknown, or of a final one that has failed */
+  private async perform(process: ClientProcess, operation: Invocation, isFinal: boolean, id?: number) {
+    const { client, progress } = this
+    const { errors } = progress
     const { f, value = null } = operation
-    const recorded = context.record(f, value)
+    const isAfterFaults = this.context.stop.isSettled
+    const recorded = process.record(f, value)
+    const attempt = { f, index: recorded.index }
+    let failure: string | undefined
+    client.indefinite.push(attempt)
+    client.pending = { since: progress.healthyUs, operation: attempt }
     try {
-      const result = await callsOf(context).performGenerated(copyValue(operation), own => invoke(own, { isFinal }))
-      recorded.ok(result === undefined ? value : result)
+      const result = await process.invoke(copyValue(operation), isFinal, id)
+      recorded.ok(result === undefined ? value : checkedResult(f, result))
     } catch (error) {
       const { name, message } = isError(error) ? error : { name: '', message: String(error) }
-      if (name === 'OperationFailed') {
-        recorded.fail(message)
-        if (isFinal) return message
-      } else {
+      if (name !== 'OperationFailed') {
         recorded.info(message)
-        if (MISTAKES.includes(name) || isFailedAssertion(error)) throw error
+        if (isMistake(name, error)) throw error
+        client.activeAt = progress.healthyUs
+        client.indefinite.splice(-1, 1, { ...attempt, error: message })
         if (errors.get(f) !== null) errors.set(f, [...(errors.get(f) ?? []), message])
         return message
       }
+      recorded.fail(message)
+      if (isFinal) failure = message
+    } finally {
+      if (!progress.abandoned.isSettled) client.pending = undefined
     }
-    errors.set(f, null)
-    return undefined
+    client.activeAt = progress.healthyUs
+    client.indefinite = []
+    client.hasRecovered ||= isAfterFaults
+    if (failure === undefined) errors.set(f, null)
+    return failure
   }
+}
 
-/** A history without its final operations, or without any outcome of one function, may hide a violation. */
-export function whyIncomplete(outside: ReadonlyOutside): UnknownReason | undefined {
-  const { phases, failedFinal, errors } = OPERATION_PROGRESS.in(outside)
-  const [stuck] = [...phases].find(([, phase]) => phase !== 'done') ?? []
-  const [f, messages] = [...errors].find(([, all]) => (all?.length ?? 0) >= MIN_ERRORS) ?? []
-  return (
-    coded('client-stuck', stuck && `an operation of client '${stuck}' never ended`) ??
-    coded('final-read-incomplete', failedFinal) ??
-    coded('nothing-checked', f && `every ${f} ended with an error, such as ${messages!.at(-1)}`)
-  )
+/** A stored plan may have fewer clients than the definition, or have them on other machines. */
+const clientsIn = (operations: ClientContext['allOperations'], { hosts }: GeneratedClients): ClientProgress[] =>
+  [...hosts].flatMap(([name, host]) => {
+    const starts = operations.filter(one => one.f === 'run')
+    const start =
+      starts.find(({ script }) => script === name) ??
+      starts.find(({ script, client, recovers }) => client === host && recovers && !hosts.has(script))
+    return start === undefined ? [] : new ClientProgress(name, start.client)
+  })
+
+/** JavaScript's own errors have no `cause`. `fetch` reports a failure of the network as a `TypeError` with one. */
+const isMistake = (name: string, error: unknown): boolean =>
+  (MISTAKES.includes(name) && (error as Error).cause === undefined) || isFailedAssertion(error)
+
+function checkedResult(f: string, result: Json): Json {
+  const lost = lostContentIn(result, 'result')
+  if (lost === undefined) return result
+  throw new TrialError('config', `${f} cannot be recorded: ${lost}`, 'return JSON, such as a list or a plain object')
 }

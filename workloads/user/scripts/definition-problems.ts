@@ -14,12 +14,14 @@ import { checkUnknownFields } from './unknown-fields.ts'
 import type { WorkloadDefinition } from '../define-workload.ts'
 import { isArbitrary } from '../../../src/base/shrinkable.ts'
 import { hasGenerator, clientNames, type GeneratorDefinition, isInvocation } from '../operations/definition.ts'
+import { lostContentIn } from '../input/stored-data.ts'
 
 const NAME = /^[a-z][a-z0-9-]*$/
 /** More machines or partitions than any trial needs; they would take minutes to start. */
 const MAX_PRODUCERS = 1_000
 const MAX_CLIENTS = 50
 const MAX_PARTITIONS = 10_000
+const MAX_RECOVERY_MS = 3_600_000
 const INTERNAL_TOPICS = ['__cluster_metadata', '__consumer_offsets', '__transaction_state', '__share_group_state']
 
 export const isCount = (value: unknown, least: number, most: number): boolean =>
@@ -70,15 +72,7 @@ export function checkDefinition(definition: WorkloadDefinition): readonly string
   )
   checkBrokers(definition, refuse)
   checkRequires(definition, refuse)
-  if (
-    hasGenerator(definition) &&
-    check === undefined &&
-    [definition.checkers ?? []].flat().every(one => one === 'kafka-log')
-  )
-    refuse(
-      'has nothing that checks its operations',
-      "add checkers: [{ name: 'linearizable', model: 'register' }], or a `check`",
-    )
+  if (hasGenerator(definition)) checkOperations(definition, refuse)
   return [...warnings, ...checkCheckers(definition.checkers, [...topics, ...writes], refuse)]
 }
 
@@ -183,17 +177,34 @@ export function checkTopics(
 }
 
 export function checkGenerator(definition: GeneratorDefinition, refuse: Refuse): void {
-  const { generator, client, finalOperations = [], concurrency = 3, operations = [1, 1], clients = {} } = definition
+  const { client, concurrency = 3, recoveryMs = 1, clients = {} } = definition
   const wrong = (field: keyof GeneratorDefinition, hint: string) =>
     refuse(`has ${field}: ${shown(definition[field])}`, hint)
-  if (!isArbitrary(generator) && typeof generator !== 'function')
-    wrong('generator', "give an arbitrary such as fc.constant({ f: 'read', value: null })")
   if (typeof client !== 'function') wrong('client', 'give a function such as context => async operation => { ... }')
-  if (!Array.isArray(finalOperations) || !finalOperations.every(isInvocation))
-    wrong('finalOperations', "give a list such as [{ f: 'read', value: null }]")
   if (!isCount(concurrency, 1, MAX_CLIENTS)) wrong('concurrency', `a whole number from 1 to ${MAX_CLIENTS}`)
-  if (!Array.isArray(operations) || !isCount(operations[0], 1, 1e6) || !isCount(operations[1], operations[0], 1e6))
-    wrong('operations', 'give the least and the most number of operations, such as [30, 90]')
+  if (!isCount(recoveryMs, 1, MAX_RECOVERY_MS)) wrong('recoveryMs', `a whole number from 1 to ${MAX_RECOVERY_MS}`)
   const taken = clientNames(definition).find(name => clients?.[name] !== undefined)
   if (taken !== undefined) refuse(`has '${taken}' in \`clients\`, but \`client\` runs under that name`, 'rename it')
+}
+
+/** Checks the fields that workloads and services with a generator have in common. */
+export function checkOperations(
+  definition: Partial<Pick<GeneratorDefinition, 'generator' | 'finalOperations' | 'operations' | 'checkers' | 'check'>>,
+  refuse: Refuse,
+): void {
+  const { generator, finalOperations = [], operations = [1, 1], checkers = [], check } = definition
+  const wrong = (field: keyof typeof definition, hint: string) => refuse(`has ${field}: ${shown(definition[field])}`, hint)
+  if (!isArbitrary(generator) && typeof generator !== 'function')
+    wrong('generator', "give an arbitrary such as fc.constant({ f: 'read', value: null })")
+  if (!Array.isArray(finalOperations) || !finalOperations.every(isInvocation))
+    wrong('finalOperations', "give a list such as [{ f: 'read', value: null }]")
+  const lost = lostContentIn(finalOperations, 'finalOperations')
+  if (lost !== undefined) refuse(`has an operation that cannot be recorded: ${lost}`, 'use a list or a plain object')
+  if (!Array.isArray(operations) || !isCount(operations[0], 1, 1e6) || !isCount(operations[1], operations[0], 1e6))
+    wrong('operations', 'give the least and the most number of operations, such as [30, 90]')
+  if (check === undefined && [checkers].flat().every(one => one === 'kafka-log'))
+    refuse(
+      'has nothing that checks its operations',
+      "add checkers: [{ name: 'linearizable', model: 'register' }], or a `check`",
+    )
 }

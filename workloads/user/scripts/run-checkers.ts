@@ -33,7 +33,11 @@ import { isPipelineChecker } from './pipeline-checker.ts'
 import { findingsOfCall } from './run-check.ts'
 import { coded, firstReason, reasonIn, reworded, type UnknownReason } from '../../../checkers/verdict.ts'
 import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
-import { OPERATION_PROGRESS } from '../operations/perform.ts'
+import { finalReaders } from '../operations/recovery.ts'
+import { statsOf } from '../../../src/history/operation-stats.ts'
+import type { UserCode } from '../../contract.ts'
+import { sameValue } from '../../../checkers/linearizability/model.ts'
+import { casRegister } from '../../../checkers/linearizability/models/cas-register.ts'
 
 /** The indices of the invocations that `context.record` added. The history does not mark them, to keep its digest. */
 export const RECORDED_INVOCATIONS = new OutsideKey('recorded-invocations', () => new Set<number>())
@@ -57,12 +61,19 @@ export function withoutRecorded(history: Iterable<Operation>, outside: ReadonlyO
   return [...history].filter(concernOf({ concerns: ({ index }) => !recorded.has(index) }))
 }
 
+export function recordedStats(history: History, outside: ReadonlyOutside): Pick<CheckResult, 'stats'> {
+  const recorded = RECORDED_INVOCATIONS.in(outside)
+  const own = history.filter(concernOf({ concerns: ({ index }) => recorded.has(index) }))
+  return recorded.size === 0 ? {} : { stats: statsOf(own.filter(({ process }) => process !== 'nemesis')) }
+}
+
 /** @throws TrialError('config') when a checker has a mistake, or does not understand an operation */
 export async function runCheckers(
   workload: string,
   checkers: readonly WorkloadChecker[],
   history: History,
   outside: ReadonlyOutside,
+  hosts: UserCode['hosts'] = {},
 ): Promise<CheckersVerdict> {
   const recorded = RECORDED_INVOCATIONS.in(outside)
   const verdicts: CheckersVerdict[] = checkers
@@ -83,7 +94,7 @@ export async function runCheckers(
       return isPromise(outcome) ? outcome.then(keepResult) : keepResult(outcome)
     }
     const own = await findingsOfCall(subject, check, isMisfit)
-    const findings = [...own.map(found => withOperations(found, checker)), ...findingsOf(checker, result, operations)]
+    const findings = [...own.map(found => withOperations(found, checker)), ...findingsOf(checker, result, operations, hosts)]
     const why = findings.length > 0 ? reasonIn(result) : whyUnknown(checker, result, operations)
     verdicts.push({ findings, ...reworded(why, reason => `checker '${checker.name}': ${reason}`) })
   }
@@ -95,7 +106,7 @@ export async function runCheckers(
 
 /** `set` checks only the last read of its history, so it gets the reads of each client separately. */
 function forEachFinalRead(checker: NamedChecker | HistoryChecker, outside: ReadonlyOutside) {
-  const hosts = [...OPERATION_PROGRESS.in(outside).finalReaders]
+  const hosts = finalReaders(outside)
   if (checker.name !== 'set' || hasCheck(checker) || hosts.length === 0) return [checker]
   return hosts.map(host => ({
     ...checker,
@@ -112,6 +123,7 @@ const isPromise = (outcome: unknown): outcome is Promise<unknown> =>
 const isMisfit = (error: unknown): boolean => error instanceof TrialError && error.code === 'config'
 
 function run(checker: NamedChecker | HistoryChecker, operations: History, subject: string): unknown {
+  refuseFalseCas(checker, operations, subject)
   try {
     if (hasCheck(checker)) return checker.check(operations, checkContext())
     const budget = checker.name === LINEARIZABLE ? { budget: SEARCH_STEPS } : {}
@@ -125,6 +137,25 @@ function run(checker: NamedChecker | HistoryChecker, operations: History, subjec
         .filter(Boolean)
         .join('; '),
     )
+  }
+}
+
+/** The model takes every `ok` for a swap, so it would report a correct register whose `cas` returns false. */
+function refuseFalseCas(checker: NamedChecker | HistoryChecker, operations: History, subject: string): void {
+  const model = hasCheck(checker) ? (checker as Partial<Checker>).builtInModel?.name : checker.model
+  if (model !== casRegister.name) return
+  const invoked = new Map<Operation['process'], Operation>()
+  for (const one of operations) {
+    if (one.type === 'invoke') invoked.set(one.process, one)
+    if (one.type !== 'ok' || one.f !== 'cas') continue
+    // With keys, the argument is [key, [from, to]]. Without them, [true, false] is the argument of a successful swap.
+    const result = Array.isArray(one.value) && !sameValue(one.value, invoked.get(one.process)!.value) ? one.value[1] : one.value
+    if (result === false)
+      throw new TrialError(
+        'config',
+        `${subject} got a cas that returned false, but a cas that does not match must throw OperationFailed`,
+        "write if (!swapped) throw new OperationFailed('no match'), or with `context.record`, call `fail`",
+      )
   }
 }
 
@@ -153,26 +184,26 @@ function findingsOf(
   checker: NamedChecker | HistoryChecker,
   result: CheckResult | undefined,
   operations: History,
+  hosts: UserCode['hosts'],
 ): ExplainedFinding[] {
   if (result === undefined || result.verdict === 'valid' || result.verdict === 'unknown') return []
   // In JavaScript a user's checker may return a verdict alone, as those of Jepsen do.
   const bad = (Array.isArray(result.findings) ? result.findings : []).filter(one => one?.status === 'bad')
   if (bad.length === 0)
     return [{ anomaly: CHECK_FAILED, title: `Your checker '${checker.name}' returned the verdict ${result.verdict}.` }]
-  const hosts = new Map(operations.map(({ process, node }) => [String(process), node]))
-  const withHosts = (text: string): string =>
-    text.replace(/\bprocess (\d+)\b/gi, (all, process: string) =>
-      hosts.has(process) ? `${all} on ${hosts.get(process)}` : all,
-    )
+  // A client gets a new process number after each `info`, so only its name identifies it.
+  const names = new Map(operations.map(({ process, node = '' }) => [String(process), hosts[node]?.label ?? node]))
+  const withNames = (text: string): string =>
+    text?.replace(/\bprocess (\d+)\b/gi, (all, process: string) => names.get(process) || all)
   return bad.map(({ anomaly, title, contradiction, evidence, steps = [] }: Finding) => ({
     anomaly,
-    title,
-    because: contradiction,
+    title: withNames(title),
+    because: withNames(contradiction),
     evidence,
     explanation: {
       checker: { name: checker.name, isBuiltIn: !hasCheck(checker) || result.checker === LINEARIZABLE },
       steps: steps.map(({ text, operation, isReturn }) => ({
-        text: withHosts(text),
+        text: withNames(text),
         ...(operation !== undefined && { operation }),
         ...(isReturn && { isReturn }),
       })),

@@ -18,7 +18,7 @@ import { CLIENT_SETTINGS, type ClientSettings } from './client-settings.ts'
 import { RECORDED_FUNCTIONS } from './run-checkers.ts'
 import { type ReaderActivity, SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
 import { type ScriptContext, scriptContext, type ScriptSupervisor } from './script-context.ts'
-import { OPERATION_PROGRESS } from '../operations/perform.ts'
+import { OPERATION_PROGRESS } from '../operations/progress.ts'
 
 /** Longer than scripts wait for more records before they finish by themselves. */
 const QUIET_MS = 5_000
@@ -51,7 +51,7 @@ export function* runScript(
   const globals = new ClientGlobals(context)
   const supervisor = new Supervisor(context, surroundings, globals)
   const ended = supervisor.edge.wrap(() =>
-    script(globals.inTransactions(scriptContext(context, supervisor, surroundings.folder))),
+    script(globals.inTransactions(scriptContext(name, context, supervisor, surroundings.folder))),
   )
   context.edge.watch(() => !ended.isSettled && supervisor.isIdle && globals.mayWaitForFile)
   // Completes at the first of three events: the script ends, it only polls without result, or the time is nearly over.
@@ -243,7 +243,7 @@ class Supervisor implements ScriptSupervisor {
   /** Faults may have kept all operations of one kind from succeeding. A checker could then not fail the trial. */
   private get lacksOperations(): boolean {
     const generated = OPERATION_PROGRESS.in(this.context.outside)
-    if (generated.phases.size > 0) return !generated.isDone
+    if (generated.clients.length > 0) return !generated.isDone
     if (!this.surroundings.checksOperations) return false
     const succeeded = [...RECORDED_FUNCTIONS.in(this.context.outside).values()]
     return succeeded.length === 0 || succeeded.includes(false)

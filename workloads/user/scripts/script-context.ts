@@ -38,7 +38,9 @@ import { UserCalls } from './user-calls.ts'
  * again.
  */
 export interface ScriptContext {
-  /** Host name of the script's machine. */
+  /** The name of the client in reports and for the nemesis: its key in `clients`, or `n1`, `n2` and so on. */
+  readonly name: string
+  /** Host name of the script's machine, such as `client-2`. */
   readonly host: string
   /** 0 for the first process on this machine, then 1, 2, ... */
   readonly incarnation: number
@@ -82,7 +84,7 @@ export interface ScriptSupervisor {
   readonly points: ClientPoints | undefined
   /** Creates the promises of the script's clients. */
   readonly edge: ClientContext['edge'] & { sleep(future: Future<void>, env: Env): Promise<void> }
-  /** Called when the script creates a client, begins a transaction of the database or records an operation. */
+  /** Called when the script creates a client, or begins a transaction of the database. */
   acts(): void
   /** Called when the script sends a record to this topic. */
   writes(topic: string): void
@@ -96,8 +98,8 @@ const CALLS = new WeakMap<ScriptContext, UserCalls>()
 export const callsOf = (context: ScriptContext): UserCalls => CALLS.get(context)!
 
 /** @param folder the lines of the script's calls are named by paths that begin there */
-export function scriptContext(context: ClientContext, supervisor: ScriptSupervisor, folder: string): ScriptContext {
-  const { env, spec, topics, recorder, outside } = context
+export function scriptContext(name: string, context: ClientContext, supervisor: ScriptSupervisor, folder: string): ScriptContext {
+  const { env, spec, topics, outside } = context
   const changes = new TopicChanges(context)
   const timeouts = spec.config
   const clientId = spec.host
@@ -110,6 +112,7 @@ export function scriptContext(context: ClientContext, supervisor: ScriptSupervis
     return config
   }
   const script: ScriptContext = {
+    name,
     host: spec.host,
     incarnation: env.incarnation,
     // A copy: scripts may sort or change it, and the topics belong to the plan.
@@ -151,10 +154,8 @@ export function scriptContext(context: ClientContext, supervisor: ScriptSupervis
     },
     wallClock: () => env.wallClock(),
     record(f, value) {
-      supervisor.acts()
-      const operation = recorder.invoke(f, copyValue(value))
-      RECORDED_INVOCATIONS.of(outside).add(operation.index!)
-      return recorded(calls.operation(operation, operation.index!, f), f, RECORDED_FUNCTIONS.of(outside))
+      const { ok, fail, info } = recordOperation(context, calls, f, value)
+      return { ok, fail, info }
     },
   }
   CALLS.set(script, calls)
@@ -216,9 +217,16 @@ function noteTimeouts(settings: ClientSettings, given: Timeouts, usual: Timeouts
 }
 
 /** The history keeps a result as it was, whatever the script does with the object later. */
-function recorded(operation: OpenOperation, f: string, hasSucceeded: Map<string, boolean>): OpenOperation {
+export function recordOperation({ recorder, outside, spec }: ClientContext, calls: UserCalls, f: string, value: Json): OpenOperation & { readonly index: number } {
+  SCRIPT_ACTIVITY.of(outside).acts(spec.host)
+  const open = recorder.invoke(f, copyValue(value))
+  const index = open.index!
+  RECORDED_INVOCATIONS.of(outside).add(index)
+  const operation = calls.operation(open, index, f)
+  const hasSucceeded = RECORDED_FUNCTIONS.of(outside)
   if (!hasSucceeded.has(f)) hasSucceeded.set(f, false)
   return {
+    index,
     ok(result) {
       operation.ok(copyValue(result))
       hasSucceeded.set(f, true)

@@ -14,6 +14,7 @@ import { runCheck } from './run-check.ts'
 import { type CheckersVerdict, runCheckers } from './run-checkers.ts'
 import type { SentRequest } from './sent-request.ts'
 import { SERVICE_CALLS } from './service-calls.ts'
+import type { UserCode } from '../../contract.ts'
 
 interface UserVerdict extends CheckersVerdict {
   /**
@@ -40,10 +41,11 @@ export async function runUserCheckers(
   { name, checkers }: { readonly name: string; readonly checkers?: readonly WorkloadChecker[] },
   history: History,
   outside: Outside,
+  hosts: UserCode['hosts'],
 ): Promise<void> {
   try {
     const ofCheck = userVerdict(outside)
-    const { findings, ...why } = await runCheckers(name, checkers ?? [], history, outside)
+    const { findings, ...why } = await runCheckers(name, checkers ?? [], history, outside, hosts)
     OUTCOME.set(outside, { ...ofCheck, findings: [...findings, ...ofCheck.findings], ...why })
   } catch (error) {
     OUTCOME.set(outside, { error })

@@ -1,0 +1,48 @@
+/** Waits, after the faults, until the clients of a generator have recovered and have made their final operations. */
+import { hasUsedRealResources } from '../../../workloads/user/globals/real-resources.ts'
+import { OPERATION_PROGRESS, TESTS_RECOVERY } from '../../../workloads/user/operations/progress.ts'
+import { CLIENT_SETTINGS } from '../../../workloads/user/scripts/client-settings.ts'
+import { type Micros, msToUs } from '../../base/time.ts'
+import { brokersOf } from '../../config/cluster.ts'
+import { hasClusterRecovered } from '../cluster-health.ts'
+import type { RunningTrial } from '../running-trial.ts'
+
+const STEP_US = msToUs(20)
+
+export const hadFaults = ({ nemesis, simulation }: RunningTrial): boolean =>
+  (nemesis?.fired.length ?? 0) > 0 || simulation.choicesFired.length > 0
+
+/** Says why a client that does not recover may be correct. */
+export function recoveryObstacle({ backend, plan, isPermanentlyDown }: RunningTrial): string | undefined {
+  if (!backend.isDeterministic) return 'a trial on real brokers cannot be repeated'
+  return brokersOf(plan.cluster).some(({ host }) => isPermanentlyDown(host)) ? 'a broker stayed down' : undefined
+}
+
+/** Yields the times up to which the simulation must run. */
+export function* awaitOperations(trial: RunningTrial): Generator<Micros, void, void> {
+  const { simulation, outside, plan, world } = trial
+  const progress = OPERATION_PROGRESS.in(outside)
+  if (progress.recoveryUs === undefined) return
+  const { settleUs } = plan.timing
+  const settings = CLIENT_SETTINGS.of(outside)
+  if (hadFaults(trial) || plan.conditions !== undefined) TESTS_RECOVERY.set(outside, true)
+  let waitedUs = 0
+  while (!progress.isDone && waitedUs - progress.healthyUs < settleUs) {
+    // The other clients must not be told to stop meanwhile, because they may serve the operations.
+    settings.isSlowedBy(STEP_US)
+    waitedUs += STEP_US
+    progress.extraUs = settings.waitedUs - waitedUs
+    yield simulation.now + STEP_US
+    trial.nemesis?.completeCore()
+    if (hasClusterRecovered(trial)) progress.healthyUs += STEP_US
+    // A single call may wait for several timeouts of Kafka's clients, which `settleUs` covers.
+    progress.expire(Math.max(progress.recoveryUs, settleUs) + progress.extraUs, host => world.machine(host).isRunning)
+  }
+  progress.isRecoveryRequired =
+    progress.isDone &&
+    TESTS_RECOVERY.in(outside) &&
+    (recoveryObstacle(trial) ?? settings.whyTooEarly) === undefined &&
+    !hasUsedRealResources(outside)
+  for (const client of progress.clients) if (client.isWorking) client.phase = 'stuck'
+  if (progress.clients.some(({ phase }) => phase !== 'done')) progress.abandoned.complete()
+}

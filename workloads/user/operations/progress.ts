@@ -1,0 +1,97 @@
+/**
+ * Tracks how far the clients of a generator have come. This state outlives their processes, so that no operation is
+ * invoked twice. After the faults, it also decides when the trial stops waiting for a client.
+ */
+import { Future } from '../../../src/base/task.ts'
+import type { Micros } from '../../../src/base/time.ts'
+import { OutsideKey } from '../../outside.ts'
+
+export interface Attempt {
+  readonly f: string
+  /** The index of its invocation in the history. */
+  readonly index: number
+  /** Absent while the operation runs, and if its process has died. */
+  readonly error?: string
+}
+
+/** All times are values of `OperationProgress#healthyUs`. */
+export class ClientProgress {
+  readonly name: string
+  readonly host: string
+  /** The trial has given up on a client that is `stuck` in one call, or is `down` because its process keeps ending. */
+  phase: 'generated' | 'final' | 'done' | 'stuck' | 'down' = 'generated'
+  /** The operations since the last one with a definite outcome. */
+  indefinite: Attempt[] = []
+  /** The call of the user's code that has not returned. It has no operation while the client is being opened. */
+  pending: { readonly since: Micros; readonly operation?: Attempt } | undefined = undefined
+  /** When the client last completed an operation, or waited for other clients. */
+  activeAt: Micros = 0
+  /** When the current series of retries began. */
+  retriesSince: Micros | undefined = undefined
+  /** An operation that was invoked after the faults has had a definite outcome. */
+  hasRecovered = false
+  hasFinalRead = false
+  failedFinal: string | undefined = undefined
+
+  constructor(name: string, host: string) {
+    this.name = name
+    this.host = host
+  }
+
+  get isWorking(): boolean {
+    return this.phase === 'generated' || this.phase === 'final'
+  }
+
+  get isUnrecovered(): boolean {
+    return this.phase === 'down' || (!this.hasRecovered && this.indefinite.length > 0)
+  }
+}
+
+export class OperationProgress {
+  readonly invoked = new Set<number>()
+  clients: readonly ClientProgress[] = []
+  /** By function, the errors of its operations. A function with any definite outcome has null. */
+  readonly errors = new Map<string, string[] | null>()
+  /** The `recoveryMs` of the definition. Plans of version 0.5.0 have no phase of recovery. */
+  recoveryUs: Micros | undefined = undefined
+  /** The time that is added to `recoveryUs` for long timeouts of the clients. */
+  extraUs: Micros = 0
+  /** How long the cluster has been healthy since the faults ended. Only this time counts against a client. */
+  healthyUs: Micros = 0
+  /** The number of operations that were generated for the phase of recovery. */
+  addedOperations = 0
+  /** Completes if the trial has given up on a client, and the others are done. */
+  readonly abandoned = new Future<void>()
+  /** False if something other than the clients may have kept them from recovering. */
+  isRecoveryRequired = false
+  /** Set only if some client has not recovered: whether all do when the plan runs without faults. */
+  recoversWithoutFaults: boolean | undefined = undefined
+
+  get isDone(): boolean {
+    return !this.clients.some(({ isWorking }) => isWorking)
+  }
+
+  get hasGeneratedLeft(): boolean {
+    return this.clients.some(({ phase }) => phase === 'generated')
+  }
+
+  get allowedUs(): Micros {
+    return (this.recoveryUs ?? 0) + this.extraUs
+  }
+
+  /** Gives up on the clients that have completed nothing for `limitUs`. */
+  expire(limitUs: Micros, isRunning: (host: string) => boolean): void {
+    const { healthyUs, hasGeneratedLeft } = this
+    for (const client of this.clients.filter(({ isWorking }) => isWorking)) {
+      if (client.phase === 'final' && hasGeneratedLeft) client.activeAt = healthyUs
+      if (isRunning(client.host) && healthyUs - (client.pending?.since ?? Infinity) > limitUs) client.phase = 'stuck'
+      // A call that began after a backoff or a restart must have had its whole time first.
+      else if (healthyUs - client.activeAt > 2 * limitUs) client.phase = 'down'
+    }
+  }
+}
+
+export const OPERATION_PROGRESS = new OutsideKey('operation-progress', () => new OperationProgress())
+
+/** True in a trial that has had a fault, and in the run without faults with which it is compared. */
+export const TESTS_RECOVERY = new OutsideKey('tests-recovery', () => false)

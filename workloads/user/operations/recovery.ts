@@ -1,0 +1,104 @@
+/** Checks that the clients of a generator have recovered from the faults, and that their history is complete. */
+import type { Note } from '../../../checkers/contract.ts'
+import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
+import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
+import { count, duration, listed } from '../../../src/base/words.ts'
+import type { ControlRuns, FinishedRun } from '../../contract.ts'
+import type { ReadonlyOutside } from '../../outside.ts'
+import type { ExplainedFinding } from '../scripts/finished-trial.ts'
+import { type ClientProgress, OPERATION_PROGRESS, type OperationProgress, TESTS_RECOVERY } from './progress.ts'
+
+/** Faults may well hit all operations of a function that has fewer. */
+const MIN_ERRORS = 5
+
+const hasProblem = ({ phase, isUnrecovered }: ClientProgress): boolean => phase !== 'done' || isUnrecovered
+
+/** A client that also fails without faults may be refusing its input, as an empty queue refuses a dequeue. */
+export async function compareRecovery({ outside, isDrained }: FinishedRun, runs: ControlRuns): Promise<void> {
+  const progress = OPERATION_PROGRESS.in(outside)
+  if (!isDrained || !progress.isRecoveryRequired || !progress.clients.some(hasProblem)) return
+  const control = await runs.withoutFaults(TESTS_RECOVERY.given(true))
+  progress.recoversWithoutFaults = control.isDrained && !OPERATION_PROGRESS.in(control.outside).clients.some(hasProblem)
+}
+
+/** One client among several may stay out for good, as a fenced writer does. The others make the final reads. */
+function excusedClient({ clients, isRecoveryRequired }: OperationProgress): ClientProgress | undefined {
+  const [client, ...others] = clients.filter(hasProblem)
+  const isSingle = clients.length > 1 && others.length === 0 && client?.phase !== 'stuck'
+  return isSingle && isRecoveryRequired ? client : undefined
+}
+
+/** The hosts whose final `read` must be checked. */
+export function finalReaders(outside: ReadonlyOutside): readonly string[] {
+  const progress = OPERATION_PROGRESS.in(outside)
+  return progress.clients.filter(one => one.hasFinalRead && one !== excusedClient(progress)).map(({ host }) => host)
+}
+
+interface RecoveryVerdict {
+  readonly findings: readonly ExplainedFinding[]
+  readonly notes: readonly Note[]
+  readonly incomplete: UnknownReason | undefined
+}
+
+export function recoveryVerdict(outside: ReadonlyOutside): RecoveryVerdict {
+  const progress = OPERATION_PROGRESS.in(outside)
+  const { clients, recoversWithoutFaults } = progress
+  const stuck = clients.find(({ phase }) => phase === 'stuck')
+  const unrecovered = clients.filter(one => one.isUnrecovered && one.phase !== 'stuck')
+  if (recoversWithoutFaults && (stuck !== undefined || unrecovered.length === clients.length))
+    return { findings: [noProgress(progress, stuck)], notes: [], incomplete: whyIncomplete(progress) }
+  const notes = recoversWithoutFaults === undefined || unrecovered.length === 0 ? [] : [warning(progress, unrecovered)]
+  return { findings: [], notes, incomplete: whyIncomplete(progress) }
+}
+
+const lastError = ({ phase, indefinite }: ClientProgress): string =>
+  (phase === 'down' ? undefined : indefinite.at(-1)?.error) ?? 'the process has ended'
+
+function warning(progress: OperationProgress, unrecovered: readonly ClientProgress[]): Note {
+  const text =
+    `${listed(unrecovered.map(({ name }) => name))} got only errors for ${duration(progress.allowedUs)} after the ` +
+    `faults${progress.recoversWithoutFaults ? '' : ', and a run without faults also ends with errors'}. ` +
+    `The last error: ${lastError(unrecovered[0]!)}`
+  return { kind: 'recovery', sink: 'operations', amount: unrecovered.length, text }
+}
+
+function noProgress(progress: OperationProgress, stuck: ClientProgress | undefined): ExplainedFinding {
+  const client = stuck ?? progress.clients[0]!
+  const { name, host, indefinite, pending } = client
+  const waitedUs = progress.healthyUs - (stuck?.pending?.since ?? 0)
+  const call = pending?.operation === undefined ? `The start of ${name}` : `The ${pending.operation.f} of ${name}`
+  const steps = [...new Set([...indefinite.slice(0, 1), ...indefinite.slice(-1)])].map((attempt, at) => {
+    const outcome = attempt === stuck?.pending?.operation ? 'never ends' : `ends with: ${attempt.error ?? 'a crash'}`
+    const after = at === 0 ? '' : `After ${count(indefinite.length - 1, 'error')}, `
+    return { text: `${after}${host} invokes ${attempt.f}, which ${outcome}.`, operation: attempt.index }
+  })
+  return {
+    anomaly: 'no-progress',
+    title: stuck ? `${call} never ended.` : `No client recovered after the faults: ${lastError(client)}`,
+    because:
+      `All faults had ended, and the cluster had been healthy for ${duration(waitedUs)}. Without faults, every ` +
+      'client finishes. If your code needs more time, set `recoveryMs`.',
+    evidence: {
+      client: host,
+      f: (stuck ? pending?.operation : indefinite.at(-1))?.f ?? null,
+      error: stuck ? null : lastError(client),
+      healthyUs: waitedUs,
+    } satisfies EvidenceByAnomaly['no-progress'],
+    explanation: { checker: { name: 'recovery', isBuiltIn: true }, steps },
+  }
+}
+
+/** A history without its final operations, or without any outcome of one function, may hide a violation. */
+function whyIncomplete(progress: OperationProgress): UnknownReason | undefined {
+  const clients = progress.clients.filter(one => !progress.recoversWithoutFaults || one !== excusedClient(progress))
+  const down = clients.find(({ phase }) => phase === 'down')
+  const stuck = clients.find(({ phase }) => phase !== 'done')
+  const call = stuck?.pending !== undefined && stuck.pending.operation === undefined ? 'the start' : 'an operation'
+  const [f, messages] = [...progress.errors].find(([, all]) => (all?.length ?? 0) >= MIN_ERRORS) ?? []
+  return (
+    coded('not-recovered', down && `the process of client '${down.name}' did not stay up`) ??
+    coded('client-stuck', stuck && `${call} of client '${stuck.name}' never ended`) ??
+    coded('final-read-incomplete', clients.find(one => one.failedFinal)?.failedFinal) ??
+    coded('nothing-checked', f && `every ${f} ended with an error, such as ${messages!.at(-1)}`)
+  )
+}
