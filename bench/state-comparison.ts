@@ -3,7 +3,7 @@ import { comparedRows, learnModel } from '../src/service/baseline/sink-model.ts'
 import { Sinks } from '../src/service/definition/sinks.ts'
 import { stateOf } from '../src/service/observation/rows.ts'
 import { sideEffectOfRow } from '../src/service/side-effects.ts'
-import { rowDifferences } from '../src/service/verdict/row-differences.ts'
+import { rowDifferences } from '../src/service/verdict/state/row-differences.ts'
 
 const SINK = 'table ledger'
 const GROWTH = 10

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import type { Scene } from '../../reports/causes/scene.ts'
 import { beganAtEnd } from '../../reports/causes/told-by-finding.ts'
-import { skippedRecord } from '../../src/service/verdict/record-findings.ts'
+import { skippedRecord } from '../../src/service/verdict/ids/record-findings.ts'
 import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
 import { ServiceTrace } from './story/service-trace.ts'
 

@@ -4,9 +4,9 @@ import { type CheckFindingsOptions, type UserFinding } from '../../../workloads/
 import { ClientBugs } from '../traffic/client-libraries.ts'
 import { type ServiceActivity } from '../service-activity.ts'
 import { type ServiceTraffic } from '../traffic/service-traffic.ts'
-import { NEW_GROUP } from './record-findings.ts'
+import { NEW_GROUP } from './ids/record-findings.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
-import { RECOVERY_VERDICT } from './recovery.ts'
+import { RECOVERY_VERDICT } from './progress/recovery.ts'
 import type { Finding } from '../../../checkers/contract.ts'
 
 /** Returns the id of the input record or request. Only findings of the default check have one. */

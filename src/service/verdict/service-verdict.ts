@@ -10,15 +10,15 @@ import {
   type UserFinding,
 } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
-import { findNeverCommits } from './never-commits.ts'
-import { findOffByOne } from './off-by-one.ts'
+import { findNeverCommits } from './progress/never-commits.ts'
+import { findOffByOne } from './progress/off-by-one.ts'
 import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
-import { metConditions } from './met-conditions.ts'
-import { checkKeyOrder, type KeyOrder, OUT_OF_ORDER } from './key-order.ts'
-import { recordSequences } from './ordered-steps.ts'
-import { checkSplitKeys } from './split-keys.ts'
+import { metConditions } from './accounting/met-conditions.ts'
+import { checkKeyOrder, type KeyOrder, OUT_OF_ORDER } from './order/key-order.ts'
+import { recordSequences } from './order/ordered-steps.ts'
+import { checkSplitKeys } from './order/split-keys.ts'
 import type { ServiceBaseline } from '../baseline/baseline.ts'
 import { userVerdict } from '../../../workloads/user/scripts/user-check.ts'
 import { hasSingleRecords } from '../input/generate-entity.ts'
@@ -28,16 +28,16 @@ import { withoutFaults } from '../observation/notes.ts'
 import { COMPARISON } from './comparison.ts'
 import { ownComparison } from './compare-run.ts'
 import { type DefaultVerdict, defaultVerdict } from './default-verdict.ts'
-import { whyNoneAccepted, whyStepsRefused } from './refused-steps.ts'
-import { whyNotRun } from './unknown-reasons.ts'
-import { noProgress, provenStalls } from './no-progress.ts'
+import { whyNoneAccepted, whyStepsRefused } from './accounting/refused-steps.ts'
+import { whyNotRun } from './accounting/unknown-reasons.ts'
+import { noProgress, provenStalls } from './progress/no-progress.ts'
 import { attribution, breachesById } from './attribution.ts'
 import { Sinks } from '../definition/sinks.ts'
 import { orderedFeedsOf } from '../feeds/options.ts'
-import { hasNoVerdictOnLarge, REJECTED_LARGE } from './large-records.ts'
-import { neverStarted } from './never-started.ts'
+import { hasNoVerdictOnLarge, REJECTED_LARGE } from './exceptions/large-records.ts'
+import { neverStarted } from './progress/never-started.ts'
 import { withApiVerdict } from './api-verdict.ts'
-import { withRecovery } from './recovery.ts'
+import { withRecovery } from './progress/recovery.ts'
 import {
   coded,
   type UnknownReason,
@@ -47,7 +47,7 @@ import {
   withReason,
 } from '../../../checkers/verdict.ts'
 import { allowAnomalies } from '../../../checkers/compose.ts'
-import { LOST_DEAD_LETTERS } from './lost-dead-letters.ts'
+import { LOST_DEAD_LETTERS } from './ids/lost-dead-letters.ts'
 
 /**
  * Checks the trial, and makes the verdict unknown in two cases. A request that the simulated cluster does not support

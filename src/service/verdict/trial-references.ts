@@ -6,7 +6,7 @@ import { commitOrder, idsOf, plannedOrder } from '../baseline/commit-order.ts'
 import type { ReferencePace, ReferenceRuns, ReferenceStep } from '../baseline/reference-runs.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
-import type { CheckedStep } from './check-ids.ts'
+import type { CheckedStep } from './ids/check-ids.ts'
 import { baselineFor } from '../baseline/shared-steps.ts'
 
 /** Which steps the final state must show. */

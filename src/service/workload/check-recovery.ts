@@ -27,9 +27,15 @@ import {
   recoveryUnknown,
   type RecoveryVerdict,
   recurringRefusals,
-} from '../verdict/recovery.ts'
-import type { Damage } from '../verdict/allowed-damage.ts'
-import { isSameLag, type Lag, stoppedCommits, uncommittedSteps, unusualLag } from '../verdict/stopped-commits.ts'
+} from '../verdict/progress/recovery.ts'
+import type { Damage } from '../verdict/acceptance/allowed-damage.ts'
+import {
+  isSameLag,
+  type Lag,
+  stoppedCommits,
+  uncommittedSteps,
+  unusualLag,
+} from '../verdict/progress/stopped-commits.ts'
 import {
   MANY_ROUNDS_MS,
   RECOVERY_INPUT,

@@ -19,7 +19,7 @@ import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
 import { FIRST_ID, isStored, type SideEffect, sideEffectOf, SIDE_EFFECTS } from '../side-effects.ts'
 import { BROKEN_IDS, brokenIn } from '../feeds/broken-records.ts'
-import { leaveOverwritten } from '../verdict/key-order.ts'
+import { leaveOverwritten } from '../verdict/order/key-order.ts'
 import { doubtUnplannedAborts } from '../traffic/unplanned-aborts.ts'
 
 export function* drainServices(

@@ -3,7 +3,7 @@
  * a verdict. The description is used for the run's report and replay token.
  */
 import { findingOf } from '../../../workloads/user/scripts/finished-trial.ts'
-import { stallFinding } from '../../service/verdict/no-progress.ts'
+import { stallFinding } from '../../service/verdict/progress/no-progress.ts'
 import { type Candidate, candidatesOf } from './candidates.ts'
 import type { ProcessRun } from './run-processes.ts'
 

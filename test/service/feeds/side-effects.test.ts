@@ -1,6 +1,6 @@
 /** Tests where the ids of records are recognised, and what counts as a change of a seeded row. */
 import { describe, expect, it } from 'vitest'
-import { repetitions } from '../../../src/service/verdict/repeated-updates.ts'
+import { repetitions } from '../../../src/service/verdict/ids/repeated-updates.ts'
 import { type Increment, withoutDecoyPlaces, withoutSeeds } from '../../../src/service/feeds/seeded-rows.ts'
 import { uuidOf } from '../../../src/service/feeds/uuid-of.ts'
 import {

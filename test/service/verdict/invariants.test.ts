@@ -3,8 +3,12 @@ import { expect, it } from 'vitest'
 import type { WithFeeds } from '../../../src/service/feeds/options.ts'
 import type { ObservedStep } from '../../../src/service/observation/observation.ts'
 import type { VariedFeed } from '../../../src/service/variants/variation.ts'
-import { checkSplitKeys } from '../../../src/service/verdict/split-keys.ts'
-import { stoppedCommitsInRealTime, uncommittedSteps, unusualLag } from '../../../src/service/verdict/stopped-commits.ts'
+import { checkSplitKeys } from '../../../src/service/verdict/order/split-keys.ts'
+import {
+  stoppedCommitsInRealTime,
+  uncommittedSteps,
+  unusualLag,
+} from '../../../src/service/verdict/progress/stopped-commits.ts'
 import { limitFor } from '../../../src/trial/users/damage-risks.ts'
 import { idOf, upTo } from './model-service.ts'
 

@@ -5,7 +5,7 @@ import type { WithFeeds } from '../../../src/service/feeds/options.ts'
 import { SENT_REQUESTS } from '../../../src/service/requests/sent-requests.ts'
 import { ROW_WRITES } from '../../../src/service/row-writes.ts'
 import { type SideEffect, SIDE_EFFECTS } from '../../../src/service/side-effects.ts'
-import { checkKeyOrder } from '../../../src/service/verdict/key-order.ts'
+import { checkKeyOrder } from '../../../src/service/verdict/order/key-order.ts'
 import { DRAINED_LOG, type DrainedLog } from '../../../workloads/user/scripts/finished-trial.ts'
 
 /** Records 1 to 3 have one key, and 4 has another. @returns each overtaken record with the one that overtook it */

@@ -3,7 +3,11 @@ import { expect, it } from 'vitest'
 import type { CheckResult } from '../../../checkers/contract.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { resolveService } from '../../../src/service/definition/resolve-service.ts'
-import { hasNoVerdictOnLarge, REJECTS_LARGE, rejectsLarge } from '../../../src/service/verdict/large-records.ts'
+import {
+  hasNoVerdictOnLarge,
+  REJECTS_LARGE,
+  rejectsLarge,
+} from '../../../src/service/verdict/exceptions/large-records.ts'
 import { CONDITIONS } from '../../../workloads/outside.ts'
 
 it.each<[Partial<ServiceOptions>, anomaly: string, isUnknown: boolean]>([

@@ -5,7 +5,7 @@ import type { ResolvedService } from '../../../src/service/definition/resolved-s
 import { BROKEN_IDS } from '../../../src/service/feeds/broken-records.ts'
 import { SENT_WRITES } from '../../../src/service/injection/sent-writes.ts'
 import type { RunObservation } from '../../../src/service/observation/observation.ts'
-import { lostDeadLetters } from '../../../src/service/verdict/lost-dead-letters.ts'
+import { lostDeadLetters } from '../../../src/service/verdict/ids/lost-dead-letters.ts'
 import { AWAITED_POINTS, type Outside } from '../../../workloads/outside.ts'
 
 const [ID, SINK, POINT] = [1_000_001, 'topic dead', 'before Produce dead']

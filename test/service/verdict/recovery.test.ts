@@ -6,7 +6,7 @@ import {
   recurringVerdict,
   lastingRefusals,
   recurringRefusals,
-} from '../../../src/service/verdict/recovery.ts'
+} from '../../../src/service/verdict/progress/recovery.ts'
 
 /** Each word has an instance, or `_` for none, and then `+` if it accepts, `?` if it does nothing, or its refusal. */
 const attempts = (words: string, isRequest = true): Attempt[] =>

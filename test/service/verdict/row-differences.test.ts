@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { StateRow } from '../../../src/service/observation/rows.ts'
-import { rowDifferences } from '../../../src/service/verdict/row-differences.ts'
+import { rowDifferences } from '../../../src/service/verdict/state/row-differences.ts'
 
 const invoice = (number: number, id: number) =>
   ({

@@ -21,7 +21,7 @@ import { type ConditionCase, type ConditionPlan, planConditions } from '../../..
 import { BASIC_FAULTS, type ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
 import type { ServiceDefinition } from '../../../service/definition/definition.ts'
 import { hasSingleRecords } from '../../../service/input/generate-entity.ts'
-import { REJECTED_LARGE } from '../../../service/verdict/large-records.ts'
+import { REJECTED_LARGE } from '../../../service/verdict/exceptions/large-records.ts'
 import { type ConditionResults, type ConditionRun, statedResults } from '../../../plan/conditions/condition-results.ts'
 import { type ProbeRun, type ProbeVerdict, RiskSearch } from '../../../plan/conditions/risk-search.ts'
 import { ADD_RECORDS } from '../batches.ts'

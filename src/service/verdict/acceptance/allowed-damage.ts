@@ -1,0 +1,240 @@
+/**
+ * Measures the damage that a trial tolerates without a finding, such as dead letters, allowed losses and allowed
+ * duplicates. More than the usual amount is reported as a risk. More than the `limits` of the definition is a failure.
+ */
+import { type AllowedDamage, type DamageLimits, USUAL_DAMAGE } from '../../../../checkers/exceptions.ts'
+import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
+import { count, timeSpan } from '../../../base/words.ts'
+import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import { commitOrder, entityOrder } from '../../baseline/commit-order.ts'
+import { missedSinks } from '../../baseline/required-sinks.ts'
+import { baselineFor } from '../../baseline/shared-steps.ts'
+import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
+import { type AccountedStep, accountOfRepeat } from '../accounting/account-for-steps.ts'
+import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
+import type { ServiceComparison, StateResult } from '../comparison.ts'
+import type { CheckedRun } from '../ids/id-findings.ts'
+import type { TrialReferences } from '../trial-references.ts'
+import { compareState } from '../state/compare-state.ts'
+import { stoppedCommitsInRealTime } from '../progress/stopped-commits.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+
+export interface Damage extends AllowedDamage {
+  readonly limit: keyof DamageLimits
+  /** The input record or request that the report uses as its example. */
+  readonly step: Pick<ObservedStep, 'id' | 'record'> | undefined
+}
+
+/** Returns the ids of the valid steps that the trial has dead-lettered: a run without faults does not reject them. */
+export async function goodDeadLetters(
+  references: TrialReferences,
+  { baseline, exceptions: { lateDeadLetters = {} } }: ServiceComparison,
+  sinks: Sinks,
+) {
+  const { trial, selection, runs } = references
+  const deadIn = (run: RunObservation, exceptions = {}) =>
+    checkIds(run, { baseline, exceptions }, sinks).filter(({ outcome }) => outcome === 'dead-lettered')
+  const dead = deadIn(trial, { lateDeadLetters })
+  if (dead.length === 0) return []
+  // A sample that is only rejected because it came too early is a good record.
+  const orderOf = dead.some(({ entity }) => entity !== undefined) ? entityOrder : commitOrder
+  const reference =
+    baselineFor(dead, await runs.baseline()) ?? (await references.quick(orderOf(selection.possible, trial.writes)))
+  const rejected = new Set(deadIn(reference).map(({ id }) => id))
+  return dead.flatMap(({ id }) => (rejected.has(id) ? [] : id))
+}
+
+/**
+ * Returns, for each loss that `allowed` accepts, the ids of the steps that wrote the row. It compares again as if no
+ * loss were allowed, so that another order or a batch is not mistaken for a loss.
+ */
+export async function findAllowedLosses(references: TrialReferences, sinks: Sinks, definition: ResolvedService) {
+  const options = { confirms: true, acceptsLoss: false }
+  const { differences, unknown } = await compareState(references, sinks, definition, options)
+  // The exceptions for entities cover other orders and failed steps, so only the allowed loss lets this trial pass.
+  const isBeyondExceptions = unknown?.code === 'order-unknown' || unknown?.code === 'indeterminate-step'
+  if (differences.length === 0 && isBeyondExceptions && references.trial.steps.some(one => one.isUnnamed)) return [[]]
+  return differences
+    .filter(({ difference, drift }) => difference === 'missing' || (difference !== 'repeated' && drift !== 'surplus'))
+    .map(({ writers }) => writers.map(({ id }) => id))
+}
+
+const isRejected = ({ request, isAcknowledged }: ObservedStep): boolean =>
+  !isAcknowledged && (request?.response?.status ?? 500) < 500
+
+const hasBegun = ({ id, results, source }: CheckedStep, { required }: ServiceBaseline, state?: StateResult): boolean =>
+  state?.begun?.includes(id) === true || required.some(({ group, sink }) => group === source && results.has(sink))
+
+/**
+ * Returns the ids of the requests that took effect although they got a 4xx. Two cases are correct and left out: a
+ * service may store an invalid request that it also rejects without faults, and it may reject the repeat of a request
+ * that it has handled.
+ */
+export async function wrongRejections(
+  references: TrialReferences,
+  steps: readonly CheckedStep[],
+  baseline: ServiceBaseline,
+  state: StateResult,
+): Promise<readonly number[]> {
+  const { trial, selection, runs } = references
+  const rejected = steps.filter(
+    one => one.checks === 'all' && isRejected(one) && one.repeatedBy === undefined && hasBegun(one, baseline, state),
+  )
+  if (rejected.length === 0) return []
+  const ids = new Set([...selection.effective, ...rejected].map(({ id }) => id))
+  const sent = selection.possible.filter(({ id }) => ids.has(id))
+  const reference =
+    baselineFor(rejected, await runs.baseline()) ?? (await references.quick(commitOrder(sent, trial.writes)))
+  const accepted = new Set(reference.steps.flatMap(({ id, isAcknowledged }) => (isAcknowledged ? id : [])))
+  return rejected.flatMap(({ id }) => (accepted.has(id) ? id : []))
+}
+
+function ofSteps(
+  limit: keyof DamageLimits,
+  steps: readonly AccountedStep[],
+  happened: (first: AccountedStep) => string,
+): readonly Damage[] {
+  const [step] = steps
+  if (step === undefined) return []
+  const subject = count(steps.length, step.request === undefined ? 'record' : 'request')
+  return [{ limit, amount: steps.length, step, text: `${subject}, such as ${step.id}, ${happened(step)}` }]
+}
+
+/**
+ * Counts the losses that `allowed` accepts. A row that several steps write, such as a total, does not show which of
+ * them it lacks, so it counts as one lost step.
+ */
+function lostSteps(steps: readonly AccountedStep[], { allowedLosses = [] }: ServiceComparison): readonly Damage[] {
+  const byIds = steps.filter(({ account }) => account === 'allowed-loss')
+  const counted = new Set(byIds.map(({ id }) => id))
+  let further = 0
+  for (const writers of allowedLosses.toSorted((a, b) => a.length - b.length)) {
+    if (writers.length === 0 ? counted.size + further > 0 : writers.some(id => counted.has(id))) continue
+    for (const id of writers) counted.add(id)
+    further++
+  }
+  if (further === 0) return ofSteps('lostRecords', byIds, () => 'lacked a result, which `allowed` accepts')
+  const amount = byIds.length + further
+  const step = byIds[0] ?? steps.find(({ id }) => counted.has(id))
+  const text = `the final state lacks a result of at least ${count(amount, 'step')}, which \`allowed\` accepts`
+  return [{ limit: 'lostRecords', amount, step, text }]
+}
+
+const inMinutes = (ms: number): string => timeSpan(Math.round(Math.abs(ms) / 60_000) * 60_000)
+
+function shiftedTimes(steps: readonly AccountedStep[], { state }: ServiceComparison): readonly Damage[] {
+  const all = state?.shiftedTimes ?? []
+  return all.slice(0, 1).map(({ sink, ids, laterMs }) => ({
+    limit: 'shiftedTimes',
+    amount: all.length,
+    step: steps.find(({ id }) => ids.includes(id)),
+    text:
+      `${count(all.length, 'time')} had moved: one in ${withoutCredentials(sink)} is ` +
+      `${inMinutes(laterMs)} ${laterMs > 0 ? 'later' : 'earlier'} than without faults`,
+  }))
+}
+
+function mostCopies(checked: CheckedRun, { state }: ServiceComparison): readonly Damage[] {
+  const all = checked.steps.flatMap(step =>
+    step.repeats
+      .filter(repeat => ['allowed-repeat', 'equal-copy'].includes(accountOfRepeat(repeat, checked)))
+      .map(({ sink, effects: { length }, expected }): Damage => {
+        const text = `the id ${step.id} is ${length} times in ${withoutCredentials(sink)}`
+        return { limit: 'copies', amount: length - expected, step, text }
+      }),
+  )
+  for (const { sink, entity, amount } of state?.copies ?? []) {
+    // A repeat that the sink does not accept is a finding already.
+    if (state!.differences.some(({ place }) => place === sink)) continue
+    const text = `a step of the entity ${entity} is ${amount + 1} times in ${withoutCredentials(sink)}`
+    all.push({ limit: 'copies', amount, step: undefined, text })
+  }
+  return all.sort((a, b) => b.amount - a.amount).slice(0, 1)
+}
+
+function largestRewind({ backwardCommits = [], steps }: RunObservation): readonly Damage[] {
+  const all = backwardCommits.map(({ group, partition, from, to }): Damage => ({
+    limit: 'rewoundOffsets',
+    amount: from - to,
+    step: steps.find(({ record }) => record?.offset === to && `${record.topic}-${record.partition}` === partition),
+    text: `the committed offset of group ${group} in ${partition} moved from ${from} back to ${to}`,
+  }))
+  return all.sort((a, b) => b.amount - a.amount).slice(0, 1)
+}
+
+function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
+  const lacks = (step: AccountedStep) => missedSinks(checked.baseline.required, step).map(withoutCredentials)
+  const having = (...accounts: AccountedStep['account'][]) => steps.filter(({ account }) => accounts.includes(account))
+  const isPartial = (step: AccountedStep): boolean =>
+    isRejected(step)
+      ? comparison.wrongRejections?.includes(step.id) === true
+      : ['refused', 'no-response'].includes(step.account) &&
+        hasBegun(step, checked.baseline, comparison.state) &&
+        lacks(step).length > 0
+  const dead = steps.filter(({ id, deadLetters }) => deadLetters.length > 0 && comparison.goodDeadLetters?.includes(id))
+  // The summary counts a step as dead-lettered only if it lacks a required result, so its number may be smaller.
+  const excused = having('dead-letter', 'guessed-dead-letter')
+  const others = dead.filter(step => !excused.includes(step)).length
+  const ofOthers = others === 0 ? '' : ` (${others} of them also took effect, or needed no result)`
+  const mismatches = new Map(comparison.state?.mismatches?.map(({ id, columns }) => [id, columns]))
+  return [
+    ...ofSteps(
+      'deadLetters',
+      dead,
+      ({ deadLetters }) =>
+        `ended in ${withoutCredentials(deadLetters[0]!)} only because of faults or conditions${ofOthers}`,
+    ),
+    ...ofSteps(
+      'partialDeadLetters',
+      dead.filter(({ id }) => comparison.state?.begun?.includes(id)),
+      ({ deadLetters }) =>
+        `changed the state without leaving an id, and then ended in ${withoutCredentials(deadLetters[0]!)}`,
+    ),
+    ...lostSteps(steps, comparison),
+    ...ofSteps(
+      'skippedRecords',
+      having('before-first-fetch').filter(one => one.resetTo === undefined && one.deliveries.length === 0),
+      ({ source }) => `stayed unread, because the service began to read ${source} at a later offset`,
+    ),
+    ...ofSteps('partialRequests', steps.filter(isPartial), one =>
+      lacks(one).length > 0
+        ? `got no 2xx, and took effect only in part: ${lacks(one)[0]} lacks it`
+        : `got ${one.request!.response!.status}, but took effect`,
+    ),
+    ...ofSteps(
+      'mismatchedValues',
+      steps.filter(({ id }) => mismatches.has(id)),
+      ({ id }) => {
+        const columns = mismatches.get(id)!.map(({ sink, column }) => `${column} of ${withoutCredentials(sink)}`)
+        return `had different values in ${columns.join(' and ')}, which are equal without faults`
+      },
+    ),
+    ...shiftedTimes(steps, comparison),
+    ...mostCopies(checked, comparison),
+  ]
+}
+
+export function findDamage(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
+  const { limits, defaultCheck } = checked.definition
+  const ofDefault = defaultCheck ? damageOfSteps(steps, checked, comparison) : []
+  return checkDamage([...ofDefault, ...largestRewind(checked.run), ...stoppedCommitsInRealTime(checked.run)], limits)
+}
+
+export function checkDamage(all: readonly Damage[], limits: DamageLimits = {}) {
+  const risks = all.filter(({ limit, amount }) => limits[limit] === undefined && amount > USUAL_DAMAGE[limit])
+  const findings = all
+    .filter(({ limit, amount }) => amount > (limits[limit] ?? Infinity))
+    .map(({ limit, amount, text, step }): UserFinding => {
+      const { record } = step ?? {}
+      const position = record && { topic: record.topic, partition: record.partition, offset: record.offset }
+      return {
+        anomaly: 'limit-exceeded',
+        title: `${text[0]!.toUpperCase()}${text.slice(1)}.`,
+        because: `\`limits.${limit}\` allows ${limits[limit]} in a trial.`,
+        evidence: { limit, amount, ...(step && { id: step.id }), ...position },
+        records: position ? [position] : [],
+      }
+    })
+  return { findings, risks: risks.map(({ step: _, ...risk }): AllowedDamage => risk) }
+}

@@ -1,0 +1,77 @@
+/**
+ * Decides whether the output records that a service has repeated for one input are harmless copies: equal in content,
+ * and not overwriting a newer value of their key. A sink with `delivery: 'at-least-once'` accepts only such repeats.
+ */
+import { groupBy } from '../../../base/group-by.ts'
+import { type Sink, isWithin } from '../../definition/sinks.ts'
+import type { RunObservation, ObservedStep } from '../../observation/observation.ts'
+import { cellsWithout, contentOf, cellsOf, inputFields } from '../../observation/rows.ts'
+import type { SideEffect } from '../../side-effects.ts'
+import { ClockTimes } from '../../baseline/clock-times.ts'
+import { shortList } from '../../../base/short-list.ts'
+
+interface RepeatedRecords {
+  readonly effects: readonly SideEffect[]
+  readonly expected: number
+}
+
+/** A time in whole seconds may lie before the start of the run. */
+const ROUNDING_MS = 1_000
+
+export const acceptsCopies = (records: RepeatedRecords, sink: Sink, run: Pick<RunObservation, 'effects'>): boolean =>
+  sink.delivery === 'at-least-once' && whyNotCopies(records, sink, run) === undefined
+
+/** @returns a sentence, or undefined if each record beyond the expected number is a harmless copy */
+export function whyNotCopies(
+  { effects, expected }: RepeatedRecords,
+  { kind, ignore }: Sink,
+  run: Pick<RunObservation, 'effects'>,
+): string | undefined {
+  if (kind !== 'topic' || effects.some(({ fields }) => fields === undefined)) return 'The records cannot be compared.'
+  const groups = [...groupBy(effects, effect => contentOf(effect, ignore)).values()]
+  if (groups.length > expected)
+    return `The records are not copies, because they differ in ${shortList(differingFields(effects, ignore))}.`
+  return groups.some(([first, copy]) => copy !== undefined && replacesNewer(first!, ignore, run.effects))
+    ? 'A copy came after a newer record of its key, so compaction keeps the stale value.'
+    : undefined
+}
+
+/**
+ * Returns the fields in which the records differ because each has a new time. A key or a value of the input is none.
+ */
+export function differingTimes(
+  records: readonly SideEffect[],
+  step: ObservedStep,
+  { ignore }: Sink,
+  { clocks = [] }: Pick<RunObservation, 'clocks'>,
+): readonly string[] {
+  const [clock, input] = [new ClockTimes(...clocks), inputFields(step)]
+  // A random number may look like a time, so a number must lie within the run.
+  const isTime = (cell: string): boolean =>
+    Number.isNaN(Number(cell))
+      ? !Number.isNaN(clock.read(cell))
+      : [0, ROUNDING_MS].some(ms => clock.isNow(clock.read(cell) + ms))
+  const all = records.map(cellsOf)
+  return differingFields(records, ignore).filter(
+    field =>
+      !isWithin(field, 'key') &&
+      all.map(cells => cells.get(field) ?? '').every(cell => isTime(cell) && !input.includes(cell)),
+  )
+}
+
+export function differingFields(records: readonly SideEffect[], ignore: readonly string[]): readonly string[] {
+  const all = records.map(record => cellsWithout(record, ignore))
+  return [...new Set(all.flatMap(cells => [...cells.keys()]))].filter(field =>
+    all.some(cells => cells.get(field) !== all[0]!.get(field)),
+  )
+}
+
+/** In a compacted topic, the records A, B, A of one key leave a stale value, but A, B, A, B do not. */
+function replacesNewer(record: SideEffect, ignore: readonly string[], all: readonly SideEffect[]): boolean {
+  if (record.replaces === undefined) return false
+  const own = contentOf(record, ignore)
+  const ofKey = all
+    .filter(({ place, replaces }) => place === record.place && replaces === record.replaces)
+    .map(one => contentOf(one, ignore))
+  return ofKey.at(-1) === own && [...new Set(ofKey)].at(-1) !== own
+}

@@ -1,0 +1,57 @@
+/** Finds HTTP routes on which the service has accepted no request. The trial has not tested them, so it is unknown. */
+import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
+import { isAccepted, routeNames } from '../../requests/http-messages.ts'
+import { sentRequests, STEP_OUTCOMES, type StepOutcome } from '../../requests/sent-requests.ts'
+import { LOAD_BALANCER } from '../../requests/load-balancer.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import { shortened } from '../../../base/shortened.ts'
+
+const MAX_SHOWN = 300
+/** Faults may well hit all requests of a route that has fewer requests than this. */
+const MIN_REQUESTS = 5
+
+const statusOf = ({ outcome }: StepOutcome): number | undefined =>
+  typeof outcome === 'string' ? undefined : outcome.status
+
+/**
+ * Returns why a step of `entities` was never tested. An entity's steps stop at the first request that is not accepted,
+ * so if all entities stop there, their later steps never ran.
+ * @param hadFaults if false, no fault can explain a missing response or a 5xx
+ */
+export function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): string | undefined {
+  const all = STEP_OUTCOMES.in(outside)
+  const isAnyAccepted = all.some(step => isAccepted(statusOf(step)))
+  for (const route of new Set(all.map(step => step.route))) {
+    const own = all.filter(step => step.route === route)
+    const refusal = own.find(step => (statusOf(step) ?? 500) < 500)
+    if (own.some(step => isAccepted(statusOf(step))) || refusal?.isChecked === false) continue
+    if (refusal === undefined && hadFaults && isAnyAccepted && own.length < MIN_REQUESTS) continue
+    const { outcome } = refusal ?? own.at(-1)!
+    const got = typeof outcome === 'string' ? `no response (${outcome})` : `${outcome.status} ${outcome.body}`
+    return `no step ${route} was accepted; one got ${shortened(got.replace(/\s+/g, ' ').trim(), MAX_SHOWN)}`
+  }
+  return undefined
+}
+
+/** Returns why the trial has not tested a route of `requests`, or undefined if it has tested all of them. */
+export function whyNoneAccepted({ name, requests = [] }: ResolvedService, outside: ReadonlyOutside) {
+  const [sent, names] = [sentRequests(outside), routeNames(requests)]
+  const checked = requests.flatMap((request, at) =>
+    request.checked === false ? [] : { ...request, route: names[at]! },
+  )
+  for (const { route, service = name, port } of checked) {
+    const own = sent.filter(request => request.route === route)
+    const ports = [...(LOAD_BALANCER.in(outside).ports.get(service) ?? [])]
+    if (ports.length === 0) return `no request was sent, since ${service} never listened for HTTP`
+    if (port !== undefined && !ports.includes(port))
+      return `no request was sent, since ${service} listened at port ${ports.join(', ')}, not at ${port}`
+    // Shrinking may have removed the requests of a route.
+    if (own.some(({ response }) => isAccepted(response?.status)) || (own.length === 0 && sent.length > 0)) continue
+    const last = own.findLast(({ response }) => response !== undefined) ?? own.at(-1)
+    if (last === undefined) return `no request was sent, since no instance of ${service} was up`
+    const body = last.response && shortened(last.response.body.replace(/\s+/g, ' ').trim(), MAX_SHOWN)
+    const got = last.response ? `${last.response.status}${body ? `: ${body}` : ''}` : `no response (${last.error})`
+    return `no request ${route} was accepted; the last one got ${got}`
+  }
+  return undefined
+}

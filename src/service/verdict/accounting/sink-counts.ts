@@ -1,0 +1,143 @@
+/**
+ * Computes the counts and warnings that accompany a verdict: how many steps (input records and requests) have reached
+ * each sink, why the others have not, and which sinks the trial could not check.
+ */
+import type { Note, PlaceCounts } from '../../../../checkers/contract.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import { sinkName } from '../../../base/sink-name.ts'
+import { hostOf, isOwnTopic } from '../../definition/sinks.ts'
+import type { Absence } from './absences.ts'
+import type { StateResult } from '../comparison.ts'
+import type { CheckedRun } from '../ids/id-findings.ts'
+import { acceptingLine, differenceText } from '../state/state-findings.ts'
+import { count } from '../../../base/words.ts'
+
+/** HTTP calls are counted by their host, because paths may differ for each record. */
+export function countSinks(
+  { definition, run, steps, baseline, sinks }: CheckedRun,
+  absences: readonly Absence[],
+): PlaceCounts {
+  const required = steps.filter(({ isRequired }) => isRequired)
+  const expected = absences.filter(({ reason }) => reason !== 'not-expected')
+  const reasons = new Map(expected.map(({ id, sink, reason }) => [`${id} ${hostOf(sink)}`, reason]))
+  const demanded = new Set(
+    [...baseline.required, ...(baseline.requiredTopics ?? []), ...expected].map(({ sink }) => hostOf(sink)),
+  )
+  const reached = new Map(required.map(step => [step, new Set(step.reached.map(hostOf))]))
+  const written = definition.writes.map(({ name }) => sinkName('topic', name))
+  const all = new Set([...written, ...demanded, ...[...reached.values()].flatMap(own => [...own])])
+  const places = [...all].sort().map(place => {
+    const others = required.filter(step => !reached.get(step)!.has(place))
+    const byReason = groupBy(others, ({ id }) => reasons.get(`${id} ${place}`) ?? 'not-expected')
+    const absent = [...byReason].map(([reason, { length }]) => [reason, length])
+    const { role, entry } = sinks.of(place)
+    return {
+      place,
+      reached: required.length - others.length,
+      isRequired: demanded.has(place),
+      ...(role !== 'result' && entry !== undefined && { role }),
+      ...(demanded.has(place) && others.length > 0 && { absent: Object.fromEntries(absent) }),
+    }
+  })
+  const hasRequests = (definition.requests ?? []).length > 0 || steps.some(({ request }) => request)
+  const requests = required.filter(({ request }) => request).length
+  const allowed = Object.entries(definition.sinks).flatMap(([name, entry]) =>
+    entry.allowed?.length ? [[name, entry.allowed]] : [],
+  )
+  const filled = new Set([...written, ...run.writes.map(({ sink }) => sink)])
+  const unfed = (run.subscribedTopics ?? []).filter(
+    topic =>
+      !isOwnTopic(topic, run.groups ?? []) &&
+      !filled.has(sinkName('topic', topic)) &&
+      !definition.feeds.some(({ name }) => name === topic),
+  )
+  return {
+    ...(unfed.length > 0 && { unfed }),
+    records: required.length,
+    places,
+    ...(hasRequests && { requests }),
+    ...(allowed.length > 0 && { allowed: Object.fromEntries(allowed) }),
+  }
+}
+
+const MAX_NAMED_RECORDS = 5
+
+/**
+ * Warns of lost records that the user's `check` has passed, since a check that forgets to return or to assert passes
+ * everything. There is no warning for a service whose results never contain ids.
+ */
+export function ownCheckWarnings({ definition, run, steps }: CheckedRun): readonly Note[] {
+  const lost = steps.filter(({ outcome, hasResult }) => outcome === 'lost' && !hasResult).map(({ id }) => id)
+  const keepsIds =
+    steps.some(({ results, deadLetters }) => results.size + deadLetters.length > 0) || run.writes.length === 0
+  if (definition.check === undefined || lost.length === 0 || !keepsIds) return []
+  const text =
+    `No result has the id of ${count(lost.length, 'record')}, ` +
+    `such as ${lost.slice(0, MAX_NAMED_RECORDS).join(', ')}. ` +
+    'Your `check` replaces the default check. Set `defaultCheck: true` to fail on this.'
+  return [{ kind: 'sink', amount: lost.length, text }]
+}
+
+export function sinkWarnings(checked: CheckedRun, state: StateResult | undefined): readonly Note[] {
+  return checked.sinks.areDeclared
+    ? [...unmatchedEntries(checked), ...uncheckedReaders(checked), ...timeWarnings(checked, state)]
+    : withoutSinks(checked, state)
+}
+
+function timeWarnings({ sinks }: CheckedRun, state: StateResult | undefined): readonly Note[] {
+  return [...groupBy(state?.times ?? [], ({ place }) => place)].map(([sink, differences]) => {
+    const entry = sinks.line(sink, { ignore: differences.flatMap(({ values }) => values.map(({ column }) => column)) })
+    const text =
+      `${differenceText(differences[0]!)}. Add \`strict: true\` to fail on this, ` +
+      `or \`sinks: { ${entry} }\` if it is intended.`
+    return { kind: 'state', sink, amount: differences.length, text }
+  })
+}
+
+function uncheckedReaders({ run, baseline }: CheckedRun): readonly Note[] {
+  const results = [...new Set(Object.values(baseline.usedBy).flat())]
+  if (!results.every(sink => run.intermediate.has(sink))) return []
+  return results.map(sink => ({
+    kind: 'sink',
+    sink,
+    amount: 0,
+    text: `The writes to ${sink} were checked, but not what its reader does: it has no result that the trial can see.`,
+  }))
+}
+
+/** Warns of entries of `sinks` that match nothing, because a misspelled sink would otherwise seem to be checked. */
+function unmatchedEntries({ definition, run, baseline, sinks }: CheckedRun): readonly Note[] {
+  const seen = [...baseline.used, ...run.state.map(({ place }) => place), ...run.writes.map(({ sink }) => sink)]
+  const matched = new Set([...new Set(seen)].flatMap(sink => [sinks.of(sink).entry, hostOf(sink)]))
+  return Object.keys(definition.sinks)
+    .filter(entry => !matched.has(entry) && sinks.of(entry).role === 'result')
+    .map(sink => ({
+      kind: 'sink',
+      sink,
+      amount: 0,
+      text:
+        `\`sinks\` lists ${sink} as a result, but the baseline writes nothing there. ` +
+        'Check its name, its role and the input.',
+    }))
+}
+
+function withoutSinks({ steps, baseline: { problem }, sinks }: CheckedRun, state: StateResult | undefined): Note[] {
+  const excused = steps.filter(({ outcome }) => outcome === 'dead-lettered')
+  const notes = [...groupBy(excused, ({ deadLetters }) => deadLetters[0]!)].map(([sink, { length }]): Note => {
+    const text =
+      `${sink} was taken for a dead-letter sink, so its records needed no result. If it is one, add ` +
+      `\`sinks: { ${sinks.line(sink, { role: 'dead-letter' })} }\`. If not, add \`strict: true\`.`
+    return { kind: 'dead-letter', sink, amount: length, text }
+  })
+  for (const [sink, differences] of groupBy(state?.differences ?? [], ({ place }) => place)) {
+    const entry = acceptingLine(sink, state!, sinks)
+    const text =
+      `${differenceText(differences[0]!)}. Add \`strict: true\` to fail on this` +
+      (entry === '' ? '.' : `, or \`sinks: { ${entry} }\` if it is intended.`)
+    notes.push({ kind: 'state', sink, amount: differences.length, text })
+  }
+  if (state?.unknown !== undefined)
+    notes.push({ kind: 'sink', amount: 0, text: `The state could not be checked: ${state.unknown.text}.` })
+  if (problem?.isCertain === false) notes.push({ kind: 'sink', sink: problem.sink, amount: 0, text: problem.text })
+  return notes
+}

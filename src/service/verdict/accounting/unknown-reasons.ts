@@ -1,0 +1,122 @@
+/** Gives the reasons for an unknown verdict: a trial of a service has run to its end, but has proved nothing. */
+import { count } from '../../../base/words.ts'
+import { resultTopicsOf } from '../../definition/sinks.ts'
+import { storesOf } from '../../definition/stores.ts'
+import { sinkName } from '../../../base/sink-name.ts'
+import type { ServiceActivity } from '../../service-activity.ts'
+import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
+import type { StateResult } from '../comparison.ts'
+import type { CheckedRun } from '../ids/id-findings.ts'
+import { undeclaredNote } from '../ids/record-findings.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import { coded, type UnknownReason, type UnknownVerdict } from '../../../../checkers/verdict.ts'
+
+/**
+ * Returns why the services did not get to do their work, in which case no finding counts.
+ * @param noneAccepted why no request was accepted; only given for a service without feeds
+ */
+export function whyNotRun(
+  run: RunObservation,
+  baseline: ServiceBaseline,
+  { traffic, activity }: { readonly traffic: ServiceTraffic; readonly activity: ServiceActivity },
+  noneAccepted: UnknownReason | undefined,
+): UnknownVerdict | undefined {
+  const { refusal, failedPrograms } = activity
+  const worksWithoutFaults = Object.keys(baseline.usedBy).length > 0
+  if (refusal !== undefined)
+    return { ...coded('unsupported', refusal), ...(!run.gotInput && !worksWithoutFaults && { isHopeless: true }) }
+  if (!run.gotInput) {
+    const start =
+      !baseline.gotInput && failedPrograms.length > 0 ? `${failedPrograms.join(' and ')} cannot start, so ` : ''
+    const reason =
+      noneAccepted === undefined
+        ? `${start}no service ever got a record: ${beganLate(traffic)}${run.lastOutput}`
+        : `${start}${noneAccepted.reason}; ${run.lastOutput}`
+    const why = coded(start === '' ? (noneAccepted?.reasonCode ?? 'no-input') : 'start-failed', reason)
+    return baseline.gotInput ? why : { ...why, isHopeless: true }
+  }
+  if (traffic.wasCutShort)
+    return coded('still-writing', 'side effects were still coming when the time of the trial was over')
+  return undefined
+}
+
+/** Returns a hint, with a trailing space, if consumers began at the end of a topic, as many clients do by default. */
+const beganLate = ({ beginnings, shapes }: ServiceTraffic): string =>
+  [...beginnings].some(([partition, offset]) => offset > shapes.startOf(partition))
+    ? 'they began to read at the end of the topics, after all records (see `trial explain begins-at-end`); '
+    : ''
+
+/**
+ * Returns why neither ids nor values could be checked, in which case no finding counts.
+ * @param waitsForLateWork false in plans of the first releases
+ */
+export function whyNothingChecked(checked: CheckedRun, state: StateResult | undefined, waitsForLateWork: boolean) {
+  const { definition, run, steps, baseline, sinks } = checked
+  const end = `At the end, ${run.lastOutput}`
+  // The calls of an API are checked by their responses. Shrinking may have removed all other input.
+  if (run.calls?.length && (!definition.defaultCheck || steps.every(({ checks }) => checks === 'none')))
+    return undefined
+  if (!definition.defaultCheck) {
+    const isEmpty = run.realTime !== undefined && run.effects.length === 0 && storesOf(definition).length === 0
+    return isEmpty ? `the service had no side effect for \`check\` to look at. ${end}` : undefined
+  }
+  // Without ids, the state is not compared after a stall or after a record that was never fetched. Those still count.
+  const hasValues =
+    state === undefined ? baseline.hasUnnamedWrites : state.hasComparedValues || state.differences.length > 0
+  const checksState = definition.severities.wrongState === 'failure'
+  if (checksState && hasValues) return undefined
+  const required = steps.filter(({ isRequired }) => isRequired)
+  if (required.length === 0 && !run.isStuck)
+    return 'the services did not have to process any record of a feed that is checked'
+  // If the service has results in the baseline, a trial without any has lost them all, which is a failure.
+  const hasLostAll =
+    Object.keys(baseline.usedBy).length > 0 && waitsForLateWork && !steps.some(({ outcome }) => outcome === 'late')
+  if (!hasLostAll && !steps.some(({ results, deadLetters }) => results.size + deadLetters.length > 0)) {
+    const [topic] = steps.flatMap(({ intermediate }) => [...intermediate.keys()])
+    if (topic !== undefined && (checksState || !baseline.hasUnnamedWrites))
+      return (
+        `the records reach ${topic}, but the service that reads it writes no result with their ids. If that topic is ` +
+        `the result, add to \`sinks\`: ${sinks.line(topic, {})}. ${undeclaredNote(run)}${end}`
+      )
+    const hint = checksState
+      ? 'No value that the input changes could be compared either. '
+      : baseline.hasUnnamedWrites
+        ? 'Add `strict: true` to compare the final state. '
+        : ''
+    return (
+      'no row, output record or successful HTTP call contains the id of a record. ' +
+      `${hint}${undeclaredNote(run)}${end}`
+    )
+  }
+  // A real process may reject these records, or write where the trial does not see it.
+  const lacking = run.realTime ? required.filter(({ outcome }) => outcome !== 'handled') : []
+  const idle = [...new Set(lacking.map(({ source }) => source))].filter(source => !(source in baseline.usedBy))
+  if (idle.length === 0) return undefined
+  return (
+    `in the baseline run, no record of ${idle.join(' or ')} had a side effect: set \`feeds[].value\`, or ` +
+    `\`checked: false\` if they need none. ${end}`
+  )
+}
+
+/** Returns the reason if the baseline shows that the service does not work. */
+export function whyBroken({ definition, run, baseline: { problem } }: CheckedRun): UnknownVerdict | undefined {
+  if (problem?.isCertain !== true) return undefined
+  if (problem.code !== 'empty-topics') return { ...coded(problem.code, problem.text), isHopeless: true }
+  // Generated input may reach a topic that the input of the baseline did not.
+  const topics = resultTopicsOf(definition).map(topic => sinkName('topic', topic))
+  return run.state.some(({ place }) => topics.includes(place)) ? undefined : coded(problem.code, problem.text)
+}
+
+/** Returns why a part of the check could not be made. The trial then cannot be valid, but findings still count. */
+export function whyIncomplete({ definition, run, steps }: CheckedRun, state: StateResult | undefined) {
+  const pending = definition.defaultCheck ? steps.filter(({ outcome }) => outcome === 'pending') : []
+  if (pending.length > 0)
+    return coded(
+      'work-pending',
+      `${count(pending.length, 'record')}, such as ${pending[0]!.id}, had neither all side effects nor a committed ` +
+        `offset when the service was stopped. At the end, ${run.lastOutput}`,
+    )
+  const unknown = definition.severities.wrongState === 'failure' ? state?.unknown : undefined
+  return unknown && coded(unknown.code, unknown.text)
+}

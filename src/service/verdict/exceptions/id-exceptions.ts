@@ -1,0 +1,290 @@
+/**
+ * Finds the exceptions to the id check of a trial. A step (input record or request) may seem lost or repeated for a
+ * harmless reason: a filter, an overwritten row, a batch, or work that is only late. Runs without faults, or a longer
+ * run of the trial, show whether such a reason applies.
+ */
+import { groupBy } from '../../../base/group-by.ts'
+import { isSameSink } from '../../../base/sink-name.ts'
+import { isRequiredTopic, type ServiceBaseline } from '../../baseline/baseline.ts'
+import { missedTopics } from '../../baseline/intermediate-topics.ts'
+import { missedSinks, requiredSinks } from '../../baseline/required-sinks.ts'
+import { comparedRows, learnModel } from '../../baseline/sink-model.ts'
+import type { Sinks } from '../../definition/sinks.ts'
+import { locateSteps } from '../../observation/locate-steps.ts'
+import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
+import { stateOf } from '../../observation/rows.ts'
+import { isStored } from '../../side-effects.ts'
+import { findCachedTopics, withCachedTopics } from './cached-topics.ts'
+import { type CheckedStep, checkIds, isLacking } from '../ids/check-ids.ts'
+import type { IdExceptions } from '../comparison.ts'
+import { signatureOf } from '../state/row-differences.ts'
+import type { TrialReferences } from '../trial-references.ts'
+import { stepsWithoutId } from './steps-without-id.ts'
+import { ordersFor } from '../../baseline/commit-order.ts'
+import { isOnlyMentioned } from './guessed-dead-letters.ts'
+import { withoutRefused } from './large-records.ts'
+import { findIgnoredSteps } from './ignored-steps.ts'
+
+export async function findExceptions(
+  references: TrialReferences,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+  allowed: readonly string[],
+): Promise<IdExceptions> {
+  const { trial } = references
+  const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
+  const lacking = steps.filter(isLacking)
+  let exceptions: IdExceptions = {}
+  if (sinks.areDeclared) {
+    references.cachedTopics = await findCachedTopics(steps, references, sinks, allowed)
+    const cached = references.cachedTopics.map(({ topic }) => topic)
+    const open =
+      cached.length === 0
+        ? steps
+        : checkIds(trial, { baseline, exceptions: withCachedTopics({}, steps, cached, baseline) }, sinks)
+    const serial = await explainedSerially(open.filter(isLacking), references, baseline, sinks)
+    exceptions = withCachedTopics(
+      { ...serial, copies: await copiesOf(open, references, sinks) },
+      steps,
+      cached,
+      baseline,
+    )
+  } else if (lacking.some(({ results }) => results.size > 0))
+    exceptions = await explainedConcurrently(lacking, references, baseline, sinks)
+  exceptions = withoutRefused(await withBatchedTopics(exceptions, references, baseline, sinks), trial)
+  if (!sinks.areDeclared && trial.realTime)
+    exceptions = await withBatchedResults(exceptions, references, baseline, sinks)
+  const checked = () => checkIds(trial, { baseline, exceptions }, sinks)
+  exceptions = { ...exceptions, ...(await findIgnoredSteps(checked(), references, sinks)) }
+  const left = checked().filter(isLacking)
+  // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
+  const longer = left.length === 0 ? undefined : await references.longer()
+  if (longer === undefined) return exceptions
+  const later = new Map(checkIds(longer, { baseline, exceptions }, sinks).map(step => [step.id, step]))
+  const late = left.flatMap(({ id, missed }) => {
+    const step = later.get(id)
+    if (step === undefined || !step.isRequired || step.outcome === 'dead-lettered') return []
+    const arrived = missed.filter(sink => !step.missed.includes(sink))
+    if (step.outcome === 'handled') return [[id, []]]
+    return arrived.length > 0 || !isLacking(step) ? [[id, arrived]] : []
+  })
+  const dead = left.flatMap(({ id }) => {
+    const step = later.get(id)
+    if (step?.outcome !== 'dead-lettered') return []
+    return [[id, { sink: step.deadLetters[0]!, isMention: isOnlyMentioned(step, sinks) }] as const]
+  })
+  const lateDeadLetters = dead.length > 0 && { lateDeadLetters: Object.fromEntries(dead) }
+  return { ...exceptions, late: Object.fromEntries(late), ...lateDeadLetters }
+}
+
+/**
+ * Adds the unnamed steps that become dead letters if the trial waits longer. Only a difference in the state shows that
+ * such a step lacks its result.
+ * @returns undefined if there are none
+ */
+export async function withLateUnnamedSteps(exceptions: IdExceptions, references: TrialReferences, sinks: Sinks) {
+  const { withoutId = [], lateDeadLetters } = exceptions
+  const longer = references.trial.steps.some(({ isUnnamed }) => isUnnamed) ? await references.longer() : undefined
+  const dead = (longer ? locateSteps(longer, sinks) : []).flatMap(({ id, isUnnamed, deadLetters: [sink] }) =>
+    isUnnamed && sink !== undefined && withoutId.includes(id) ? [[id, { sink, isMention: false }] as const] : [],
+  )
+  if (dead.length === 0) return undefined
+  const all = { ...lateDeadLetters, ...Object.fromEntries(dead) }
+  return { ...exceptions, lateDeadLetters: all, withoutId: withoutId.filter(id => !(id in all)) }
+}
+
+/**
+ * Returns the required sinks that each step misses in a run without faults. That reveals a filter which no record of
+ * the baseline has met.
+ */
+function missedIn(run: RunObservation, baseline: ServiceBaseline, sinks: Sinks): Record<number, readonly string[]> {
+  const missed = locateSteps(run, sinks).map(step => {
+    const results = step.results.size > 0 ? missedSinks(baseline.required, step) : []
+    const topics = step.isRequired && !run.isStuck ? missedTopics(baseline.requiredTopics, step) : []
+    return [step.id, [...results, ...topics]] as const
+  })
+  return Object.fromEntries(missed.filter(([, { length }]) => length > 0))
+}
+
+/**
+ * Adds exceptions for batched intermediate topics. A changelog may get only the latest value of each key in a batch. A
+ * step needs no record there if the topic has fewer ids when all steps come at once, and the service has written the
+ * step's key after it got the step. A later record with another key or none may be a notification for the batch, or
+ * unrelated, so it leaves the step uncertain.
+ */
+async function withBatchedTopics(
+  exceptions: IdExceptions,
+  references: TrialReferences,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+): Promise<IdExceptions> {
+  const { trial } = references
+  const suspects = checkIds(trial, { baseline, exceptions }, sinks).filter(
+    step => isLacking(step) && step.hasResult && step.missed.every(sink => isRequiredTopic(sink, baseline)),
+  )
+  if (suspects.length === 0) return exceptions
+  const missedBy = (run: RunObservation) => Object.values(missedIn(run, baseline, sinks)).flat()
+  const quick = await references.quick()
+  const [serial, atOnce] = [missedBy(quick), missedBy((await references.atOnce()) ?? quick)]
+  const isBatched = (topic: string): boolean =>
+    atOnce.filter(sink => sink === topic).length > serial.filter(sink => sink === topic).length
+  const notExpected = { ...exceptions.notExpected }
+  const [expectedKeys, writtenKeys] = [keysIn(quick, sinks), keysIn(trial, sinks)]
+  const uncertain: Record<number, readonly string[]> = {}
+  for (const step of suspects) {
+    const { id, missed } = step
+    const batched = missed.filter(topic => isBatched(topic) && writesAfter(step, topic, trial).length > 0)
+    notExpected[id] = [...(notExpected[id] ?? []), ...batched]
+    uncertain[id] = batched.filter(topic => {
+      const others = writesAfter(step, topic, trial).flatMap(({ ids }) => [...ids])
+      const [keys, laterKeys] = [expectedKeys(id, topic), others.flatMap(other => writtenKeys(other, topic))]
+      return keys.length === 0 || keys.some(key => key === null || !laterKeys.includes(key))
+    })
+  }
+  return { ...exceptions, notExpected, uncertain }
+}
+
+const writesAfter = ({ deliveries }: ObservedStep, sink: string, { writes }: RunObservation) =>
+  writes.filter(write => isSameSink(write.sink, sink) && write.time >= (deliveries[0] ?? Infinity))
+
+/** Looks up the keys of the records that a step has in an intermediate topic. */
+function keysIn(run: RunObservation, sinks: Sinks): (id: number, topic: string) => readonly unknown[] {
+  const records = new Map(locateSteps(run, sinks).map(({ id, intermediate }) => [id, intermediate]))
+  return (id, topic) => (records.get(id)?.get(topic) ?? []).map(({ fields }) => fields?.['key'] ?? null)
+}
+
+/**
+ * Adds exceptions for batched results of real processes. There, a sink is not required if a step has missed it before
+ * any fault. Such an absence is explained if steps also miss the sink in a run in which they all come at once, and a
+ * later write follows, as with one checkpoint for each batch.
+ */
+async function withBatchedResults(
+  exceptions: IdExceptions,
+  references: TrialReferences,
+  { reachedByAll, required }: ServiceBaseline,
+  sinks: Sinks,
+): Promise<IdExceptions> {
+  const { trial } = references
+  const isOptional = (sink: string): boolean =>
+    !trial.intermediate.has(sink) && !required.some(one => one.sink === sink)
+  const absencesIn = (run: RunObservation) =>
+    locateSteps(run, sinks)
+      .filter(({ results }) => results.size > 0)
+      .flatMap(step =>
+        (reachedByAll?.[step.source] ?? []).flatMap(sink =>
+          isOptional(sink) && !step.reached.includes(sink) ? { step, sink } : [],
+        ),
+      )
+  const absences = absencesIn(trial).filter(({ step, sink }) => writesAfter(step, sink, trial).length > 0)
+  const atOnce = absences.length === 0 ? undefined : await references.atOnce()
+  if (atOnce === undefined) return exceptions
+  const batched = new Set(absencesIn(atOnce).map(({ sink }) => sink))
+  const notExpected = { ...exceptions.notExpected }
+  for (const { step, sink } of absences)
+    if (batched.has(sink)) notExpected[step.id] = [...(notExpected[step.id] ?? []), sink]
+  return { ...exceptions, notExpected }
+}
+
+/**
+ * Finds the exceptions for a definition without `sinks`. It cannot declare a sink that gets one id for each batch, so
+ * runs with concurrent input decide which sinks are required.
+ */
+async function explainedConcurrently(
+  lacking: readonly CheckedStep[],
+  references: TrialReferences,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+): Promise<IdExceptions> {
+  const { runs, trial } = references
+  // If a condition has added batches, the trial without faults would have them too, and lose the same records.
+  const faultFree = trial.hasAddedBatches ? undefined : runs.withoutFaults?.()
+  const notExpected = missedIn(await (faultFree ?? references.quick()), baseline, sinks)
+  const concurrent = await runs.concurrentBaseline?.()
+  const steps = concurrent === undefined ? [] : locateSteps(concurrent, sinks).filter(({ isRequired }) => isRequired)
+  const required = requiredSinks(steps)
+  for (const step of lacking.filter(({ source }) => required.some(({ group }) => group === source))) {
+    const missed = new Set(missedSinks(required, step).map(sink => sinks.endpointOf(sink)))
+    const optional = step.missed.filter(sink => !missed.has(sinks.endpointOf(sink)) && !isRequiredTopic(sink, baseline))
+    notExpected[step.id] = [...(notExpected[step.id] ?? []), ...optional]
+  }
+  return { notExpected }
+}
+
+async function explainedSerially(
+  lacking: readonly CheckedStep[],
+  references: TrialReferences,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+): Promise<IdExceptions> {
+  if (lacking.length === 0) return {}
+  const quick = await references.quick()
+  const written = writtenSinks(references.trial)
+  const hasWritten = (id: number, sink: string): boolean => written.get(id)?.some(one => isSameSink(one, sink)) === true
+  const transient = [await references.runs.baseline(), quick].flatMap(run => transientSinks(run, sinks))
+  const isTransient = (sink: string): boolean => transient.some(one => isSameSink(one, sink))
+  // A key may expire later than the baseline has ended.
+  if (lacking.some(({ id, missed }) => missed.some(sink => hasWritten(id, sink) && !isTransient(sink))))
+    transient.push(...transientSinks(await references.asTrial(), sinks))
+  const [filtered, unnamed] = [missedIn(quick, baseline, sinks), await stepsWithoutId(references, baseline, sinks)]
+  // If other steps miss the sink in the reference run, the order may decide which ones do.
+  for (const sink of new Set(Object.values(filtered).flat()))
+    for (const order of ordersFor(sink, references.selection.effective, references.trial.writes))
+      if (lacking.some(({ id, missed }) => missed.includes(sink) && !filtered[id]?.includes(sink)))
+        Object.assign(filtered, missedIn(await references.quick(order), baseline, sinks))
+  const notExpected: Record<number, readonly string[]> = {}
+  const withoutId: number[] = []
+  for (const { id, missed, deliveries } of lacking) {
+    const gone = missed.filter(sink => hasWritten(id, sink) && isTransient(sink))
+    notExpected[id] = [...(filtered[id] ?? []), ...gone]
+    const results = missed.filter(sink => !isRequiredTopic(sink, baseline))
+    const isAllGone =
+      results.some(sink => gone.includes(sink)) && results.every(sink => notExpected[id]!.includes(sink))
+    if (isAllGone || (unnamed.has(id) && deliveries.length > 0)) withoutId.push(id)
+  }
+  return { notExpected, withoutId }
+}
+
+/** By the id of a step, the tables, keys and intermediate topics that have accepted a write with that id. */
+function writtenSinks({ writes, intermediate }: RunObservation): ReadonlyMap<number, readonly string[]> {
+  const byId = writesById(writes.filter(({ sink }) => isStored(sink) || intermediate.has(sink)))
+  return new Map([...byId].map(([id, own]) => [id, own.map(({ sink }) => sink)]))
+}
+
+/** The sinks that lose ids without any fault, because rows are overwritten or deleted, or keys or records expire. */
+function transientSinks(run: RunObservation, sinks: Sinks): readonly string[] {
+  const written = writtenSinks(run)
+  const gone = locateSteps(run, sinks).flatMap(({ id, results, intermediate }) => {
+    const kept = [...results, ...intermediate].map(([sink, [effect]]) => effect!.seeded?.sink ?? sink)
+    return (written.get(id) ?? []).filter(sink => !kept.some(one => isSameSink(one, sink)))
+  })
+  return [...new Set(gone)]
+}
+
+/**
+ * Returns how many distinct side effects each step may have in a sink. A debit and a credit are two side effects of one
+ * record. Rows that differ only in times or random keys count as one.
+ */
+async function copiesOf(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
+  const copies: Record<number, Record<string, number>> = {}
+  const repeated = new Set(
+    steps.flatMap(({ repeats }) => repeats.flatMap(({ sink, isAllowed }) => (isAllowed ? [] : sink))),
+  )
+  for (const sink of repeated) {
+    const rowsIn = (run: RunObservation) => stateOf(run, sinks).get(sink) ?? []
+    const rows = rowsIn(await references.cheapest())
+    const named = rows.flatMap(({ ids }) => ids)
+    if (new Set(named).size === named.length) continue
+    const pair = [rowsIn(await references.runs.baseline()), rowsIn(await references.runs.repeatedBaseline())] as const
+    const model = learnModel(sinks.of(sink), [pair], rows, false)
+    const distinctIn = (all: typeof rows) => {
+      const signed = comparedRows(model, all).flatMap(row => row.ids.map(id => ({ id, signature: signatureOf(row) })))
+      const byId = groupBy(signed, ({ id }) => id)
+      return [...byId].map(([id, own]) => ({ id, count: new Set(own.map(({ signature }) => signature)).size }))
+    }
+    // Which step has how many may depend on the order. The state comparison decides that.
+    const most = Math.max(1, ...distinctIn(rows).map(({ count }) => count))
+    for (const { id, count } of distinctIn([...rowsIn(references.trial)]))
+      (copies[id] ??= {})[sink] = Math.min(count, most)
+  }
+  return copies
+}

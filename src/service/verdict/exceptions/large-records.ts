@@ -1,0 +1,68 @@
+/**
+ * Handles the large records of the condition `recordSize` in the verdict. Reference runs get these records too, so a
+ * record that a size limit drops is also missing there, and would seem to be filtered. A sink's error about the size
+ * tells such a loss from a filter, and from a record that the service rejects as invalid.
+ */
+import { CONDITIONS, OutsideKey, type ReadonlyOutside } from '../../../../workloads/outside.ts'
+import { isSameSink } from '../../../base/sink-name.ts'
+import { commitOrder } from '../../baseline/commit-order.ts'
+import type { ReferenceRuns } from '../../baseline/reference-runs.ts'
+import { type RunObservation, writesById } from '../../observation/observation.ts'
+import type { SinkError } from '../../operation-log.ts'
+import type { IdExceptions } from '../comparison.ts'
+import type { CheckResult } from '../../../../checkers/contract.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+
+/** True if the service does not process a large record in a reference run either, and no size error explains that. */
+export const REJECTS_LARGE = new OutsideKey('service-rejects-large-records', () => false)
+export const REJECTED_LARGE = 'the service does not accept the text that makes a record large'
+
+/**
+ * Whether the trial is unknown because the service rejects large records. A record within the stated `recordSize` may
+ * be dead-lettered, but dropping it is still a failure.
+ */
+export function hasNoVerdictOnLarge(service: ResolvedService, { findings }: CheckResult, outside: ReadonlyOutside) {
+  const isStated = (CONDITIONS.in(outside).recordSize ?? 0) <= (service.resolvedConditions.bounds.recordSize ?? 0)
+  const isDropped = findings[0]?.anomaly === 'never-handled' && !service.allowed.includes('never-handled')
+  return REJECTS_LARGE.in(outside) && !(isStated && isDropped)
+}
+
+/** The error codes for excess size of Kafka, HTTP, PostgreSQL and MySQL. */
+const TOO_LARGE: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE', '413', '54000', '1153'])
+
+const sizeErrors = ({ steps, errors }: RunObservation): readonly SinkError[] =>
+  steps.some(({ isLarge }) => isLarge) ? errors.filter(({ code }) => TOO_LARGE.has(code)) : []
+
+/** Removes the exceptions for sinks that have refused a step for its size, whatever the reference run shows. */
+export function withoutRefused(exceptions: IdExceptions, trial: RunObservation): IdExceptions {
+  const errors = sizeErrors(trial)
+  if (errors.length === 0) return exceptions
+  const refusing = (id: number) => errors.flatMap(({ ids, sink }) => (ids.has(id) ? (sink ?? []) : []))
+  const notExpected = Object.entries(exceptions.notExpected ?? {}).map(
+    ([id, sinks]) => [id, sinks.filter(sink => !refusing(Number(id)).some(one => isSameSink(one, sink)))] as const,
+  )
+  const withoutId = (exceptions.withoutId ?? []).filter(id => refusing(id).length === 0)
+  return { ...exceptions, notExpected: Object.fromEntries(notExpected), withoutId }
+}
+
+export async function rejectsLarge(trial: RunObservation, runs: ReferenceRuns): Promise<boolean> {
+  if (sizeErrors(trial).length > 0 || !missesLarge(trial)) return false
+  const sent = trial.steps.filter(({ record, request }) => (record ?? request) !== undefined)
+  return missesLarge(await runs.serial(commitOrder(sent, trial.writes), 'quick'))
+}
+
+/** Whether a large record has missed a sink that all other records of its topic have reached. */
+function missesLarge({ steps, writes, isStuck, realTime }: RunObservation): boolean {
+  const large = steps.filter(({ isLarge }) => isLarge)
+  if (large.length === 0 || isStuck) return large.length > 0
+  const written = writesById(writes)
+  const sinksOf = (id: number): readonly string[] => (written.get(id) ?? []).map(({ sink }) => sink)
+  return large.some(({ id, source, checks }) => {
+    if (checks !== 'all') return false
+    // A real process that is stuck at this record misses the later ones too.
+    if (realTime?.uncommitted.has(id) === true && !written.has(id)) return true
+    const others = steps.filter(one => one.source === source && !one.isLarge).map(one => sinksOf(one.id))
+    const usual = others[0]?.filter(sink => others.every(own => own.includes(sink))) ?? []
+    return (!written.has(id) && others.every(own => own.length > 0)) || usual.some(sink => !sinksOf(id).includes(sink))
+  })
+}

@@ -1,0 +1,66 @@
+/**
+ * Finds the topics that only get records after a fault, and whose role decides the verdict. A record in a dead-letter
+ * topic is safe, and a record in a topic of alerts is lost. Only the definition can tell the two apart.
+ */
+import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
+import { sinkName } from '../../../base/sink-name.ts'
+import { count } from '../../../base/words.ts'
+import { isRequiredTopic } from '../../baseline/baseline.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import { Sinks } from '../../definition/sinks.ts'
+import { isTopic } from '../../observation/locate-steps.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
+import type { ServiceComparison } from '../comparison.ts'
+import { type CheckedRun, idFindings } from '../ids/id-findings.ts'
+import { entityStepsIn } from '../../observation/entity-effects.ts'
+
+export function topicsWithoutRole(definition: ResolvedService, run: RunObservation, comparison: ServiceComparison) {
+  const { baseline, state } = comparison
+  const { feeds, writes, allowed } = definition
+  const sinks = new Sinks(definition, baseline)
+  if (!sinks.areDeclared) return []
+  const named = new Set([...feeds, ...writes].map(({ name }) => sinkName('topic', name)))
+  const isNew = (sink: string): boolean =>
+    isTopic(sink) && sinks.of(sink).entry === undefined && !baseline.used.includes(sink)
+  const steps = checkIds(run, comparison, sinks)
+  const unnamedIn = entityStepsIn(steps.filter(({ isUnnamed }) => isUnnamed))
+  const differs = (state?.differences[0] ?? state?.unknown) !== undefined
+  const ofUnnamed = new Set(
+    run.effects.flatMap(one => (differs && isNew(one.place) && unnamedIn(one).length > 0 ? one.place : [])),
+  )
+  for (const topic of run.intermediate) ofUnnamed.delete(topic)
+  if (!steps.some(({ reached }) => reached.some(isNew))) return [...ofUnnamed]
+  const losses = idFindings({ definition, run, steps, baseline, sinks }).filter(
+    ({ anomaly }) => anomaly === 'never-handled' && !allowed.includes(anomaly),
+  )
+  const isLost = ({ id }: CheckedStep): boolean => losses.some(loss => serviceEvidence(loss).id === id)
+  const decides = (topic: string, step: CheckedStep): boolean => {
+    // The definition names this topic as the input of a service, so that service must bring the record to its result.
+    if (named.has(topic) && run.intermediate.has(topic))
+      return isLost(step) && step.hasResult && step.missed.every(sink => isRequiredTopic(sink, baseline))
+    // After a write with an unknown outcome, a record may be both stored and dead-lettered.
+    const isSurplus =
+      state?.differences.some(({ place }) => place === topic) === true ||
+      step.repeats.some(({ sink, isAllowed }) => sink === topic && !isAllowed && !allowed.includes('handled-twice'))
+    return isLost(step) || (isSurplus && !named.has(topic))
+  }
+  const topics = steps.flatMap(step => {
+    // A record passes the retry topics before it reaches the dead-letter topic.
+    const writtenAt = (topic: string) => run.writes.findLastIndex(({ sink, ids }) => sink === topic && ids.has(step.id))
+    const own = step.reached.filter(isNew).sort((a, b) => writtenAt(b) - writtenAt(a))
+    return own.filter((topic, at) => (at === 0 || !run.intermediate.has(topic)) && decides(topic, step))
+  })
+  return [...new Set([...topics, ...ofUnnamed])]
+}
+
+export function whyRoleIsNeeded({ steps, baseline, sinks }: CheckedRun): string | undefined {
+  const [topic] = baseline.topicsWithoutRole ?? []
+  if (topic === undefined) return undefined
+  const found = steps.filter(({ reached }) => reached.includes(topic))
+  return (
+    `add ${sinks.line(topic, { role: 'dead-letter' })} to \`sinks\` if that is a dead-letter topic. It has ` +
+    `${count(found.length, 'record')} of this trial, and none in the baseline. If a record there still needs its ` +
+    "result, as in a topic for retries or alerts, give it the role 'bookkeeping'"
+  )
+}

@@ -1,0 +1,132 @@
+/**
+ * The id check: looks for the id of each step (input record or request) in the sinks of a trial, and decides which
+ * steps were lost and which were handled more than once.
+ */
+import { parseSink } from '../../../base/sink-name.ts'
+import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import { missedTopics } from '../../baseline/intermediate-topics.ts'
+import { missedSinks } from '../../baseline/required-sinks.ts'
+import { suggestsDeadLetters } from '../../definition/released-roles.ts'
+import type { Sinks } from '../../definition/sinks.ts'
+import { withoutHarmlessRepeats } from '../../observation/call-effects.ts'
+import { isTopic, type LocatedStep, locateSteps } from '../../observation/locate-steps.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import type { SideEffect } from '../../side-effects.ts'
+import type { ServiceComparison } from '../comparison.ts'
+import { acceptsCopies } from '../acceptance/record-copies.ts'
+import type { StepException } from '../../../../checkers/exceptions.ts'
+
+export interface RepeatedEffect {
+  readonly sink: string
+  readonly effects: readonly SideEffect[]
+  readonly expected: number
+  /** The sink accepts repeats. */
+  readonly isAllowed: boolean
+  /** The effects beyond the expected number are copies, which `delivery: 'at-least-once'` accepts. */
+  readonly isCopy?: true
+}
+
+export interface CheckedStep extends LocatedStep {
+  /**
+   * A `lost` step lacks all its results, or those in `missed`. A `pending` step lacks them too, but a run on a real
+   * clock has ended before its offset was committed. An `accepted` step lacks only results that the sinks allow to be
+   * lost.
+   */
+  readonly outcome: 'handled' | 'dead-lettered' | 'late' | 'pending' | 'accepted' | 'lost'
+  readonly missed: readonly string[]
+  /** True if the step has a result, or is not expected to leave its id in one. */
+  readonly hasResult: boolean
+  readonly repeats: readonly RepeatedEffect[]
+  /** An exception that the comparison with reference runs has granted by its name. */
+  readonly exception: StepException | undefined
+}
+
+export const isLacking = ({ outcome }: CheckedStep): boolean => outcome === 'lost' || outcome === 'pending'
+
+const isCall = (sink: string): boolean => parseSink(sink).kind === 'call'
+
+export function checkIds(run: RunObservation, comparison: ServiceComparison, sinks: Sinks): readonly CheckedStep[] {
+  return locateSteps(run, sinks).map(located => {
+    const hasResult = located.results.size > 0 || comparison.exceptions.withoutId?.includes(located.id) === true
+    const step = { ...located, hasResult }
+    const repeats = repeatsOf(step, comparison, sinks).map((one): RepeatedEffect => {
+      if (acceptsCopies(one, sinks.of(one.sink), run)) return { ...one, isAllowed: true, isCopy: true }
+      return run.intermediate.has(one.sink) ? { ...one, isAllowed: true } : one
+    })
+    const exception = comparison.exceptions.ignored?.[step.id] ?? comparison.state?.excused?.[step.id]
+    const found = { ...step, ...outcomeOf(step, run, comparison, sinks), repeats, exception }
+    const mayCome = run.realTime?.unknownReason !== undefined || run.realTime?.uncommitted.has(step.id) === true
+    return found.outcome === 'lost' && mayCome ? { ...found, outcome: 'pending' } : found
+  })
+}
+
+/** Returns the name under which `sinks` configures a sink. A column of seeded rows uses the entry of its table. */
+export const settingsName = (sink: string, { required }: ServiceBaseline): string =>
+  required.find(one => one.sink === sink)?.table ?? sink
+
+function outcomeOf(
+  step: LocatedStep & Pick<CheckedStep, 'hasResult'>,
+  { uncheckable = [] }: RunObservation,
+  { baseline, exceptions }: ServiceComparison,
+  sinks: Sinks,
+): Pick<CheckedStep, 'outcome' | 'missed'> & Partial<Pick<CheckedStep, 'deadLetters'>> {
+  const { id, results, deadLetters, hasResult } = step
+  // A consumer may begin at the end of a topic, and is then not required to produce results for earlier records.
+  if (!step.isRequired || (hasResult && step.missedBy !== undefined)) return { outcome: 'handled', missed: [] }
+  if (exceptions.ignored?.[id] !== undefined) return { outcome: 'handled', missed: [] }
+  const isExpected = (sink: string): boolean => !exceptions.notExpected?.[id]?.includes(sink)
+  const lackingResults = hasResult && results.size === 0 ? [] : missedSinks(baseline.required, step).filter(isExpected)
+  const topics = missedTopics(baseline.requiredTopics, step).filter(topic => !uncheckable.includes(topic))
+  const lacking = [...lackingResults, ...topics.filter(isExpected)]
+  if (lacking.length === 0 && hasResult) return { outcome: 'handled', missed: [] }
+  if (deadLetters.length > 0) return { outcome: 'dead-lettered', missed: lacking }
+  // A saga may report a failure to its next program instead of a success.
+  const failures =
+    hasResult && lackingResults.length === 0 ? [...step.intermediate.keys()].filter(suggestsDeadLetters) : []
+  const substitute = sinks.areDeclared
+    ? undefined
+    : (substituteFor(lacking, step, baseline) ?? failures.find(topic => !baseline.used.includes(topic)))
+  if (substitute !== undefined) {
+    const isSameEndpoint = lacking.some(sink => sinks.endpointOf(sink) === sinks.endpointOf(substitute))
+    return isSameEndpoint
+      ? { outcome: 'handled', missed: [] }
+      : { outcome: 'dead-lettered', missed: lacking, deadLetters: [sinks.endpointOf(substitute)] }
+  }
+  const givenUp = exceptions.lateDeadLetters?.[id]
+  if (givenUp !== undefined) return { outcome: 'dead-lettered', missed: lacking, deadLetters: [givenUp.sink] }
+  const late = exceptions.late?.[id]
+  if (late?.length === 0) return { outcome: 'late', missed: lacking }
+  const isAllowed = (sink: string): boolean => sinks.of(settingsName(sink, baseline)).allowed.includes('never-handled')
+  const missed = lacking.filter(sink => !late?.includes(sink) && !isAllowed(sink))
+  return missed.length === 0 && (hasResult || lackingResults.length > 0)
+    ? { outcome: 'accepted', missed: lacking }
+    : { outcome: 'lost', missed }
+}
+
+/**
+ * Returns a sink that the step has reached instead of the missed ones. Without `sinks`, nothing says which sinks are
+ * for failures. A correct service may share a dead-letter sink between its feeds, or call another host when the first
+ * one fails.
+ */
+function substituteFor(missed: readonly string[], { source, results }: LocatedStep, { usedBy }: ServiceBaseline) {
+  return [...results.keys()]
+    .filter(sink => !usedBy[source]?.includes(sink))
+    .find(sink => (isCall(sink) ? missed.every(isCall) : isTopic(sink) || suggestsDeadLetters(sink)))
+}
+
+function repeatsOf(step: LocatedStep, comparison: ServiceComparison, sinks: Sinks): readonly RepeatedEffect[] {
+  const { id, checks, results, deadLetterEffects, times } = step
+  // A topic of `writes` that the baseline did not reach is only guessed to be for failures. It may be a rare result.
+  const guessed = sinks.areDeclared ? [] : [...deadLetterEffects].filter(([sink]) => !suggestsDeadLetters(sink))
+  return (checks === 'none' ? [] : [...results, ...guessed]).flatMap(([sink, all]) => {
+    const [first] = all as readonly [SideEffect]
+    const updates = Array.from({ length: (comparison.repeatedUpdates?.[id]?.[sink] ?? 1) - 1 }, (_, at) => ({
+      ...first,
+      name: `${first.name} (update ${at + 2})`,
+    }))
+    const effects = [...withoutHarmlessRepeats(all, results.values()), ...updates]
+    const expected = times[sink] ?? comparison.exceptions.copies?.[id]?.[sink] ?? 1
+    const isAllowed = sinks.of(first.seeded?.sink ?? sink).allowed.includes('handled-twice')
+    return effects.length > expected ? { sink, effects, expected, isAllowed } : []
+  })
+}

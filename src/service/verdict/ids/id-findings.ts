@@ -1,0 +1,136 @@
+/**
+ * Turns the result of the id check into findings about lost and repeated records and requests. Each finding suggests
+ * the entry of `sinks` that would accept it, in case the behaviour is intended.
+ */
+import { serviceEvidence } from '../../../../checkers/evidence/evidence.ts'
+import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
+import { isRequiredTopic, type ServiceBaseline } from '../../baseline/baseline.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import type { Sinks, Sink } from '../../definition/sinks.ts'
+import { isTopic } from '../../observation/locate-steps.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { type CheckedStep, settingsName, type RepeatedEffect } from './check-ids.ts'
+import { handledText, handledUncommitted, lostRecord, NEW_GROUP, repeatedRecord } from './record-findings.ts'
+import { lostRequest, repeatedRequest } from './request-findings.ts'
+import { asExpired } from './expired-results.ts'
+import { whyNotCopies, differingFields, differingTimes } from '../acceptance/record-copies.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import type { SinkDefinition } from '../../definition/definition.ts'
+import { shortList } from '../../../base/short-list.ts'
+
+/** A run whose ids have been checked. */
+export interface CheckedRun {
+  readonly definition: ResolvedService
+  readonly run: RunObservation
+  readonly steps: readonly CheckedStep[]
+  readonly baseline: ServiceBaseline
+  readonly sinks: Sinks
+  /** The run had no fault and no condition, so the service may drop records on purpose, and the finding says so. */
+  readonly isFaultFree?: boolean
+}
+
+/** Matches the topic configs that make Kafka remove records. */
+const REMOVES = /^(?:retention\.|cleanup\.policy$)/
+
+export function idFindings(checked: CheckedRun): readonly UserFinding[] {
+  const { definition, steps } = checked
+  const handled = handledText(steps)
+  const losses = steps.flatMap(step => {
+    if (step.outcome !== 'lost') return []
+    const finding = step.request === undefined ? lostRecord(step, checked, handled) : lostRequest(step, checked)
+    if (finding === undefined) return []
+    if (finding.anomaly === NEW_GROUP) return finding
+    return asExpired(finding, step, checked.run) ?? accepting(finding, lineForLoss(step, checked))
+  })
+  const isKept = !definition.feeds.some(({ configs = {} }) => Object.keys(configs).some(name => REMOVES.test(name)))
+  const uncommitted = steps.filter(
+    ({ record, request, isAcknowledged, checks, results }) =>
+      isKept && (record ?? request) === undefined && !isAcknowledged && checks !== 'none' && results.size > 0,
+  )
+  return [...losses, ...repeatFindings(checked, false), ...uncommitted.map(handledUncommitted)]
+}
+
+/** @param isAllowed true selects the repeats that their sinks accept, and false the others */
+export function repeatFindings({ run, steps, sinks }: CheckedRun, isAllowed: boolean): readonly UserFinding[] {
+  const wanted = steps.flatMap(step =>
+    step.repeats
+      .filter(repeat => repeat.isAllowed === isAllowed)
+      .map(repeat => ({ step, repeat, times: differingTimes(repeat.effects, step, sinks.of(repeat.sink), run) })),
+  )
+  // The entry that is offered must accept all repeats of its sink.
+  const entries = new Map<string, SinkDefinition>()
+  for (const [name, all] of groupBy(wanted, ({ repeat }) => repeat.sink)) {
+    const sink = sinks.of(name)
+    const suffices = (more: readonly string[]): boolean =>
+      all.every(({ repeat }) => whyNotCopies(repeat, { ...sink, ignore: [...sink.ignore, ...more] }, run) === undefined)
+    const ignore = [[], [...new Set(all.flatMap(({ times }) => times))]].find(suffices)
+    entries.set(name, ignore === undefined ? { allowed: ['handled-twice'] } : { delivery: 'at-least-once', ignore })
+  }
+  return wanted.map(({ step, repeat, times }) => {
+    const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
+    const [sink, entry] = [sinks.of(repeat.sink), entries.get(repeat.sink)!]
+    const difference =
+      entry.ignore?.length && times.length > 0
+        ? `The records differ only in ${shortList(times)}.`
+        : differenceOf(repeat, sink, run)
+    const because = [finding.because, difference].filter(Boolean).join(' ')
+    const evidence = { ...serviceEvidence(finding), ...(entry.delivery !== undefined && { areCopies: true }) }
+    const endpoint = sinks.endpointOf(repeat.effects[0]!.seeded?.sink ?? repeat.sink)
+    return accepting({ ...finding, because, evidence }, sinks.line(endpoint, entry))
+  })
+}
+
+function differenceOf(repeat: RepeatedEffect, sink: Sink, run: RunObservation): string | undefined {
+  if (sink.kind === 'topic') return whyNotCopies(repeat, sink, run)
+  // Several expected side effects differ from each other even without a duplicate.
+  const fields = repeat.expected === 1 ? differingFields(repeat.effects, sink.ignore) : []
+  return fields.length === 0 ? undefined : `The duplicates differ in ${shortList(fields)}.`
+}
+
+export const reportedSteps = (findings: readonly UserFinding[]): ReadonlySet<number> =>
+  new Set(findings.flatMap(finding => serviceEvidence(finding).id ?? []))
+
+/** Returns the finding under another anomaly, which no entry of `sinks` can accept. */
+export function renamed(finding: UserFinding, anomaly: string, because: string): UserFinding {
+  const { accept: _, ...evidence } = serviceEvidence(finding)
+  return { ...finding, anomaly, because, evidence }
+}
+
+const accepting = (finding: UserFinding, accept: string): UserFinding => ({
+  ...finding,
+  evidence: { ...serviceEvidence(finding), accept },
+})
+
+/**
+ * Whether nothing happened to the record after it reached this topic. The reader of a retry topic works on the record
+ * again, whereas the reader of a dead-letter topic may only log it.
+ */
+function hasEndedIn(topic: string, id: number, { writes, errors }: RunObservation): boolean {
+  const arrival = writes.find(({ sink, ids }) => sink === topic && ids.has(id))
+  return arrival !== undefined && ![...writes, ...errors].some(({ ids, time }) => ids.has(id) && time > arrival.time)
+}
+
+/**
+ * Returns the entry of `sinks` to suggest for a lost record, or an empty string. A sink that has the record only after
+ * a fault may be a dead-letter sink, which the user must decide.
+ */
+function lineForLoss({ id, results, intermediate, missed, hasResult }: CheckedStep, checked: CheckedRun): string {
+  const { run, baseline, sinks, isFaultFree } = checked
+  const used = new Set(baseline.used.map(sink => sinks.endpointOf(sink)))
+  const unread = run.undeclared.filter(sink => isTopic(sink) && !run.intermediate.has(sink))
+  const other = [
+    ...[...results].map(([sink, [effect]]) => sinks.endpointOf(effect!.seeded?.sink ?? sink)),
+    ...unread.filter(sink => run.writes.some(write => write.sink === sink && write.ids.has(id))),
+    ...[...intermediate.keys()].filter(topic => hasEndedIn(topic, id, run)),
+  ].find(sink => !used.has(sink))
+  if (other !== undefined) return sinks.line(other, { role: 'dead-letter' })
+  // An entry for records that a filter drops would also accept every record that a fault loses.
+  if (isFaultFree !== true || !hasResult) return ''
+  const lacking = new Set(missed.map(sink => sinks.endpointOf(settingsName(sink, baseline))))
+  // Any other entry would make an intermediate topic a result, in which repeats fail.
+  return [...lacking]
+    .map(sink =>
+      sinks.line(sink, isRequiredTopic(sink, baseline) ? { role: 'bookkeeping' } : { allowed: ['never-handled'] }),
+    )
+    .join(', ')
+}

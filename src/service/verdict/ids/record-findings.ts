@@ -1,0 +1,162 @@
+/** Builds the findings, with their titles and evidence, about input records that a service has lost or repeated. */
+import { ON_PURPOSE, type ServiceFinding } from '../../service-finding.ts'
+import { partitionName } from '../../../base/partition-name.ts'
+import { parseSink } from '../../../base/sink-name.ts'
+import { isTopic } from '../../observation/locate-steps.ts'
+import type { LoggedInput, ObservedStep, RunObservation } from '../../observation/observation.ts'
+import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
+
+const MAX_NAMED = 4
+export const NEW_GROUP = 'skipped-by-new-group'
+
+const nameOf = ({ topic, partition, offset }: LoggedInput): string =>
+  `${partitionName(topic, partition)} at offset ${offset}`
+
+const positionOf = ({ topic, partition, offset }: LoggedInput) => ({ topic, partition, offset })
+
+function about<More extends object>({ id, record }: ObservedStep, more: More) {
+  return { evidence: { id, record: nameOf(record!), ...record!, ...more }, records: [positionOf(record!)] }
+}
+
+/** Returns a sentence such as `2 of 3 records had a side effect (table bills), but this one had none.` */
+export function handledText(steps: readonly CheckedStep[]): string {
+  const records = steps.filter(({ record }) => record !== undefined)
+  const handled = records.filter(({ results }) => results.size > 0)
+  const where = [...new Set(handled.flatMap(({ results }) => [...results.keys()]))]
+  const sinks = where.length === 0 ? '' : ` (${listed(where)})`
+  // The baseline has side effects, so a run without any only shows that shrinking has removed the other records.
+  if (handled.length === 0) return ''
+  return `${handled.length} of ${records.length} records had a side effect${sinks}, but this one had none.`
+}
+
+/** @param handled the sentence from `handledText` */
+export function lostRecord(
+  step: CheckedStep,
+  { run, isFaultFree }: { readonly run: RunObservation; readonly isFaultFree?: boolean },
+  handled: string,
+): ServiceFinding<'never-handled' | 'skipped-by-new-group'> {
+  const { id, source, record, hasResult, intermediate } = step
+  if (step.resetTo !== undefined) return skippedRecord(step)
+  if (hasResult) return lostResult(step)
+  return {
+    anomaly: 'never-handled',
+    title:
+      `Record ${id} of topic ${source} was never handled: ` +
+      (intermediate.size > 0
+        ? `it only got as far as ${listed([...intermediate.keys()])}.`
+        : 'no row, output record or successful HTTP call contains its id.'),
+    because: [
+      `Kafka acknowledged it, in ${nameOf(record!)}.`,
+      handled,
+      undeclaredNote(run).trim(),
+      isFaultFree && ON_PURPOSE,
+    ]
+      .filter(Boolean)
+      .join(' '),
+    ...about(step, {}),
+  }
+}
+
+export function overtakingRecord(step: ObservedStep, earlier: ObservedStep): ServiceFinding<'never-handled'> {
+  return {
+    anomaly: 'never-handled',
+    title:
+      `Record ${step.id} of topic ${step.source} lost its result by overtaking ` +
+      `record ${earlier.id} of topic ${earlier.source}.`,
+    because: 'Without faults, it has that result only if the earlier step of its entity is handled first.',
+    ...about(step, { overtaken: { id: earlier.id, ...positionOf(earlier.record!) } }),
+  }
+}
+
+export function lostDeadLetter(step: ObservedStep, sink: string): ServiceFinding<'never-handled'> {
+  return {
+    anomaly: 'never-handled',
+    title: `The broken record ${step.id} of topic ${step.source} was lost on its way to ${sink}.`,
+    because: `Kafka acknowledged it, in ${nameOf(step.record!)}. Without faults, the service keeps it in ${sink}.`,
+    ...about(step, { reached: [], missed: [sink] }),
+  }
+}
+
+export function skippedRecord(step: ObservedStep): ServiceFinding<'skipped-by-new-group'> {
+  const { id, source, record, resetTo } = step
+  return {
+    anomaly: NEW_GROUP,
+    title: `Record ${id} of topic ${source} was skipped: the group had no committed offset and started after it.`,
+    because:
+      `It is ${nameOf(record!)}. The group had no committed offset for ${partitionName(source, record!.partition)}, ` +
+      `so the service began at offset ${resetTo}.`,
+    ...about(step, { beganAt: resetTo! }),
+  }
+}
+
+function lostResult(step: CheckedStep): ServiceFinding<'never-handled'> {
+  const { id, source, kind, record, results, missed } = step
+  const reached = [...results.keys()]
+  const short = missed.find(sink => results.has(sink))
+  const lack =
+    short === undefined
+      ? `it is ${reached.length === 0 ? '' : `in ${listed(reached)}, but `}not in ${listed(missed, ' or ')}`
+      : `${short} has it ${times(results.get(short)!.length)}, not ${times(step.times[short]!)}`
+  return {
+    anomaly: 'never-handled',
+    title: `Record ${id} of topic ${source} was handled only in part: ${lack}.`,
+    because:
+      `Kafka acknowledged it, in ${nameOf(record!)}. In the baseline run, every ` +
+      `${kind === undefined ? `record of ${source}` : 'such step'} reaches ` +
+      `${missed.length === 1 ? missed[0] : 'these sinks, or one of them if they exclude each other'}.`,
+    ...about(step, { reached, missed }),
+  }
+}
+
+export function repeatedRecord(
+  { id, record, repeatedBy }: CheckedStep,
+  { sink, effects, expected }: RepeatedEffect,
+): ServiceFinding<'handled-twice'> {
+  const { length } = effects
+  return {
+    anomaly: 'handled-twice',
+    title: `Record ${id} was handled ${times(Math.ceil(length / expected))}: ${sink} has it ${times(length)}.`,
+    because: `${record ? `It is the record in ${nameOf(record)}, and` : 'It'} must be there only ${times(expected)}.`,
+    evidence: {
+      id,
+      record: record ? nameOf(record) : null,
+      ...(record && positionOf(record)),
+      place: sink,
+      ...(repeatedBy && { repeatedBy }),
+      copies: effects.map(({ name, text }) => name ?? text),
+    },
+    records: record ? [positionOf(record)] : [],
+  }
+}
+
+/** Kafka may lose records that it has not acknowledged, but no consumer may then have received them. */
+export function handledUncommitted({ id, results, isAborted }: CheckedStep): ServiceFinding<'handled-uncommitted'> {
+  const places = [...results.keys()]
+  return {
+    anomaly: 'handled-uncommitted',
+    title: `Record ${id} was handled, but ${isAborted ? 'its transaction was aborted' : 'it is in no topic'}.`,
+    because:
+      `${listed(places)} ${places.length === 1 ? 'has' : 'have'} its id, so the service got a record that was never ` +
+      'committed.',
+    evidence: { id, places },
+  }
+}
+
+export const undeclaredTopics = ({ undeclared, intermediate }: RunObservation): readonly string[] =>
+  undeclared.filter(sink => isTopic(sink) && !intermediate.has(sink)).map(sink => parseSink(sink).name)
+
+/** Returns a hint about unchecked topics whose records might be results. It is empty or ends with a space. */
+export function undeclaredNote(run: RunObservation): string {
+  const topics = undeclaredTopics(run)
+  return topics.length === 0
+    ? ''
+    : `The services also wrote to ${listed(topics)}, which the trial does not check. A final result belongs in ` +
+        '`writes` or `sinks`; a topic that a service should read does not, because that would hide its unread records. '
+}
+
+export const times = (count: number): string => ['once', 'twice'][count - 1] ?? `${count} times`
+
+function listed(names: readonly string[], between = ', '): string {
+  const named = names.slice(0, MAX_NAMED).join(between)
+  return names.length > MAX_NAMED ? `${named} and ${names.length - MAX_NAMED} more` : named
+}

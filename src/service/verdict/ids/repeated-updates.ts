@@ -1,0 +1,34 @@
+/**
+ * Finds updates that took effect twice in the rows that the definition's `seed` has inserted. Setting a value again
+ * changes nothing, so that is no duplicate. Adding to a number or a list is a duplicate if the row has moved by a
+ * multiple of what it moves without faults. This fails a definition without `sinks`, for which the state comparison
+ * only warns.
+ */
+import type { Increment } from '../../feeds/seeded-rows.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+
+/** Allows for the rounding of floating-point numbers. */
+const TOLERANCE = 1e-6
+
+export function repeatedUpdates({ increments }: RunObservation, reference: RunObservation) {
+  const repeated = repetitions(increments, reference.increments)
+  const byStep: Record<number, Record<string, number>> = {}
+  for (const { id, trace } of increments)
+    if (repeated.has(trace)) (byStep[id] ??= {})[trace.place] = repeated.get(trace)!
+  return byStep
+}
+
+/**
+ * Returns how often each repeated change was made. A column is skipped unless all its changes are whole multiples of
+ * those without faults, because it may hold an offset or a duration.
+ */
+export function repetitions(increments: readonly Increment[], reference: readonly Increment[]) {
+  const factors = increments.flatMap(one => {
+    const once = reference.find(({ id, counter }) => id === one.id && counter === one.counter)
+    return once === undefined ? [] : [{ ...one, factor: one.by / once.by }]
+  })
+  const isWhole = (factor: number): boolean => factor > 0.5 && Math.abs(factor - Math.round(factor)) < TOLERANCE
+  const others = new Set(factors.filter(({ factor }) => !isWhole(factor)).map(({ counter }) => counter))
+  const repeated = factors.filter(({ counter, factor }) => !others.has(counter) && factor > 1.5)
+  return new Map(repeated.map(({ trace, factor }) => [trace, Math.min(Math.round(factor), 100)]))
+}

@@ -1,0 +1,109 @@
+/**
+ * Builds the findings about HTTP requests that a service has lost or repeated. A request that got a 2xx must have its
+ * side effects, as a record must. A refused request needs none. Nor does a request without a response, unless it has
+ * written a row without its Kafka record, or the other way round.
+ */
+import type { ServiceFinding } from '../../service-finding.ts'
+import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
+import type { SentRequest } from '../../../../workloads/user/scripts/sent-request.ts'
+import { isResultRow, isTopic } from '../../observation/locate-steps.ts'
+import type { CheckedStep, RepeatedEffect } from './check-ids.ts'
+import type { CheckedRun } from './id-findings.ts'
+import { NEW_GROUP, times, undeclaredTopics } from './record-findings.ts'
+import { shortened } from '../../../base/shortened.ts'
+
+const MAX_SHOWN = 300
+
+const hasRecord = ({ reached }: CheckedStep): boolean => reached.some(isTopic)
+
+export function lostRequest(step: CheckedStep, checked: CheckedRun): UserFinding | undefined {
+  const { source, missed, results, intermediate } = step
+  // The request's record still waits for a stuck consumer, which is reported separately.
+  if (checked.run.isStuck && hasRecord(step)) return undefined
+  if (step.resetTo !== undefined) return skippedByNewGroup(step.request!, step.resetTo)
+  const accepted = checked.steps.filter(one => one.source === source && one.isAcknowledged)
+  if (step.isAcknowledged) return notHandled(step, accepted, checked)
+  // The request's record may be input for another service. Then `missed` only has the results of that service.
+  const isHalfWritten = hasRecord(step)
+    ? missed.some(sink => isResultRow(sink, checked.sinks))
+    : missed.some(isTopic) || (accepted.length > 0 && accepted.every(hasRecord))
+  return isHalfWritten && results.size + intermediate.size > 0 ? halfWritten(step) : undefined
+}
+
+const evidenceOf = ({ id, route, body, host, response }: SentRequest) => ({
+  id,
+  request: route,
+  value: shortened(body, MAX_SHOWN),
+  host,
+  status: response?.status ?? null,
+})
+
+function notHandled(
+  step: CheckedStep,
+  others: readonly CheckedStep[],
+  { definition, run }: CheckedRun,
+): ServiceFinding<'never-handled'> {
+  const { reached, missed, hasResult: isPartial } = step
+  const { id, route, response } = step.request!
+  const undeclared = undeclaredTopics(run)
+  const start = `Request ${id} (${route}) got ${response!.status}, but`
+  const where = reached.length === 0 ? '' : `in ${reached.join(', ')}, but `
+  const working = others.filter(one => one.reached.length > 0)
+  const usual = [...new Set(working.flatMap(one => one.reached))].slice(0, 4).join(', ')
+  const compared = ` ${working.length} of ${others.length} accepted requests had a side effect (${usual}).`
+  // The trial need not read the topics between programs.
+  const isHandedOn = definition.services !== undefined && run.writes.some(one => isTopic(one.sink) && one.ids.has(id))
+  const inKafka = hasRecord(step) || isHandedOn ? ' Its record is in Kafka.' : ''
+  const unread =
+    undeclared.length === 0 || isHandedOn ? '' : ` The trial does not read ${undeclared.join(', ')}: see \`writes\`.`
+  return {
+    anomaly: 'never-handled',
+    title: isPartial
+      ? `${start} was handled only in part: it is ${where}not in ${missed.join(' or ')}.`
+      : reached.length === 0
+        ? `${start} was never handled: no row, output record or successful HTTP call contains its id.`
+        : `${start} was never handled: it only got as far as ${reached.join(', ')}.`,
+    because: `Its caller will not send it again.${working.length === 0 ? '' : compared}${inKafka}${unread}`,
+    evidence: { ...evidenceOf(step.request!), reached, ...(isPartial && { missed }) },
+  }
+}
+
+function halfWritten({ id, source: route, request, reached, missed }: CheckedStep): ServiceFinding<'never-handled'> {
+  return {
+    anomaly: 'never-handled',
+    title:
+      `Request ${id} (${route}) got no response, and was handled only in part: it is in ${reached.join(', ')}, but ` +
+      `not in ${missed.join(' or ')}.`,
+    because: 'A request without a response must have all of its side effects or none.',
+    evidence: { ...evidenceOf(request!), reached, missed },
+  }
+}
+
+export function repeatedRequest(
+  step: CheckedStep,
+  { sink: place, effects: same, expected }: RepeatedEffect,
+): ServiceFinding<'handled-twice'> {
+  const { repeatedBy } = step
+  const request = step.request!
+  const sent = repeatedBy === undefined ? 'once, but' : 'twice, and'
+  return {
+    anomaly: 'handled-twice',
+    title: `Request ${request.id} (${request.route}) was sent ${sent} ${place} has it ${same.length} times.`,
+    because: `The request must take effect only ${times(expected)} there.`,
+    evidence: {
+      ...evidenceOf(request),
+      ...(repeatedBy && { repeatedBy }),
+      place,
+      copies: same.map(({ name, text }) => name ?? text),
+    },
+  }
+}
+
+function skippedByNewGroup(request: SentRequest, resetTo: number): ServiceFinding<'skipped-by-new-group'> {
+  return {
+    anomaly: NEW_GROUP,
+    title: `The record of request ${request.id} was skipped: the group had no committed offset and started after it.`,
+    because: `Kafka had stored the record, but the group began to read its partition at offset ${resetTo}.`,
+    evidence: evidenceOf(request),
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * Finds the steps (input records or requests) that have fewer records in an intermediate topic than without faults. The
+ * id check misses these if a filter precedes the topic, or if the topic gets several records for a step. They are no
+ * failure, because what a service writes for its own consumers may depend on order, batches and its memory. If `sinks`
+ * lists the topic, the state comparison checks it instead.
+ */
+import type { Note } from '../../../../checkers/contract.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import type { Sinks } from '../../definition/sinks.ts'
+import { locateSteps } from '../../observation/locate-steps.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import type { CheckedStep } from './check-ids.ts'
+import type { TopicShortfall } from '../comparison.ts'
+import type { TrialReferences } from '../trial-references.ts'
+
+export async function findShortfalls(
+  steps: readonly CheckedStep[],
+  references: TrialReferences,
+  sinks: Sinks,
+): Promise<readonly TopicShortfall[]> {
+  const { trial, selection } = references
+  const cheapest = await references.cheapest()
+  const topics = [...cheapest.intermediate].filter(
+    topic => ![trial, cheapest].some(({ uncheckable }) => uncheckable?.includes(topic)),
+  )
+  let suspects = steps
+    .filter(({ id, isRequired, outcome }) => isRequired && outcome === 'handled' && !selection.optional.has(id))
+    .flatMap(({ id }) => topics.map(topic => ({ id, topic })))
+  const keepShort = (actual: RunObservation, expected: RunObservation): void => {
+    const [has, needs] = [counterOf(actual, sinks), counterOf(expected, sinks)]
+    suspects = suspects.filter(({ id, topic }) => has(id, topic) < needs(id, topic))
+  }
+  if (suspects.length > 0) keepShort(trial, cheapest)
+  if (suspects.length > 0) keepShort(trial, await references.quick())
+  if (suspects.length > 0) keepShort(trial, (await references.atOnce()) ?? cheapest)
+  if (suspects.length > 0) keepShort((await references.longer()) ?? trial, await references.quick())
+  return suspects.map(({ id, topic }) => {
+    const [refused, stored] = [trial.errors, trial.writes].map(
+      all => all.findLast(({ sink, ids }) => sink === topic && ids.has(id))?.time ?? -1,
+    )
+    return { id, topic, wasRefused: refused! > stored! }
+  })
+}
+
+function counterOf(run: RunObservation, sinks: Sinks): (id: number, topic: string) => number {
+  const byId = new Map(locateSteps(run, sinks).map(step => [step.id, step]))
+  return (id, topic) => (byId.get(id)?.intermediate.get(topic) ?? byId.get(id)?.results.get(topic))?.length ?? 0
+}
+
+const textOf = ({ id, topic, wasRefused }: TopicShortfall, sinks: Sinks): string =>
+  `${topic} has fewer records with the id ${id} than without faults` +
+  `${wasRefused ? ', and the service gave up a send that Kafka had refused' : ''}. To check that topic, add ` +
+  `${sinks.line(topic, { allowed: ['handled-twice'] })} to \`sinks\``
+
+export function whyTopicIsShort(shortfalls: readonly TopicShortfall[], sinks: Sinks): string | undefined {
+  const refused = shortfalls.find(({ wasRefused }) => wasRefused)
+  return refused && textOf(refused, sinks)
+}
+
+export function shortfallWarnings(shortfalls: readonly TopicShortfall[], sinks: Sinks): readonly Note[] {
+  return [...groupBy(shortfalls, ({ topic }) => topic)]
+    .filter(([, own]) => !own.some(({ wasRefused }) => wasRefused))
+    .map(([sink, [first]]) => ({ kind: 'sink', sink, amount: 0, text: `${textOf(first!, sinks)}.` }))
+}

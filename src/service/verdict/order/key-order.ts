@@ -1,0 +1,249 @@
+/**
+ * Checks that the steps (input records or requests) of each key or entity take effect in the order that
+ * ordered-steps.ts defines. In each sink (a table, topic or endpoint) only the first side effect of a step counts, so a
+ * redelivery is not a reordering. If steps overwrite a row, the row must end with the write of the last step.
+ *
+ * The definition's `ordered` option names the feeds (input topics) and HTTP routes whose order matters. For any other
+ * feed or route, two results are compared only if they are about the same thing: calls or overwritten rows that contain
+ * the step's key, or output records with equal keys. If the option names no feed, feeds are checked only in trials with
+ * the condition `ordered`, which tests the service as if order mattered. Routes that the option omits are always
+ * checked, but a reordering there is only a risk: it is reported, and does not change the verdict.
+ */
+import type { ServiceFinding } from '../../service-finding.ts'
+import type { ReorderedWrites } from '../../../../checkers/evidence/of-services.ts'
+import type { AllowedDamage } from '../../../../checkers/exceptions.ts'
+import type { Micros } from '../../../base/time.ts'
+import type { History } from '../../../history/operation.ts'
+import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
+import { CONDITIONS, type Outside, type ReadonlyOutside } from '../../../../workloads/outside.ts'
+import { withoutCredentials } from '../../definition/sinks.ts'
+import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../feeds/options.ts'
+import { ROW_WRITES, type RowWrite, tableOf } from '../../row-writes.ts'
+import { idsIn, isStored, type SideEffect, SIDE_EFFECTS } from '../../side-effects.ts'
+import { toJson } from '../../../../workloads/user/input/stored-data.ts'
+import { type OrderedStep, precedes, recordSequences, requestSequences, type Sequence } from './ordered-steps.ts'
+
+export const OUT_OF_ORDER = 'out-of-order'
+
+interface Effect {
+  readonly place: string
+  /** The scope within which effects are ordered: a table, a called address, or one partition of a topic. */
+  readonly lane: string
+  readonly ids: ReadonlySet<number>
+  readonly time?: Micros
+  /** Absent for a write to a database. */
+  readonly trace?: SideEffect
+}
+
+interface Pair {
+  readonly earlier: OrderedStep
+  readonly later: OrderedStep
+}
+
+/** The step `later` has taken effect before the step `earlier`. */
+interface Reordering extends Pair {
+  readonly writes: ReorderedWrites
+}
+
+export interface KeyOrder {
+  readonly findings: readonly UserFinding[]
+  readonly risks: readonly AllowedDamage[]
+  /** How often a side effect was compared with that of an earlier or a later step of its key. */
+  readonly pairs: number
+}
+
+/**
+ * Returns the side effects, in the order in which they happened within each lane. No sorting is needed, because calls
+ * are recorded as they take effect, and each partition is read in offset order at the end of the trial.
+ */
+function effectsIn(outside: ReadonlyOutside): readonly Effect[] {
+  const sent = SIDE_EFFECTS.in(outside).flatMap(trace => {
+    const { place, name = '', text } = trace
+    const lane = place.startsWith('topic ') ? name.replace(/ at offset.*/, '') : place
+    return isStored(place) ? [] : [{ place, lane, ids: idsIn(text), trace }]
+  })
+  const rows = ROW_WRITES.in(outside).ofRecords.flatMap(({ table, ids, time, hasChanged }) =>
+    hasChanged ? [{ place: isStored(table) ? table : `table ${table}`, lane: `table ${table}`, ids, time }] : [],
+  )
+  return [...sent, ...rows]
+}
+
+export const wordsOf = (text: string): string =>
+  ` ${text
+    .split(/[^\p{L}\d]+/u)
+    .join(' ')
+    .trim()} `
+
+/** Returns the subject of a side effect: the key of an output record, or `key` if a row or call contains it. */
+function subjectOf({ position, fields, row }: SideEffect, key: string): string | undefined {
+  if (position !== undefined) return (fields?.['key'] as string | null | undefined) ?? undefined
+  return wordsOf(toJson(Object.values(row ?? fields ?? {}), () => '')).includes(wordsOf(key)) ? key : undefined
+}
+
+export function checkKeyOrder(
+  definition: WithFeeds,
+  { outside, history }: { readonly outside: ReadonlyOutside; readonly history: History },
+  isResult = (_sink: string): boolean => true,
+): KeyOrder {
+  const isTried = orderedFeedsOf(definition).length === 0 && CONDITIONS.in(outside).ordered !== undefined
+  const routes = orderedRoutesOf(definition)
+  const isNamed = ({ route }: OrderedStep): boolean => (route === undefined ? !isTried : routes.includes(route))
+  const subjectIn = (trace: SideEffect | undefined, step: OrderedStep): string | undefined => {
+    // Kafka keeps order only per key, so the output records of requests are compared only if their keys are equal.
+    if (step.route !== undefined && trace?.position !== undefined && isNamed(step)) return subjectOf(trace, step.key)
+    if (step.route !== undefined && step.key === '') return undefined
+    return isNamed(step) ? step.key : trace && isResult(trace.place) ? subjectOf(trace, step.key) : undefined
+  }
+  const sequences = [
+    ...recordSequences(isTried ? { ...definition, ordered: true } : definition, outside),
+    ...requestSequences(definition, outside, history),
+  ]
+  const { overtaken, pairs } = compareEffects(sequences, outside, subjectIn)
+  const stale = overwrittenTables(sequences, outside).flatMap(({ row, stays, gone }): Reordering[] => {
+    const newer = gone.findLast(one => precedes(stays.step, one.step))
+    if (newer === undefined || subjectIn(row, stays.step) === undefined) return []
+    const writes = { place: row.place, times: [newer.write.time, stays.write.time], isOverwrite: true } as const
+    return [{ earlier: stays.step, later: newer.step, writes }]
+  })
+  const all = [...stale, ...overtaken]
+  const fails = ({ earlier, later }: Pair) => earlier.route === undefined || (isNamed(earlier) && isNamed(later))
+  const risky = all.filter(one => !fails(one))
+  // If `ordered` is set, pairs of other routes are not counted. They would hide that its order was never checked.
+  const counted = orderedFeedsOf(definition).length + routes.length > 0 ? pairs.filter(fails) : pairs
+  return { findings: all.filter(fails).map(findingOf), risks: risksOf(risky, definition), pairs: counted.length }
+}
+
+function compareEffects(
+  sequences: readonly Sequence[],
+  outside: ReadonlyOutside,
+  subjectIn: (trace: SideEffect | undefined, step: OrderedStep) => string | undefined,
+) {
+  const known = new Map(sequences.flatMap((steps, index) => steps.map(step => [step.id, { step, index }])))
+  const overtaken: Reordering[] = []
+  const pairs: Pair[] = []
+  const seen = new Set<string>()
+  /** For each lane and key, the step that is latest in the input order among those that have taken effect. */
+  const furthest = new Map<string, { readonly step: OrderedStep; readonly effect: Effect }>()
+  const effects = sequences.length === 0 ? [] : effectsIn(outside)
+  const lanes = new Map<string, Set<string>>()
+  for (const { place, lane, ids } of effects)
+    for (const id of ids) lanes.set(`${place} ${id}`, (lanes.get(`${place} ${id}`) ?? new Set<string>()).add(lane))
+  for (const effect of effects) {
+    // The steps of one statement or call take effect together, so they are sorted to count as being in order.
+    const own = [...effect.ids].flatMap(id => known.get(id) ?? []).sort((a, b) => a.step.from - b.step.from)
+    for (const { step, index } of own) {
+      // A step whose output is in several partitions is skipped, because nothing shows which copy was written first.
+      if (seen.has(`${effect.lane} ${step.id}`) || lanes.get(`${effect.place} ${step.id}`)!.size > 1) continue
+      seen.add(`${effect.lane} ${step.id}`)
+      const subject = subjectIn(effect.trace, step)
+      if (subject === undefined) continue
+      const queue = `${effect.lane} ${index} ${subject}`
+      const before = furthest.get(queue)
+      if (before === undefined || before.step.from < step.from) furthest.set(queue, { step, effect })
+      // Concurrent requests may take effect in any order.
+      if (before === undefined || !(precedes(before.step, step) || precedes(step, before.step))) continue
+      pairs.push({ earlier: before.step, later: step })
+      const times = effect.time === undefined ? {} : { times: [before.effect.time!, effect.time] as const }
+      if (precedes(step, before.step))
+        overtaken.push({ earlier: step, later: before.step, writes: { place: effect.place, ...times } })
+    }
+  }
+  return { overtaken, pairs }
+}
+
+interface WrittenStep {
+  readonly step: OrderedStep
+  /** The step's last write to the table. */
+  readonly write: RowWrite
+}
+
+/** Describes a table in which only one of the steps of a key still has its id at the end of the trial. */
+interface Overwritten {
+  /** The row that holds the id of that step. */
+  readonly row: SideEffect
+  /** The step whose id remains in the table. */
+  readonly stays: WrittenStep
+  /**
+   * The other steps of the key that `stays` has superseded. Either `stays` overwrote what they wrote, or they precede
+   * `stays` in the input and their own write changed nothing.
+   */
+  readonly gone: readonly WrittenStep[]
+}
+
+function overwrittenTables(sequences: readonly Sequence[], outside: ReadonlyOutside): Overwritten[] {
+  if (sequences.length === 0) return []
+  const { ofRecords: committed } = ROW_WRITES.in(outside)
+  return [...new Set(committed.flatMap(({ table, overwrites }) => (overwrites ? [table] : [])))].flatMap(table => {
+    const rows = new Map<number, SideEffect>()
+    for (const trace of SIDE_EFFECTS.in(outside))
+      if (tableOf(trace.place) === table && trace.row !== undefined)
+        for (const id of idsIn(trace.text)) rows.set(id, trace)
+    const last = new Map<number, RowWrite>()
+    for (const write of committed)
+      for (const id of write.table === table ? write.ids : [])
+        if (write.hasChanged || last.get(id)?.hasChanged !== true) last.set(id, write)
+    return sequences.flatMap(steps => {
+      const written = steps.flatMap(step => (last.has(step.id) ? [{ step, write: last.get(step.id)! }] : []))
+      const [stays, ...others] = written.filter(({ step }) => rows.has(step.id))
+      if (stays === undefined || others.length > 0) return []
+      const isAfter = ({ write }: WrittenStep): boolean =>
+        write.hasChanged && stays.write.overwrites && committed.indexOf(write) <= committed.indexOf(stays.write)
+      const hasYielded = ({ step, write }: WrittenStep): boolean =>
+        !write.hasChanged && write.overwrites && precedes(step, stays.step)
+      const gone = written.filter(one => one !== stays && (isAfter(one) || hasYielded(one)))
+      return [{ row: rows.get(stays.step.id)!, stays, gone }]
+    })
+  })
+}
+
+/**
+ * Adds a side effect for each record that another record with the same key has superseded in a table. The id of such a
+ * record is not in the table, so the verdict would otherwise report the record as lost.
+ */
+export function leaveOverwritten(definition: WithFeeds, outside: Outside): void {
+  for (const { row, stays, gone } of overwrittenTables(recordSequences(definition, outside), outside))
+    for (const { step } of gone)
+      SIDE_EFFECTS.of(outside).push({
+        place: row.place,
+        text: String(step.id),
+        name: `overwritten by ${stays.step.id}`,
+      })
+}
+
+/** Returns a sentence without its full stop. */
+function textOf({ earlier, later, writes: { place, isOverwrite } }: Reordering): string {
+  const noun = earlier.route === undefined ? 'record' : 'request'
+  const [first, second, sink] = [`${noun} ${earlier.id}`, `${noun} ${later.id}`, withoutCredentials(place)]
+  if (isOverwrite) return `${first} overwrote ${second} in ${sink}, although that one is newer`
+  const order = earlier.route === undefined ? 'follows it and has the same key' : 'was sent after its response'
+  return `${first} reached ${sink} after ${second}, which ${order}`
+}
+
+function findingOf(reordering: Reordering): ServiceFinding<'out-of-order'> {
+  const { earlier, later, writes } = reordering
+  const { id, key, position } = earlier
+  const common = { anomaly: OUT_OF_ORDER, title: `R${textOf(reordering).slice(1)}.` } as const
+  if (position === undefined)
+    return {
+      ...common,
+      because:
+        `Both requests are about ${key === '' ? 'one key of that topic' : `the entity ${key}`}, and request ${id} ` +
+        `was acknowledged before request ${later.id} was sent. \`ordered\` demands that they take effect in that order.`,
+      evidence: { id, key, request: earlier.route!, later: { id: later.id }, ...writes },
+    }
+  return {
+    ...common,
+    because:
+      `Both have the key ${key}, and ${position.topic}-${position.partition} has record ${id} first: at offset ` +
+      `${earlier.from}, and record ${later.id} at offset ${later.from}.`,
+    evidence: { id, key, ...position, later: { id: later.id, offset: later.from }, ...writes },
+    records: [position, later.position!],
+  }
+}
+
+function risksOf(all: readonly Reordering[], definition: WithFeeds): readonly AllowedDamage[] {
+  if (all.length === 0) return []
+  const named = [...orderedFeedsOf(definition).map(({ name }) => name), ...orderedRoutesOf(definition)]
+  const ordered = [...new Set([...named, ...all.flatMap(({ earlier, later }) => [earlier.route!, later.route!])])]
+  return [{ limit: 'ordered', amount: all.length, ordered, text: `${textOf(all[0]!)} (${OUT_OF_ORDER})` }]
+}

@@ -1,0 +1,96 @@
+/**
+ * Groups the steps (input records and requests) of a trial into the sequences whose order key-order.ts checks. The
+ * records of a key are ordered by their offsets. Among the requests about one entity, such as an order or an account, a
+ * request precedes another if it was acknowledged before the other was sent.
+ */
+import type { ReadonlyOutside } from '../../../../workloads/outside.ts'
+import { DRAINED_LOG } from '../../../../workloads/user/scripts/finished-trial.ts'
+import type { SentRequest } from '../../../../workloads/user/scripts/sent-request.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import type { History, Json } from '../../../history/operation.ts'
+import { BROKEN_IDS } from '../../feeds/broken-records.ts'
+import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../feeds/options.ts'
+import { fieldsOfSample, SHARED_NUMBERS } from '../../feeds/samples/sample-fields.ts'
+import { loadedSamplesOf } from '../../feeds/samples/sampled-input.ts'
+import { sentRequests } from '../../requests/sent-requests.ts'
+import { FIRST_ID } from '../../side-effects.ts'
+import { FIRST_ENTITY, hasNumber } from '../../variants/field-values.ts'
+
+export interface OrderedStep {
+  readonly id: number
+  /** The key of a record, or the name of a request's entity. It is empty if that entity is not known. */
+  readonly key: string
+  /** The offset of a record, or the index in the history at which a request was sent. */
+  readonly from: number
+  /** The offset of a record, or the index at which a request was acknowledged. It is infinite without a 2xx. */
+  readonly until: number
+  readonly position?: { readonly topic: string; readonly partition: number; readonly offset: number }
+  readonly route?: string
+}
+
+/** The steps of one key or entity, sorted by `from`. */
+export type Sequence = readonly OrderedStep[]
+
+export const precedes = (one: OrderedStep, other: OrderedStep): boolean => one.until < other.from
+
+/** Returns the records of each key in the ordered feeds. A record that is in the log twice counts once. */
+export function recordSequences(definition: WithFeeds, outside: ReadonlyOutside): readonly Sequence[] {
+  const topics = new Set(orderedFeedsOf(definition).map(({ name }) => name))
+  const seen = new Set(BROKEN_IDS.in(outside))
+  const byKey = new Map<string, OrderedStep[]>()
+  for (const [name, records] of Object.entries(topics.size === 0 ? {} : DRAINED_LOG.in(outside).records)) {
+    const dash = name.lastIndexOf('-')
+    const [topic, partition] = [name.slice(0, dash), Number(name.slice(dash + 1))]
+    for (const { id, key, offset } of topics.has(topic) ? records : []) {
+      if (typeof id !== 'number' || typeof key !== 'string' || seen.has(FIRST_ID + id)) continue
+      seen.add(FIRST_ID + id)
+      const same = byKey.get(`${name} ${key}`) ?? []
+      byKey.set(`${name} ${key}`, same)
+      same.push({ id: FIRST_ID + id, key, from: offset, until: offset, position: { topic, partition, offset } })
+    }
+  }
+  return [...byKey.values()].filter(({ length }) => length > 1)
+}
+
+/** Returns the requests of each entity. Requests without a known entity count only if `ordered` names their route. */
+export function requestSequences(definition: WithFeeds, outside: ReadonlyOutside, history: History): Sequence[] {
+  const indexes = (type: string): ReadonlyMap<Json | undefined, number> =>
+    new Map(
+      history.flatMap(one => (one.f === 'request' && one.type === type ? [[(one.value as Json[])[1], one.index]] : [])),
+    )
+  const requests = sentRequests(outside)
+  if (requests.length === 0) return []
+  const [sent, acknowledged] = [indexes('invoke'), indexes('ok')]
+  const [named, isEntity] = [orderedRoutesOf(definition), entityNumbers(definition)]
+  const steps = requests.flatMap(request => {
+    const { id, route } = request
+    const { entity, key } = entityOf(request, isEntity)
+    const from = sent.get(id)
+    if (from === undefined || (key === '' && !named.includes(route))) return []
+    return { entity, id, key, route, from, until: acknowledged.get(id) ?? Infinity }
+  })
+  steps.sort((a, b) => a.from - b.from)
+  return [...groupBy(steps, ({ entity }) => entity).values()].filter(({ length }) => length > 1)
+}
+
+/** Matches a number of seven digits, with the rest of the word in which it stands. */
+const NUMBERED_WORD = /(?<![a-z\d-])(?:[a-z\d-]{0,60}?[a-z-])?(?<!\d\.)(\d{7})(?!\d)[a-z\d-]*/gi
+
+/**
+ * Returns a test for the numbers that identify entities. Input variants and `shared` of samples put the number of an
+ * entity into the fields that its requests share. A number that the user has written, such as a large amount in a
+ * sample, names no entity.
+ */
+function entityNumbers({ requests = [] }: WithFeeds): (number: number) => boolean {
+  const samples = requests.flatMap(request => loadedSamplesOf(request)?.samples ?? [])
+  const written = samples.flatMap(sample => [...fieldsOfSample(sample).values()]).join(' ')
+  const mayShare = samples.length > 0 || requests.some(({ vary }) => vary)
+  return number => mayShare && number >= FIRST_ENTITY && number <= SHARED_NUMBERS[2] && !hasNumber(written, number)
+}
+
+function entityOf({ key, path, headers, body }: SentRequest, isEntity: (number: number) => boolean) {
+  if (key !== undefined) return { entity: `key ${key}`, key }
+  const words = [...[body, path, ...Object.values(headers)].join(' ').matchAll(NUMBERED_WORD)]
+  const [word = '', number = ''] = words.find(([, digits]) => isEntity(Number(digits))) ?? []
+  return { entity: number, key: word }
+}

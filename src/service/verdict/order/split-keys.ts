@@ -1,0 +1,101 @@
+/**
+ * Checks that outputs without a key keep the records of one input key in one partition. Otherwise their readers get
+ * these records in any order. A reference run cannot show this, because the service does the same without faults.
+ */
+import type { AllowedDamage } from '../../../../checkers/exceptions.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import { count } from '../../../base/words.ts'
+import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../feeds/options.ts'
+import { loadedSamplesOf } from '../../feeds/samples/sampled-input.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import type { ServiceFinding } from '../../service-finding.ts'
+import { idsIn, type SideEffect } from '../../side-effects.ts'
+import type { VariedFeed } from '../../variants/variation.ts'
+import type { OrderedStep, Sequence } from './ordered-steps.ts'
+import { wordsOf } from './key-order.ts'
+
+/** Two records of one key whose outputs in a topic have no partition in common. */
+interface SplitKey {
+  readonly earlier: OrderedStep
+  readonly later: OrderedStep
+  readonly sink: string
+  readonly partitions: readonly [string, string]
+}
+
+/** @param sequences the records of each key, in all feeds */
+export function checkSplitKeys(
+  definition: WithFeeds,
+  { steps, effects }: Pick<RunObservation, 'steps' | 'effects'>,
+  sequences: readonly Sequence[],
+  isResult: (sink: string) => boolean,
+) {
+  // The keys that a trial makes up for a feed say nothing about production. An entity that the user wrote has a key.
+  const hasStatedKey = ([first]: Sequence): boolean => {
+    const feed: VariedFeed = definition.feeds.find(({ name }) => name === first!.position!.topic)!
+    if (feed.key !== undefined && !feed.hasDefaultKey) return true
+    return !loadedSamplesOf(feed) && steps.some(({ id, kind }) => id === first!.id && kind !== undefined)
+  }
+  const records = effects.filter(({ position, place }) => position && isResult(place))
+  const all = [...groupBy(records, ({ place }) => place)].flatMap(([sink, outputs]) =>
+    splitKeysIn(sink, outputs, sequences.filter(hasStatedKey)),
+  )
+  const [named, isStated] = [orderedFeedsOf(definition).map(({ name }) => name), definition.conditions?.ordered]
+  const fails = ({ earlier }: SplitKey): boolean =>
+    named.length > 0 ? named.includes(earlier.position!.topic) : isStated === true
+  const risky = isStated === false ? [] : all.filter(one => !fails(one))
+  return {
+    findings: all.filter(fails).map(findingOf),
+    risks: risky.length === 0 ? [] : [riskOf(risky, [...named, ...orderedRoutesOf(definition)])],
+  }
+}
+
+function splitKeysIn(sink: string, outputs: readonly SideEffect[], sequences: readonly Sequence[]): SplitKey[] {
+  const named = outputs.flatMap(({ text, position, fields }) =>
+    [...idsIn(text)].map(id => ({ id, partition: position!.partition, key: fields?.['key'] ?? null })),
+  )
+  const byId = groupBy(named, ({ id }) => id)
+  return sequences.flatMap((sequence): SplitKey[] => {
+    // An output with an unrelated key is partitioned anew on purpose. A record's keyless outputs count before its keyed
+    // ones.
+    const compared = new Map(
+      sequence.map(({ id, key }) => {
+        const byKey = groupBy(byId.get(id) ?? [], one => one.key)
+        return [id, byKey.get(null) ?? [...byKey].find(([own]) => wordsOf(String(own)).includes(wordsOf(key)))?.[1]]
+      }),
+    )
+    const written = sequence.filter(({ id }) => compared.get(id))
+    for (const [at, later] of written.slice(1).entries()) {
+      const earlier = written[at]!
+      const [first, second] = [compared.get(earlier.id)!, compared.get(later.id)!]
+      if (first[0]!.key !== null && second[0]!.key !== null) continue
+      // A service that sends each record to every partition keeps their order.
+      if (!first.some(one => second.some(other => other.partition === one.partition)))
+        return [{ earlier, later, sink, partitions: [first[0]!.partition, second[0]!.partition] }]
+    }
+    return []
+  })
+}
+
+const textOf = ({ earlier, later, partitions }: SplitKey): string =>
+  `${earlier.id} and ${later.id} have one key, but went to ${partitions.join(' and ')}, because an output has no key`
+
+function findingOf(split: SplitKey): ServiceFinding<'out-of-order'> {
+  const { earlier, later, sink: place, partitions: outputPartitions } = split
+  const { id, key, position } = earlier
+  return {
+    anomaly: 'out-of-order',
+    title: `Records ${textOf(split)}.`,
+    because: `Both have the key ${key}. There is no order between partitions, so a reader may get ${later.id} first.`,
+    evidence: { id, key, ...position!, later: { id: later.id, offset: later.from }, place, outputPartitions },
+    records: [position, later.position],
+  }
+}
+
+function riskOf(all: readonly SplitKey[], named: readonly string[]): AllowedDamage {
+  const ordered = [...new Set([...named, ...all.map(({ earlier }) => earlier.position!.topic)])]
+  const amount = new Set(all.map(({ earlier }) => earlier.key)).size
+  const cause = 'output-without-key'
+  const text = `the order of ${count(amount, 'key')} is lost: records ${textOf(all[0]!)} (${cause})`
+  // The field `ordered` is refused if only an input variant repeats keys, so the condition is advised where possible.
+  return { limit: 'ordered', cause, ...(named.length > 0 && { ordered }), amount, text }
+}

@@ -1,0 +1,71 @@
+/** Builds the `no-progress` findings, for services that were stuck when the time of a trial was over. */
+import type { ServiceFinding } from '../../service-finding.ts'
+import { timeSpan } from '../../../base/words.ts'
+import type { Stall, StallEvidence } from '../../../../checkers/stall.ts'
+import { type ServiceActivity } from '../../service-activity.ts'
+import { type ServiceTraffic } from '../../traffic/service-traffic.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import type { ServiceComparison } from '../comparison.ts'
+
+export function noProgress(traffic: ServiceTraffic, activity: ServiceActivity): ServiceFinding<'no-progress'> {
+  const neverRead = (traffic.neverRead ?? []).map(({ text }) => text)
+  const { failedPrograms, lastOutput } = activity
+  const { livelock } = traffic
+  return {
+    anomaly: 'no-progress',
+    title:
+      neverRead.length > 0
+        ? `The services never read all records of ${neverRead.join(', ')}.`
+        : failedPrograms.length > 0
+          ? `The services did not stay up: all processes of ${failedPrograms.join(' and ')} ended with an error.`
+          : 'The group of the services was still in a rebalance when their time was over.',
+    because:
+      livelock === undefined
+        ? `All faults had ended, and the cluster worked; however, ${lastOutput}.`
+        : 'A process got the same records again and again, and no fault made it do so. The trial was ended early.',
+    evidence: {
+      neverRead,
+      unread: (traffic.neverRead ?? []).flatMap(({ at }) => at ?? []),
+      failedPrograms,
+      ...(livelock && { livelock: { ...livelock } }),
+    },
+  }
+}
+
+const BECAUSE: Readonly<Record<StallEvidence, string>> = {
+  'stopped-fetching': 'the process runs, and its consumer sends no more requests',
+  'repeats-error': 'the service keeps getting the same error',
+  'repeats-batch': 'its batch outlasts a timeout of the group, so the service repeats it and never commits it',
+  exits: 'the process keeps ending with an error',
+  'recovery-time': 'the service has not recovered within its `recoveryMs`',
+}
+
+/** A stall without evidence is no failure. Its finding then only tells the report which step to show. */
+export function stallFinding(stall: Stall): ServiceFinding<'no-progress'> {
+  const { id, partition, offset, waitedMs, evidence, isRequest, refusal } = stall
+  const unread = partition === undefined || offset === undefined ? [] : [{ partition, offset }]
+  const where = unread.length === 0 ? '' : `, at offset ${offset} of ${partition},`
+  const fate = refusal === undefined ? 'still waits' : `has ended with ${refusal}`
+  const what = isRequest === true ? `it has not accepted request ${id}` : `record ${id}${where} ${fate}`
+  return {
+    anomaly: 'no-progress',
+    title: `The service made no progress for ${timeSpan(waitedMs)}: ${what}.`,
+    because:
+      evidence === undefined
+        ? 'All faults had ended, but the service may be backing off. `recoveryMs` says how long it may take.'
+        : `All faults had ended, and the cluster worked; however, ${BECAUSE[evidence]}.`,
+    evidence: { id, neverRead: [], unread, failedPrograms: [], stall: { ...stall } },
+  }
+}
+
+/**
+ * Returns the finding for a stall of real processes, if there is evidence that they are stuck. For a refused step, the
+ * evidence is that a reference run accepts it.
+ */
+export function provenStalls({ realTime }: RunObservation, { acceptsRefusedStep }: ServiceComparison) {
+  const stall = realTime?.stall
+  if (stall === undefined) return []
+  if (stall.refusal === undefined || acceptsRefusedStep === undefined)
+    return stall.evidence ? [stallFinding(stall)] : []
+  return acceptsRefusedStep ? [stallFinding({ ...stall, evidence: 'recovery-time' })] : []
+}

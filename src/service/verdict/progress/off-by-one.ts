@@ -1,0 +1,23 @@
+/**
+ * Detects a consumer that commits the offset of the record that it has processed, instead of the next offset. Its
+ * duplicates are a separate anomaly, so that `allowed: ['handled-twice']` does not hide them.
+ */
+import type { OwnOffsetCommits } from '../../../../checkers/groups/own-offset-commits.ts'
+import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
+import { partitionName } from '../../../base/partition-name.ts'
+import { renamed } from '../ids/id-findings.ts'
+
+export function findOffByOne(findings: readonly UserFinding[], commits: OwnOffsetCommits): readonly UserFinding[] {
+  for (const duplicate of findings) {
+    const record = duplicate.anomaly === 'handled-twice' ? duplicate.records?.[0] : undefined
+    if (record === undefined) continue
+    const partition = partitionName(record.topic, record.partition)
+    const group = commits.groupAt(partition, record.offset)
+    if (group === undefined || !commits.isHabitOf(group)) continue
+    const because =
+      `Group ${group} committed ${record.offset} for the record at offset ${record.offset} of ${partition}, and ` +
+      'never the offset after its last record. So each restart and each rebalance repeats a record of each partition.'
+    return [renamed(duplicate, 'commit-off-by-one', because)]
+  }
+  return []
+}

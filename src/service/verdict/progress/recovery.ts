@@ -1,0 +1,238 @@
+/**
+ * Decides whether a service has recovered after the faults of a trial. A step (input request or record) that was
+ * refused or dead-lettered needs no result, but only if the same instance or partition accepts a later step of that
+ * kind. Otherwise a service that refuses everything after a fault would pass.
+ */
+import type { Note } from '../../../../checkers/contract.ts'
+import { OutsideKey, type ReadonlyOutside } from '../../../../workloads/outside.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import { partitionName } from '../../../base/partition-name.ts'
+import type { Micros, Millis } from '../../../base/time.ts'
+import { count, timeSpan } from '../../../base/words.ts'
+import type { History } from '../../../history/operation.ts'
+import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
+import { Sinks, withoutCredentials } from '../../definition/sinks.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { NO_LISTENER } from '../../requests/exchange.ts'
+import type { ServiceFinding } from '../../service-finding.ts'
+import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
+import { type Damage, checkDamage } from '../acceptance/allowed-damage.ts'
+import { type CheckedStep, checkIds } from '../ids/check-ids.ts'
+import type { IdExceptions } from '../comparison.ts'
+import type { DefaultVerdict } from '../default-verdict.ts'
+import { apiOf } from '../../api/service-api.ts'
+import { coded, type UnknownReason } from '../../../../checkers/verdict.ts'
+
+/** What a service has done with a step. */
+export interface Attempt {
+  readonly id: number
+  /** The step's route, its topic, or its name in `entities`. */
+  readonly kind: string
+  /** The instance that got the request, or the partition of the record. It is undefined if no instance listened. */
+  readonly place: string | undefined
+  readonly isRequest: boolean
+  readonly time: Micros
+  readonly isAccepted: boolean
+  /**
+   * Describes the error response or the dead letter. A record without any side effect is neither accepted nor refused.
+   */
+  readonly refusal: string | undefined
+}
+
+export interface RecoveryVerdict {
+  readonly findings: readonly ServiceFinding<'no-progress'>[]
+  /** The Kafka traffic of the run that has shown the finding. */
+  readonly traffic?: ServiceTraffic | undefined
+  readonly unknown?: UnknownReason
+  readonly warnings: readonly Note[]
+  readonly damage?: readonly Damage[]
+}
+
+export const NO_OBJECTION: RecoveryVerdict = { findings: [], warnings: [] }
+
+/** Only simulated trials set this verdict. */
+export const RECOVERY_VERDICT = new OutsideKey('service-recovery-verdict', () => NO_OBJECTION)
+
+export function withRecovery(
+  verdict: DefaultVerdict,
+  { limits }: ResolvedService,
+  outside: ReadonlyOutside,
+): DefaultVerdict {
+  const { findings, warnings, unknown, damage = [] } = RECOVERY_VERDICT.in(outside)
+  const checked = checkDamage(damage, limits)
+  return {
+    ...verdict,
+    findings: [...verdict.findings, ...findings, ...checked.findings],
+    risks: [...verdict.risks, ...checked.risks],
+    warnings: [...verdict.warnings, ...warnings],
+    incomplete: verdict.incomplete ?? unknown,
+  }
+}
+
+/**
+ * Returns the attempts in the order in which the service got their steps.
+ * @param history supplies the requests for which no instance listened
+ */
+export function attemptsIn(
+  definition: ResolvedService,
+  run: RunObservation,
+  baseline: ServiceBaseline,
+  history: History = [],
+  { lateDeadLetters = {} }: IdExceptions = {},
+): readonly Attempt[] {
+  const steps = checkIds(run, { baseline, exceptions: { lateDeadLetters } }, new Sinks(definition, baseline))
+  const unheard = history.flatMap(({ f, error, value, time }): readonly Attempt[] => {
+    if (f !== 'request' || error !== NO_LISTENER) return []
+    const [kind, id] = value as readonly [string, number]
+    if (definition.api?.operations[kind] !== undefined) return []
+    return [{ id, kind, place: undefined, isRequest: true, time, isAccepted: false, refusal: `no response (${error})` }]
+  })
+  const api = apiOf(definition)
+  const writes = api?.functions.filter(f => !api.isRead(f)) ?? []
+  const own = steps.flatMap(step =>
+    step.request && writes.includes(step.source) ? attemptOfWrite(step) : (attemptOf(step, baseline) ?? []),
+  )
+  return [...own, ...unheard].sort((a, b) => a.time - b.time)
+}
+
+/** A write of an API may rightly fail, as a compare-and-set does. Only a status that asks for a retry is a refusal. */
+function attemptOfWrite({ id, source: kind, request, deliveries }: CheckedStep): Attempt {
+  const { host: place, response, error } = request!
+  const isAccepted = response !== undefined && response.status < 500 && response.status !== 429
+  const refusal = isAccepted ? undefined : response ? `status ${response.status}` : `no response (${error})`
+  return { id, kind, place, isRequest: true, time: deliveries[0]!, isAccepted, refusal }
+}
+
+function attemptOf(step: CheckedStep, { usedBy }: ServiceBaseline): Attempt | undefined {
+  const { id, source, kind = source, request, record, deliveries, outcome, isAcknowledged } = step
+  if (step.checks !== 'all') return undefined
+  const common = { id, kind, time: deliveries[0] ?? Number.MAX_SAFE_INTEGER, isRequest: request !== undefined }
+  const deadLetter =
+    outcome === 'dead-lettered' ? `a dead letter in ${withoutCredentials(step.deadLetters[0]!)}` : undefined
+  if (request !== undefined) {
+    const response = request.response ? `status ${request.response.status}` : `no response (${request.error})`
+    const refusal = isAcknowledged ? deadLetter : response
+    return { ...common, place: request.host, isAccepted: refusal === undefined, refusal }
+  }
+  if (record === undefined || !(step.isRequired || step.isWaiting)) return undefined
+  const isUnfinished = step.isWaiting === true || (outcome === 'lost' && source in usedBy)
+  const place = partitionName(record.topic, record.partition)
+  return { ...common, place, isAccepted: deadLetter === undefined && !isUnfinished, refusal: deadLetter }
+}
+
+const byTarget = (attempts: readonly Attempt[]) => [...groupBy(attempts, one => `${one.kind} ${one.place}`).values()]
+
+const clears = (accepted: Attempt, { kind, place = accepted.place }: Attempt): boolean =>
+  accepted.isAccepted && accepted.kind === kind && accepted.place === place
+
+/**
+ * Returns, for each instance or partition, the first of the refusals after which it has accepted no step of that kind.
+ * @param usual the baseline's attempts. The input explains as many consecutive equal refusals as the baseline has.
+ */
+export function lastingRefusals(attempts: readonly Attempt[], usual: readonly Attempt[] = []): readonly Attempt[] {
+  const lasting = attempts.filter(
+    (one, at) => one.refusal !== undefined && attempts.findLastIndex(later => clears(later, one)) < at,
+  )
+  const longestRow = ({ kind, refusal }: Attempt): number => {
+    let [longest, length] = [0, 0]
+    for (const one of usual.filter(other => other.kind === kind))
+      longest = Math.max(longest, (length = one.refusal === refusal ? length + 1 : 0))
+    return longest
+  }
+  return byTarget(lasting).flatMap(own => (own.some(one => own.length > longestRow(one)) ? own[0]! : []))
+}
+
+/** The attempts of each instance or partition that has accepted none of that kind. */
+export const neverAccepted = (attempts: readonly Attempt[]): readonly (readonly Attempt[])[] =>
+  byTarget(attempts).filter(([first]) => !attempts.some(one => clears(one, first!)))
+
+/** The refused attempts whose status or dead-letter sink no step of that kind has in `usual`. */
+const unusualRefusals = (attempts: readonly Attempt[], usual: readonly Attempt[]): readonly Attempt[] =>
+  attempts.filter(
+    ({ kind, refusal }) => refusal !== undefined && !usual.some(one => one.kind === kind && one.refusal === refusal),
+  )
+
+/**
+ * Returns the last refusal of each instance or partition that keeps refusing steps between accepted ones, as if it had
+ * locked out one tenant. The refusals count as ended if more than twice as many steps follow them as lie between any
+ * two of them.
+ */
+export function recurringRefusals(attempts: readonly Attempt[], usual: readonly Attempt[] = []): readonly Attempt[] {
+  return byTarget(attempts).flatMap(own => {
+    const refused = unusualRefusals(own, usual).map(one => own.indexOf(one))
+    const longestGap = Math.max(0, ...refused.slice(1).map((at, index) => at - refused[index]! - 1))
+    return longestGap > 0 && own.length - 1 - refused.at(-1)! <= 2 * longestGap ? own[refused.at(-1)!]! : []
+  })
+}
+
+/**
+ * Checks a service that refuses only some steps. It may have a reason that no run shows, so this is a risk and no
+ * failure.
+ * @param runs its `refusals` come from `recurringRefusals`
+ */
+export function recurringVerdict({ refusals, attempts, reference, final, recoveryMs }: RecoveryRuns): RecoveryVerdict {
+  const accepted = new Set(reference.flatMap(({ id, isAccepted }) => (isAccepted ? id : [])))
+  const last = attempts.filter(({ id }) => final.has(id))
+  const refused = unusualRefusals(last, reference).filter(({ id }) => accepted.has(id))
+  if (refused.length === 0) return NO_OBJECTION
+  const { kind, isRequest, refusal } = refused[0]!
+  const text =
+    `${refused.length} of ${count(last.length, isRequest ? 'new request' : 'new record')} still ended with ` +
+    `${refusal} ${timeSpan(recoveryMs)} after the faults, although the service accepts them without faults`
+  const step = refusals.find(one => one.kind === kind) ?? refusals[0]
+  return { ...NO_OBJECTION, damage: [{ limit: 'lastingRefusals', amount: refused.length, text, step }] }
+}
+
+interface RecoveryRuns {
+  /** The lasting refusals of the trial itself. */
+  readonly refusals: readonly Attempt[]
+  /** The attempts at the recovery steps, which are sent after the trial. `reference` has those without faults. */
+  readonly attempts: readonly Attempt[]
+  readonly reference: readonly Attempt[]
+  /** The ids of the steps that are sent when the time for recovery is over. */
+  readonly final: ReadonlySet<number>
+  readonly recoveryMs: Millis
+}
+
+export function recoveryVerdict({ refusals, attempts, reference, final, recoveryMs }: RecoveryRuns): RecoveryVerdict {
+  const accepted = new Set(reference.flatMap(({ id, isAccepted }) => (isAccepted ? id : [])))
+  // If only a leader accepts requests, a fault may rightly make another instance the leader.
+  const isStandby = ({ kind, isRequest }: Attempt): boolean =>
+    isRequest &&
+    neverAccepted(reference).some(([first]) => first!.kind === kind) &&
+    attempts.some(one => one.kind === kind && one.isAccepted)
+  const required = neverAccepted(attempts).flatMap(own => {
+    const last = own.filter(({ id }) => final.has(id))
+    return (last.length > 0 ? last : own).filter(one => accepted.has(one.id) && !isStandby(one))
+  })
+  if (required.length === 0) return NO_OBJECTION
+  const refused = required.find(({ id, refusal }) => final.has(id) && refusal !== undefined)
+  if (refused === undefined)
+    return recoveryUnknown(`it accepted no new step of ${required[0]!.kind} at ${required[0]!.place}`)
+  const { kind, place, isRequest, refusal = '' } = refused
+  // The report and shrinking need a step of the trial itself.
+  const { id } = refusals.find(one => one.kind === kind && one.place === place) ?? refusals[0]!
+  const stall = {
+    id,
+    waitedMs: recoveryMs,
+    evidence: 'recovery-time',
+    refusal,
+    ...(isRequest && { isRequest }),
+  } as const
+  const steps = isRequest ? `requests ${kind} to one instance` : `records in ${place}`
+  const finding: ServiceFinding<'no-progress'> = {
+    anomaly: 'no-progress',
+    title: `The service did not recover: it goes on refusing its ${isRequest ? 'requests' : 'records'}.`,
+    because:
+      `All faults had ended; however, ${timeSpan(recoveryMs)} later, new ${steps} still ended with ${refusal}. ` +
+      'Without faults, the service accepts them. If it needs more time, set `recoveryMs`.',
+    evidence: { id, neverRead: [], unread: [], failedPrograms: [], stall },
+  }
+  return { findings: [finding], warnings: [] }
+}
+
+export const recoveryUnknown = (why: string): RecoveryVerdict => ({
+  ...NO_OBJECTION,
+  unknown: coded('not-recovered', `it is not known whether the service has recovered: ${why}`),
+})

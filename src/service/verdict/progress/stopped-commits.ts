@@ -1,0 +1,87 @@
+/**
+ * Checks that a consumer group commits offsets again after its faults. Lag at the end of a trial proves nothing,
+ * because clients do not repeat a failed commit until another record arrives. So only the records that were sent after
+ * the faults (recovery steps) count.
+ */
+import { groupBy } from '../../../base/group-by.ts'
+import { partitionName } from '../../../base/partition-name.ts'
+import type { Millis } from '../../../base/time.ts'
+import { count, timeSpan } from '../../../base/words.ts'
+import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
+import type { Damage } from '../acceptance/allowed-damage.ts'
+
+type Run = Pick<RunObservation, 'steps' | 'groupOffsets'>
+
+/** The records of one partition that were fetched, and that a group has not committed. */
+export interface Lag {
+  readonly group: string
+  readonly partition: string
+  readonly steps: readonly ObservedStep[]
+}
+
+const partitionOf = ({ record }: ObservedStep): string => partitionName(record!.topic, record!.partition)
+
+const fetchedByPartition = ({ steps }: Run) =>
+  groupBy(
+    steps.filter(({ record, deliveries }) => record !== undefined && deliveries.length > 0),
+    partitionOf,
+  )
+
+/** Returns the lag of each group in the topics that it commits in `usual`, which is a run without faults. */
+function lagIn(run: Run, usual: Run): readonly Lag[] {
+  return [...(usual.groupOffsets ?? [])].flatMap(([group, committed]) => {
+    const topics = new Set(
+      usual.steps.flatMap(one => (one.record && committed.has(partitionOf(one)) ? one.source : [])),
+    )
+    // A service may choose a new group id at each start, and that group takes the place of the old one.
+    const own = [...(run.groupOffsets ?? [])].filter(([name]) => name === group || !usual.groupOffsets!.has(name))
+    return [...fetchedByPartition(run)].flatMap(([partition, fetched]) => {
+      const next = Math.max(0, ...own.map(([, offsets]) => offsets.get(partition) ?? 0))
+      const steps = fetched.filter(({ source, record }) => topics.has(source) && record!.offset >= next)
+      return steps.length === 0 ? [] : { group, partition, steps }
+    })
+  })
+}
+
+/** Returns the lag that exceeds what the group also leaves without faults, as one does that commits in batches. */
+export function unusualLag(trial: Run, baseline: Run): readonly Lag[] {
+  const usual = lagIn(baseline, baseline)
+  return lagIn(trial, baseline).filter(({ group, steps }) =>
+    usual.every(one => one.group !== group || one.steps.length < steps.length),
+  )
+}
+
+export const isSameLag = (one: Lag, other: Lag): boolean =>
+  one.group === other.group && one.partition === other.partition
+
+/** Returns the recovery steps of each partition in which a group has committed none of them. */
+export function uncommittedSteps(run: Run, baseline: Run, isNew: (step: ObservedStep) => boolean): readonly Lag[] {
+  const recovery = { ...run, steps: run.steps.filter(isNew) }
+  const fetched = fetchedByPartition(recovery)
+  return lagIn(recovery, baseline).filter(({ partition, steps }) => steps.length === fetched.get(partition)!.length)
+}
+
+/** @param step the record of the trial that the report uses as its example */
+export function stoppedCommits(steps: readonly ObservedStep[], waitedMs: Millis, step = steps[0]): readonly Damage[] {
+  if (steps.length === 0) return []
+  const [cause, partitions] = ['commits-stopped' as const, [...new Set(steps.map(partitionOf))].sort()]
+  const text =
+    `after the faults, the service fetched ${count(steps.length, 'new record')} of ${partitions.join(', ')}, ` +
+    `and committed none of them in ${timeSpan(waitedMs)} (${cause})`
+  return [{ limit: 'uncommittedRecords', cause, amount: steps.length, text, step }]
+}
+
+/**
+ * Checks the recovery steps for whose commit a run of real processes has waited in vain. A later commit shows that the
+ * service was only slow, unless a restart or a rebalance has delivered the record again before it.
+ */
+export function stoppedCommitsInRealTime({ steps, realTime }: Pick<RunObservation, 'steps' | 'realTime'>) {
+  const { ids = [], waitedMs = 0, endedAt = 0 } = realTime?.commitWait ?? {}
+  const uncommitted = steps.filter(
+    ({ id, record, deliveries, committedAt }) =>
+      ids.includes(id) &&
+      record !== undefined &&
+      (committedAt === undefined || deliveries.some(time => time > endedAt && time < committedAt)),
+  )
+  return stoppedCommits(uncommitted, waitedMs)
+}

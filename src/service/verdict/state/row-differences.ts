@@ -1,0 +1,123 @@
+/**
+ * Compares the rows that a sink has in a reference run (expected) and in a trial (actual), and lists the missing,
+ * changed, unexpected and repeated ones. It ignores the order of the rows, and takes linear time.
+ */
+import type { ChangedValue, StateEvidence } from '../../../../checkers/sinks.ts'
+import { groupBy } from '../../../base/group-by.ts'
+import { ANY_VALUE, columnsOf } from '../../baseline/sink-model.ts'
+import type { StateRow } from '../../observation/rows.ts'
+
+type Rows = readonly StateRow[]
+
+export interface RowDifference {
+  readonly kind: StateEvidence['difference']
+  /** For an unexpected row: another row of the same record, if there is one. */
+  readonly expected: StateRow | undefined
+  readonly actual: StateRow | undefined
+  /** The expected rows that equal `expected`, including that row. The difference may be in any of them. */
+  readonly equals: Rows
+  /** Set if a record's row has different keys in the two runs: the rows that hold these keys in the other run. */
+  readonly rivals?: Rows
+  /** The columns that tell this row from the others. */
+  readonly key: readonly string[]
+  /** Set if the rows differ in a clock time: how much later the actual time is. */
+  readonly laterMs?: number
+  /** Set if the rows differ in a text with a random part: how much larger its sum is, or 0 if that is not known. */
+  readonly sumGrowth?: number
+}
+
+export const rowsOf = ({ expected, actual }: RowDifference): Rows => [expected ?? [], actual ?? []].flat()
+export const hasNoId = (difference: RowDifference): boolean => rowsOf(difference).every(({ ids }) => ids.length === 0)
+
+export function signatureOf({ cells }: StateRow): string {
+  return JSON.stringify([...cells].sort(([a], [b]) => (a < b ? -1 : 1)))
+}
+
+export function rowDifferences(expected: Rows, actual: Rows): readonly RowDifference[] {
+  let [missing, surplus] = [expected, actual]
+  const pairBy = (keyOf: (row: StateRow) => string | undefined) => {
+    const waiting = groupBy(missing.toReversed(), keyOf)
+    waiting.delete(undefined)
+    const pairs = new Map<StateRow, StateRow>()
+    surplus = surplus.filter(row => {
+      const partner = waiting.get(keyOf(row))?.pop()
+      if (partner !== undefined) pairs.set(partner, row)
+      return partner === undefined
+    })
+    missing = missing.filter(row => !pairs.has(row))
+    return [...pairs]
+  }
+  pairBy(signatureOf)
+  if (missing.length + surplus.length === 0) return []
+  const key = keyColumns(expected, actual)
+  const originals = groupBy(expected, signatureOf)
+  const repeated = surplus.filter(row => originals.has(signatureOf(row)))
+  surplus = surplus.filter(row => !originals.has(signatureOf(row)))
+  const idsOf = ({ ids }: StateRow): string | undefined => ids.join() || undefined
+  // A record may have its row under another key, such as the next number of a series.
+  const changed = [
+    ...pairBy(row => (key.length === 0 ? undefined : `${idsOf(row)} ${valuesIn(row, key)}`)),
+    ...pairBy(idsOf),
+    ...pairBy(row => (key.length === 0 ? undefined : valuesIn(row, key))),
+    ...pairBy(({ ids }) => (key.length === 0 && ids.length === 0 ? '' : undefined)),
+  ]
+  const byIds = new Map(expected.map(row => [row.ids.join(), row]))
+  const sibling = (row: StateRow) => (row.ids.length === 0 ? undefined : byIds.get(row.ids.join()))
+  const keyed = (rows: Rows) => new Map(rows.map(row => [valuesIn(row, key), row]))
+  const byKey = { expected: keyed(expected), actual: keyed(actual) }
+  const difference = (kind: RowDifference['kind'], before: StateRow | undefined, row: StateRow | undefined) => {
+    const isMoved = kind === 'changed' && valuesIn(before!, key) !== valuesIn(row!, key)
+    const equals = before ? originals.get(signatureOf(before))! : []
+    if (!isMoved) return { kind, expected: before, actual: row, equals, key }
+    const rivals = [
+      byKey.expected.get(valuesIn(row!, key)) ?? [],
+      byKey.actual.get(valuesIn(before!, key)) ?? [],
+    ].flat()
+    const column = idColumn(before!, row!)
+    return { kind, expected: before, actual: row, equals, rivals, key: column === undefined ? key : [column] }
+  }
+  return [
+    ...missing.map(row => difference('missing', row, undefined)),
+    ...changed.map(([before, row]) => difference('changed', before, row)),
+    ...surplus.map(row => difference('unexpected', sibling(row), row)),
+    ...repeated.map(row => difference('repeated', originals.get(signatureOf(row))![0], row)),
+  ]
+}
+
+/** For a row whose key differs: the first column that has the id of its record on both sides. */
+const idColumn = (expected: StateRow, actual: StateRow): string | undefined =>
+  [...expected.cells].find(
+    ([column, cell]) => cell === actual.cells.get(column) && expected.ids.some(id => cell.includes(String(id))),
+  )?.[0]
+
+const valuesIn = ({ cells }: StateRow, columns: readonly string[]): string =>
+  JSON.stringify(columns.map(column => cells.get(column)))
+
+/**
+ * Chooses the columns that identify a row: the primary key if it is compared, or else the unique column whose values
+ * the two sides share most.
+ */
+export function keyColumns(expected: Rows, actual: Rows): readonly string[] {
+  const { key: primary = [] } = (expected[0] ?? actual[0])!.source
+  const usable = [primary, ...columnsOf(expected).map(column => [column])].flatMap(columns => {
+    const values = new Set(expected.map(row => valuesIn(row, columns)))
+    const isShown = [...expected, ...actual].every(({ cells }) => columns.every(one => isValue(cells.get(one))))
+    if (columns.length === 0 || !isShown || values.size < expected.length) return []
+    const shared = new Set(actual.map(row => valuesIn(row, columns)).filter(value => values.has(value))).size
+    return columns === primary ? { columns, shared: Infinity } : shared > 0 ? { columns, shared } : []
+  })
+  return usable.sort((a, b) => b.shared - a.shared)[0]?.columns ?? []
+}
+
+const isValue = (cell: string | undefined): boolean => cell !== undefined && cell !== ANY_VALUE
+
+export function changedValues({ kind, expected, actual }: RowDifference): readonly ChangedValue[] {
+  if (kind !== 'changed') return []
+  return columnsOf([expected!, actual!])
+    .map(column => ({
+      column,
+      expected: expected!.cells.get(column) ?? null,
+      actual: actual!.cells.get(column) ?? null,
+    }))
+    .filter(value => value.expected !== value.actual)
+}

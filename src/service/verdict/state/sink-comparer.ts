@@ -1,0 +1,198 @@
+/**
+ * Compares the contents of a sink in two runs, for the state comparison. It learns from pairs of runs without faults
+ * which columns vary anyway, such as timestamps and generated keys, and leaves those out.
+ */
+import type { SinkCoverage, UncomparedReason } from '../../../../checkers/sinks.ts'
+import { isSameSink } from '../../../base/sink-name.ts'
+import {
+  columnsOf,
+  comparedRows,
+  learnModel,
+  type RowsPair,
+  type SinkModel,
+  uncomparable,
+  whyUncompared,
+} from '../../baseline/sink-model.ts'
+import type { Sinks } from '../../definition/sinks.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
+import { type RowDifference, rowDifferences } from './row-differences.ts'
+import { ClockTimes } from '../../baseline/clock-times.ts'
+import { textDifferences } from './text-differences.ts'
+import { clockColumns, roundedColumns, timeDifferences, type TimedPair } from './time-differences.ts'
+
+export class SinkComparer {
+  private readonly sinks: Sinks
+  private readonly runs: { readonly trial: RunObservation; readonly baseline: RunObservation }
+  private readonly states = new Map<RunObservation, RunState>()
+  private readonly pairs: (readonly [RunObservation, RunObservation])[] = []
+  /** For each sink that gets batches, the pairs of runs that group its records differently. */
+  private readonly batched = new Map<string, readonly RowsPair[]>()
+  /**
+   * For each sink that stores offsets or partitions, the pairs of runs that have the records at different positions.
+   */
+  private readonly moved = new Map<string, readonly RowsPair[]>()
+  private readonly excluded = new Map<string, UncomparedReason>()
+  /** By sink, the columns with a date that has followed the trial's clock. */
+  private readonly dates = new Map<string, readonly string[]>()
+  private readonly models = new Map<string, SinkModel>()
+
+  constructor(sinks: Sinks, trial: RunObservation, baseline: RunObservation) {
+    this.sinks = sinks
+    this.runs = { trial, baseline }
+    for (const sink of trial.undeclared) this.excluded.set(sink, 'undeclared')
+    for (const sink of trial.intermediate) this.excluded.set(sink, 'intermediate')
+    for (const [sink, rows] of this.stateOf(trial)) {
+      if (rows.some(({ source }) => source.isInternal)) this.excluded.set(sink, 'intermediate')
+      if (rows.some(({ source }) => source.host !== rows[0]!.source.host)) this.excluded.set(sink, 'per-instance')
+    }
+  }
+
+  /** The sinks that have rows in any of these runs. */
+  sinksIn(runs: readonly RunObservation[]): readonly string[] {
+    return [...new Set(runs.flatMap(run => [...this.stateOf(run).keys()]))].sort()
+  }
+
+  rowsOf(run: RunObservation, sink: string): readonly StateRow[] {
+    return this.stateOf(run).get(sink) ?? []
+  }
+
+  /** Learns what varies from two runs without faults that got the same steps in the same order. */
+  learn(first: RunObservation, second: RunObservation): void {
+    this.pairs.push([first, second])
+    this.models.clear()
+  }
+
+  learnBatches(sink: string, serial: RunObservation, atOnce: RunObservation): void {
+    this.batched.set(sink, [[this.rowsOf(serial, sink), this.rowsOf(atOnce, sink)]])
+    this.models.delete(sink)
+  }
+
+  learnDates(sink: string, reference: RunObservation, trial: RunObservation): void {
+    for (const pair of this.timed(sink, reference, trial)) {
+      const columns = roundedColumns(this.modelOf(sink), pair)
+      if (columns.length === 0) return
+      this.dates.set(sink, columns)
+      this.models.delete(sink)
+      // Totals for each day are split where the day has ended.
+      const [expected, actual] = pair.rows.map(rows => rows.filter(({ ids }) => ids.length !== 1).length)
+      if (actual! > expected!) this.exclude(sink, 'varies')
+    }
+  }
+
+  learnMove(sink: string, reference: RunObservation, moved: RunObservation): void {
+    this.moved.set(sink, [[this.rowsOf(reference, sink), this.rowsOf(moved, sink)]])
+    this.models.delete(sink)
+  }
+
+  forgetBatches(sink: string): void {
+    this.batched.delete(sink)
+    this.models.delete(sink)
+  }
+
+  exclude(sink: string, reason: UncomparedReason): void {
+    this.excluded.set(sink, reason)
+  }
+
+  modelOf(sink: string): SinkModel {
+    const reason = this.excluded.get(sink)
+    if (reason !== undefined) return uncomparable(reason)
+    if (!this.models.has(sink)) {
+      const pairs = this.pairsOf(sink)
+      const seen = [...this.states.values()].flatMap(state => state.get(sink) ?? [])
+      const model = learnModel(this.sinks.of(sink), pairs, seen, this.batched.has(sink), this.isNumbered)
+      const timed = this.pairs.flatMap(pair => this.timed(sink, ...pair))
+      const dates = this.dates.get(sink) ?? []
+      const times = [...new Set([...clockColumns(model, timed), ...dates])]
+      this.models.set(sink, { ...model, times, onlyNullness: new Set([...model.onlyNullness, ...dates]) })
+    }
+    return this.models.get(sink)!
+  }
+
+  comparedRowsOf(run: RunObservation, sink: string): readonly StateRow[] {
+    const rows = this.rowsOf(run, sink)
+    return this.sinks.of(sink).role === 'result' ? comparedRows(this.modelOf(sink), rows) : []
+  }
+
+  differences(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
+    if (this.sinks.of(sink).role !== 'result') return []
+    const found = rowDifferences(this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink))
+    return [
+      ...(found.length > 0 ? found : this.missingCopies(sink, expected, actual)),
+      ...this.timed(sink, expected, actual).flatMap(pair => timeDifferences(this.modelOf(sink), pair)),
+      ...this.changedTexts(sink, expected, actual),
+    ]
+  }
+
+  /** Returns the rows whose times are within the tolerance for backoffs, but further apart than the clocks explain. */
+  shiftedTimes(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
+    return this.timed(sink, expected, actual).flatMap(pair =>
+      timeDifferences(this.modelOf(sink), pair, (a, b) => pair.clock.needNoBackoff(a, b) || !pair.clock.areClose(a, b)),
+    )
+  }
+
+  coverageOf(sink: string, runs: readonly RunObservation[]): SinkCoverage {
+    const { role } = this.sinks.of(sink)
+    if (role !== 'result') return { sink, role, compared: [], uncompared: [] }
+    const model = this.modelOf(sink)
+    const { method, reason } = model
+    const rows = method === undefined ? [] : runs.flatMap(run => this.rowsOf(run, sink))
+    const compared = new Set(columnsOf(runs.flatMap(run => this.comparedRowsOf(run, sink))))
+    const reasons = [...new Set([...columnsOf(rows), ...compared])].map(column => ({
+      column,
+      reason: model.times?.includes(column)
+        ? undefined
+        : (whyUncompared(model, column) ?? (compared.has(column) ? undefined : reason)),
+    }))
+    return {
+      sink,
+      role,
+      ...(method && { method }),
+      ...(reason && { reason }),
+      compared: reasons.flatMap(one => (one.reason === undefined ? one.column : [])),
+      uncompared: reasons.flatMap(one => (one.reason === undefined ? [] : { ...one, reason: one.reason })),
+    }
+  }
+
+  private pairsOf(sink: string): readonly RowsPair[] {
+    const repeated = this.pairs.map(([a, b]): RowsPair => [this.rowsOf(a, sink), this.rowsOf(b, sink)])
+    return [...repeated, ...(this.moved.get(sink) ?? []), ...(this.batched.get(sink) ?? [])]
+  }
+
+  private changedTexts(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
+    const runs = [this.runs.baseline, expected].map(run => ({ rows: this.rowsOf(run, sink), run }))
+    const rows: RowsPair = [this.rowsOf(expected, sink), this.rowsOf(actual, sink)]
+    return textDifferences(this.modelOf(sink), rows, { pairs: this.pairsOf(sink), runs })
+  }
+
+  /** Records that are equal even without faults may be different events, as in `on`, `off`, `on`. None may be lost. */
+  private missingCopies(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
+    if (!this.rowsOf(expected, sink).some(({ copies = [] }) => copies.length > 0)) return []
+    const allIn = (run: RunObservation) =>
+      comparedRows(
+        this.modelOf(sink),
+        this.rowsOf(run, sink).flatMap(row => [row, ...(row.copies ?? [])]),
+      )
+    return rowDifferences(allIn(expected), allIn(actual)).filter(({ kind }) => kind === 'missing')
+  }
+
+  /** Whether the database or the service generates the keys of a table, as the new rows of the baseline show. */
+  private readonly isNumbered = (table: string): boolean => {
+    const { trial, baseline } = this.runs
+    const sink = this.sinksIn([baseline]).find(one => isSameSink(one, table)) ?? table
+    const changes = baseline.rowHistory?.changes.get(sink)
+    if (changes !== undefined && changes.inserts.size > 0) return !changes.hasChosenKeys
+    return this.rowsOf(trial, sink).length !== this.rowsOf(baseline, sink).length
+  }
+
+  /** Pairs the rows of two runs with their clocks. The result is empty if the clocks of a run are not known. */
+  private timed(sink: string, a: RunObservation, b: RunObservation): readonly TimedPair[] {
+    if (a.clocks === undefined || b.clocks === undefined) return []
+    return [{ rows: [this.rowsOf(a, sink), this.rowsOf(b, sink)], clock: new ClockTimes(...a.clocks, ...b.clocks) }]
+  }
+
+  private stateOf(run: RunObservation): RunState {
+    if (!this.states.has(run)) this.states.set(run, stateOf(run, this.sinks))
+    return this.states.get(run)!
+  }
+}

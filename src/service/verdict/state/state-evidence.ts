@@ -1,0 +1,121 @@
+/**
+ * Builds the evidence for a row that differs between a trial and its reference run: the row, its values, and the steps
+ * (input records or requests) that wrote it in the reference run.
+ */
+import type { ChangedValue, RowWriter, StateEvidence } from '../../../../checkers/sinks.ts'
+import { isSameSink } from '../../../base/sink-name.ts'
+import { ANY_VALUE, columnsOf } from '../../baseline/sink-model.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { cellsOf, inputFields } from '../../observation/rows.ts'
+import type { SideEffect } from '../../side-effects.ts'
+import { driftOf, type SinkBehaviour } from '../acceptance/allowed-differences.ts'
+import { changedValues, type RowDifference } from './row-differences.ts'
+import type { SinkComparer } from './sink-comparer.ts'
+
+const MAX_COLUMNS = 12
+const MAX_NAMING_COLUMNS = 3
+
+/** Returns the ids of the steps that wrote the row in the reference run. If there are none, any step may have. */
+export function writersOf({ expected, actual, equals }: RowDifference, reference: RunObservation): readonly number[] {
+  const { ids } = (expected ?? actual)!
+  if (expected === undefined) return ids
+  const byTime = (ids.length === 0 ? equals : [expected]).flatMap(({ source }) =>
+    source.row === undefined ? stepAt(source, reference) : (reference.rowHistory?.writersOf(source) ?? []),
+  )
+  return byTime.length > 1 || ids.length === 0 ? [...new Set(byTime)] : ids
+}
+
+function stepAt({ position, time }: SideEffect, { writes, intervals }: RunObservation): readonly number[] {
+  const produced =
+    position &&
+    writes.findLast(({ stored }) => stored?.partition === position.partition && stored.offset <= position.offset)
+  const at = time ?? produced?.time ?? -1
+  return intervals.flatMap(({ id, from, until }) => (from <= at && at <= until ? id : []))
+}
+
+/** Counts the writes to the sink that may belong to these steps. */
+const countWrites = ({ writes }: RunObservation, place: string, steps: ReadonlySet<number>): number =>
+  writes
+    .filter(({ sink, hasChanged }) => hasChanged && isSameSink(sink, place))
+    .filter(({ ids }) => ids.size === 0 || steps.size === 0 || [...ids].some(id => steps.has(id))).length
+
+/** A shorter value of the input may be part of another text by coincidence. */
+const MIN_CONTAINED_LENGTH = 4
+
+/**
+ * Whether a changed value derives from the input. A column that only records faults, such as a count of retries, is the
+ * same in all rows without faults, and holds no field of a step.
+ */
+function comesFromInput(
+  { column, expected }: ChangedValue,
+  place: string,
+  { changes, isSummed }: SinkBehaviour,
+  { state, steps }: RunObservation,
+): boolean {
+  const isTotal = changes?.updates.has(column) === true && (changes.hasSharedRows || changes.inserts.size === 0)
+  const values = new Set(state.flatMap(row => (row.place === place ? cellsOf(row).get(column) : [])))
+  if (isTotal || isSummed || values.size > 1) return true
+  const fields = steps.flatMap(inputFields)
+  return fields.some(field => field === expected || (field.length >= MIN_CONTAINED_LENGTH && expected?.includes(field)))
+}
+
+export function evidenceOf(
+  place: string,
+  difference: RowDifference,
+  behaviour: SinkBehaviour,
+  { trial, reference }: { readonly trial: RunObservation; readonly reference: RunObservation },
+): StateEvidence {
+  const { kind, expected, actual, key } = difference
+  const ids = new Set(writersOf(difference, reference))
+  const writers = trial.steps
+    .filter(({ id }) => ids.has(id))
+    .map(({ id, record, deliveries }): RowWriter => {
+      const where = record && { topic: record.topic, partition: record.partition, offset: record.offset }
+      return { id, ...where, deliveries: deliveries.length }
+    })
+    .sort((a, b) => b.deliveries - a.deliveries || a.id - b.id)
+  const values = changedValues(difference)
+  const drift = driftOf(difference, behaviour)
+  const mayBeStale =
+    kind !== 'repeated' &&
+    drift !== 'surplus' &&
+    (values.some(value => value.actual === null || behaviour.changes?.updates.has(value.column)) ||
+      // The history of a row misses an update within the step that has inserted it.
+      countWrites(trial, place, ids) < countWrites(reference, place, ids))
+  const { cells } = (actual ?? expected)!
+  const equal = columnsOf([(actual ?? expected)!]).filter(
+    column => cells.get(column) !== ANY_VALUE && !values.some(value => value.column === column),
+  )
+  const naming = key.length > 0 ? key : equal.slice(0, MAX_NAMING_COLUMNS)
+  const sign = kind === 'changed' ? ' ' : kind === 'missing' ? '-' : '+'
+  return {
+    ...writers[0],
+    place,
+    difference: kind,
+    row: Object.fromEntries(naming.map(column => [column, cells.get(column) ?? null])),
+    values,
+    ...(drift !== undefined && drift !== 'either' && { drift }),
+    ...(mayBeStale && { mayBeStale }),
+    ...(values.some(one => comesFromInput(one, expected!.source.place, behaviour, reference)) && { isFromInput: true }),
+    writers,
+    diff: [
+      ...equal.slice(0, MAX_COLUMNS).map(column => `${sign} ${column}: ${cells.get(column)}`),
+      ...values.flatMap(value => [`- ${value.column}: ${value.expected}`, `+ ${value.column}: ${value.actual}`]),
+    ],
+  }
+}
+
+/**
+ * Lists the intermediate topics that have fewer records than in the reference run. Their values are not compared, but a
+ * lost record there may explain a difference downstream.
+ */
+export function shortTopics(
+  comparer: SinkComparer,
+  { trial, reference }: { readonly trial: RunObservation; readonly reference: RunObservation },
+): Pick<StateEvidence, 'shortTopics'> {
+  const short = [...trial.intermediate].flatMap(place => {
+    const [expected, actual] = [comparer.rowsOf(reference, place).length, comparer.rowsOf(trial, place).length]
+    return actual < expected ? { place, expected, actual } : []
+  })
+  return short.length === 0 ? {} : { shortTopics: short }
+}

@@ -1,0 +1,99 @@
+/**
+ * Compares, for the state comparison, the columns that hold times from the clock, such as an expiry date. They differ
+ * in every run, so the ordinary comparison of rows only sees whether they are null.
+ */
+import { groupBy } from '../../../base/group-by.ts'
+import type { ClockTimes } from '../../baseline/clock-times.ts'
+import { columnsOf, comparedRows, type RowsPair, type SinkModel, whyUncompared } from '../../baseline/sink-model.ts'
+import type { Cells, StateRow } from '../../observation/rows.ts'
+import { keyColumns, type RowDifference, signatureOf } from './row-differences.ts'
+
+/** The rows of one sink in two runs. */
+export interface TimedPair {
+  readonly rows: RowsPair
+  readonly clock: ClockTimes
+}
+
+interface TimedRow {
+  /** The row with only its compared columns. */
+  readonly row: StateRow
+  readonly allCells: Cells
+  readonly time: number
+}
+
+/** Pairs the rows that are equal in all compared columns. Several equal rows are paired in the order of their times. */
+function pairedRows(model: SinkModel, { rows, clock }: TimedPair, column: string): (readonly [TimedRow, TimedRow])[] {
+  const [first, second] = rows.map(own => {
+    const cells = new Map(own.map(row => [row.source, row.cells]))
+    const timed = comparedRows(model, own).flatMap(row => {
+      const allCells = cells.get(row.source)
+      return allCells?.has(column) ? { row, allCells, time: clock.read(allCells.get(column)!) } : []
+    })
+    return groupBy(
+      timed.sort((a, b) => a.time - b.time),
+      ({ row }) => signatureOf(row),
+    )
+  })
+  return [...first!].flatMap(([signature, own]) => {
+    const others = second!.get(signature) ?? []
+    return others.length === own.length ? own.map((one, at) => [one, others[at]!] as const) : []
+  })
+}
+
+/** Returns the varying columns in which runs without faults differ only as their clocks do, unlike a random expiry. */
+export function clockColumns(model: SinkModel, pairs: readonly TimedPair[]): readonly string[] {
+  return [...model.onlyNullness].filter(column => {
+    const agree = pairs.flatMap(pair =>
+      pairedRows(model, pair, column).map(([a, b]) => pair.clock.followClock(a.time, b.time)),
+    )
+    return agree.length > 0 && agree.every(Boolean)
+  })
+}
+
+const valuesOf = (rows: readonly StateRow[], column: string) =>
+  new Set(rows.flatMap(({ cells }) => cells.get(column) ?? []))
+
+/** The columns in which the second run has a new date because a day or the like has ended on its clocks. */
+export function roundedColumns(model: SinkModel, { rows: [expected, actual], clock }: TimedPair): readonly string[] {
+  return columnsOf(comparedRows(model, actual)).filter(column => {
+    if (whyUncompared(model, column) !== undefined) return false
+    const known = valuesOf(expected, column)
+    const times = [...known].map(clock.read)
+    const added = [...valuesOf(actual, column)].filter(cell => !known.has(cell)).map(clock.read)
+    return added.length > 0 && added.every(time => times.some(other => clock.areRounded(time, other)))
+  })
+}
+
+export function timeDifferences(
+  model: SinkModel,
+  pair: TimedPair,
+  areClose = pair.clock.areClose,
+): readonly RowDifference[] {
+  return (model.times ?? []).flatMap(column => {
+    // Most such columns only say when a row was written, and need no pairing.
+    const times = [...valuesOf(pair.rows.flat(), column)].map(pair.clock.read)
+    if (times.every(time => pair.clock.isNow(time))) return []
+    const wrong = pairedRows(model, pair, column).filter(
+      ([a, b]) => !Number.isNaN(a.time - b.time) && !areClose(a.time, b.time) && !differInAttempts(model, a, b),
+    )
+    if (wrong.length === 0) return []
+    const key = keyColumns(comparedRows(model, pair.rows[0]), comparedRows(model, pair.rows[1]))
+    const shown = ({ row, allCells }: TimedRow) => ({
+      ...row,
+      cells: new Map(row.cells).set(column, allCells.get(column)!),
+    })
+    return wrong.map(([a, b]): RowDifference => {
+      const expected = shown(a)
+      return { kind: 'changed', expected, actual: shown(b), equals: [expected], key, laterMs: b.time - a.time }
+    })
+  })
+}
+
+/**
+ * Whether the rows differ in a small ignored number. It may count attempts, from which the service computes the time.
+ */
+const differInAttempts = (model: SinkModel, a: TimedRow, b: TimedRow): boolean =>
+  [...b.allCells].some(
+    ([column, cell]) =>
+      whyUncompared(model, column) === 'ignored' && /^\d{1,3}$/.test(cell) && cell !== a.allCells.get(column),
+  )
