@@ -45,7 +45,14 @@ export { uuidOf } from './service/feeds/uuid-of.ts'
 export { defineWorkload } from '../workloads/user/define-workload.ts'
 export type { WorkloadDefinition } from '../workloads/user/define-workload.ts'
 export { OperationFailed } from '../workloads/user/operations/definition.ts'
-export type { GeneratorDefinition, Invocation, Invoke } from '../workloads/user/operations/definition.ts'
+export type {
+  ClientIdentity,
+  GeneratorDefinition,
+  Invocation,
+  Invoke,
+} from '../workloads/user/operations/definition.ts'
+export type { ModuleContext } from './service/operations/definition.ts'
+export type { OperationStats } from './history/operation-stats.ts'
 export type { ClusterDefinition } from '../workloads/user/given-cluster.ts'
 export type { ClusterFacts } from './config/described-cluster.ts'
 export type {

@@ -321,6 +321,8 @@ export interface Workload extends InModes {
   readonly isAsync?: boolean
   /** Made by `defineService`: its plans have a typical cluster, unless the options ask for more. */
   readonly isService?: boolean
+  /** Only of a service: its entry performs generated operations. */
+  readonly hasGenerator?: boolean
   /** Only of `trial client`: its real clients never seek, so a broken rule for clients is a failure. */
   readonly testsLibrary?: boolean
   /** Absent for workloads that ship with Kafka Trial. */

@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander'
 import { DEFECTS } from '../config/defects.ts'
 import { KNOWN_ISSUES } from '../config/known-issues/known-issues.ts'
-import { FAULT_NAMES } from '../plan/sweep/fault-catalogue.ts'
+import { SIMULATED_FAULT_NAMES } from '../plan/sweep/fault-catalogue.ts'
 import { FAULT_FAMILIES } from '../nemesis/fault.ts'
 import { FAULT_RATES, PROFILE_NAMES } from '../plan/generate-options.ts'
 import { metadataOption } from './metadata-option.ts'
@@ -18,7 +18,7 @@ export function withGenerateFlags(command: Command): Command {
     .option(
       '--faults <LIST>',
       `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none. Your own workload or service also takes the faults of ` +
-        `its sweep: ${FAULT_NAMES.join(', ')}. For a command, crash means broker-crash; ` +
+        `its sweep: ${SIMULATED_FAULT_NAMES.join(', ')}. For a command, crash means broker-crash; ` +
         'default: all, and the typical ones for a service with an entry',
     )
     .option(

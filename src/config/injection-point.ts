@@ -1,7 +1,7 @@
 /** A place at which a fault can be injected: before a request of a service arrives, or before its response does. */
 import { looksGenerated } from '../base/secrets/credentials.ts'
 import { draw32 } from '../base/random.ts'
-import type { Millis } from '../base/time.ts'
+import type { Micros, Millis } from '../base/time.ts'
 import type { PlanOperation } from './workload.ts'
 import type { InjectedResponse } from '../base/failure-response.ts'
 
@@ -17,6 +17,8 @@ export interface InjectionPoint {
   readonly protocol: 'kafka' | 'http' | 'postgres' | 'mysql' | 'mongodb' | 'redis' | 'sqlite' | 'database'
   /** Only of a workload with several clients: points of another client, at each of which the sweep ends a pause here. */
   readonly untils?: readonly string[]
+  /** Only of a workload's client, or of a module that performs generated operations. */
+  readonly ofClient?: { readonly readsClock: boolean }
   /** Only if there are several real programs. The name then ends with it: `before OffsetCommit in payments`. */
   readonly program?: string | undefined
   /** It is a call to another program. */
@@ -116,6 +118,8 @@ export interface SurveyedPoints {
   /** In the order in which they first came. */
   readonly points: readonly SurveyedPoint[]
   readonly commitsByTimer: boolean
+  /** Only of a workload: how much longer than usual its clients may retry, because of the timeouts that they set. */
+  readonly extraRetryUs?: Micros
   readonly aims?: InputAims
   /** By file, in the order of the code. */
   readonly guards?: readonly Guard[]

@@ -41,6 +41,15 @@ export interface WorkloadInput {
 export const isInputOperation = (operation: PlanOperation): operation is InputOperation =>
   operation.f === 'send' || operation.f === 'request'
 
+export const isModuleOperation = (
+  operation: PlanOperation,
+): operation is Extract<PlanOperation, { f: 'request' }> & { readonly isOfModule: true } =>
+  operation.f === 'request' && operation.isOfModule === true
+
+/** The input that the trial's own producers and callers send. A module performs its operations itself. */
+export const isSentInput = (operation: PlanOperation): operation is InputOperation =>
+  isInputOperation(operation) && !isModuleOperation(operation)
+
 export const storedInputOf = (operation: PlanOperation): StoredInput | undefined =>
   isInputOperation(operation) ? operation.input : undefined
 

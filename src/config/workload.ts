@@ -91,6 +91,8 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
     | {
         readonly f: 'request'
         readonly route: string
+        /** It is a generated operation of a service's entry, and `route` names the instance. */
+        readonly isOfModule?: true
         readonly input?: StoredInput
         readonly isBaseline?: true
         /** Under the condition `repeatedRequests`, it is sent again so long after its response; 0: at the same time. */

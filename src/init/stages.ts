@@ -22,7 +22,7 @@ export function inputsOf({ service, outside }: Observed) {
   return { topics, routes, takesRequests: requests.length > 0 || api !== undefined }
 }
 
-/** Tells for each stage whether it was passed. A service that only takes requests has no consumer stages. */
+/** Tells for each stage whether it was passed. A service that takes no records has no consumer stages. */
 export function passedStages(observed: Observed): ReadonlyMap<Stage, boolean> {
   const { refusal, ends, connections, topics: asked, outside } = observed
   const { topics, routes, takesRequests } = inputsOf(observed)
@@ -40,7 +40,9 @@ export function passedStages(observed: Observed): ReadonlyMap<Stage, boolean> {
     ['wrote', working.length > 0 && [...topics, ...routes].every(source => working.includes(source))],
     ['committed', (traffic?.groupIds.length ?? 0) > 0],
   ])
-  if (takesRequests && topics.length === 0)
+  const hasOperations = observed.service?.definition.generator !== undefined
+  if (hasOperations && topics.length + routes.length === 0) stages.delete('wrote')
+  if ((takesRequests || hasOperations) && topics.length === 0)
     for (const stage of ['connected', 'subscribed', 'fetched', 'committed'] as const) stages.delete(stage)
   return stages
 }

@@ -53,6 +53,8 @@ export interface Fault {
   readonly isMoment?: boolean
   /** Lasts for half of the duration of its action. Set by shrinking. */
   readonly isHalved?: boolean
+  /** It repeats the fault of an experiment, which counts as injected even if its point does not come again. */
+  readonly isRepetition?: boolean
 }
 
 /** Definitions by kind. The map cannot express which type of action belongs to which kind. */
@@ -89,6 +91,7 @@ export const isFault = isShaped({
   until: isOptional(isOccurrence),
   permanent: isOptional(isFlag),
   isMoment: isOptional(isFlag),
+  isRepetition: isOptional(isFlag),
   isHalved: isOptional(isFlag),
 })
 

@@ -7,7 +7,7 @@ import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { PinnedClientConfig } from '../config/workload.ts'
 import { CLUSTER_FAMILIES, FAULT_FAMILIES, type FaultFamily } from '../nemesis/fault.ts'
 import { type Experiment, experimentText } from './sweep/experiment.ts'
-import { type ExperimentFault, WORKLOAD_FAULTS } from './sweep/fault-catalogue.ts'
+import { type ExperimentFault, isClientFault, WORKLOAD_FAULTS } from './sweep/fault-catalogue.ts'
 
 /** How many faults a plan has. */
 export const FAULT_RATES = ['low', 'normal', 'high'] as const
@@ -226,8 +226,25 @@ export const hasClusterFamilies = (families: readonly FaultFamily[]): boolean =>
 /** @throws TrialError('config') if the workload could get none of the requested faults, because it is no service */
 export function checkFamilies(
   { families, experiments = [], scenario }: Pick<GenerateOptions, 'families' | 'experiments' | 'scenario'>,
-  { name, isService, userCode }: { readonly name: string; readonly isService?: boolean; readonly userCode?: object },
+  {
+    name,
+    isService,
+    hasGenerator,
+    userCode,
+  }: {
+    readonly name: string
+    readonly hasGenerator?: boolean
+    readonly isService?: boolean
+    readonly userCode?: object
+  },
 ): void {
+  const onlyOfClients = families.length === 0 && experiments.length > 0 && experiments.every(isClientFault)
+  if (isService === true && hasGenerator !== true && onlyOfClients && scenario === undefined)
+    throw new TrialError(
+      'config',
+      `the sweep of service '${name}' has no ${experiments.join(' or ')}, because it has no \`generator\``,
+      `name the request in a scenario, such as '${experiments[0]} after OffsetCommit'`,
+    )
   if (isService === true) return
   if (scenario !== undefined) return checkWorkloadScenario(scenario, name, userCode !== undefined)
   if (userCode !== undefined && experiments.some(fault => WORKLOAD_FAULTS.includes(fault))) return

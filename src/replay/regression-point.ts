@@ -15,7 +15,7 @@ import type { TrialChoice } from '../plan/generate-options.ts'
 import type { Plan } from '../plan/plan.ts'
 import { trialSeed } from '../plan/seed-random.ts'
 import { experimentsAt, requestOf } from '../plan/sweep/at-request.ts'
-import { EXPERIMENT_FAULTS } from '../plan/sweep/fault-catalogue.ts'
+import { SIMULATED_FAULTS } from '../plan/sweep/fault-catalogue.ts'
 import type { Observer } from '../sim-api/observation.ts'
 import { runAttributed } from '../trial/attribution/attribute-findings.ts'
 import { runTrial } from '../trial/run-plan.ts'
@@ -64,7 +64,7 @@ async function trialsNearFaults(plan: Plan, workload: Workload): Promise<{ at: s
   const { points } = await surveyPoints(inVariant(workload, plan.variant))
   const trialsAt = (at: string) =>
     Promise.all(
-      experimentsAt(at, points, EXPERIMENT_FAULTS).map(async (scenario, index) => {
+      experimentsAt(at, points, SIMULATED_FAULTS).map(async (scenario, index) => {
         const options = withConditions<TrialChoice>({ scenario }, plan)
         const origin = { seed: trialSeed(workload.name, index), workload: workload.name, options }
         return { at, trial: await planOfOrigin(origin, workload) }

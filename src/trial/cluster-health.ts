@@ -17,7 +17,7 @@ export function hasAllLeaders({ topics, view }: RunningTrial): boolean {
 }
 
 /** True when every partition has a leader, and an ISR with all replicas that are not permanently down. */
-function hasClusterRecovered(trial: RunningTrial): boolean {
+export function hasClusterRecovered(trial: RunningTrial): boolean {
   return trial.topics.every(topic => isHealthy(trial, topic))
 }
 

@@ -6,7 +6,7 @@ import { isOfStart } from '../config/injection-point.ts'
 import { supports } from '../config/service-runtimes.ts'
 import { experimentsAt, requestOf } from '../plan/sweep/at-request.ts'
 import type { Experiment } from '../plan/sweep/experiment.ts'
-import { EXPERIMENT_FAULTS } from '../plan/sweep/fault-catalogue.ts'
+import { SIMULATED_FAULTS } from '../plan/sweep/fault-catalogue.ts'
 import { sweptFaults } from '../plan/sweep/sweep-turns.ts'
 import { surveyPoints } from '../trial/users/scenario-trial.ts'
 
@@ -25,14 +25,14 @@ export async function scenariosAt(at: string, request: CampaignRequest): Promise
   const { points } = await surveyPoints(inVariant(workload, generate.variant))
   const scenarios = experimentsAt(at, points, sweptFaults(generate, workload))
   if (scenarios.length > 0) return scenarios
-  if (experimentsAt(at, points, EXPERIMENT_FAULTS).length > 0)
+  if (experimentsAt(at, points, SIMULATED_FAULTS).length > 0)
     throw new TrialError(
       'usage',
       `these options leave the sweep no fault at '${at}': leave out \`faults\` and \`exotic\``,
     )
   const recordsFirst = points.toSorted((a, b) => Number(isOfStart(a)) - Number(isOfStart(b)))
   const current = [...new Set(recordsFirst.map(({ name }) => requestOf(name)))]
-    .filter(name => experimentsAt(name, points, EXPERIMENT_FAULTS).length > 0)
+    .filter(name => experimentsAt(name, points, SIMULATED_FAULTS).length > 0)
     .join(', ')
   throw new TrialError(
     'config',

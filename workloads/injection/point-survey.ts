@@ -2,7 +2,7 @@
  * Collects the injection points that a user's code passes in its baseline (the run without faults), and merges
  * those that are equivalent. The sweep then aims faults at each of them.
  */
-import { optionalKey } from '../outside.ts'
+import { optionalKey, type ReadonlyOutside } from '../outside.ts'
 import { type Micros, msToUs } from '../../src/base/time.ts'
 import {
   type InjectionPoint,
@@ -31,9 +31,16 @@ interface Place {
   readonly step?: InputOperation | undefined
 }
 
+export function noteClockRead(outside: ReadonlyOutside): void {
+  const survey = POINT_SURVEY.in(outside)
+  if (survey !== undefined) survey.readsClock = true
+}
+
 export class PointSurvey {
   /** The points in the order in which they were passed. Each call is here twice: without its host, and with it. */
   private readonly passed: (Place & { readonly point: InjectionPoint })[] = []
+  /** A client of a workload has read its wall clock. */
+  readsClock = false
   private workedAt: Micros = 0
   private commitsByTimer = false
 

@@ -3,16 +3,19 @@ import { TrialError } from '../../src/base/trial-error.ts'
 import type { SurveyedPoint, SurveyedPoints } from '../../src/config/injection-point.ts'
 import type { ControlRuns } from '../contract.ts'
 import { POINT_SURVEY, PointSurvey } from './point-survey.ts'
+import { CLIENT_SETTINGS } from '../user/scripts/client-settings.ts'
 
 export async function surveyClients(runs: ControlRuns, clients: number): Promise<SurveyedPoints> {
   const survey = new PointSurvey()
+  let extraRetryUs = 0
   try {
-    await runs.baseline(0, POINT_SURVEY.given(survey))
+    const { outside } = await runs.baseline(0, POINT_SURVEY.given(survey))
+    extraRetryUs = CLIENT_SETTINGS.in(outside).extraRetryUs
   } catch (error) {
     // The trials meet the same mistake of the user, and report it with their seeds.
     if (!(error instanceof TrialError) || error.code === 'internal') throw error
   }
-  const all = survey.result().points
+  const all = survey.result().points.map(point => ({ ...point, ofClient: { readsClock: survey.readsClock } }))
   const countOf = (name: string): number => all.find(point => point.name === name)?.count ?? 0
   // An occasional second write belongs to a second record of the same poll, and may not come in another trial.
   const points = all.filter(({ name, count }) => 3 * count >= countOf(name.split(' #')[0]!))
@@ -24,7 +27,7 @@ export async function surveyClients(runs: ControlRuns, clients: number): Promise
   const withUntils = (point: SurveyedPoint): SurveyedPoint =>
     clients > 1 && isBeforeEffect(point) ? { ...point, untils: [...ofSuccessor, point.name] } : point
   // The consumers of a workload commit automatically only within a poll, and never by a timer.
-  return { points: points.map(withUntils), commitsByTimer: false }
+  return { points: points.map(withUntils), commitsByTimer: false, extraRetryUs }
 }
 
 const isBeforeEffect = ({ name, kind }: SurveyedPoint): boolean =>

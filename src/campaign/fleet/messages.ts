@@ -16,7 +16,7 @@ import {
   isWholeWithin,
 } from '../../base/value-checks.ts'
 import { ALL_FAMILIES, FAULT_RATES, PROFILE_NAMES } from '../../plan/generate-options.ts'
-import { EXPERIMENT_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
+import { SIMULATED_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
 import { isScenario } from '../../plan/sweep/scenario.ts'
 import { isVariation } from '../../plan/vary-plan.ts'
 import type { WorkerOptions } from '../../subjects/simulation/options.ts'
@@ -72,7 +72,7 @@ const OPTIONS = {
     brokers: isWholeWithin(0, 9),
     exotic: isOptional(isFlag),
     metadata: isOneOf(undefined, 'kraft', 'zookeeper'),
-    experiments: isOptional(isListOf(isOneOf(...EXPERIMENT_FAULTS))),
+    experiments: isOptional(isListOf(isOneOf(...SIMULATED_FAULTS))),
     scenario: isOptional(isScenario),
     conditions: isOptional(isConditions),
     variant: isOptional(isText),

@@ -5,6 +5,7 @@ import { checkConditions } from '../../plan/conditions/named-conditions.ts'
 import type { GenerateOptions } from '../../plan/generate-options.ts'
 import type { Search } from '../../subjects/simulation/search/blocks.ts'
 import type { Workload } from '../../../workloads/contract.ts'
+import { isClientFault } from '../../plan/sweep/fault-catalogue.ts'
 
 export const hasOnlySweeps = (workloads: readonly Workload[]): boolean =>
   workloads.length > 0 && !workloads.some(one => supports(one, 'random-trials'))
@@ -34,11 +35,11 @@ export function checkScenario({ scenario }: GenerateOptions, workloads: readonly
     throw new TrialError('usage', 'the search that learns would vary the faults of --scenario', 'leave one of them out')
   if (
     !workloads.every(one => supports(one, 'deterministic')) &&
-    scenario.some(({ nth, leaderOf, until }) => (nth ?? leaderOf ?? until) !== undefined)
+    scenario.some(({ fault, nth, leaderOf, until }) => isClientFault(fault) || (nth ?? leaderOf ?? until) !== undefined)
   )
     throw new TrialError(
       'usage',
-      '`nth`, `leaderOf` and `until` of a scenario are for simulated services',
+      '`isolate`, `skew-clock`, `nth`, `leaderOf` and `until` of a scenario are for simulated services',
       'a real process gets each fault at the first record that reaches its injection point',
     )
 }

@@ -13,7 +13,7 @@ import {
   hasClusterFamilies,
   PROFILE_NAMES,
 } from '../../plan/generate-options.ts'
-import { FAULT_NAMES, faultNamed } from '../../plan/sweep/fault-catalogue.ts'
+import { SIMULATED_FAULT_NAMES, faultNamed } from '../../plan/sweep/fault-catalogue.ts'
 import { scenarioOf, type ScenarioStep } from '../../plan/sweep/scenario.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { duration, oneOf, wholeNumber } from '../../base/setting-values.ts'
@@ -74,10 +74,10 @@ function faultsOf(text: string, hasServices: boolean): Pick<GenerateOptions, 'fa
       '--faults takes a list of families, all or none',
       `families: ${ALL_FAMILIES.join(', ')}`,
     )
-  const known = [...new Set<string>([...ALL_FAMILIES, ...FAULT_NAMES])]
+  const known = [...new Set<string>([...ALL_FAMILIES, ...SIMULATED_FAULT_NAMES])]
   const chosen = new Set(names.map(name => oneOf('family of faults', name, known)))
   const families = ALL_FAMILIES.filter(family => chosen.delete(family))
-  const experiments = FAULT_NAMES.filter(name => chosen.has(name)).map(faultNamed)
+  const experiments = SIMULATED_FAULT_NAMES.filter(name => chosen.has(name)).map(faultNamed)
   return { families, ...(experiments.length > 0 && { experiments }) }
 }
 

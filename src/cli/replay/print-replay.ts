@@ -17,6 +17,7 @@ import type { CliOutput } from '../output.ts'
 import { printFailure } from '../print-failure.ts'
 import { printTokenHint } from '../replay-command.ts'
 import { reasonLine } from '../../../checkers/verdict.ts'
+import { statsLines } from '../../history/operation-stats.ts'
 
 const MAX_HARMLESS = 8
 const MISSED_FAULTS = 'A pinned fault or random event did not happen as planned, so the bug may remain.'
@@ -59,6 +60,7 @@ function printHeadline(replayed: Replayed, output: CliOutput): void {
 }
 
 function printChecked({ sideEffects, run }: Replayed, output: CliOutput): void {
+  if (run?.result.stats) output.note(`  operations   ${statsLines(run.result.stats).join('; ')}`)
   const counts = sideEffects ?? (run && placeCountsOf(run.result.results))
   if (counts === undefined) return
   const { checked, notChecked } = checkedParts(counts)

@@ -21,6 +21,7 @@ import { timeSpan } from '../../base/words.ts'
 import { campaignWarnings, warningLines } from '../../campaign/campaign-warnings.ts'
 import { type CodeCounts, describeWrite, writesThatNeverRan } from '../../base/code-counts.ts'
 import { defectLines, printWorkloads } from './workload-table.ts'
+import { statsLines } from '../../history/operation-stats.ts'
 
 export interface SummaryOptions {
   readonly showsMarks: boolean
@@ -94,6 +95,7 @@ export function sideEffectLines(outcome: CampaignOutcome, linesOf = sweepLines):
     (sideEffects.places.length + (sideEffects.state?.length ?? 0) === 0 && !sideEffects.api)
       ? []
       : [`side effects of ${name}:`, ...placeLines(sideEffects).map(line => `  ${line}`)]),
+    ...(totals.stats ? [`operations of ${name}:`, ...statsLines(totals.stats).map(line => `  ${line}`)] : []),
     // A failure ends the campaign before it has tried all input.
     ...(invalid === 0 ? neverRanLines(name, code) : []),
     ...(sweeps.has(name) ? linesOf(sweeps.get(name)!) : []),

@@ -9,7 +9,7 @@ import { ALL_FAMILIES, hasClusterFamilies } from '../../plan/generate-options.ts
 import { metadataOf } from '../../plan/metadata-mode.ts'
 import { allowsTypical } from '../../plan/service/typical-cluster.ts'
 import { positionAt } from '../../plan/sweep/sweep-turns.ts'
-import { FAULT_NAMES, faultNamed } from '../../plan/sweep/fault-catalogue.ts'
+import { SIMULATED_FAULT_NAMES, faultNamed } from '../../plan/sweep/fault-catalogue.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { releaseOfBuild } from '../../trial/released/releases.ts'
 import { BLOCK_TRIALS } from '../../subjects/simulation/search/blocks.ts'
@@ -112,7 +112,7 @@ function trialSettings(request: RunRequest): readonly Setting[] {
   const areAllTypical = typical.length === workloads.length
   const hasAll = services.length > 0 ? families.length === ALL_FAMILIES.length : hasClusterFamilies(families)
   const withCluster = workloads.filter(({ given }) => given?.cluster !== undefined)
-  const chosen = [...families, ...FAULT_NAMES.filter(name => experiments.includes(faultNamed(name)))]
+  const chosen = [...families, ...SIMULATED_FAULT_NAMES.filter(name => experiments.includes(faultNamed(name)))]
   const all = areAllTypical ? 'typical' : 'all'
   const start =
     flags.corpus === undefined ? '' : `, beginning with ${count(corpus.length, 'plan')} of '${flags.corpus}'`

@@ -23,6 +23,7 @@ import {
   weakExperiments,
 } from './service-gaps.ts'
 import { shortList } from '../../base/short-list.ts'
+import { statsLines } from '../../history/operation-stats.ts'
 
 const LABEL_WIDTH = 'not checked'.length
 const MAX_FAULTS = 4
@@ -48,8 +49,8 @@ export function printDetails(lines: readonly string[], output: CliOutput): void 
 export function printServices(outcome: CampaignOutcome, output: CliOutput): boolean {
   const tables = sweepTablesOf(outcome)
   const services = Object.entries(outcome.workloads).filter(
-    ([name, { invalid, sideEffects, faultsAtWork, notes, conditions }]) =>
-      invalid === 0 && (sideEffects ?? faultsAtWork ?? notes ?? conditions ?? tables.get(name)) !== undefined,
+    ([name, { invalid, sideEffects, faultsAtWork, notes, conditions, stats }]) =>
+      invalid === 0 && (sideEffects ?? faultsAtWork ?? notes ?? conditions ?? stats ?? tables.get(name)) !== undefined,
   )
   for (const [name, totals] of services) {
     const { sideEffects, code, faultsAtWork, conditions } = totals
@@ -61,6 +62,7 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     const { checked = [], notChecked = [] } = sideEffects === undefined ? {} : checkedParts(sideEffects)
     const others = notes.filter(({ kind }) => kind !== 'race')
     printField('checked', checked, output)
+    printField('operations', statsLines(totals.stats), output)
     if (sideEffects !== undefined && Object.keys(sideEffects.steps ?? {}).some(one => !COMPLETE.includes(one)))
       printField('sent', sentParts(sideEffects), output)
     const noRace = conditions?.unstatedUpdates?.length ? 'lost updates (add the `variants` below)' : NO_RACE

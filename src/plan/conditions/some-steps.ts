@@ -3,7 +3,7 @@ import { draw32 } from '../../base/random.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import type { ConditionName, ServiceFacts } from '../../config/conditions.ts'
-import { type InputOperation, isInputOperation, isSingleSend } from '../../config/input.ts'
+import { type InputOperation, isInputOperation, isSentInput, isSingleSend } from '../../config/input.ts'
 import { type PlanOperation, SERVICE_OPERATOR_HOST } from '../../config/workload.ts'
 import type { Plan } from '../plan.ts'
 import { withChanged } from './added-records.ts'
@@ -29,7 +29,7 @@ export const repeated = (step: InputOperation): InputOperation => ({
 })
 
 export function withRepeats(plan: Plan, mayRepeat: (step: InputOperation) => boolean): Plan {
-  const steps = someOf(plan.operations.filter(isInputOperation).filter(mayRepeat), plan, 'repeated')
+  const steps = someOf(plan.operations.filter(isSentInput).filter(mayRepeat), plan, 'repeated')
   return withChanged(plan, steps.map(repeated))
 }
 

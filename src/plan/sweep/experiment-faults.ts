@@ -19,6 +19,13 @@ const BEYOND_TIMEOUT_US = msToUs(1_000)
 const REFUSAL_MS = 15_000
 /** Longer than the request timeout of most clients. */
 const DELAY_MS = 35_000
+/** Longer than a request timeout of most clients, together with their retries. */
+const ISOLATION_MS = 60_000
+/** Each isolation leaves one outcome unknown, which only some of the next operations can show to be mishandled. */
+const ISOLATIONS = { most: 8, withinUs: msToUs(180_000) }
+/** Each step is longer than a usual lease. Steps back come first: a lease from the future would block all clients. */
+const CLOCK_STEPS_MS = [-60_000, 60_000].flatMap(ms => Array<number>(6).fill(ms))
+const WRONG_CLOCK_US = msToUs(3_000)
 
 /** The times that depend on the timeouts of the clients and brokers. */
 export interface FaultTimes {
@@ -47,6 +54,7 @@ export interface FaultSetting extends FaultTimes {
   readonly commitsByTimer: boolean
   /** The duration of a `refuse` or `delay` fault, if it differs from the default. */
   readonly outageMs: Millis | undefined
+  readonly extraRetryUs?: Micros
 }
 
 interface Aim extends FaultSetting, Pick<AimedFault, 'leaderOf'> {
@@ -56,6 +64,8 @@ interface Aim extends FaultSetting, Pick<AimedFault, 'leaderOf'> {
   /** `nth` counts only the messages for this record or entity. */
   readonly input?: number
   readonly until?: InjectionPoint
+  /** The fault is not repeated, because the scenario names its occurrence or has further steps. */
+  readonly isOnce?: boolean
 }
 
 const isBefore = ({ point }: Aim): boolean => point.name.startsWith('before')
@@ -107,6 +117,20 @@ export const killOf = (target: Target, durationUs = RESTART_US): FaultAction => 
 })
 
 const brokerOf = ({ leaderOf }: Aim): Target => (leaderOf ? { role: 'leader', ...leaderOf, pick: 0 } : RECEIVER)
+
+/** Injects the first group of actions at the point, and each further group at every second occurrence after it. */
+function repeated(aim: Aim, groups: readonly (readonly FaultAction[])[]): Chain {
+  const later = atPoint({ ...without(aim, ['input']), nth: 2 })
+  return groups
+    .slice(0, aim.isOnce ? 1 : undefined)
+    .flatMap((actions, at) =>
+      actions.map(action =>
+        at === 0
+          ? { when: atPoint(aim), action }
+          : { when: { ...later, since: at * actions.length - 1 }, action, isRepetition: true },
+      ),
+    )
+}
 
 const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
   kill(aim) {
@@ -161,6 +185,25 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
       : { kind: 'move-leader', target: { role: 'other-broker', pick: 0 }, scope: 'all' }
     return [...(aim.leaderOf ? forAMoment(aim) : delay(aim, ELECTION_US)), { when: atPoint(aim), action }]
   },
+
+  isolate(aim) {
+    const durationUs = msToUs(aim.outageMs ?? ISOLATION_MS) + (aim.extraRetryUs ?? 0)
+    const cutOff: FaultAction =
+      aim.point.protocol === 'kafka'
+        ? { kind: 'partition', shape: 'one', direction: 'both', target: SENDER, durationUs }
+        : { kind: 'clog', from: SENDER, to: RECEIVER, durationUs }
+    const length = Math.min(ISOLATIONS.most, Math.ceil(ISOLATIONS.withinUs / durationUs))
+    return repeated(
+      aim,
+      Array.from({ length }, () => [{ kind: 'drop-message', target: SENDER }, cutOff]),
+    )
+  },
+
+  'skew-clock': aim =>
+    repeated(
+      aim,
+      CLOCK_STEPS_MS.map(stepMs => [{ kind: 'clock-step', target: SENDER, stepMs, durationUs: WRONG_CLOCK_US }]),
+    ),
 }
 
 /**

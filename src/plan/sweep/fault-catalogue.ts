@@ -9,17 +9,22 @@ import { type InjectionPoint, inProgram } from '../../config/injection-point.ts'
 export const BASIC_FAULTS = ['kill', 'cut', 'pause', 'deploy', 'crash'] as const
 /** A sweep cycles through the faults in this order. The names are stored in replay tokens and reports. */
 export const EXPERIMENT_FAULTS = [...BASIC_FAULTS, 'refuse', 'delay', 'stall-replication', 'move-leader'] as const
-export type ExperimentFault = (typeof EXPERIMENT_FAULTS)[number]
+/** The sweep has these only for the clients of a workload, and for a module that performs generated operations. */
+const CLIENT_FAULTS = ['isolate', 'skew-clock'] as const
+export const SIMULATED_FAULTS = [...EXPERIMENT_FAULTS, ...CLIENT_FAULTS] as const
+export type ExperimentFault = (typeof SIMULATED_FAULTS)[number]
+export const isClientFault = (fault: ExperimentFault): boolean => CLIENT_FAULTS.some(one => one === fault)
 
 /** The unambiguous name of the fault `crash`, which is also the name of a family. */
 const BROKER_CRASH = 'broker-crash'
 export type FaultName = Exclude<ExperimentFault, 'crash'> | typeof BROKER_CRASH
 export const FAULT_NAMES = EXPERIMENT_FAULTS.map((fault): FaultName => (fault === 'crash' ? BROKER_CRASH : fault))
+export const SIMULATED_FAULT_NAMES: readonly FaultName[] = [...FAULT_NAMES, ...CLIENT_FAULTS]
 export const faultNamed = (name: FaultName | ExperimentFault): ExperimentFault =>
   name === BROKER_CRASH ? 'crash' : name
 
 /** The clients of a workload get no signals, and no errors but those of the simulated cluster. */
-export const WORKLOAD_FAULTS: readonly ExperimentFault[] = EXPERIMENT_FAULTS.filter(
+export const WORKLOAD_FAULTS: readonly ExperimentFault[] = SIMULATED_FAULTS.filter(
   fault => fault !== 'deploy' && fault !== 'refuse',
 )
 
@@ -48,6 +53,18 @@ const isFirstOfItsKind = ({ name }: InjectionPoint): boolean => !name.includes('
 const hasOwnHandler = (point: InjectionPoint): boolean => isFirstOfItsKind(point) || point.kind !== 'commit'
 const isAt = ({ name, program }: InjectionPoint, phase: string, apis: readonly string[]): boolean =>
   apis.some(api => name === inProgram(`${phase} ${api}`, program))
+
+/** A write or a commit of a client has just taken effect. SQLite sends no response, so it has only the point before. */
+const isClientEffect = (point: InjectionPoint): boolean =>
+  point.ofClient !== undefined &&
+  (isAfter(point) || point.protocol === 'sqlite') &&
+  isFirstOfItsKind(point) &&
+  point.inTransaction === undefined &&
+  (point.kind === 'write' || point.kind === 'commit')
+
+/** Only brokers and database servers are machines of the simulated network. */
+export const canIsolate = ({ protocol }: InjectionPoint): boolean =>
+  protocol !== 'sqlite' && protocol !== 'database' && protocol !== 'http'
 
 /** Their responses tell a consumer where it begins to read. */
 const POSITION_APIS = ['OffsetFetch', 'ListOffsets']
@@ -111,6 +128,16 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
     family: 'config',
     ofRecord: all => all.filter(one => one.kind === 'fetch' || (isBefore(one) && isAtBroker(one))),
     ofStart: point => isAt(point, 'before', POSITION_APIS),
+  },
+  isolate: {
+    family: 'partition',
+    isLasting: true,
+    // Commits come first, because a write within a transaction is aborted when its client gives up.
+    ofRecord: all => all.filter(one => isClientEffect(one) && canIsolate(one) && one.acks !== 0).reverse(),
+  },
+  'skew-clock': {
+    family: 'clock',
+    ofRecord: all => all.filter(one => isClientEffect(one) && one.ofClient!.readsClock),
   },
 }
 

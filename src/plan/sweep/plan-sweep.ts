@@ -3,7 +3,7 @@ import { inTurns } from '../../base/in-turns.ts'
 import { below, draw32 } from '../../base/random.ts'
 import { rootOf } from '../seed-random.ts'
 import type { AimedFault, Experiment } from './experiment.ts'
-import { EXPERIMENT_FAULTS, type ExperimentFault, FAULT_CATALOGUE } from './fault-catalogue.ts'
+import { SIMULATED_FAULTS, type ExperimentFault, FAULT_CATALOGUE } from './fault-catalogue.ts'
 import { FAULTS_BY_SAMPLE, type InjectionPoint, isOfStart } from '../../config/injection-point.ts'
 
 const PAIRS = 3
@@ -31,7 +31,7 @@ export interface SweepPlan {
 
 export function planSweep(points: readonly InjectionPoint[], request: SweepRequest): SweepPlan {
   const { faults, seed, hasGeneratedInput = false } = request
-  const chosen = EXPERIMENT_FAULTS.filter(fault => faults.includes(fault))
+  const chosen = SIMULATED_FAULTS.filter(fault => faults.includes(fault))
   const tier = (among: (fault: ExperimentFault) => readonly InjectionPoint[], more: readonly Experiment[] = []) =>
     inTurn([...chosen.map(fault => among(fault).flatMap(point => experimentsOf(fault, point))), more], points)
   const ofTier = (wanted: RecordTier, more?: readonly Experiment[]): readonly Experiment[] =>

@@ -86,7 +86,10 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
     const { nth = isInBatch ? choices : 1 + below(draw32(aimKey, 'nth'), choices), leaderOf, response } = aimed
     const until = aimed.until !== undefined && { until: pointOf({ point: aimed.until }) }
     const aim = { ...around, point, nth, ...setting.target, ...(leaderOf && { leaderOf }), ...until, response }
-    faults.push(...numberChains([chainOf(aimed.fault, aim)], faults.length).map(after(faults.at(-1)?.id)))
+    const isOnce = aimed.nth !== undefined || scenario.length > 1
+    faults.push(
+      ...numberChains([chainOf(aimed.fault, { ...aim, isOnce })], faults.length).map(after(faults.at(-1)?.id)),
+    )
   }
   const { stepUs = WAIT_US, idleUs = 0 } = ofWorkload ?? {}
   const waitUs = (scenario.length + Number(restarts)) * stepUs + (restarts ? msToUs(around.sessionMs) : 0) + idleUs
@@ -168,5 +171,8 @@ const after =
 const startsWith = (fault: Fault, other: Fault | undefined): boolean =>
   fault.action.kind === other?.action.kind && JSON.stringify(fault.when) === JSON.stringify(other.when)
 
-const lengthOf = ({ when, action }: Fault): Micros =>
-  ('after' in when ? when.after : 0) + ('durationUs' in action ? action.durationUs : 0)
+/** Clients go on working with a wrong clock, so its repeated steps overlap. */
+const lengthOf = ({ when, action, isRepetition }: Fault): Micros =>
+  isRepetition && action.kind === 'clock-step'
+    ? 0
+    : ('after' in when ? when.after : 0) + ('durationUs' in action ? action.durationUs : 0)

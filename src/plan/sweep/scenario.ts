@@ -6,7 +6,14 @@ import { isCount, isListOf, isOneOf, isOptional, isShaped, isText, isWholeWithin
 import type { InjectionPoint } from '../../config/injection-point.ts'
 import { ApiKey, type ApiName } from '../../kafka/protocol/api-keys.ts'
 import { type AimedFault, type Experiment, experimentText } from './experiment.ts'
-import { EXPERIMENT_FAULTS, type ExperimentFault, FAULT_NAMES, type FaultName, faultNamed } from './fault-catalogue.ts'
+import {
+  canIsolate,
+  SIMULATED_FAULTS,
+  type ExperimentFault,
+  SIMULATED_FAULT_NAMES,
+  type FaultName,
+  faultNamed,
+} from './fault-catalogue.ts'
 import {
   type FailureResponse,
   injectedResponse,
@@ -81,7 +88,7 @@ const STEP = /(?:^|, then )((?:"(?:[^"\\]|\\.)*"|(?!, then ).)*)/gs
 /** Checks a scenario from a file or from another machine. */
 export const isScenario = isListOf(
   isShaped({
-    fault: isOneOf(...EXPERIMENT_FAULTS),
+    fault: isOneOf(...SIMULATED_FAULTS),
     point: isText,
     sample: isOptional(isWholeWithin(1)),
     until: isOptional(isText),
@@ -151,7 +158,7 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
       refuse(`has ${name}: ${shownValue(given[name])}`, name === 'until' ? UNTIL_EXAMPLE : EXAMPLE)
   const { before, after, until, nth, sample, leaderOf, partition, response } = step
   if ((before === undefined) === (after === undefined)) refuse('needs either `before` or `after`')
-  const fault = faultNamed(oneOf<FaultName | 'crash'>('fault', step.fault, [...FAULT_NAMES, 'crash']))
+  const fault = faultNamed(oneOf<FaultName | 'crash'>('fault', step.fault, [...SIMULATED_FAULT_NAMES, 'crash']))
   const point = pointOfName(before === undefined ? `after ${after}` : `before ${before}`)
   const hitsBroker = OF_BROKERS.includes(fault)
   if (leaderOf === undefined ? partition !== undefined : !hitsBroker)
@@ -165,6 +172,8 @@ function aimedFaultOf(step: ScenarioStep): AimedFault {
       `cannot refuse ${point.name}`,
       'give `before` with a statement, a call, a Produce request, an offset commit or FindCoordinator',
     )
+  if (fault === 'isolate' && !canIsolate(point))
+    refuse(`cannot isolate a client ${point.name}`, 'name a request to a broker or to a database server')
   if (point.protocol === 'http' && before !== undefined && fault === 'delay')
     refuse('cannot delay an HTTP call before it arrives', 'delay its response, with `after`')
   if (point.protocol === 'sqlite' && (before === undefined || fault === 'cut' || fault === 'delay'))

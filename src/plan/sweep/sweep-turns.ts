@@ -1,7 +1,13 @@
 /** Which trials of a user's workload or service are experiments of its sweep, and which are random. */
 import type { GenerateOptions } from '../generate-options.ts'
 import { allowsTypical } from '../service/typical-cluster.ts'
-import { EXPERIMENT_FAULTS, type ExperimentFault, simulatedFamilyOf, WORKLOAD_FAULTS } from './fault-catalogue.ts'
+import {
+  EXPERIMENT_FAULTS,
+  type ExperimentFault,
+  SIMULATED_FAULTS,
+  simulatedFamilyOf,
+  WORKLOAD_FAULTS,
+} from './fault-catalogue.ts'
 
 /** The first of every three trials is random, so that even a short campaign has both kinds. */
 export const RANDOM_EVERY = 3
@@ -12,11 +18,12 @@ export const RANDOM_EVERY = 3
  */
 export function sweptFaults(
   options: GenerateOptions,
-  workload?: { readonly isService?: boolean },
+  workload?: { readonly isService?: boolean; readonly hasGenerator?: boolean },
 ): readonly ExperimentFault[] {
   const { families, experiments = [], faultRate, chaosMs } = options
   const isUsual = allowsTypical(options) && faultRate === 'normal' && chaosMs === 0
-  return (workload === undefined || workload.isService === true ? EXPERIMENT_FAULTS : WORKLOAD_FAULTS).filter(
+  const ofService = workload?.hasGenerator === true ? SIMULATED_FAULTS : EXPERIMENT_FAULTS
+  return (workload === undefined || workload.isService === true ? ofService : WORKLOAD_FAULTS).filter(
     fault => experiments.includes(fault) || (isUsual && families.includes(simulatedFamilyOf(fault))),
   )
 }

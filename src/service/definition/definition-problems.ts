@@ -33,6 +33,7 @@ import { checkApi } from '../api/problems.ts'
 import { resolveService, usesDefaultCheck } from './resolve-service.ts'
 import { ALWAYS_MEASURED, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 import { checkFailureResponses } from './failure-responses.ts'
+import { checkOperationOptions, OPERATION_FIELDS } from '../operations/definition.ts'
 
 const PROGRAM_FIELDS = [
   'entry',
@@ -81,6 +82,7 @@ const FIELDS = [
   'requires',
   'allowed',
   ...OPTION_FIELDS,
+  ...OPERATION_FIELDS,
   ...PROGRAM_FIELDS,
 ]
 const TOPIC_FIELDS = ['name', 'partitions', 'replicationFactor', 'configs', 'schema', 'keySchema']
@@ -129,7 +131,7 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   if (
     !Array.isArray(feeds) ||
     (needsTopics &&
-      definition.api === undefined &&
+      (definition.api ?? definition.generator ?? definition.checkers) === undefined &&
       ![feeds, definition.requests, definition.entities].some(one => one?.length))
   )
     refuse(
@@ -149,6 +151,7 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
       return position < 0 ? `writes[${writes.indexOf(topic)}]` : `feeds[${position}]`
     })
   if (records !== undefined) checkRecordCount(records, refuse)
+  checkOperationOptions(definition, refuse)
   checkStandIns(standIns, folder, refuse)
   checkPostgres(definition, refuse)
   checkOwnDatabases(definition, refuse)
@@ -185,7 +188,7 @@ function checkVerdictOptions(definition: ServiceDefinition, refuse: Refuse): voi
   )
   if (limit !== undefined && !usesDefaultCheck(definition))
     refuse(`has \`limits.${limit}\`, which only the default check measures`, 'set `defaultCheck: true`, or remove it')
-  if (!defaultCheck && (check ?? definition.api) === undefined)
+  if (!defaultCheck && (check ?? definition.api ?? definition.generator) === undefined)
     refuse('has `defaultCheck: false` and no `check`', 'write a `check`, or nothing would be checked')
 }
 

@@ -18,6 +18,7 @@ import type { EntityDefinition } from '../input/definition.ts'
 import type { SinkRole } from '../../../checkers/sinks.ts'
 import type { ApiDefinition } from '../api/definition.ts'
 import type { FailureResponse } from '../../base/failure-response.ts'
+import type { OperationOptions } from '../operations/definition.ts'
 
 export type { FedTopicDefinition }
 
@@ -235,7 +236,7 @@ export interface SinkDefinition {
 export type ServiceOptions = Omit<ServiceDefinition, 'feeds'> & Partial<Pick<ServiceDefinition, 'feeds'>>
 
 /** The main program, and what surrounds it in a trial. */
-export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
+export interface ServiceDefinition extends ProgramDefinition, FeedOptions, OperationOptions {
   /** The name for `trial run NAME`, in tokens and in reports. */
   readonly name: string
   /** One line for `trial list workloads`. */
@@ -259,17 +260,18 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    */
   readonly isolate?: boolean | IsolationDefinition
   /**
-   * For how long a database, host or broker keeps failing in the experiments `refuse` and `delay`.
-   * @default 10000 for a `command`; in virtual time 15000 for `refuse`, and 35000 for `delay`
+   * For how long a database, host or broker keeps failing in the experiments `refuse`, `delay` and `isolate`.
+   * @default 10000 for a `command`; in virtual time 15000 for `refuse`, 35000 for `delay`, and 60000 for `isolate`
    */
   readonly outageMs?: number
   /**
-   * How long the service may go on refusing requests or making dead letters after a fault. With `command`, this also
-   * limits any other stall, but the trial waits at least for the next offset commit that the baseline predicts.
+   * How long the service may go on refusing requests or operations, or making dead letters, after a fault. With
+   * `command`, this also limits any other stall, but the trial waits at least for the next offset commit that the
+   * baseline predicts.
    * @default 300000 in virtual time; 63000 for a `command`, whose other stalls then fail only with evidence
    */
   readonly recoveryMs?: number
-  /** Topics that the services read, and that the trial fills. May be left out beside `requests` or `api`. */
+  /** Topics that the services read, and that the trial fills. Optional beside `requests`, `api` or `generator`. */
   readonly feeds: readonly FedTopicDefinition[]
   /**
    * HTTP requests that the services take, and that the trial sends.

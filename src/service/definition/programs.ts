@@ -53,9 +53,11 @@ export function programsOf(definition: ServiceDefinition, feeders: number): read
 
 /**
  * Whether deploys may add instances. By default they may not for a single instance, which may rely on being alone, for
- * SQLite, whose data a new machine lacks, or for a job, which must not run twice.
+ * SQLite, whose data a new machine lacks, or for a job, which must not run twice. The clients of a generator are fixed.
  */
-function scales({ definition, hosts }: Omit<Program, 'spares'>, { sqlite }: ServiceDefinition): boolean {
+function scales({ name, definition, hosts }: Omit<Program, 'spares'>, service: ServiceDefinition): boolean {
+  const { sqlite, generator } = service
+  if (generator !== undefined && name === service.name) return false
   const { restart = 'always' } = definition
   return definition.scales ?? (hosts.length > 1 && sqlite === undefined && restart === 'always')
 }

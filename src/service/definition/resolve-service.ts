@@ -12,9 +12,17 @@ const RECORDS = [20, 60] as const
 const REQUESTS_BESIDE_RECORDS = [10, 30] as const
 const CALLS = [60, 120] as const
 
-/** Whether calls of the API are the only checked input. They need no side effect, so the default check has no work. */
-export const hasOnlyCalls = ({ api, feeds = [], requests = [], entities = [] }: Partial<ServiceDefinition>): boolean =>
-  api !== undefined && entities.length === 0 && [...feeds, ...requests].every(({ checked }) => checked === false)
+/** Whether calls of the API and generated operations, which need no side effect, are the only checked input. */
+export const hasOnlyCalls = ({
+  api,
+  generator,
+  feeds = [],
+  requests = [],
+  entities = [],
+}: Partial<ServiceDefinition>): boolean =>
+  (api ?? generator) !== undefined &&
+  entities.length === 0 &&
+  [...feeds, ...requests].every(({ checked }) => checked === false)
 
 /** Before `strict` existed, the mere presence of `sinks` asked for the strict check of the state. */
 export const checksState = (given: Partial<ServiceDefinition>): boolean =>

@@ -1,6 +1,6 @@
 /** Lets the planner of a simulated experiment aim its fault at one step of the input. */
 import type { InputAims, StepPoint, SurveyedPoints } from '../../config/injection-point.ts'
-import { type InputOperation, isInputOperation } from '../../config/input.ts'
+import { type InputOperation, isSentInput } from '../../config/input.ts'
 import type { SeededDefinition } from '../feeds/seeds.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { isTarget, sourceOf } from './input-steps.ts'
@@ -26,7 +26,7 @@ export function withAims(
     isPossible: aim => targets.among(aim).length > 0,
     choose(aim, operations, random) {
       const steps = operations
-        .filter(isInputOperation)
+        .filter(isSentInput)
         .filter(step => isTarget(definition, step) && !('isAborted' in step))
         .toSorted((a, b) => a.at - b.at)
         .map(step => labelOf(definition, step))

@@ -3,7 +3,7 @@
  * is not yet committed. Injection points use this to tell which records a message of the service concerns.
  */
 import { type ReadRecord, sendIdOf } from '../../../workloads/clients/records.ts'
-import { type InputOperation, isInputOperation } from '../../config/input.ts'
+import { type InputOperation, isInputOperation, isModuleOperation } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { SeededDefinition } from '../feeds/seeds.ts'
 import { FIRST_ID } from '../side-effects.ts'
@@ -23,6 +23,7 @@ export const idsOrEntities = (text: string, own: readonly number[], isKnown: (en
 
 export class InputRecords implements RecordOffsets {
   readonly hasApi: boolean
+  readonly hasOperations: boolean
   /** Tells whether the injection points of a record trigger no fault. */
   readonly isSpared: (id: number) => boolean
   private readonly hasEntityNumbers: boolean
@@ -33,7 +34,8 @@ export class InputRecords implements RecordOffsets {
   private readonly uncommitted = new Map<string, Map<number, number>>()
 
   constructor(definition: SeededDefinition, operations: readonly PlanOperation[]) {
-    this.hasApi = definition.api !== undefined
+    this.hasOperations = operations.some(isModuleOperation)
+    this.hasApi = definition.api !== undefined || this.hasOperations
     this.hasEntityNumbers =
       definition.isSpared !== undefined || (definition.entities ?? []).some(one => sampleStepsOf(one).length > 0)
     this.isSpared = id => definition.isSpared?.(this.feedOf(id), id) === true
@@ -67,7 +69,8 @@ export class InputRecords implements RecordOffsets {
 
   /** Returns the topic or route of the input with this id. */
   feedOf(id: number): string {
-    return sourceOf(this.steps.get(id)!)
+    const step = this.steps.get(id)!
+    return isModuleOperation(step) ? 'operations' : sourceOf(step)
   }
 
   liesAt(id: number, partition: string, offset: number): void {

@@ -52,6 +52,8 @@ export interface KafkaSurroundings {
   readonly follow?: FollowIds | undefined
   /** With an API, any fetch that returns records is a step, because the records of its calls need not have ids. */
   readonly hasApi?: boolean
+  /** Generated operations have no ids either, so the commit of any transaction is a step. */
+  readonly hasOperations?: boolean
   topicOf(id: string): string | undefined
 }
 
@@ -183,11 +185,15 @@ export class KafkaMessages implements ServiceMessageReader<Frame>, Subscriber {
   endTxn({ request: { transactionalId, committed }, onResponse }: TappedExchange<'endTxn'>): void {
     const { inTransaction } = this.process
     const ids = committed ? [...(inTransaction.get(transactionalId) ?? [])] : []
-    this.add('commit', 'EndTxn', ids)
+    const add = (): void => {
+      if (ids.length > 0 || (committed && this.around.hasOperations === true))
+        this.found.push({ kind: 'commit', protocol: 'kafka', name: 'EndTxn', ids })
+    }
+    add()
     onResponse(({ errorCode }) => {
       if (errorCode !== 0) return
       inTransaction.delete(transactionalId)
-      this.add('commit', 'EndTxn', ids)
+      add()
     })
   }
 

@@ -111,6 +111,7 @@ export class ProcessPoints {
         topicOf,
         follow: records.follow,
         hasApi: records.hasApi,
+        hasOperations: records.hasOperations,
       })
     }
     const protocol = DATABASES.find(name => name === peer)

@@ -42,6 +42,13 @@ export interface ServiceProcess {
   volume(project: string, file: string): Storage
 }
 
+/** The entry of a process, for a trial that calls its default export. */
+export interface LoadedEntry {
+  readonly defaultExport: unknown
+  /** Runs code as a callback of the process, unless the process has ended or has been asked to stop. */
+  readonly resume: (code: () => void) => void
+}
+
 export interface CodeLine {
   readonly path: string
   readonly line: number
@@ -162,6 +169,11 @@ export interface Surroundings {
   readonly coverage?: RunCoverage | undefined
   /** Rewrites the source of modules as they load. Only `trial init` sets it, to learn the shape of records. */
   readonly rewriterOf?: RewriterOf | undefined
+  /**
+   * Is called when the entry has been evaluated. A process with this hook waits for calls, as a server does, so it does
+   * not exit by itself until it is asked to stop. A rejection is an uncaught error of the process.
+   */
+  readonly loaded?: ((entry: LoadedEntry) => Promise<void>) | undefined
   /** Receives each line of the service's output. */
   wrote(line: string): void
   /** Is called when the service reads the stack of an error that has passed through this line of the user's code. */

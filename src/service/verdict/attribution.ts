@@ -61,7 +61,11 @@ export function attribution(
 }
 
 /** A service cannot accept anything while its client keeps sending on a connection that has gone silent. */
-function ofRefusals(finding: Finding, { sights, blockages, abortedIds }: ServiceTraffic, entries: Observed['entries']) {
+export function ofRefusals(
+  finding: Finding,
+  { sights, blockages, abortedIds }: ServiceTraffic,
+  entries: Observed['entries'],
+) {
   const bugs = new ClientBugs({ entries, sights, blockages: blockages.all, abortedIds })
   const failedPrograms = [...sights].flatMap(([program, seen]) => (seen.has('silent connection') ? program : []))
   return bugs.ofStall(finding, { unread: [], failedPrograms, wasRebalancing: false })

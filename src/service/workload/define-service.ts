@@ -72,6 +72,10 @@ import { coded, unknownResult } from '../../../checkers/verdict.ts'
 import { LOST_DEAD_LETTERS, lostDeadLetters } from '../verdict/ids/lost-dead-letters.ts'
 import { sentWrites } from '../injection/sent-writes.ts'
 import type { InputDefinition } from '../input/generate-entity.ts'
+import { isPipelineChecker } from '../../../workloads/user/scripts/pipeline-checker.ts'
+import { clientsOf, hasOnlyOperations } from '../operations/definition.ts'
+import { ModuleClient } from '../operations/module-client.ts'
+import { withOperations } from '../operations/with-operations.ts'
 
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
 const OTHER_VERSION = 'the plan was made with another version of the definition'
@@ -183,7 +187,9 @@ function workloadOf(
   )
   const codecs = readableCodecs([...entries.values()])
   const hide = secretsHider(definition, folder)
-  return {
+  const checksOf = (checked: ResolvedService) =>
+    checksFor({ ...service, definition: checked }, references, entries, hide)
+  const workload: Workload = {
     name,
     describes: definition.describes ?? 'a service of your own',
     given: parts.settings,
@@ -221,11 +227,25 @@ function workloadOf(
     facts: factsOf(service, programs, databases, parts.settings.cluster),
     expireInput,
     outageMs: definition.outageMs,
-    compare: comparerOf(service, references),
+    ...checksOf(definition),
     repeatSerially: (trial, runs) => references.repeat(observeRun(definition, trial), runs),
+  }
+  const clients = clientsOf(definition, programs)
+  return clients ? withOperations(workload, { ...service, clients, entries, hide, checksOf }) : workload
+}
+
+function checksFor(
+  service: InputDefinition,
+  references: SimulatedReferences,
+  entries: ReadonlyMap<string, string>,
+  hide: (name: string) => string,
+): Required<Pick<Workload, 'compare' | 'check'>> {
+  const { definition, folder } = service
+  return {
+    compare: comparerOf(service, references),
     check: (history, context, outside) =>
       [POSTGRES_SEEDS.in(outside), ...STORE_TRIALS.in(outside).values()].some(one => one?.wasLate)
-        ? unknownResult(name, coded('start-failed', SEEDED_LATE))
+        ? unknownResult(definition.name, coded('start-failed', SEEDED_LATE))
         : {
             ...serviceVerdict(definition, history, context, outside, { entries }),
             ...references.codeCounts(outside, folder),
@@ -326,6 +346,12 @@ function runProgram(
   const brokers = spec.config.bootstrapServers ?? []
   const stores = storesOf(definition)
   const databases = [...(definition.postgres === undefined ? [] : [POSTGRES_HOST]), ...stores]
+  const points = ProcessPoints.of(context, definition)
+  const clients = program === programs[0] ? clientsOf(definition, programs) : undefined
+  if ((clients !== undefined && program.hosts.includes(spec.host)) !== (run.recovers === true))
+    throw new TrialError('config', `the clients of service '${definition.name}' differ from its plan`, OTHER_VERSION)
+  // The clients of a generator may read a topic again and again, and their groups have no earlier offsets.
+  const deployment = hasOnlyOperations(definition) ? undefined : run.deployment
   return runService(runtime, context, {
     name: program.name,
     ...startOptions(program.definition, folder, brokers, databases, hasRegistry(definition)),
@@ -337,10 +363,13 @@ function runProgram(
     standIns: new Map(Object.entries(definition.standIns ?? {}).map(([id, path]) => [id, resolve(folder, path)])),
     sqlite,
     latencyBoundMs: definition.resolvedConditions.bounds.latency ?? 0,
-    points: ProcessPoints.of(context, definition),
+    points,
+    client: run.recovers && new ModuleClient(clients!, context, folder, points),
+    endsWithOperations:
+      hasOnlyOperations(definition) && definition.check === undefined && !definition.checkers?.some(isPipelineChecker),
     awaitsInput: () => awaitsRecoverySteps(context, definition),
     expected: {
-      deployment: run.deployment,
+      deployment,
       lateTopics: context.topics.flatMap(({ name, createdAt }) => (createdAt === undefined ? [] : [name])),
       addedPartitions: context.allOperations.flatMap(one =>
         one.f === 'create-partitions' ? partitionName(one.topic, one.count - 1) : [],

@@ -9,7 +9,7 @@ import { partitionName } from '../../base/partition-name.ts'
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../config/client.ts'
-import { isInputOperation } from '../../config/input.ts'
+import { isSentInput } from '../../config/input.ts'
 import { Admin } from '../../kafka/client/admin.ts'
 import type { Env } from '../../sim-api/env.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
@@ -52,7 +52,7 @@ function* addPartitions({ env, operations }: ClientContext, admin: Admin): Task<
 
 function* rewind(context: ClientContext, admin: Admin, feeds: readonly string[]): Task<void> {
   const { env, outside, orchestrator, allOperations, isBusy, stop } = context
-  const senders = [...new Set(allOperations.filter(isInputOperation).map(({ client }) => client))]
+  const senders = [...new Set(allOperations.filter(isSentInput).map(({ client }) => client))]
   yield* stop.wait()
   while (senders.some(isBusy) || orchestrator.inDeploy.length > 0) yield* env.sleep(RETRY_US).wait()
   const traffic = TRAFFIC.in(outside)

@@ -40,6 +40,8 @@ import { SERVICE_WATCH } from '../watch.ts'
 import { withoutFillers } from '../traffic/without-fillers.ts'
 import { addedLatency } from './added-latency.ts'
 import { noteUncommittedReads } from '../traffic/unplanned-aborts.ts'
+import { OPERATION_PROGRESS } from '../../../workloads/user/operations/progress.ts'
+import type { ModuleClient } from '../operations/module-client.ts'
 
 const GRACE_MS = 10_000
 const LOOK_EVERY_MS = 500
@@ -61,6 +63,10 @@ export interface ServiceProgram extends StartOptions {
   readonly expected: Expectations
   /** Undefined if the run does not use injection points. */
   readonly points: ProcessPoints | undefined
+  /** Only of a program that performs generated operations. */
+  readonly client: ModuleClient | undefined
+  /** Nothing but the history of generated operations is checked, so no further work is awaited. */
+  readonly endsWithOperations: boolean
   /** Is called when the services are done, and returns true if they are to get further input. */
   awaitsInput(): boolean
 }
@@ -134,6 +140,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
       ...observed.watched,
       ...requests,
       rewriterOf: SERVICE_PROBE.in(outside)?.rewriterOf,
+      loaded: program.client?.open,
       env,
       trial: outside,
       touched: drained => edge.touched(drained),
@@ -169,7 +176,9 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   program.sqlite?.provide(process, env.disk, outside)
   yield* runProbe({ env, outside, enter: process.enter })
   yield* stop.wait()
-  const mustGoOn = (): boolean => program.feeders.some(isBusy) || orchestrator.inDeploy.length > 0
+  if (program.endsWithOperations) traffic.finishes()
+  const mustGoOn = (): boolean =>
+    program.feeders.some(isBusy) || orchestrator.inDeploy.length > 0 || !OPERATION_PROGRESS.in(outside).isDone
   const mayResume = (): boolean => activity.isRecovering(env.now()) || DELAYED_CALLS.in(outside).areAwaited
   const isLost = (): boolean => traffic.livelock !== undefined || hasFailedStore(context)
   while (!isLost() && (mustGoOn() || !traffic.isDone(program.reads, settleUs, mayResume()) || program.awaitsInput()))

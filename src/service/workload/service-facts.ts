@@ -44,8 +44,15 @@ const RECORDS_PER_SOURCE = 14
 const RECORDS_PER_SAMPLE = 3
 
 /** The checker of an API needs many calls, and a user who sets `records` may know that a bug needs that many. */
-function smallInputOf({ feeds, requests = [], records, api, inputCounts }: ResolvedService): number | undefined {
-  if (records !== undefined || api !== undefined) return undefined
+function smallInputOf({
+  feeds,
+  requests = [],
+  records,
+  api,
+  generator,
+  inputCounts,
+}: ResolvedService): number | undefined {
+  if ((records ?? api ?? generator) !== undefined) return undefined
   const needs = (source: Parameters<typeof loadedSamplesOf>[0]): number =>
     Math.max(RECORDS_PER_SOURCE, RECORDS_PER_SAMPLE * (loadedSamplesOf(source)?.samples.length ?? 0))
   // Feeds and requests each get the whole number.

@@ -54,7 +54,8 @@ export interface AimedMessage extends PassingMessage {
 const otherBrokers = ({ trial }: LiveSimulation, peer: string | undefined): readonly string[] =>
   brokersOf(trial.plan.cluster).flatMap(({ host }) => (host === peer ? [] : host))
 
-export const FAULT_PROCEDURES: Readonly<Record<ExperimentFault, (aimed: AimedMessage) => Promise<void>>> = {
+/** A campaign refuses the faults that are missing here, which only the simulation can inject. */
+export const FAULT_PROCEDURES: Partial<Record<ExperimentFault, (aimed: AimedMessage) => Promise<void>>> = {
   async kill({ cluster, step, host, reactions, inject, release }) {
     // The fetch response is delivered first, so that the process has the records when it is killed.
     if (step.kind === 'fetch') await letPass(release)

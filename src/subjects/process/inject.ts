@@ -85,7 +85,7 @@ export class Injection {
       const aimed = { ...message, outageMs: this.plan.outageMs, cluster, reactions, inject, missed, release }
       // A procedure enters the simulation, so it must not run within the event that has sent this message.
       setImmediate(() => {
-        FAULT_PROCEDURES[next.fault]({ ...aimed, response: next.response })
+        FAULT_PROCEDURES[next.fault]!({ ...aimed, response: next.response })
           .catch((error: unknown) => cluster.fail(error))
           .finally(() => {
             this.running--

@@ -122,7 +122,7 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Va
   consume: { topic: isText, partitions: isListOf(isPartition), from: isOneOf('earliest', 'latest') },
   rewind: { topic: isText },
   probe: { topic: isText, everyUs: isPeriod, bursts: isListOf(isShaped({ at: isTime, forUs: isTime })) },
-  request: { route: isText, input: isStoredInput },
+  request: { route: isText, isOfModule: isTrueOrAbsent, input: isStoredInput },
   run: {
     script: isString,
     forUs: isOptional(isTime),

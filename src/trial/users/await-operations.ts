@@ -20,7 +20,7 @@ export function recoveryObstacle({ backend, plan, isPermanentlyDown }: RunningTr
 
 /** Yields the times up to which the simulation must run. */
 export function* awaitOperations(trial: RunningTrial): Generator<Micros, void, void> {
-  const { simulation, outside, plan, world } = trial
+  const { simulation, outside, plan, world, clients } = trial
   const progress = OPERATION_PROGRESS.in(outside)
   if (progress.recoveryUs === undefined) return
   const { settleUs } = plan.timing
@@ -36,7 +36,11 @@ export function* awaitOperations(trial: RunningTrial): Generator<Micros, void, v
     trial.nemesis?.completeCore()
     if (hasClusterRecovered(trial)) progress.healthyUs += STEP_US
     // A single call may wait for several timeouts of Kafka's clients, which `settleUs` covers.
-    progress.expire(Math.max(progress.recoveryUs, settleUs) + progress.extraUs, host => world.machine(host).isRunning)
+    progress.expire(
+      Math.max(progress.recoveryUs, settleUs) + progress.extraUs,
+      host => world.machine(host).isRunning,
+      host => clients.unfinished.includes(host),
+    )
   }
   progress.isRecoveryRequired =
     progress.isDone &&

@@ -137,7 +137,8 @@ function checkPartition(wanted: AimedFault['leaderOf'], { topics, workload }: Pl
 /** Some kinds of statement get no injected error, although their fault fires. */
 export function wasInjected(plan: Plan, result: TrialResult): boolean {
   const hasHit = ({ action }: Fault): boolean => !('error' in action) || gotErrorMark(action.error) in result.marks
-  return unfiredFaults(plan, result).length === 0 && plan.faults.every(hasHit)
+  const faults = plan.faults.filter(({ isRepetition }) => isRepetition !== true)
+  return unfiredFaults({ ...plan, faults }, result).length === 0 && plan.faults.every(hasHit)
 }
 
 /** Whether the fault was free to hit a write whose loss would not show, or a record of another sample than it names. */

@@ -2,7 +2,7 @@
 import type { SerialRunOptions } from '../../../workloads/contract.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { msToUs } from '../../base/time.ts'
-import { isInputOperation } from '../../config/input.ts'
+import { isSentInput } from '../../config/input.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { withMovedInput } from '../../plan/service/moved-input.ts'
 
@@ -12,7 +12,7 @@ const STEP_US = msToUs(9_000)
 
 /** All steps stay in the plan, also the ones that are not sent, because each may have seeded rows. */
 export const serialSteps = ({ operations }: Plan, sender: string) =>
-  operations.filter(isInputOperation).map(step => ({ ...step, client: sender, at: 0 }))
+  operations.filter(isSentInput).map(step => ({ ...step, client: sender, at: 0 }))
 
 export function serialPlan(baseline: Plan, trial: Plan, options: SerialRunOptions): Plan {
   const { input, sender, variant, lastsUs } = options

@@ -1,5 +1,6 @@
 /** Connects the virtual globals of a client to its process, so that pauses, crashes and clock faults affect them. */
 import { Future } from '../../../src/base/task.ts'
+import { noteClockRead } from '../../injection/point-survey.ts'
 import type { ClientContext } from '../../contract.ts'
 import type { ScriptContext } from '../scripts/script-context.ts'
 import { noteRealResource } from './real-resources.ts'
@@ -15,7 +16,11 @@ export class ClientGlobals {
   constructor({ env, edge, outside }: ClientContext) {
     this.globals = new VirtualGlobals({
       now: () => env.now(),
-      wallClock: () => env.wallClock(),
+      wallClock: () => {
+        // The globals read the clock while they are created, for `performance.timeOrigin`.
+        if (this.globals !== undefined) noteClockRead(outside)
+        return env.wallClock()
+      },
       draw: index => env.draw('client-globals', env.incarnation, index),
       timer: (delay, callback) =>
         env.timer(delay, () => {

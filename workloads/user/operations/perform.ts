@@ -26,6 +26,8 @@ const MISTAKES = ['TypeError', 'ReferenceError', 'SyntaxError', 'RangeError', 'T
 export interface ClientProcess {
   readonly isStopping: boolean
   sleep(ms: Millis): Promise<void>
+  /** Is awaited before each operation. It never resolves in a process that must not begin another one. */
+  ready?(): Promise<void>
   record(f: string, value: Json): OpenOperation & { readonly index: number }
   /** @param id of an operation of the plan */
   invoke(operation: Invocation, isFinal: boolean, id?: number): Promise<Json | void>
@@ -44,8 +46,7 @@ export class Performer {
   constructor(clients: GeneratedClients, context: ClientContext) {
     const { env, stop, spec, settleUs, operations, allOperations } = context
     const progress = (this.progress = OPERATION_PROGRESS.of(context.outside))
-    if (progress.clients.length === 0)
-      progress.clients = clientsIn(allOperations, clients)
+    if (progress.clients.length === 0) progress.clients = clientsIn(allOperations, clients)
     if (operations.some(one => one.f === 'run' && one.recovers)) progress.recoveryUs = msToUs(clients.recoveryMs)
     this.client = progress.clients.find(({ host }) => host === spec.host)!
     this.client.pending = { since: progress.healthyUs }
@@ -86,7 +87,6 @@ export class Performer {
       if (waitUs > 0) await process.sleep(usToMs(waitUs))
       // A slow client leaves out the rest, so that the final operations have time.
       if (env.now() > this.deadline || this.client.phase !== 'generated') break
-      invoked.add(operation.id)
       await this.perform(process, invocationOf(operation), false, operation.id)
     }
   }
@@ -134,6 +134,8 @@ export class Performer {
     const { client, progress } = this
     const { errors } = progress
     const { f, value = null } = operation
+    if (process.ready !== undefined) await process.ready()
+    if (id !== undefined) progress.invoked.add(id)
     const isAfterFaults = this.context.stop.isSettled
     const recorded = process.record(f, value)
     const attempt = { f, index: recorded.index }

@@ -3,10 +3,13 @@
  * invoked twice. After the faults, it also decides when the trial stops waiting for a client.
  */
 import { Future } from '../../../src/base/task.ts'
-import type { Micros } from '../../../src/base/time.ts'
+import { type Micros, msToUs } from '../../../src/base/time.ts'
 import { OutsideKey } from '../../outside.ts'
 
-export interface Attempt {
+/** Healing restarts a crashed process well within this time. */
+const RESTART_US = msToUs(10_000)
+
+interface Attempt {
   readonly f: string
   /** The index of its invocation in the history. */
   readonly index: number
@@ -80,13 +83,13 @@ export class OperationProgress {
   }
 
   /** Gives up on the clients that have completed nothing for `limitUs`. */
-  expire(limitUs: Micros, isRunning: (host: string) => boolean): void {
+  expire(limitUs: Micros, isRunning: (host: string) => boolean, willRun: (host: string) => boolean): void {
     const { healthyUs, hasGeneratedLeft } = this
     for (const client of this.clients.filter(({ isWorking }) => isWorking)) {
       if (client.phase === 'final' && hasGeneratedLeft) client.activeAt = healthyUs
       if (isRunning(client.host) && healthyUs - (client.pending?.since ?? Infinity) > limitUs) client.phase = 'stuck'
       // A call that began after a backoff or a restart must have had its whole time first.
-      else if (healthyUs - client.activeAt > 2 * limitUs) client.phase = 'down'
+      else if (healthyUs - client.activeAt > (willRun(client.host) ? 2 * limitUs : RESTART_US)) client.phase = 'down'
     }
   }
 }

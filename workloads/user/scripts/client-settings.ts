@@ -24,6 +24,7 @@ export type TimeoutName = keyof typeof EXPIRIES
 
 /** Timeouts of weeks are common, and mean "never". A trial does not wait for them. */
 const MAX_WAIT_US = msToUs(20 * 60_000)
+const MAX_RETRY_MS = 120_000
 
 interface StaticMember {
   readonly host: string
@@ -71,6 +72,12 @@ export class ClientSettings {
     let ms = 0
     for (const [name, { excessMs }] of this.longest) ms += EXPIRIES[name] * excessMs
     return msToUs(ms)
+  }
+
+  /** How much longer than usual a producer may retry, up to Kafka's default of `delivery.timeout.ms`. */
+  get extraRetryUs(): Micros {
+    const excessOf = (name: TimeoutName): Millis => this.longest.get(name)?.excessMs ?? 0
+    return msToUs(Math.min(excessOf('delivery.timeout.ms') + excessOf('request.timeout.ms'), MAX_RETRY_MS))
   }
 
   /** The part of `extraUs` that the trial waits for. */

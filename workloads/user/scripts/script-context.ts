@@ -32,6 +32,7 @@ import { RECORDED_FUNCTIONS, RECORDED_INVOCATIONS } from './run-checkers.ts'
 import { SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
 import { TopicChanges } from './topic-changes.ts'
 import { UserCalls } from './user-calls.ts'
+import { noteClockRead } from '../../injection/point-survey.ts'
 
 /**
  * The argument of a user's script. Each process calls the script once: a crash ends the call, a restart calls it
@@ -98,7 +99,12 @@ const CALLS = new WeakMap<ScriptContext, UserCalls>()
 export const callsOf = (context: ScriptContext): UserCalls => CALLS.get(context)!
 
 /** @param folder the lines of the script's calls are named by paths that begin there */
-export function scriptContext(name: string, context: ClientContext, supervisor: ScriptSupervisor, folder: string): ScriptContext {
+export function scriptContext(
+  name: string,
+  context: ClientContext,
+  supervisor: ScriptSupervisor,
+  folder: string,
+): ScriptContext {
   const { env, spec, topics, outside } = context
   const changes = new TopicChanges(context)
   const timeouts = spec.config
@@ -152,7 +158,10 @@ export function scriptContext(name: string, context: ClientContext, supervisor: 
       checkTime('sleep', ms)
       return supervisor.edge.sleep(env.sleep(msToUs(ms)), env)
     },
-    wallClock: () => env.wallClock(),
+    wallClock() {
+      noteClockRead(outside)
+      return env.wallClock()
+    },
     record(f, value) {
       const { ok, fail, info } = recordOperation(context, calls, f, value)
       return { ok, fail, info }
@@ -217,7 +226,12 @@ function noteTimeouts(settings: ClientSettings, given: Timeouts, usual: Timeouts
 }
 
 /** The history keeps a result as it was, whatever the script does with the object later. */
-export function recordOperation({ recorder, outside, spec }: ClientContext, calls: UserCalls, f: string, value: Json): OpenOperation & { readonly index: number } {
+export function recordOperation(
+  { recorder, outside, spec }: ClientContext,
+  calls: UserCalls,
+  f: string,
+  value: Json,
+): OpenOperation & { readonly index: number } {
   SCRIPT_ACTIVITY.of(outside).acts(spec.host)
   const open = recorder.invoke(f, copyValue(value))
   const index = open.index!

@@ -14,6 +14,7 @@ export const inProcessNode: ServiceRuntime = {
     return {
       stop(signal) {
         incarnation.isStopping = true
+        incarnation.stopWaiting()
         incarnation.kill(signal)
       },
       listensTo: signal => incarnation.signals.listenerCount(signal) > 0,

@@ -40,6 +40,8 @@ export class Incarnation implements Runner {
   private isFailing = false
   /** The trial has asked the service to stop, so its exit counts as a shutdown, not a crash. */
   isStopping = false
+  /** Releases the handle of a process that waits for calls of its entry. */
+  stopWaiting: () => void = () => {}
   scope: Record<PropertyKey, unknown> | undefined = undefined
   /** These functions undo what the process has changed in the harness's thread. */
   readonly cleanups: (() => void)[] = []

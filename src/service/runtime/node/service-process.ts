@@ -22,6 +22,7 @@ import { enlist } from './thread.ts'
 import type { StartOptions } from '../../definition/programs.ts'
 import type { Surroundings } from '../runtime.ts'
 import { hideCountersInFunctions } from './modules/counters/function-text.ts'
+import { OperationFailed } from '../../../../workloads/user/operations/definition.ts'
 
 let resolver = new ModuleResolver()
 let sources: ModuleSources | undefined
@@ -61,6 +62,8 @@ export function startService(surroundings: Surroundings, options: StartOptions):
     replaced: new Map<string, () => unknown>([
       [SENDS_MODULE, lazy(() => new KafkajsSends(surroundings.env))],
       ['thread-stream', lazy(() => threadStreamOf(parts.output))],
+      // The whole package would be evaluated again at each start, and cannot run inside its own simulation.
+      ...(surroundings.loaded ? [['kafka-trial', () => ({ OperationFailed })] as const] : []),
     ]),
   })
   // Start in a separate event. Otherwise the promise jobs of services that start together would all be attributed to
@@ -68,10 +71,23 @@ export function startService(surroundings: Surroundings, options: StartOptions):
   incarnation.later(() => {
     incarnation.isStarting = true
     const started = (): void => void (incarnation.isStarting = false)
-    loader.run(options.entry, options.preload, options.folder).then(started, (error: unknown) => {
+    const evaluated = loader.run(options.entry, options.preload, options.folder)
+    const opened = surroundings.loaded ? evaluated.then(() => handOver(incarnation, loader, options.entry)) : evaluated
+    opened.then(started, (error: unknown) => {
       started()
       incarnation.fail(error)
     })
   })
   return incarnation
+}
+
+async function handOver(incarnation: Incarnation, loader: ModuleLoader, entry: string): Promise<void> {
+  if (incarnation.isStopping) return
+  incarnation.stopWaiting = incarnation.handles.hold()
+  const { default: exported } = (await loader.import(entry)) as { readonly default?: { readonly default?: unknown } }
+  await incarnation.surroundings.loaded!({
+    // Compilers turn `export default` into a field of CommonJS's `exports`.
+    defaultExport: exported?.default ?? exported,
+    resume: code => void (incarnation.isStopping || incarnation.enter(code)),
+  })
 }

@@ -220,7 +220,7 @@ export class RunningExperiment {
     return new Promise(release => {
       // A procedure enters the simulation, so it must not run within the event that has sent this message.
       setImmediate(() => {
-        FAULT_PROCEDURES[fault]({
+        FAULT_PROCEDURES[fault]!({
           ...message,
           step,
           cluster,

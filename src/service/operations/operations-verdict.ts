@@ -1,0 +1,74 @@
+/** Gives the verdict on the generated operations of a service. */
+import type { CheckContext, CheckResult } from '../../../checkers/contract.ts'
+import { coded, reasonIn, unknownResult, untrusted, withReason, withVerdict } from '../../../checkers/verdict.ts'
+import { OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import { recoveryVerdict } from '../../../workloads/user/operations/recovery.ts'
+import { checkFindings, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import { RECORDED_FUNCTIONS } from '../../../workloads/user/scripts/run-checkers.ts'
+import { userVerdict } from '../../../workloads/user/scripts/user-check.ts'
+import type { ResolvedService } from '../definition/resolved-service.ts'
+import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { attribution, ofRefusals } from '../verdict/attribution.ts'
+
+/** No operation has succeeded, neither in the trial nor in the baseline, so further trials would show nothing. */
+export const NEVER_WORKS = new OutsideKey('operations-never-work', () => false)
+
+export const hasSucceeded = (outside: ReadonlyOutside): boolean =>
+  [...RECORDED_FUNCTIONS.in(outside).values()].includes(true)
+
+export interface CheckedModule {
+  readonly definition: ResolvedService
+  /** The entry file of each program, by the program's name. */
+  readonly entries: ReadonlyMap<string, string>
+}
+
+/** @param ofInput the verdict on the service's other input, if it has any. It includes the findings of the user. */
+export function operationsVerdict(
+  { definition, entries }: CheckedModule,
+  context: CheckContext,
+  outside: ReadonlyOutside,
+  ofInput: CheckResult | undefined,
+): CheckResult {
+  const { name, requires, allowed } = definition
+  if (!context.drained)
+    return unknownResult(name, coded('final-read-incomplete', 'the final read did not reach the end of the log'))
+  const [traffic, activity] = [TRAFFIC.in(outside)!, SERVICE_ACTIVITY.in(outside)]
+  const recovery = recoveryVerdict(outside)
+  const unsupported = coded('unsupported', activity.refusal ?? activity.unsupported)
+  if (NEVER_WORKS.in(outside)) {
+    const details = [recovery.incomplete?.reason ?? [], activity.lastOutput].flat().join('; ')
+    const why = unsupported ?? coded('nothing-checked', `no operation succeeds, even without faults: ${details}`)
+    return unknownResult(name, { ...why, isHopeless: true })
+  }
+  const { findings: ofUser, ...ofCheckers } = userVerdict(outside)
+  const findings: readonly UserFinding[] = [...(ofInput === undefined ? ofUser : []), ...recovery.findings]
+  const ofOwnCheck = attribution(ofUser, [], { traffic, activity, entries })
+  const checked = checkFindings(
+    {
+      name,
+      findings,
+      requires,
+      allowed,
+      written: traffic.writtenTopics,
+      attribute: (finding, found) =>
+        ofUser.includes(found) ? ofOwnCheck(finding, found) : ofRefusals(finding, traffic, entries),
+    },
+    context,
+    outside,
+  )
+  // A stall that a known bug of the client library explains has left the history incomplete, too.
+  const isStalled = checked.findings.some(({ suspected }) => suspected !== undefined)
+  const own = withReason(checked, isStalled ? undefined : (recovery.incomplete ?? reasonIn(ofCheckers)))
+  const trusted = unsupported === undefined || own.verdict === 'valid' ? own : untrusted(own, unsupported)
+  return ofInput === undefined ? trusted : joined(ofInput, trusted)
+}
+
+const joined = (first: CheckResult, second: CheckResult): CheckResult =>
+  withVerdict({
+    ...second,
+    ...first,
+    findings: [...first.findings, ...second.findings],
+    counts: { ...first.counts, ...second.counts },
+    bad: { ...first.bad, ...second.bad },
+  })
