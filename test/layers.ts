@@ -3,7 +3,7 @@
 /** A folder may import only from the layers below its own. Imports of types count, too. */
 export const LAYERS: readonly (readonly string[])[] = [
   ['commonjs'],
-  ['cli', 'vitest', 'index.ts'],
+  ['cli', 'vitest', 'index.ts', 'register.ts'],
   ['campaign', 'init'],
   ['subjects'],
   ['replay'],

@@ -1,2 +1,2 @@
 /** `require('kafka-trial')` */
-module.exports = require('./load.cjs').libraryFor(globalThis)
+module.exports = require('./load.cjs')('index').libraryFor(globalThis)

@@ -7,4 +7,4 @@ const { getBuiltinModule } = require('node:vm').runInThisContext('process')
 if (getBuiltinModule === undefined)
   throw new Error(`Kafka Trial needs Node 20 from 20.19, or 22.12 or newer; this is ${process.versions.node}`)
 
-module.exports = getBuiltinModule('node:module').createRequire(__filename)('../../dist/src/commonjs/index.js')
+module.exports = name => getBuiltinModule('node:module').createRequire(__filename)(`../../dist/src/commonjs/${name}.js`)

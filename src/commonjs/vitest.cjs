@@ -1,2 +1,2 @@
 /** `require('kafka-trial/vitest')` */
-module.exports = require('./load.cjs').testEntryFor(globalThis)
+module.exports = require('./load.cjs')('index').testEntryFor(globalThis)

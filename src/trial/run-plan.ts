@@ -49,6 +49,7 @@ import type { TrialResult } from './trial-result.ts'
 import { needsReferences, tracedReferences } from './users/traced-references.ts'
 import { awaitOperations, hadFaults, recoveryObstacle } from './users/await-operations.ts'
 import { rejectOutsideWait, rethrowWithSocket } from './users/outside-waits.ts'
+import { withPromiseHooks } from '../../workloads/user/globals/virtual-globals.ts'
 
 export type { RunOptions } from './running-trial.ts'
 
@@ -89,7 +90,7 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
   await workload.prepare?.(plan.served?.migratedAtMs, plan.served && recordedEvents(plan.served))
   try {
     const trial = new RunningTrial(plan, workload, options)
-    const recovery = await finishAsync(trial)
+    const recovery = await withPromiseHooks(() => finishAsync(trial))
     await runUserCheck(trial, recovery)
     if (plan.checksRecovery && (hadFaults(trial) || plan.conditions !== undefined))
       RECOVERABLE_PLAN.set(trial.outside, { ...trial.plan, obstacle: recoveryObstacle(trial) })
@@ -164,7 +165,7 @@ export async function runControl(
     const options = { checkers: [], coverage: false, observers, ...(progress && { progress }), ...(trace && { trace }) }
     const trial = new RunningTrial(plan, workload, { ...options, backend })
     for (const [key, value] of given) trial.outside.set(key, value)
-    return finishedRun(trial, await finishAsync(trial))
+    return finishedRun(trial, await withPromiseHooks(() => finishAsync(trial)))
   } finally {
     workload.ended?.()
   }

@@ -138,3 +138,10 @@ it('warns of what has no replacement, with its line', async () => {
   const { results } = await trialOf(async () => void generateKeySync('hmac', { length: 64 }))
   expect(notesOf(results)).toMatchObject([{ kind: 'unsimulated', sink: expect.stringMatching(HERE) }])
 })
+
+it.runIf('Temporal' in globalThis)('a clock fault reaches a client that reads Temporal.Now', async () => {
+  const { Now } = Reflect.get(globalThis, 'Temporal') as { Now: { instant(): { epochMilliseconds: number } } }
+  const now = () => Now.instant().epochMilliseconds
+  const client = lastWriteWins(now, context => context.sleep(200))
+  expect(anomaliesOf(await trialOf(client, stepBack))).toEqual(['nonlinearizable'])
+})

@@ -4,7 +4,7 @@ import { noteClockRead } from '../../injection/point-survey.ts'
 import type { ClientContext } from '../../contract.ts'
 import type { ScriptContext } from '../scripts/script-context.ts'
 import { noteRealResource } from './real-resources.ts'
-import { VirtualGlobals } from './virtual-globals.ts'
+import { keepContextsAfterTrials, VirtualGlobals } from './virtual-globals.ts'
 
 export class ClientGlobals {
   private readonly globals: VirtualGlobals
@@ -46,6 +46,7 @@ export class ClientGlobals {
       creates: type => {
         if (type.startsWith('FSREQ')) this.hasUsedFiles = true
         if (noteRealResource(outside, 'a client', type)) this.hasUsedRealResources = true
+        if (this.hasUsedRealResources) keepContextsAfterTrials()
       },
     })
   }

@@ -9,6 +9,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers'
 import timersPromises from 'node:timers/promises'
 import { Immediate, Timeout, type Timers } from '../../../src/sim-api/node/timers.ts'
+import { temporalClockOf, temporalIn } from '../../../src/sim-api/node/temporal.ts'
 
 type Realm = typeof globalThis
 type Group =
@@ -115,6 +116,15 @@ const DATE_HANDLER: ProxyHandler<Function> = {
   },
 }
 
+const virtualWallClock = (): number => VIRTUAL_CONTEXT.getStore()!.functions.Date.now()
+
+/** `virtual` belongs to the same realm as the original, so that its results are instances of that realm's classes. */
+function temporalHandler(name: string, virtual: Function): ProxyHandler<Function> {
+  const apply = (original: Function, self: unknown, given: unknown[]): unknown =>
+    Reflect.apply(virtualFunctions(`Temporal.Now.${name}`, apply) ? virtual : original, self, given)
+  return { apply }
+}
+
 function replaceTimeOrigin(holder: { readonly timeOrigin: number } | undefined): void {
   if (holder === undefined || Object.hasOwn(holder, 'timeOrigin')) return
   const { timeOrigin } = holder
@@ -146,6 +156,10 @@ export function replaceGlobals(realm: Realm): () => void {
   for (const [holder = {}, group, prefix, names] of placesIn(realm))
     for (const name of names)
       replace(holder, name, CLEAR.includes(name) ? CLEAR_HANDLER : callHandler(group, name, prefix + name))
+  const temporal = temporalIn(realm)
+  if (temporal?.Now !== undefined)
+    for (const [name, virtual] of Object.entries(temporalClockOf(temporal, virtualWallClock)))
+      replace(temporal.Now, name, temporalHandler(name, virtual))
   replace(realm, 'Date', DATE_HANDLER)
   // Libraries recognize a date by `value.constructor === Date`.
   if (realm.Date.prototype.constructor === originalOf(realm.Date)) set(realm.Date.prototype, 'constructor', realm.Date)

@@ -22,6 +22,28 @@ const resourceHook = createHook({
   },
 })
 
+let runningTrials = 0
+let mayOutliveTrial = false
+
+/** A real socket or timer can wake a client after its trial. Its errors must then still be known as the client's. */
+export function keepContextsAfterTrials(): void {
+  mayOutliveTrial = true
+}
+
+/** Promise hooks slow down every `await` of the thread, so they are disabled when the last running trial ends. */
+export async function withPromiseHooks<T>(runTrial: () => Promise<T>): Promise<T> {
+  runningTrials++
+  try {
+    return await runTrial()
+  } finally {
+    if (--runningTrials === 0) {
+      resourceHook.disable()
+      // Before Node 24, an `AsyncLocalStorage` has a hook of its own.
+      if (!mayOutliveTrial) VIRTUAL_CONTEXT.disable()
+    }
+  }
+}
+
 export class VirtualGlobals implements TimerOwner {
   readonly env: Host
   readonly handles: TimerOwner['handles']

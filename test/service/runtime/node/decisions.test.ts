@@ -1,20 +1,20 @@
 import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
-import { builtinModules } from 'node:module'
+import { builtinModules, isBuiltin } from 'node:module'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import { PURE_GLOBALS } from '../../../../src/service/runtime/node/builtins/scope.ts'
 import { folder, output } from './programs.ts'
 
-/** Those of Node 20; what 22 and 24 add. */
+/** Those of Node 20; what later versions add. */
 const MODULES = `_http_agent _http_client _http_common _http_incoming _http_outgoing _http_server _stream_duplex
 _stream_passthrough _stream_readable _stream_transform _stream_wrap _stream_writable _tls_common _tls_wrap assert
 assert/strict async_hooks buffer child_process cluster console constants crypto dgram diagnostics_channel dns dns/promises
 domain events fs fs/promises http http2 https inspector inspector/promises module net os path path/posix path/win32
 perf_hooks process punycode querystring readline readline/promises repl stream stream/consumers stream/promises stream/web
 string_decoder sys timers timers/promises tls trace_events tty url util util/types v8 vm wasi worker_threads zlib
-sea sqlite test test/reporters`.split(/\s+/)
+ffi sea sqlite test test/reporters`.split(/\s+/)
 
 const GLOBALS =
   `AbortController AbortSignal Atomics Blob BroadcastChannel Buffer ByteLengthQueuingStrategy CompressionStream
@@ -37,8 +37,8 @@ for (const name of ${JSON.stringify(MODULES)}) print(name, known(name))
 it('decides every module of Node', async () => {
   const lines = await output(LOOK)
   // Not every version has each of them.
-  const missing = /^(?:sea|sqlite|test|test\/reporters) .*No such built-in module/
-  expect(lines.filter(line => !/ (?:object|function)$/.test(line) && !missing.test(line))).toEqual([])
+  const present = lines.filter(line => isBuiltin(`node:${line.split(' ')[0]}`))
+  expect(present.filter(line => !/ (?:object|function)$/.test(line))).toEqual([])
   expect(builtinModules.map(name => name.replace('node:', '')).filter(name => !MODULES.includes(name))).toEqual([])
 })
 
@@ -58,4 +58,19 @@ it('decides every global of Node', async () => {
       .split(',')
       .filter(name => !decided.has(name)),
   ).toEqual([])
+})
+
+it.runIf('Temporal' in globalThis)('gives Temporal.Now the clock of Date', async () => {
+  const [names, ...times] = await output(`
+    const { Now } = Temporal
+    print(Object.getOwnPropertyNames(Now).sort().join(' '))
+    print(Date.now())
+    for (const time of [
+      Now.instant(),
+      Now.zonedDateTimeISO(),
+      Now.plainDateTimeISO('Asia/Tokyo').toZonedDateTime('Asia/Tokyo'),
+      Now.plainDateISO('UTC').toPlainDateTime(Now.plainTimeISO('UTC')).toZonedDateTime('UTC'),
+    ]) print(time.epochMilliseconds)`)
+  expect(names).toBe('instant plainDateISO plainDateTimeISO plainTimeISO timeZoneId zonedDateTimeISO')
+  expect(times).toEqual(Array(5).fill(times[0]))
 })

@@ -54,6 +54,7 @@ const REFUSED: ReadonlyMap<string, string | undefined> = new Map([
   ['inspector', 'use `trial replay`, and look at the trace'],
   ['inspector/promises', 'use `trial replay`, and look at the trace'],
   ['repl', undefined],
+  ['ffi', undefined],
   ['sea', undefined],
   ['test', undefined],
   ['test/reporters', undefined],

@@ -8,11 +8,16 @@ import { SilentObserver } from '../../../../sim-api/node/clock.ts'
 import { jsonOf } from './json.ts'
 import type { Parts } from './parts.ts'
 import { refuse } from './refuse.ts'
+import { temporalIn, temporalOf } from '../../../../sim-api/node/temporal.ts'
+import { webStorageGlobals } from './web-storage.ts'
 
 export function globalsOf(incarnation: Incarnation, parts: Parts): Record<string, unknown> {
   const { clocks, output, webcrypto, process } = parts
+  const temporal = temporalIn(globalThis)
   const globals: Record<string, unknown> = {
     ...parts.globals,
+    ...(temporal && { Temporal: temporalOf(temporal, clocks.Date.now) }),
+    ...webStorageGlobals(),
     Atomics: atomicsOf(),
     Date: clocks.Date,
     FinalizationRegistry: SilentRegistry,

@@ -12,10 +12,10 @@ export const PURE_GLOBALS: ReadonlySet<string> = new Set(
   [
     'AbortController AggregateError Array ArrayBuffer AsyncDisposableStack BigInt BigInt64Array',
     'BigUint64Array Blob Boolean Buffer ByteLengthQueuingStrategy CloseEvent CountQueuingStrategy Crypto',
-    'CryptoKey DOMException DataView DisposableStack Error EvalError EventTarget File Float16Array',
+    'CryptoKey DOMException DataView DisposableStack Error ErrorEvent EvalError EventTarget File Float16Array',
     'Float32Array Float64Array FormData Headers Infinity Int16Array Int32Array Int8Array Iterator JSON Map',
     'MessageEvent NaN Navigator Number Object Performance PerformanceEntry PerformanceMark PerformanceMeasure',
-    'PerformanceObserverEntryList PerformanceResourceTiming Promise Proxy RangeError',
+    'PerformanceObserverEntryList PerformanceResourceTiming Promise Proxy QuotaExceededError RangeError',
     'ReadableByteStreamController ReadableStream ReadableStreamBYOBReader ReadableStreamBYOBRequest',
     'ReadableStreamDefaultController ReadableStreamDefaultReader ReferenceError RegExp Request Response Set',
     'SharedArrayBuffer String SubtleCrypto SuppressedError Symbol SyntaxError TextDecoder TextDecoderStream',
@@ -28,7 +28,15 @@ export const PURE_GLOBALS: ReadonlySet<string> = new Set(
 )
 
 /** Reading one of these loads Node's HTTP client, so they are not read for a module that only mentions them. */
-const COSTLY_GLOBALS = new Set(['CloseEvent', 'FormData', 'Headers', 'MessageEvent', 'Request', 'Response'])
+const COSTLY_GLOBALS = new Set([
+  'CloseEvent',
+  'ErrorEvent',
+  'FormData',
+  'Headers',
+  'MessageEvent',
+  'Request',
+  'Response',
+])
 
 let pure: PropertyDescriptorMap | undefined
 let names: GlobalNames | undefined

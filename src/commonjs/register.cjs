@@ -1,0 +1,2 @@
+/** `require('kafka-trial/register')` */
+require('./load.cjs')('register').replaceGlobals(globalThis)

@@ -1,0 +1,2 @@
+/** This entry has no exports. */
+export {}
