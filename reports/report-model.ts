@@ -108,6 +108,8 @@ export interface VerdictSection {
 export interface ReproduceSection {
   /** Null when the plan did not fit a token. */
   readonly token: string | null
+  /** Generates the trial on any machine, as it was before shrinking. Absent if the run did not come from a seed. */
+  readonly portableSeed?: string
   readonly command: string
   readonly build: string
   readonly eventDigest: string

@@ -33,6 +33,7 @@ export interface CampaignPage {
     readonly seed: string
     readonly workload: string
     readonly reason: string
+    readonly report?: string | undefined
     readonly command?: string
   }[]
   readonly known: readonly {
@@ -98,6 +99,7 @@ type Reached = readonly [name: string, count: number]
 
 const STYLE = `
 main { max-width: 1100px; }
+.failure .dim, li { overflow-wrap: anywhere; }
 .top + main h1 { margin-top: 18px; }
 .failure ol { margin: 0 0 8px; padding-left: 22px; }
 .failure h2 { display: flex; gap: 10px; align-items: baseline; }
@@ -162,6 +164,11 @@ ${[...new Set([command, failure.seedCommand])].map(commandHtml).join('')}
 </section>`
 }
 
+function unknownHtml({ seed, workload, reason, command, report }: CampaignPage['unknownTrials'][number]): string {
+  const text = escapeHtml(`${workload}, seed ${seed}: ${reason}`)
+  return `<li>${text}${report ? ` <a href="${escapeHtml(report)}">Report</a>` : ''}${commandHtml(command)}</li>`
+}
+
 const RESULTS = ['trials', 'valid', 'invalid', 'unknown', 'known'] as const
 
 function workloadsHtml({ totals, workloads, rows = [] }: CampaignPage): string {
@@ -197,7 +204,7 @@ function resultsHtml(page: CampaignPage): string {
   return `<section id="results" class="block"><h2>Results by workload</h2>
 ${workloadsHtml(page)}${belowRows.map(line => `<p>${escapeHtml(line)}</p>`).join('')}
 <p>${timeSpan(virtualSeconds * 1000)} of virtual time${speed}.</p>
-${unknownTrials.length === 0 ? '' : `<h3>Unknown</h3><ul>${unknownTrials.map(({ seed, workload, reason, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(reason)}${commandHtml(command)}</li>`).join('')}</ul>`}
+${unknownTrials.length === 0 ? '' : `<h3>Unknown</h3><ul>${unknownTrials.map(unknownHtml).join('')}</ul>`}
 ${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, mend, link: url, command }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, mend)} (${sourceOf({ mend })})${commandHtml(command)}</li>`).join('')}</ul>`}
 </section>`
 }

@@ -3,6 +3,7 @@
 export const FAILURE_STYLE = `
 #theme { margin-left: auto; }
 .top { flex-wrap: wrap; row-gap: 2px; }
+#seed { display: inline-block; max-width: 42ch; overflow: hidden; text-overflow: ellipsis; vertical-align: bottom; }
 .badge.warn { background: var(--warn); }
 .verdict { padding-top: 12px; }
 .verdict h1 { margin-bottom: 2px; text-wrap: wrap; }

@@ -19,14 +19,15 @@ const HARMS: Readonly<Record<string, readonly string[]>> = {
 }
 
 export function headerHtml(model: ReportModel): string {
-  const { verdict, workload, seed, realKafka, isOwnAnomaly } = model
+  const { verdict, workload, realKafka, isOwnAnomaly } = model
+  const seed = model.reproduce.portableSeed ?? model.seed
   const [outcome, colour, words] = badgeOf(model)
   const name = isOwnAnomaly === true ? `<code>${escapeHtml(verdict.anomaly)}</code>\n` : ''
   const cluster = realKafka === undefined ? 'simulated Kafka cluster' : brokersHtml(realKafka)
   return `<header class="top">
 <strong class="badge ${colour}" data-outcome="${outcome}">${words}</strong>
 ${name}<span id="cluster" data-simulated="${realKafka === undefined}">${cluster}</span>
-<span class="dim wide">${escapeHtml(workload)}, seed ${escapeHtml(seed)}</span>
+<span class="dim wide">${escapeHtml(workload)}, seed <span id="seed">${escapeHtml(seed)}</span></span>
 <button type="button" id="theme" class="js" title="Light or dark" aria-label="Light or dark">◐</button>
 </header>`
 }

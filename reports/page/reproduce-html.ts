@@ -1,5 +1,5 @@
 /**
- * Renders the ways to reproduce a failure: the replay command, its token, a regression test, and a summary to paste.
+ * Renders the ways to reproduce a failure: the replay command, its seed and token, a regression test, and a summary.
  */
 import { escapeHtml } from '../html/escape.ts'
 import type { ReportModel } from '../report-model.ts'
@@ -8,9 +8,10 @@ import { copyButton } from './page-text.ts'
 import { shownTime } from './shown-time.ts'
 
 export function reproduceHtml(model: ReportModel): string {
-  const { command, token, vitest } = model.reproduce
+  const { command, token, vitest, portableSeed } = model.reproduce
   const buttons = [
     copyButton('command', 'Copy command'),
+    ...(portableSeed === undefined ? [] : [copyButton('seed', 'Seed')]),
     ...(token === null ? [] : [copyButton('token', 'Token')]),
     ...(vitest === '' ? [] : [copyButton('vitest', 'Test')]),
     copyButton('summary', 'Summary'),
@@ -45,6 +46,7 @@ function summaryText({ verdict, reproduce }: ReportModel): string {
     ...(steps.length === 0 ? [] : ['', ...steps, '']),
     ...(whyImpossible === '' ? [] : [whyImpossible]),
     `Faults: ${whichFaults}`,
+    ...(reproduce.portableSeed === undefined ? [] : [`Seed: ${reproduce.portableSeed}`]),
     `Reproduce: ${reproduce.command}`,
   ].join('\n')
 }

@@ -45,6 +45,7 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
     ...field('note', verdict.clusterNote),
     ...(isVerbose || word !== 'FAIL' ? field('note', ...(verdict.notes ?? [])) : []),
     ...field('warning', ...(verdict.warnings ?? [])),
+    ...field('seed', reproduce.portableSeed),
     ...closingLines(report, reproduce.command),
   ]
   return plainText(lines.join('\n'))
@@ -102,6 +103,7 @@ export function summaryMarkdown(model: ReportModel): string {
     `Which faults mattered: ${markdownText(verdict.whichFaults)}`,
     '',
     ...(verdict.howFound === undefined ? [] : [markdownText(verdict.howFound), '']),
+    ...(reproduce.portableSeed === undefined ? [] : [`Seed: ${markdownCode(reproduce.portableSeed)}`, '']),
     '```',
     reproduce.command,
     '```',

@@ -16,3 +16,6 @@ export const isExperimentToken = (name: string): boolean => /^r[1-5]-[\w-]+$/.te
 
 /** It holds the experiments that `trial client` is to run again. */
 export const isLibraryToken = (name: string): boolean => /^c[12]-[\w-]+$/.test(name)
+
+/** The seed of a trial, followed by its workload and options. */
+export const isPortableSeed = (name: string): boolean => /^[\da-z]{1,16}_s\d[\da-zA-Z]*$/.test(name)

@@ -6,6 +6,8 @@ import type { CampaignName, Ending } from './trial-record.ts'
 import { count } from '../base/words.ts'
 import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
 import { reasonLine, type UnknownReason } from '../../checkers/verdict.ts'
+import { seedOf } from '../replay/portable-seed.ts'
+import type { SeedOrigin } from '../replay/seed-origin.ts'
 
 export interface CampaignOutcome {
   readonly totals: CampaignTotals
@@ -79,6 +81,7 @@ export interface DistinctFailure extends ReportedFailure {
   /** Further trials that failed for the same reason (`reasonOf` in same-failure.ts). */
   readonly others: readonly {
     readonly seed: string
+    readonly portableSeed?: string | undefined
     readonly token: string | null
     readonly command?: string | undefined
   }[]
@@ -93,6 +96,12 @@ export interface UnknownTrial {
   readonly reason: string
   readonly reasonCode?: ReasonCode | undefined
   readonly command?: string
+  readonly origin?: SeedOrigin | undefined
+  readonly token?: string | undefined
+  /** False if the trial hung, or ended with an error. */
+  readonly hasResult?: boolean
+  /** The path of the HTML report, which the first trial of each workload and reason gets. */
+  readonly report?: string | undefined
   /** False: `--unknown` accepts it. */
   readonly isFailing: boolean
 }
@@ -111,25 +120,26 @@ export interface KnownIssueFinding {
 }
 
 /** Limit of seeds in a text; the JSON reporter lists all seeds. */
-const MAX_SEEDS = 10
+const MAX_SEEDS = 3
 
 /** "9 more trials fail alike: seeds a, b, c"; undefined for a failure that occurred once. */
 export function othersOf({ others, unlisted = 0 }: DistinctFailure): string | undefined {
   const all = others.length + unlisted
   if (all === 0) return undefined
-  const seeds = others.slice(0, MAX_SEEDS).map(({ seed }) => seed)
+  const seeds = others.slice(0, MAX_SEEDS).map(({ seed, portableSeed = seed }) => portableSeed)
   const rest = all - seeds.length
   const alike = `${count(all, 'more trial fails', 'more trials fail')} alike`
   if (seeds.length === 0) return alike
   return `${alike}: seed${all === 1 ? '' : 's'} ${seeds.join(', ')}${rest === 0 ? '' : ` and ${rest} more`}`
 }
 
-/** The command for the seed of a failure, or else the seed, unless its text has that command already. */
-export const seedLines = ({ seed, seedCommand = seed, command }: DistinctFailure): string[] =>
-  seedCommand === command ? [] : [`  seed    ${seedCommand}`]
+/** The command for the seed of a failure, or else the seed, unless its text has that already. */
+export const seedLines = ({ seed, origin, seedCommand = seedOf({ seed, origin }), text }: DistinctFailure): string[] =>
+  text.includes(`  ${seedCommand}`) ? [] : [`  seed    ${seedCommand}`]
 
 /** The text of a failure, with its seed and the seeds of the other trials that failed for the same reason. */
 export function failureText(failure: DistinctFailure): string {
   const others = othersOf(failure)
-  return [failure.text, ...seedLines(failure), ...(others === undefined ? [] : [`  others  ${others}`])].join('\n')
+  const seed = failure.origin && failure.text.includes(seedOf(failure)) ? [] : seedLines(failure)
+  return [failure.text, ...seed, ...(others === undefined ? [] : [`  others  ${others}`])].join('\n')
 }

@@ -30,6 +30,8 @@ import { hasSweep } from '../subjects/simulation/sweep-trials.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { SubjectResult } from '../subjects/core/subject.ts'
 import { checkedProperties } from './checked-properties.ts'
+import { withUnknownReports } from './unknown-reports.ts'
+import { seedOf } from '../replay/portable-seed.ts'
 
 export interface TrialListener {
   /** True if it also prints the seeds of trials without findings. */
@@ -119,13 +121,14 @@ export class CampaignRecord {
 
   /** @param skipsWhatIf a report of this trial gets no what-if runs */
   add(summary: TrialSummary, skipsWhatIf = false): void {
-    const { seed, workload, nondeterminism, failure, clusterBug, isRepeated = false, reported, isHopeless } = summary
+    const { workload, nondeterminism, failure, clusterBug, isRepeated = false, reported, isHopeless } = summary
     if (isHopeless === true) this.hopelessWorkloads.add(workload)
     if (isHopeless === true)
       this.hopeless ??= `stopped: ${workload} does not work even without faults, so further trials would show nothing`
     const record = without(summary, ['failure', 'clusterBug', 'isRepeated', 'reported', 'isHopeless'])
     if (summary.verdict === 'unknown') this.tellUnknown(withOrigin(record, this.request))
-    if (nondeterminism !== undefined) this.output.line(describeDifference(workload, seed, nondeterminism))
+    if (nondeterminism !== undefined)
+      this.output.line(describeDifference(workload, seedOf(withOrigin(record, this.request)), nondeterminism))
     const how = { isRepeated, skipsWhatIf }
     if (failure !== undefined) this.pendingReports.push(this.keepFailing(record, 'failure', failure, how, reported))
     else if (clusterBug === undefined) this.keep(record)
@@ -186,6 +189,7 @@ export class CampaignRecord {
     if (ended === 'time') tally.addNotRun(untried.map(name => `${name} was not tested: --time was used up`))
     return {
       ...result,
+      ...(!isInterrupted && { unknownTrials: await withUnknownReports(result, request, this.output) }),
       properties: Object.fromEntries(this.properties),
       withoutTrial: ended === 'time' ? [] : untried,
       withoutExperiment: request.workloads
@@ -334,7 +338,10 @@ function describeDifference(
   seed: string,
   { first, second, checkpoint }: NonNullable<TrialSummary['nondeterminism']>,
 ): string {
-  const digests = `digests ${first} and ${second} differ, first at checkpoint ${checkpoint}`
+  const digests =
+    first === second
+      ? 'two runs have the same events, but different histories'
+      : `digests ${first} and ${second} differ, first at checkpoint ${checkpoint}`
   const where = `NONDETERMINISM seed ${seed} of ${workload}: ${digests}`
   return findWorkload(workload) === undefined ? `${where}; ${UNSTEADY_HINT}` : where
 }

@@ -12,6 +12,7 @@ import { groupBy } from '../base/group-by.ts'
 import { joinShards } from '../plan/sweep/join-shards.ts'
 import { count } from '../base/words.ts'
 import { coded, type UnknownReason } from '../../checkers/verdict.ts'
+import { portableSeedOf } from '../replay/portable-seed.ts'
 
 type Tallied = Pick<
   CampaignOutcome,
@@ -75,7 +76,8 @@ export class CampaignTally {
       this.known.push({ seed, workload, anomaly, mend, link, ...replayed })
     if (verdict === 'unknown') {
       const isFailing = this.isUnknownFailing || crash !== undefined
-      this.unknownTrials.push({ seed, workload, reason, reasonCode, isFailing, ...replayed })
+      const repeated = { origin: trial.origin, token: trial.token, hasResult: trial.digest !== '', ...replayed }
+      this.unknownTrials.push({ seed, workload, reason, reasonCode, isFailing, ...repeated })
     }
     if (failure !== undefined && trial.countsFrom !== undefined) this.duplicates.add(failure)
     if (trial.experiment !== undefined) {
@@ -234,7 +236,12 @@ function distinct(
     const { reason, isRepeated: _isRepeated, error: _error, ...failure } = shown
     const others = group
       .filter(other => other !== shown)
-      .map(other => ({ seed: other.seed, token: other.token, command: commandOf(other) }))
+      .map(other => ({
+        seed: other.seed,
+        portableSeed: other.origin && portableSeedOf(other.origin),
+        token: other.token,
+        command: commandOf(other),
+      }))
     const unlisted = folded.failures[reason]
     return { ...failure, seedCommand: commandOf(shown), others, ...(unlisted === undefined ? {} : { unlisted }) }
   })

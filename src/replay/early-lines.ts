@@ -6,7 +6,8 @@ import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import { causeLines, closingLines } from '../../reports/text/cause-lines.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { masked } from '../base/secrets/secrets.ts'
-import type { ShrunkFailure } from '../trial/shrink-failure.ts'
+import { seedOf } from './portable-seed.ts'
+import type { SeededFailure } from './run-store/report-failure.ts'
 import { labelledTitle } from './user-code.ts'
 
 /** A user's check may put whole rows into a title. The story has all of it. */
@@ -14,7 +15,7 @@ const LONGEST_TITLE = 300
 
 /** @param command undefined if only the report will be able to reproduce the failure */
 export function earlyLines(
-  { finding, plan }: Pick<ShrunkFailure, 'finding' | 'plan'>,
+  { finding, plan, origin }: Pick<SeededFailure, 'finding' | 'plan' | 'origin'>,
   workload: Workload,
   command: string | undefined,
   causes: readonly Cause[] = [],
@@ -22,7 +23,7 @@ export function earlyLines(
   const title = masked(labelledTitle(finding, plan, workload.userCode)).replace(/\s+/g, ' ')
   const shown = title.length > LONGEST_TITLE ? `${title.slice(0, LONGEST_TITLE)}…` : title
   return [
-    `found ${finding.anomaly} in ${workload.name}, seed ${plan.seed}: ${shown}`,
+    `found ${finding.anomaly} in ${workload.name}, seed ${seedOf({ ...plan, origin })}: ${shown}`,
     ...causeLines(masked(causes), false),
     ...(command === undefined ? [] : closingLines(null, command)),
   ].join('\n')

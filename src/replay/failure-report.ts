@@ -43,6 +43,7 @@ import { userCodeOf } from './user-code.ts'
 import { counterexampleOf, sentInputs } from './counterexample.ts'
 import { explain } from './explain-finding.ts'
 import type { TracedReference } from '../trial/running-trial.ts'
+import { portableSeedOf } from './portable-seed.ts'
 
 /** What is known about a trial before its run for the report. */
 export interface ReportRequest {
@@ -167,13 +168,12 @@ export function describeRun(
   result: TrialResult,
   trace: ColumnarTrace,
 ): TracedRun {
-  const { plan, token, expected, home = homeOf(workload, undefined), file, origin, removed, followed } = request
+  const { plan, token, expected, home = homeOf(workload, undefined), removed, followed } = request
   const finding = findingOf(request, result)
   // The report of a valid run explains the known issue of Kafka that it showed, if any.
   const known = result.findings.find(({ status }) => status === 'known')
   // The report of a session is also about anomalies that its settings allow.
   const subject = finding ?? request.subject ?? known ?? (plan.served === undefined ? undefined : result.findings[0])
-  const expect = pinned(finding, plan, home)
   const checked = { findings: result.findings, history: result.history }
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
   const [{ userCode }, varied] = [workload, inVariant(workload, plan.variant)]
@@ -223,13 +223,19 @@ export function describeRun(
     remaining: asInjected(remaining, plan, result.faults),
     ...(removed && { removed }),
     ...(followed && { followed }),
-    reproduce: {
-      expect,
-      ...reproduceLines({ home, origin, file, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
-    },
+    reproduce: reproduceSection(request, home, finding),
   })
   const run = { plan, token, home, result, finding, subject, inputs, trace, timeline, story, userCode }
   return { ...run, model: withUserCode(withRepetition(withClocks(report, run), request), run), ...passedOn(request) }
+}
+
+function reproduceSection({ plan, token, file, origin }: ReportRequest, home: Home, finding: Finding | undefined) {
+  const expect = pinned(finding, plan, home)
+  return {
+    expect,
+    ...(origin && { portableSeed: portableSeedOf(origin) }),
+    ...reproduceLines({ home, origin, file, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
+  }
 }
 
 const isMinimal = ({ remaining = [], cutShort, origin, repeated }: ReportRequest): boolean =>

@@ -22,6 +22,7 @@ import { describeRun, type ReportRequest, type TracedRun, traceRun } from './fai
 import type { Home } from './reproduce-lines.ts'
 import { reportedViolation, type Reproduction } from './reproduction.ts'
 import { coded, type UnknownReason, unknownResult, withTrialVerdict } from '../../checkers/verdict.ts'
+import { whyNotAsNamed } from '../trial/users/unmet-conditions.ts'
 
 export interface ReplayRequest {
   readonly home: Home
@@ -49,6 +50,22 @@ export interface ReplayedPin {
 export const replayPlan = (reproduction: Reproduction, request: ReplayRequest): Promise<TracedRun> =>
   traceRun(reportRequestOf(reproduction, request), reproduction.workload)
 
+/** For the report of an unknown trial. Its campaign may have had a reason that the run alone does not show. */
+export async function replayUnknown(
+  reproduction: Reproduction,
+  request: ReplayRequest,
+  why: UnknownReason,
+): Promise<TracedRun> {
+  const run = await replayPlan(reproduction, request)
+  if (run.result.verdict !== 'valid') return run
+  return describeRun(
+    reportRequestOf(reproduction, request),
+    reproduction.workload,
+    asUnknown(run.result, why),
+    run.trace,
+  )
+}
+
 export async function replayPin(reproduction: Reproduction, request: ReplayRequest): Promise<ReplayedPin> {
   const { plan, workload, checkers } = reproduction
   const { home, fixes = [], isExact = false, signal } = request
@@ -58,12 +75,8 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
   const run = withToken(await traceRun(asked, workload, points && [points]), asked, workload)
   const { result } = run
   const likeness = fixes.length > 0 ? 'same' : await compareRun(reproduction, result)
-  const scenario = reproduction.isGenerated && reproduction.origin?.options.scenario
-  if (scenario && passes(run) && !wasInjected(plan, result))
-    return {
-      run: describeRun(asked, workload, asUnknown(result, coded('fault-not-fired', unfiredText(scenario))), run.trace),
-      likeness,
-    }
+  const untested = passes(run) ? whyUntested(reproduction, result) : undefined
+  if (untested) return { run: describeRun(asked, workload, asUnknown(result, untested), run.trace), likeness }
   if (!isPin(reproduction) || !passes(run) || likeness === 'unsteady') return { run, likeness }
   const kept = pinnedBy(reproduction, result)
   if (points === undefined) return { run: { ...run, pinned: kept }, likeness }
@@ -82,6 +95,17 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
     checkers,
   }
   return { run: await traceRun(moved, workload), likeness, pin }
+}
+
+/** The trial of a seed does not pass without the fault or the conditions that the seed asks for. */
+function whyUntested(
+  { plan, workload, origin, isGenerated }: Reproduction,
+  result: TrialResult,
+): UnknownReason | undefined {
+  if (isGenerated !== true || origin === undefined) return undefined
+  const { scenario } = origin.options
+  if (scenario && !wasInjected(plan, result)) return coded('fault-not-fired', unfiredText(scenario))
+  return origin.requiresConditions && coded('condition-not-met', whyNotAsNamed(plan, workload, result))
 }
 
 /** A failure from a plan file or a seed gets a token too, so that its report is of use without the file. */

@@ -13,6 +13,7 @@ import { findConfigFile, loadConfig } from '../trial/input/load-config.ts'
 import { seedArguments } from './seed-arguments.ts'
 import type { SeedOrigin } from './seed-origin.ts'
 import { pathHere, trialCommand } from './shell-command.ts'
+import { portableSeedOf } from './portable-seed.ts'
 
 /** Windows allows 8 191 characters in a command line, and Linux 131 071 in an argument. */
 const FITS_ANYWHERE = 8_000
@@ -67,6 +68,8 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
   const isPortable = target !== undefined && isToken(target) && target.length <= FITS_ANYWHERE
   // Unlike a path, the seed also works on another machine. On this one it leads to the plan file.
   const bySeed = origin === undefined || isPortable ? undefined : seedCommand(origin, home)
+  if (target === undefined && home === 'test' && origin !== undefined)
+    return reproduceLines({ ...run, target: portableSeedOf(origin) })
   if (target === undefined)
     return { command: bySeed ?? 'repeat this run with a report, whose folder gets the plan as a file', vitest: '' }
   const name = isToken(target) || isExperimentToken(target) ? target : pathHere(target)

@@ -66,7 +66,11 @@ export const reportedViolation = ({ isReported }: Reproduction, findings: readon
 export function workloadNamed(name: string, workloads: readonly Workload[]): Workload {
   const workload = workloads.find(one => one.name === name)
   if (workload === undefined)
-    throw new TrialError('config', `workload '${name}' is not known here`, 'give --config the file that defines it')
+    throw new TrialError(
+      'config',
+      `workload '${name}' is not known here`,
+      'give --config the file that defines it; if only a test defines it, use `regressions` or `replayToken` there',
+    )
   return workload
 }
 
@@ -103,8 +107,8 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     throw new TrialError(
       'input',
       `'${input}' is neither a token nor a file, nor a seed that ran here`,
-      'a token is one long word that begins with t5 or t3-; a plan file ends with .trial.json; a seed from ' +
-        'elsewhere needs --out, or the whole `trial replay` command that was printed with it',
+      'give the whole seed, with the part that begins with _s1, or the token, which begins with t5 or t3-, or a ' +
+        '.trial.json file; a short seed needs --out, or the whole `trial replay` command that was printed with it',
     )
   const { plan, digests, checkpoints, build, expect, realKafka, anomaly, anomalyBits, unfired, experiment } =
     readPlanFile(path)

@@ -18,6 +18,8 @@ import type { Plan } from '../plan/plan.ts'
 import { type Descent, isVariation, variedPlan } from '../plan/vary-plan.ts'
 import { boundsOf } from '../trial/follow/follow-violation.ts'
 import { checkPlan } from '../trial/check-plan.ts'
+import { buildId } from '../trial/build-id.ts'
+import { buildBitsOf } from '../trial/released/releases.ts'
 
 export interface SeedOrigin {
   readonly seed: string
@@ -30,6 +32,12 @@ export interface SeedOrigin {
   readonly descent?: Descent
   /** The reported failure is in a follow-up of the plan (src/trial/follow). */
   readonly isFollowed?: true
+  /** The reported anomaly, if it is not the first violation of the trial. */
+  readonly anomaly?: string
+  /** The user has named the conditions, so the trial is unknown if they are not met. */
+  readonly requiresConditions?: true
+  /** Names the build that generated the trial, as in a token. Absent in the files of older versions. */
+  readonly buildBits?: number
 }
 
 export const isSeedOrigin = isShaped({
@@ -51,6 +59,7 @@ export const isSeedOrigin = isShaped({
   checkers: isOptional(isListOf(isText)),
   descent: isOptional(isShaped({ seed: isText, variations: isListOf(isVariation) })),
   isFollowed: isOptional(isFlag),
+  anomaly: isOptional(isText),
 })
 
 const defaultsOf = ({ name, isService }: Workload): GenerateOptions => ({
@@ -83,6 +92,7 @@ export function originOf(
     options: Object.fromEntries(differing),
     ...(checkers && { checkers }),
     ...(descent && { descent }),
+    buildBits: buildBitsOf(buildId()),
   }
 }
 

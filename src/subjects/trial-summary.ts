@@ -18,6 +18,7 @@ import type { DamageRisk } from '../trial/users/damage-risks.ts'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
 import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
 import type { OperationStats } from '../history/operation-stats.ts'
+import type { SeedOrigin } from '../replay/seed-origin.ts'
 
 export interface CampaignJob {
   readonly index: number
@@ -97,6 +98,9 @@ export interface TrialSummary extends CampaignJob {
   /** Why the verdict is `unknown`. */
   readonly reason?: string
   readonly reasonCode?: ReasonCode | undefined
+  /** These two repeat an unknown trial that has a result. */
+  readonly origin?: SeedOrigin
+  readonly token?: string | undefined
   readonly failure?: ShrunkFailure
   /** Replaces `failure` if only the simulated servers broke a rule. `verdict` is then about the user's code. */
   readonly clusterBug?: ShrunkFailure

@@ -12,7 +12,7 @@ import type { TrialResult } from '../trial/trial-result.ts'
 import { withRealTimers } from './real-timers.ts'
 import { configForProcesses } from './test-config.ts'
 import { TestOutput } from './test-output.ts'
-import { isToken } from '../base/token-form.ts'
+import { isPortableSeed, isToken } from '../base/token-form.ts'
 import { shortened } from '../plan/token/token.ts'
 
 /** What `replayToken` expects, and where it finds the workload. */
@@ -80,7 +80,7 @@ async function replayInTest(name: string, options: ReplayOptions): Promise<Trial
   const output = new TestOutput()
   const workloads = await workloadsOf(options)
   const source = findSource(name, [out], output.warn)
-  if (source !== name) {
+  if (source !== name && !isPortableSeed(name)) {
     const what = typeof source === 'string' ? 'run' : 'seed'
     output.warn(`${what} ${name} replays only while '${out}' keeps it: pin its token or its plan file`)
   }

@@ -18,9 +18,14 @@ import { TestOutput } from './test-output.ts'
 import { testRequestOf } from './test-request.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
 import { reasonLine } from '../../checkers/verdict.ts'
+import { field } from '../../reports/text/cause-lines.ts'
+import { seedOf } from '../replay/portable-seed.ts'
 
 /** However short its time is: a test without any trial would pass without having checked anything. */
 const AT_LEAST_ONE_TRIAL = { enough: ({ trials }: CampaignTotals) => trials > 0 }
+/** An unknown trial is not shrunk. A longer token is only in its report. */
+const LONGEST_PRINTED_TOKEN = 4_000
+const MAX_OTHERS = 10
 
 /**
  * Runs trials until the first failure.
@@ -105,17 +110,24 @@ function errorText(outcome: CampaignOutcome, output: TestOutput): string {
   const found = failures.toSorted((a, b) => Number(isMinor(a.anomaly)) - Number(isMinor(b.anomaly)))
   const unknown = unknownLines(outcome)
   const [first] = outcome.unknownTrials
+  const shown = first === undefined ? [] : [reasonLine(first), first.report]
   const further = output.lines.filter(
-    line => !unknown.includes(line) && !(first && line.endsWith(`: ${reasonLine(first)}`)),
+    line => !unknown.includes(line) && !shown.some(text => line.endsWith(`: ${text}`)),
   )
   const lines = found.length > 0 ? found.map(failureText) : [...unknown, ...problemLines(outcome), ...further]
   return [...lines, ...output.errors, `  base seed ${campaign.baseSeed}`].join('\n')
 }
 
-function unknownLines({ unknownTrials: [first], totals }: CampaignOutcome): string[] {
+function unknownLines({ unknownTrials: [first, ...others], totals }: CampaignOutcome): string[] {
   if (first === undefined) return []
+  const { origin, report, token } = first
+  const seed = seedOf(first)
+  const command = first.command ?? (origin && `regressions: ['${seed}'] among the options of runTrials`)
   return [
-    `${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${first.seed}: ${reasonLine(first)}`,
-    ...(first.command === undefined ? [] : [`  replay  ${first.command}`]),
+    `${totals.unknown} of ${totals.trials} trials are unknown; the first: seed ${seed}: ${reasonLine(first)}`,
+    ...field('token', token !== undefined && token.length <= LONGEST_PRINTED_TOKEN ? token : undefined),
+    ...field('report', report),
+    ...field('replay', command),
+    ...field('others', others.slice(0, MAX_OTHERS).map(seedOf).join(', ')),
   ]
 }

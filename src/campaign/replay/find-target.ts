@@ -1,9 +1,9 @@
 /** Finds what a token, a seed, a plan file, a run folder or the id of a stored run stands for. */
 import { existsSync } from 'node:fs'
 import type { Workload } from '../../../workloads/contract.ts'
-import { isExperimentToken, isLibraryToken, isToken } from '../../base/token-form.ts'
+import { isExperimentToken, isLibraryToken, isPortableSeed, isToken } from '../../base/token-form.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { findSeed, type FoundSeed, reproductionOfSeed } from '../../replay/run-store/find-seed.ts'
+import { findPortableSeed, findSeed, type FoundSeed, reproductionOfSeed } from '../../replay/run-store/find-seed.ts'
 import { findShortId } from '../../replay/run-store/short-ids.ts'
 import { storedRun, tokenIn } from '../../replay/run-store/stored-runs.ts'
 import { findReproduction, type Reproduction } from '../../replay/reproduction.ts'
@@ -31,7 +31,9 @@ export function findSource(name: string, outs: readonly string[], warn: Warn): R
   if (isToken(name) || isExperimentToken(name) || isLibraryToken(name)) return name
   const folder = storedRun(name, outs)
   if (folder !== undefined) return tokenIn(folder) ?? folder
-  return existsSync(name) ? name : (findShortId(name, outs)?.token ?? findSeed(name, outs, warn) ?? name)
+  if (existsSync(name)) return name
+  const found = findShortId(name, outs)?.token ?? findSeed(name, outs, warn)
+  return found ?? (isPortableSeed(name) ? findPortableSeed(name, outs) : name)
 }
 
 /** @throws TrialError if the source has no plan that can be read */

@@ -1,7 +1,7 @@
 /** `trial replay TOKEN|SEED|FILE|RUN`: its flags, and which of them act on which kind of run. */
 import type { Command } from 'commander'
 import { isShipped } from '../../../workloads/index.ts'
-import { isExperimentToken, isLibraryToken, isToken } from '../../base/token-form.ts'
+import { isExperimentToken, isLibraryToken, isPortableSeed, isToken } from '../../base/token-form.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { UnusedOptions } from '../../base/unused-options.ts'
 import { generateOptionsOf } from '../../campaign/request/generate-settings.ts'
@@ -98,6 +98,8 @@ export function defineReplay(command: Command): void {
 async function findGenerated(seed: string, flags: Flags, output: CliOutput): Promise<NamedRun> {
   if (isToken(seed) || isExperimentToken(seed) || isLibraryToken(seed) || !/^[\w-]+$/.test(seed) || seed === LATEST)
     throw new TrialError('usage', '--workload is only for a seed', 'tokens, plan files and runs name their workload')
+  if (isPortableSeed(seed))
+    throw new TrialError('usage', 'this seed names its workload and options', 'leave out --workload and those options')
   const loaded = await loadWorkloads(flags)
   const origin = originOfFlags(seed, flags, loaded.workloads)
   return { ...loaded, source: findOrigin(origin, foldersOfRuns(flags.out, loaded.config), text => output.warn(text)) }

@@ -12,7 +12,7 @@ import { storedPage } from '../../replay/run-store/stored-page.ts'
 import { PLAN_FILE, reportIn } from '../../replay/failure-report.ts'
 import { DEFAULT_OUT, folderOfToken, PAGE_FILE, toJson } from '../../replay/run-store/write-artifacts.ts'
 import { reasonOf, writeWhole } from '../../replay/run-store/write-file.ts'
-import { findSeed } from '../../replay/run-store/find-seed.ts'
+import { findSeed, runOfPortableSeed } from '../../replay/run-store/find-seed.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { REPLAYED_WORKLOADS, BUILT_IN_WORKLOADS } from '../../../workloads/index.ts'
 import { findConfigFile, loadConfig } from '../../trial/input/load-config.ts'
@@ -26,7 +26,7 @@ import { ExitCode } from '../../base/exit-code.ts'
 import { foldersOfRuns } from '../named-run.ts'
 import { openPage } from '../open-page.ts'
 import type { CliOutput } from '../output.ts'
-import { isToken } from '../../base/token-form.ts'
+import { isPortableSeed, isToken } from '../../base/token-form.ts'
 import { oneOf } from '../suggest.ts'
 import { reporterOption } from '../reporters/reporter-option.ts'
 import { protectFiles, reporterSpecs } from '../reporters/reporter-spec.ts'
@@ -121,11 +121,16 @@ async function findReport(
   const folders = foldersOfRuns(out, config)
   const found = storedRun(isToken(name) ? folderOfToken(name) : name, folders) ?? findShortId(name, folders)?.folder
   if (found !== undefined) return found
-  if (!isToken(name)) return existsSync(name) ? name : (findSeed(name, folders, text => output.warn(text))?.run ?? name)
+  if (!isToken(name)) {
+    const run = existsSync(name) ? name : findSeed(name, folders, text => output.warn(text))?.run
+    const stored = run ?? (isPortableSeed(name) ? runOfPortableSeed(name, folders) : name)
+    if (stored !== undefined) return stored
+  }
+  const kind = isToken(name) ? 'token' : 'seed'
   throw new TrialError(
     'input',
-    `no report of this token is kept in '${folders.join("' or '")}'`,
-    '`trial replay` with the token writes one',
+    `no report of this ${kind} is kept in '${folders.join("' or '")}'`,
+    `\`trial replay\` with the ${kind} writes one`,
   )
 }
 

@@ -21,6 +21,7 @@ import { sweepTablesOf } from '../run/sweep-lines.ts'
 import { totalsOf } from '../run/totals-line.ts'
 import { textReporter } from './reporter.ts'
 import { defectLines, faultLines, workloadRows } from '../run/workload-table.ts'
+import { seedOf } from '../../replay/portable-seed.ts'
 
 export const HTML = textReporter<CampaignOutcome>('html', (outcome, path) => campaignPage(outcome, dirname(path ?? '')))
 
@@ -32,6 +33,7 @@ export function campaignPage(outcome: CampaignOutcome, folder: string): string {
     why: '',
     faults: '',
     ...failure,
+    seed: seedOf(failure),
     count: trialsWith([failure]),
     others: othersOf(failure) ?? '',
     report: failure.report === null ? null : linkTo(failure.report),
@@ -39,6 +41,11 @@ export function campaignPage(outcome: CampaignOutcome, folder: string): string {
   const { marks } = outcome.totals
   return campaignHtml({
     ...outcome,
+    unknownTrials: outcome.unknownTrials.map(one => ({
+      ...one,
+      seed: seedOf(one),
+      report: one.report && linkTo(one.report),
+    })),
     summary: totalsOf(outcome),
     baseSeed: outcome.campaign.baseSeed,
     build: outcome.campaign.build,

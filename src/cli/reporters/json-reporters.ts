@@ -9,6 +9,7 @@ import { type EndRecord, valueOf } from '../../campaign/trial-record.ts'
 import { notesIn } from '../../subjects/totals.ts'
 import type { Reporter, ReporterDefinition, ReporterDestination } from './reporter.ts'
 import { listingFilesOnce, writesThatNeverRan } from '../../base/code-counts.ts'
+import { portableSeedOf } from '../../replay/portable-seed.ts'
 
 export const JSON_LINES: ReporterDefinition<CampaignOutcome> = { name: 'jsonl', isData: true, create: jsonLines }
 
@@ -26,8 +27,11 @@ export function campaignJson(outcome: CampaignOutcome): object {
     wallSeconds,
     failures: failures.map(failureJson),
     clusterBugs: outcome.clusterBugs.map(failureJson),
-    undecided: unknownTrials.map(({ seed, workload, reason, reasonCode, command }) => ({
+    undecided: unknownTrials.map(({ seed, workload, reason, reasonCode, command, origin, token, report }) => ({
       seed,
+      portableSeed: origin && portableSeedOf(origin),
+      token,
+      report,
       workload,
       reason,
       reasonCode,
@@ -70,6 +74,7 @@ function failureJson(failure: DistinctFailure): object {
     digest,
     workload,
     seed,
+    portableSeed: failure.origin && portableSeedOf(failure.origin),
     title,
     report,
     others,

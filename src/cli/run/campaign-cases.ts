@@ -7,6 +7,7 @@ import { allProblems, type CampaignOutcome, failureText } from '../../campaign/c
 import { risksOf } from '../../campaign/campaign-risks.ts'
 import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
 import { noteLines, sideEffectLines } from './campaign-summary.ts'
+import { seedOf } from '../../replay/portable-seed.ts'
 
 export const anomalyOf = ({ anomaly, isClusterBug }: ReportedFailure): string =>
   isClusterBug === true ? `${NOT_YOUR_CODE} ${anomaly}` : anomaly
@@ -34,10 +35,12 @@ export function campaignCases(outcome: CampaignOutcome): OutcomeCase[] {
       command,
       report,
     })),
-    ...unknownTrials.map(({ seed, workload, reason, isFailing, command }): OutcomeCase => ({
+    ...unknownTrials.map(({ seed, workload, reason, isFailing, command, origin, report }): OutcomeCase => ({
       name: `${workload} seed ${seed}`,
       status: isFailing ? 'unknown' : 'skipped',
       message: isFailing ? `unknown: ${reason}` : reason,
+      ...(origin && { details: `seed ${seedOf({ seed, origin })}` }),
+      ...(report !== undefined && { report }),
       command,
     })),
     ...known.map(({ seed, workload, anomaly, mend, link, command }): OutcomeCase => ({

@@ -17,6 +17,7 @@ import { count, timeSpan } from '../../base/words.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import type { SweepTable } from '../../plan/sweep/sweep-table.ts'
 import { sweepTablesOf, sweepTexts } from './sweep-lines.ts'
+import { seedOf } from '../../replay/portable-seed.ts'
 
 function markdownTable(failures: readonly DistinctFailure[]): string[] {
   const rows = failures.map(failure => {
@@ -65,8 +66,8 @@ export function campaignMarkdown(outcome: CampaignOutcome, code: ExitCode): stri
     ...clusterBugLines(outcome).flatMap(line => [markdownText(line), '']),
     ...markdownTable(outcome.clusterBugs),
     ...unknownTrials.map(
-      ({ seed, reason, command }) =>
-        `- unknown: seed ${markdownText(seed)}: ${markdownText(reason)}${replayedBy(command)}`,
+      ({ seed, origin, reason, command }) =>
+        `- unknown: seed ${markdownCode(seedOf({ seed, origin }))}: ${markdownText(reason)}${replayedBy(command)}`,
     ),
     ...known.map(
       ({ seed, anomaly, mend, link, command }) =>

@@ -3,21 +3,17 @@
  * does not depend on the generator or the defaults of a later version. It has only letters and digits, so that a double
  * click selects it.
  */
-import { mix, mixString } from '../../base/random.ts'
+import { mix } from '../../base/random.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { MAX_UNPACKED_BYTES, packPlan, unpackPlan } from './pack-plan.ts'
 import type { Plan } from '../plan.ts'
+import { CHECK_LETTERS, decodeLetters, encodeLetters, hasValidChecksum, letterCountOf } from './letters.ts'
 
 const PREFIX = 't5'
-const LETTERS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
-const BASE = BigInt(LETTERS.length)
-const CHECK_LETTERS = 4
 /** The header has four bytes for the digests, two for the build and two for the anomaly. */
 const HEAD_BYTES = 8
 /** Limits the time for reading a token. Only a plan with about 750 kB of incompressible input is longer. */
 const MAX_LETTERS = 1_000_000
-/** Longer numbers are converted in halves, because converting letter by letter takes quadratic time. */
-const LETTERS_AT_ONCE = 64
 
 export interface TokenContent {
   readonly plan: Plan
@@ -48,16 +44,7 @@ export function encodeTokenWithinLimits(content: TokenContent): string | undefin
   return letterCountOf(bytes) > MAX_LETTERS ? undefined : tokenOfBytes(bytes)
 }
 
-const letterCountOf = ({ length }: Uint8Array): number => Math.ceil((8 * length + 1) / Math.log2(LETTERS.length))
-
-function tokenOfBytes(bytes: Uint8Array): string {
-  // The bytes become one number. A first byte 1 keeps their leading zeros.
-  const payload = lettersOf(BigInt(`0x01${Buffer.from(bytes).toString('hex')}`), letterCountOf(bytes)).replace(
-    /^0+/,
-    '',
-  )
-  return PREFIX + payload + checkOf(payload)
-}
+const tokenOfBytes = (bytes: Uint8Array): string => PREFIX + encodeLetters(bytes)
 
 function packContent({ plan, eventBits, historyBits, buildBits, witnessBits }: TokenContent): Uint8Array {
   if (eventBits >= 2 ** 20 || historyBits >= 2 ** 12 || buildBits >= 2 ** 16 || witnessBits >= 2 ** 16) {
@@ -84,8 +71,8 @@ export function decodeToken(text: string): TokenContent {
       'use the version of kafka-trial that printed it',
     )
   }
-  const payload = text.slice(PREFIX.length, -CHECK_LETTERS)
-  if (!/^\w+$/.test(payload) || checkOf(payload) !== text.slice(-CHECK_LETTERS)) {
+  const letters = text.slice(PREFIX.length)
+  if (!hasValidChecksum(letters)) {
     throw new TrialError(
       'token',
       `the checksum of token '${shortened(text)}' does not match`,
@@ -93,7 +80,7 @@ export function decodeToken(text: string): TokenContent {
     )
   }
   try {
-    if (payload.length <= MAX_LETTERS) return contentOf(bytesOf(payload))
+    if (letters.length <= MAX_LETTERS + CHECK_LETTERS) return contentOf(decodeLetters(letters))
   } catch {
     // The checksum is right, so the letters were not lost in copying.
   }
@@ -114,36 +101,3 @@ function contentOf(bytes: Uint8Array): TokenContent {
 
 /** Shortens a token for an error message. */
 export const shortened = (token: string): string => (token.length <= 40 ? token : `${token.slice(0, 24)}...`)
-
-function checkOf(payload: string): string {
-  let rest = BigInt(mixString(5, payload) >>> 0)
-  let letters = ''
-  for (let i = 0; i < CHECK_LETTERS; i++, rest /= BASE) letters += LETTERS[Number(rest % BASE)]!
-  return letters
-}
-
-/** Writes a number in base 62, with leading zeros up to `length`. */
-function lettersOf(value: bigint, length: number): string {
-  if (length > LETTERS_AT_ONCE) {
-    const half = length >> 1
-    const unit = BASE ** BigInt(half)
-    return lettersOf(value / unit, length - half) + lettersOf(value % unit, half)
-  }
-  let letters = ''
-  for (let rest = value; letters.length < length; rest /= BASE) letters = LETTERS[Number(rest % BASE)]! + letters
-  return letters
-}
-
-function numberOf(letters: string): bigint {
-  if (letters.length > LETTERS_AT_ONCE) {
-    const half = letters.length >> 1
-    return numberOf(letters.slice(0, -half)) * BASE ** BigInt(half) + numberOf(letters.slice(-half))
-  }
-  let value = 0n
-  for (const letter of letters) value = value * BASE + BigInt(LETTERS.indexOf(letter))
-  return value
-}
-
-/** Drops the leading 1 that `tokenOfBytes` adds. */
-const bytesOf = (letters: string): Uint8Array =>
-  Uint8Array.from(Buffer.from(numberOf(letters).toString(16).slice(1), 'hex'))

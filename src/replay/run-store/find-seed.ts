@@ -12,6 +12,8 @@ import { trialCommand } from '../shell-command.ts'
 import { seedArguments } from '../seed-arguments.ts'
 import { type LoggedSeed, loggedSeeds, orNone } from './seed-log.ts'
 import { planOfOrigin, type SeedOrigin } from '../seed-origin.ts'
+import { readPortableSeed } from '../portable-seed.ts'
+import { buildBitsOf } from '../../trial/released/releases.ts'
 
 /** Its `run` and `config` are paths from the current folder, and they exist. */
 export type FoundSeed = LoggedSeed
@@ -49,6 +51,27 @@ export function findOrigin(origin: SeedOrigin, outs: readonly string[], warn: Wa
   return found ?? wanted
 }
 
+/**
+ * A portable seed gives the same plan in every folder, so a shrunk plan that is kept here does not replace it.
+ * @throws TrialError('token')
+ */
+export function findPortableSeed(text: string, outs: readonly string[]): FoundSeed {
+  const origin = readPortableSeed(text)
+  const { seed, workload, buildBits } = origin
+  const config = loggedIn(text.split('_')[0]!, outs).find(one => one.workload === workload)?.config
+  const build = buildBits === buildBitsOf(buildId()) ? buildId() : 'another'
+  return { seed, workload, origin, build, config, hasPassed: false }
+}
+
+/** The folder of a report that has this portable seed. */
+export function runOfPortableSeed(text: string, outs: readonly string[]): string | undefined {
+  const seedsIn = (run: string) => orNone(() => [readModel(run, 'report.json').reproduce.portableSeed])
+  // In reverse order, the folder of a shrunk failure (`t5...`) comes before that of a replayed seed (`seed-...`).
+  return outs
+    .flatMap(out => orNone(() => readdirSync(out).sort().reverse()).map(name => join(out, name)))
+    .find(run => seedsIn(run).includes(text))
+}
+
 /** @throws TrialError */
 export async function reproductionOfSeed(
   { seed, workload: name, build, origin, token, run }: FoundSeed,
@@ -72,6 +95,7 @@ export async function reproductionOfSeed(
     plan: await planOfOrigin(origin, workload),
     workload,
     isGenerated: true,
+    ...(origin.anomaly !== undefined && { isReported: anomaly => anomaly === origin.anomaly }),
     release: undefined,
     matchesEvents: () => true,
     matchesHistory: () => true,
@@ -112,11 +136,13 @@ function storedRuns(seed: string, out: string): FoundSeed[] {
     .sort((a, b) => b.writtenAt - a.writtenAt)
 }
 
+const readModel = (run: string, file: string): ReportModel =>
+  JSON.parse(readFileSync(join(run, file), 'utf8')) as ReportModel
+
 function storedRun(seed: string, run: string): (FoundSeed & { readonly writtenAt: number })[] {
-  const read = (file: string): ReportModel => JSON.parse(readFileSync(join(run, file), 'utf8')) as ReportModel
   // The plan is much smaller than the report.
-  if (read('plan.json').seed !== seed) return []
-  const { workload, verdict, reproduce } = read('report.json')
+  if (readModel(run, 'plan.json').seed !== seed) return []
+  const { workload, verdict, reproduce } = readModel(run, 'report.json')
   const { build, token, command, config } = reproduce
   const writtenAt = statSync(join(run, PLAN_FILE)).mtimeMs
   const hasPassed = verdict.anomaly === 'valid'

@@ -20,6 +20,7 @@ import { homeOf, reproduceLines } from '../reproduce-lines.ts'
 import type { SeedOrigin } from '../seed-origin.ts'
 import { runWhatIf, WHAT_IF_BUDGET } from '../what-if.ts'
 import { prepareReport } from './write-artifacts.ts'
+import { portableSeedOf } from '../portable-seed.ts'
 
 /** The failure of a campaign knows how its trial was generated. */
 export type SeededFailure = ShrunkFailure & { readonly origin?: SeedOrigin }
@@ -176,6 +177,7 @@ export function withoutReport(
     ...field('when', summary.when?.text),
     ...acceptLines(summary.accept),
     ...field('note', summary.clusterNote),
+    ...field('seed', origin && portableSeedOf(origin)),
     ...closingLines(null, command),
   ].join('\n')
   return { ...summary, ...clocks, report: null, command, text }

@@ -107,6 +107,8 @@ export interface ArtifactOptions {
   readonly isReplay?: boolean
   /** Write a new report even if the folder has a report of this run. */
   readonly isRenewed?: boolean
+  /** `latest` goes on naming an earlier run. */
+  readonly keepsLatest?: boolean
 }
 
 /** A report that has its folder but is not written yet, so that its text can be printed first. */
@@ -146,7 +148,11 @@ export function prepareReport(run: TracedRun, out: string, options: ArtifactOpti
       const reproduce = { ...model.reproduce, ...(point && { point }) }
       const withTest = reportIn(place.folder, { ...run, model: { ...model, reproduce } })
       const written = { ...run, model: whatIf === undefined ? withTest : withWhatIf(withTest, inBrief(whatIf)) }
-      writeAt(place, () => ({ run: sum, tested, files: filesOf(written, { report, withTrace: trace, whatIf }) }))
+      writeAt(
+        place,
+        () => ({ run: sum, tested, files: filesOf(written, { report, withTrace: trace, whatIf }) }),
+        options,
+      )
       return place.old === undefined ? undefined : `replaced the earlier report in ${place.folder}`
     },
   }
@@ -202,10 +208,14 @@ export function seedInName({ seed }: Plan): string {
   return seed.replace(/[^\w.-]+/g, '_').slice(0, 100)
 }
 
-function writeAt({ folder, old, isKept }: ReportLocation, run: () => Omit<NewRun, 'old'>): void {
+function writeAt(
+  { folder, old, isKept }: ReportLocation,
+  run: () => Omit<NewRun, 'old'>,
+  { keepsLatest }: Partial<ArtifactOptions> = {},
+): void {
   try {
     if (isKept !== true) writeRun(folder, { ...run(), old })
-    nameLatest(folder)
+    if (keepsLatest !== true) nameLatest(folder)
   } catch (error) {
     if (!isSystemError(error)) throw error
     const sentence = `cannot write '${folder}': ${reasonOf(error)}`

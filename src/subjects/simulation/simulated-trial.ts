@@ -2,7 +2,7 @@
 import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { SeededFailure } from '../../replay/run-store/report-failure.ts'
-import { originOf } from '../../replay/seed-origin.ts'
+import { originOf, type SeedOrigin } from '../../replay/seed-origin.ts'
 import { without } from '../../base/without.ts'
 import { partsOf } from '../../plan/conditions/needed-conditions.ts'
 import type { TrialChoice } from '../../plan/generate-options.ts'
@@ -121,6 +121,7 @@ export class SimulatedTrial {
       ...failed,
       ...(turn?.experiment && { experiment: { ...turn.experiment, isInjected: wasInjected(plan, result), ...weak } }),
       ...(why && { verdict: deriveVerdict({ ...result, ...why }), ...why, isUntested: true }),
+      ...((why || (failed.verdict ?? result.verdict) === 'unknown') && this.repeatingUnknown(plan, result, why)),
       ...(isRepeated && { isRepeated }),
       ...(nondeterminism && { nondeterminism }),
     }
@@ -129,6 +130,16 @@ export class SimulatedTrial {
 
   private get turn(): SweepTurn | undefined {
     return this.scheduled.turn
+  }
+
+  private get origin(): SeedOrigin {
+    const origin = originOf({ ...this.job, ...this.turn, ...this.scheduled }, this.options, this.workload)
+    return this.options.generate.conditions ? { ...origin, requiresConditions: true } : origin
+  }
+
+  /** A token cannot say which fault or condition the user has asked for, so an untested trial has only its seed. */
+  private repeatingUnknown(plan: Plan, { digests }: TrialResult, untested: UnknownReason | undefined) {
+    return { origin: this.origin, token: untested ? undefined : tokenOf(plan, digests, undefined) }
   }
 
   private get progress(): Pick<CheckPlanOptions, 'progress'> {
@@ -160,14 +171,14 @@ export class SimulatedTrial {
   }
 
   private allowedDamage(plan: Plan, result: TrialResult): Pick<TrialSummary, 'damage'> {
-    const { job, options, workload, turn } = this
+    const { options, workload } = this
     const damage = result.verdict === 'valid' ? damageIn(result.results) : []
     if (damage.length === 0) return {}
     // Commands begin as the user's did.
     if (options.reports !== undefined) process.argv[1] = options.reports.startedAs
     const [token, home] = [tokenOf(plan, result.digests, undefined), homeOf(workload, options.configFile)]
     const command =
-      seedCommand(originOf({ ...job, ...turn, ...this.scheduled }, options, workload), home) ??
+      seedCommand(this.origin, home) ??
       reproduceLines({ home, target: token, anomaly: 'limit-exceeded', expect: 'valid' }).command
     return { damage: damage.map(one => ({ ...one, token: token ?? null, command })) }
   }
@@ -189,8 +200,9 @@ export class SimulatedTrial {
   }
 
   private failing(result: TrialResult, shrunk: ShrunkFailure): Partial<TrialSummary> {
-    const { job, options, workload, turn } = this
-    const origin = originOf({ ...job, ...turn, ...this.scheduled }, options, workload)
+    const { options } = this
+    const { anomaly } = shrunk.finding
+    const origin = { ...this.origin, ...(anomaly !== firstBad(result)?.anomaly && { anomaly }) }
     const isWithFix = shrunk.plan.lateFixes !== undefined
     const isFollowed = isWithFix || shrunk.followed !== undefined
     const failure: SeededFailure = { ...shrunk, origin: isFollowed ? { ...origin, isFollowed } : origin }

@@ -1,0 +1,49 @@
+/**
+ * Writes an HTML report for the first unknown trial of each workload and reason. This happens after the last trial,
+ * because a report runs the user's code again in this thread.
+ */
+import { coded } from '../../checkers/verdict.ts'
+import { replayUnknown } from '../replay/replay-pin.ts'
+import { homeOf } from '../replay/reproduce-lines.ts'
+import { reproductionOfSeed } from '../replay/run-store/find-seed.ts'
+import { prepareReport } from '../replay/run-store/write-artifacts.ts'
+import { reasonOf } from '../replay/run-store/write-file.ts'
+import type { CampaignOutput } from '../subjects/core/output.ts'
+import { buildId } from '../trial/build-id.ts'
+import type { CampaignOutcome, UnknownTrial } from './campaign-outcome.ts'
+import type { CampaignRequest } from './campaign-request.ts'
+
+/** @returns the trials, of which those with a report have its path */
+export async function withUnknownReports(
+  { unknownTrials: trials, failures }: Pick<CampaignOutcome, 'unknownTrials' | 'failures'>,
+  request: CampaignRequest,
+  output: CampaignOutput,
+): Promise<readonly UnknownTrial[]> {
+  if (!request.writesReports || request.unknown === 'ignore') return trials
+  const reasons = new Set<string>()
+  const reports = new Map<UnknownTrial, string>()
+  // A trial that has hung or has ended its worker would do the same to this thread.
+  for (const trial of trials.filter(({ hasResult, origin }) => hasResult && origin !== undefined)) {
+    const reason = `${trial.workload} (${trial.reasonCode ?? 'unknown'})`
+    if (reasons.has(reason)) continue
+    reasons.add(reason)
+    try {
+      reports.set(trial, await writeReport(trial, request, failures.length > 0))
+      output.note(`report of an unknown trial of ${reason}: ${reports.get(trial)}`)
+    } catch (error) {
+      output.warn(`warning: the unknown trial of ${reason} has no report: ${reasonOf(error)}`)
+    }
+  }
+  return trials.map(trial => ({ ...trial, report: reports.get(trial) }))
+}
+
+async function writeReport(trial: UnknownTrial, request: CampaignRequest, keepsLatest: boolean): Promise<string> {
+  const { seed, workload, origin, token, reason, reasonCode = 'trial-error' } = trial
+  const found = { seed, workload, origin, token, build: buildId(), hasPassed: false }
+  const reproduction = await reproductionOfSeed(found, request.workloads, () => {})
+  const home = homeOf(reproduction.workload, request.configFile)
+  const run = await replayUnknown(reproduction, { home }, coded(reasonCode, reason))
+  const prepared = prepareReport(run, request.out, { trace: request.keepsTraces, keepsLatest })
+  prepared.write()
+  return prepared.report
+}

@@ -1,0 +1,59 @@
+/**
+ * Writes the origin of a trial as one word, the portable seed, from which any machine can generate that trial. The word
+ * has the trial's seed, then `_s1`, and then the workload and its options in the letters of a token.
+ */
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { TrialError } from '../base/trial-error.ts'
+import { decodeLetters, encodeLetters, hasValidChecksum } from '../plan/token/letters.ts'
+import { shortened } from '../plan/token/token.ts'
+import { isSeedOrigin, type SeedOrigin } from './seed-origin.ts'
+
+const FORMAT = '1'
+const MAX_BYTES = 1_000_000
+/** The compression refers to these common words. They are part of format 1, so a change needs a new format. */
+const DICTIONARY = Buffer.from(
+  '"descent":{"seed":"","variations":[{"kind":"","dice":}]},"isFollowed":true,"checkers":["defects":["KAFKA-"mends":' +
+    '["metadata":"zookeeper","brokers":"operations":"chaosMs":"faultRate":"high","profile":"safe","exotic":true,' +
+    '"families":["network","crash","pause","clock","disk"],"conditions":{"backlog":"latency":"response":{"status":' +
+    '"until":"nth":"sample":"anomaly":"refuse"delay"deploy"cut"pause","point":"after POST /postgres COMMIT' +
+    'postgres UPDATE postgres INSERT Fetch EndTxn Produce "inputSeed":"","variant":"mixed:shared:value.' +
+    '",{"scenario":[{"fault":"kill","point":"before OffsetCommit"}]},{"isService":true}]",{},{}]',
+)
+
+export function portableSeedOf({ seed, workload, options, buildBits = 0, ...others }: SeedOrigin): string {
+  // The seed of a plan in a corpus may be any text.
+  const prefix = /^[\da-z]{1,16}/.exec(seed)?.[0] ?? 'seed'
+  const fields = [workload, options, { ...others, ...(seed !== prefix && { seed }) }]
+  const packed = deflateRawSync(JSON.stringify(fields), { dictionary: DICTIONARY, level: 9 })
+  return `${prefix}_s${FORMAT}${encodeLetters(Buffer.from([buildBits >> 8, buildBits & 0xff, ...packed]), prefix)}`
+}
+
+/** For a record that may lack an origin, as those of real processes do. */
+export const seedOf = ({ seed, origin }: { readonly seed: string; readonly origin?: SeedOrigin | undefined }): string =>
+  origin === undefined ? seed : portableSeedOf(origin)
+
+/** @returns undefined if the text is damaged, or is no portable seed of a known format */
+export function originIn(text: string): SeedOrigin | undefined {
+  const [, seed = '', format, letters = ''] = /^([\da-z]+)_s(\d)(\w+)$/.exec(text) ?? []
+  if (format !== FORMAT || !hasValidChecksum(letters, seed)) return undefined
+  try {
+    const bytes = Buffer.from(decodeLetters(letters))
+    const json = inflateRawSync(bytes.subarray(2), { dictionary: DICTIONARY, maxOutputLength: MAX_BYTES })
+    const [workload, options, others] = JSON.parse(json.toString()) as [string, SeedOrigin['options'], object]
+    const origin = { seed, workload, options, ...others, buildBits: bytes.readUInt16BE() }
+    return isSeedOrigin(origin) ? origin : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** @throws TrialError('token') */
+export function readPortableSeed(text: string): SeedOrigin {
+  const origin = originIn(text)
+  if (origin !== undefined) return origin
+  throw new TrialError(
+    'token',
+    `seed '${shortened(text)}' is cut off or changed, or a later version has printed it`,
+    'copy the whole word again, or give the token of the trial',
+  )
+}
