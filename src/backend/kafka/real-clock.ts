@@ -47,7 +47,9 @@ export class RealClock {
     while (simulation.now < until) {
       for (const schedule of this.inbox.splice(0)) schedule()
       const due = Math.min(simulation.nextEvent, until)
-      if (due > this.now) await this.sleep((due - this.now) / US_PER_MS)
+      // The clock is read once, because a second reading could be past `due`.
+      const waitUs = due - this.now
+      if (waitUs > 0) await this.sleep(waitUs / US_PER_MS)
       if (this.failure !== undefined) throw this.failure.error
       if (this.inbox.length > 0) continue
       this.lateUs = Math.max(this.lateUs, this.now - due)
