@@ -124,6 +124,15 @@ need_test_tools() {
   need mariadbd mariadb-server-core
 }
 
+# use_node VERSION: installs this version of Node from the npm registry, and runs all further commands with it.
+use_node() {
+  package=$(node -p '`node-${process.platform}-${process.arch}`')
+  binaries="$tools/node-$1/node_modules/$package/bin"
+  [ -x "$binaries/node" ] || npm install --silent --no-save --no-audit --prefix "$tools/node-$1" "$package@$1" ||
+    give_up "Node $1 could not be installed"
+  PATH="$binaries:$PATH"
+}
+
 need_java() {
   need javac default-jdk-headless
   need mvn maven
