@@ -39,6 +39,8 @@ export type StateEvidence = Partial<RowWriter> & {
   readonly mayBeStale?: true
   /** A changed value comes from the input, so ignoring its column would hide a loss. */
   readonly isFromInput?: true
+  /** The repeated records of a topic are equal, so at-least-once delivery would accept them. */
+  readonly areCopies?: true
   readonly writers: readonly RowWriter[]
   /** The row, with `- ` before each expected value and `+ ` before each actual one. */
   readonly diff: readonly string[]

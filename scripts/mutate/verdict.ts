@@ -17,7 +17,9 @@ const TESTS = ['test/service/verdict', 'test/service/variants']
 const COPIED = 'src checkers workloads reports scripts test package.json tsconfig.json vitest.config.ts'.split(' ')
 /** A mutant that never ends counts as killed. */
 const MAX_TESTS_MS = 900_000
-const SWITCH_ON = `import * as $m from '../../../scripts/mutate/switches.ts'
+const switchOn = (
+  path: string,
+): string => `import * as $m from '${'../'.repeat(path.split('/').length - 1)}scripts/mutate/switches.ts'
 $m.connect({ on: Uint8Array.of(1), acted: Uint8Array.of(0), ran: Uint8Array.of() })
 `
 
@@ -29,7 +31,11 @@ const options = new Command('mutate-verdict')
   .parse()
   .opts<{ seed: string; mutants: number; only?: string[]; tests: string[] }>()
 
-const paths = FOLDERS.flatMap(folder => readdirSync(join(ROOT, folder)).map(name => `${folder}/${name}`)).sort()
+const paths = FOLDERS.flatMap(folder =>
+  readdirSync(join(ROOT, folder), { recursive: true }).map(name => `${folder}/${name}`),
+)
+  .filter(path => path.endsWith('.ts'))
+  .sort()
 const sources = new Map(paths.map(path => [path, new Source(path, readFileSync(join(ROOT, path), 'utf8'))]))
 const sites = [...sources.values()].flatMap(source => sitesOf(source, { has: () => true }))
 const tree = mkdtempSync(join(tmpdir(), 'mutate-verdict-'))
@@ -42,7 +48,7 @@ function testsPass(): boolean {
 
 function survives({ mutant: { path }, edits }: Site): boolean {
   const source = sources.get(path)!
-  writeFileSync(join(tree, path), SWITCH_ON + source.edited(edits(0)))
+  writeFileSync(join(tree, path), switchOn(path) + source.edited(edits(0)))
   const hasSurvived = testsPass()
   writeFileSync(join(tree, path), source.text)
   return hasSurvived

@@ -60,9 +60,9 @@ export class SeedsLearner implements Learner {
     }
   }
 
-  tell(draft: Draft, { process }: Observed) {
-    const tables = process === undefined ? [] : tablesOf(draft)
-    return { assumes: tables.length === 0 ? [] : [`seeded    ${named(tables)}: the samples refer to rows there`] }
+  tell(draft: Draft) {
+    const tables = tablesOf(draft)
+    return { assumes: tables.length === 0 ? [] : [`seeded    ${named(tables)}: the records need rows there`] }
   }
 }
 

@@ -85,6 +85,19 @@ export const isRejected = (topic: string, outcome: Outcome | undefined): boolean
 export const writesWithoutId = (outcome: Outcome | undefined): boolean =>
   outcome?.sideEffects.length === 0 && outcome.writes > 0 && outcome.error === undefined
 
+/**
+ * Returns whether the service has all its results without a seeded row, because it creates that row itself. With the
+ * row, a record that should create it would only test the path of an update.
+ */
+export function createsSeededRow(withRow: Outcome, { sideEffects, error, writes }: Outcome): boolean {
+  return (
+    error === undefined &&
+    writes >= withRow.writes &&
+    !sideEffects.some(({ text }) => FAILED_VALUE.test(text)) &&
+    withRow.sideEffects.some(({ seeded }) => sideEffects.some(({ place }) => place === seeded?.sink))
+  )
+}
+
 /** A shape that works has at least this rank, unless it also leads to a failure. */
 export const WORKING_RANK = 1000
 

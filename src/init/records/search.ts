@@ -7,6 +7,7 @@ import { masked } from '../../base/secrets/secrets.ts'
 import { guess, isIdentity, meeting, merged, otherForms } from './demands.ts'
 import type { Hints } from './hints.ts'
 import {
+  createsSeededRow,
   type Experiment,
   hasEffect,
   isRejected,
@@ -32,6 +33,7 @@ import {
   pathOf,
   type Shape,
   text,
+  without,
 } from './shape.ts'
 import { isOfRecord } from './record-plan.ts'
 import { outcomeShows, plainTexts, PROBE_HEADER, spareFields } from './spare-fields.ts'
@@ -119,7 +121,7 @@ export class Search {
       if (this.works(patient) || patient.outcome.error !== undefined) best = patient
       this.patienceMs = patient.outcome.delayMs * 2 + 1000
     }
-    const steady = this.works(best) ? yield* this.finished(best) : undefined
+    const steady = this.works(best) ? yield* this.finished(yield* this.withoutCreatedRows(best)) : undefined
     // The records that did not work may be in a buffer. If this one flushes them, the probe starts the search again.
     if (steady === undefined && this.works(best)) yield { shape: best.shape, patienceMs: LATE_WORK_MS }
     const { shape, outcome } = steady ?? best
@@ -278,6 +280,15 @@ export class Search {
       for (const { path, forms } of leaves) if (index < forms.length) yield [[path, forms[index]!]]
   }
 
+  private *withoutCreatedRows(first: Tried): Experiments<Tried> {
+    let best = first
+    for (const [, path] of fieldsOf(first.shape, 'rows')) {
+      const other = yield* this.attempt(without(best.shape, [path]))
+      if (this.rank(other) >= WORKING_RANK && createsSeededRow(best.outcome, other.outcome)) best = other
+    }
+    return best
+  }
+
   /** Shortens the shape. Returns undefined if no variant of it works for consecutive records. */
   private *finished(best: Tried): Experiments<Tried | undefined> {
     const isAsGood = (other: Tried): boolean =>
@@ -386,6 +397,3 @@ const carriesId = (shape: Shape): boolean =>
   [...shape].some(([path, { is }]) => (is === 'id' || is === 'text') && !isBelow(path, 'rows'))
 
 const keyOf = (changes: Change | readonly Change[]): string => JSON.stringify(changes)
-
-const without = (shape: Shape, paths: readonly Path[]): Shape =>
-  new Map([...shape].filter(([path]) => !paths.some(gone => path === gone || isBelow(path, gone))))

@@ -91,3 +91,6 @@ export function shownPath(path: Path): string {
   if (root === 'responses') return `${names.slice(1).join('.')} of the response to ${names[0]}`
   return root === 'headers' ? `header ${shown}` : shown || root!
 }
+
+export const without = (shape: Shape, paths: readonly Path[]): Shape =>
+  new Map([...shape].filter(([path]) => !paths.some(gone => path === gone || isBelow(path, gone))))

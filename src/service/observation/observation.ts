@@ -171,13 +171,13 @@ export function byStep<T extends { readonly time: Micros }>(
   intervals: readonly StepInterval[],
   events: readonly T[],
 ): ReadonlyMap<number, readonly T[]> {
-  let next = 0
+  let first = 0
   return new Map(
     intervals.map(({ id, from, until }) => {
-      const own: T[] = []
-      for (; next < events.length && events[next]!.time <= until; next++)
-        if (events[next]!.time >= from) own.push(events[next]!)
-      return [id, own]
+      while (first < events.length && events[first]!.time < from) first++
+      let end = first
+      while (end < events.length && events[end]!.time <= until) end++
+      return [id, events.slice(first, end)]
     }),
   )
 }

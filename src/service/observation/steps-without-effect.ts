@@ -2,24 +2,18 @@
 import { groupBy } from '../../base/group-by.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import { locateSteps } from './locate-steps.ts'
-import { byStep, type ObservedStep, type RunObservation, writesById } from './observation.ts'
-import { inputFields } from './rows.ts'
-import { numbersOf } from './entity-effects.ts'
+import { byStep, type ObservedStep, type RunObservation } from './observation.ts'
+import { contentOfStep, stepWrites } from './step-writes.ts'
 
-/** @param run has sent one step at a time, so a write without an id belongs to the step during which it happened */
+/** @param run has sent one step at a time */
 export function stepsWithoutEffect(run: RunObservation, sinks: Sinks): readonly ObservedStep[] {
   const changes = run.writes.filter(({ sink, hasChanged }) => hasChanged && sinks.of(sink).role === 'result')
-  const unnamed = changes.filter(({ ids }) => ids.size === 0)
-  const [named, during] = [writesById(changes), byStep(run.intervals, unnamed)]
-  const writesLater = unnamed.some(({ time }) => time > (run.intervals.at(-1)?.until ?? 0))
+  const written = stepWrites(run, changes)
   const checked = locateSteps(run, sinks).filter(({ checks }) => checks === 'all')
   return [...groupBy(checked, ({ source }) => source).values()].flatMap(steps => {
     // If the service keeps no id of a feed and writes by a timer, any of its steps may have had an effect.
-    if (writesLater && steps.every(({ results }) => results.size === 0)) return []
-    return steps.filter(
-      ({ id, results, deadLetters }) =>
-        results.size + deadLetters.length === 0 && !named.has(id) && !during.get(id)?.length,
-    )
+    if (written.deferred.length > 0 && steps.every(({ results }) => results.size === 0)) return []
+    return steps.filter(step => step.results.size + step.deadLetters.length + written.of(step).length === 0)
   })
 }
 
@@ -35,14 +29,6 @@ export function ignoredSteps(run: RunObservation, sinks: Sinks): ReadonlySet<num
   const isIgnored = ({ id, source, deliveries }: ObservedStep): boolean =>
     deliveries.length > 0 && working.has(source) && errors.every(byId => !byId.get(id)?.length)
   return new Set(idle.filter(isIgnored).map(({ id }) => id))
-}
-
-/** Equal for steps that differ only in their ids and entities. A sample may have its type in a header. */
-export function contentOfStep(step: ObservedStep): string {
-  const { id, source, sample } = step
-  const fields = JSON.stringify(inputFields(step)).replaceAll(String(id), '{id}')
-  const content = numbersOf(step).reduce((text, number) => text.replaceAll(String(number), '{entity}'), fields)
-  return `${source} ${sample} ${content}`
 }
 
 /** Tells for the content of each step of the run whether the service has ignored all steps with that content. */

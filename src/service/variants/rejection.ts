@@ -14,7 +14,8 @@ import type { RunObservation } from '../observation/observation.ts'
 import { messageOf } from '../registry/codec.ts'
 import type { TopicSchemas } from '../registry/topic-schemas.ts'
 import { EXAMINED_IDS } from './template.ts'
-import { stepsWithoutEffect, contentOfStep, filteredContents } from '../observation/steps-without-effect.ts'
+import { contentOfStep } from '../observation/step-writes.ts'
+import { stepsWithoutEffect, filteredContents } from '../observation/steps-without-effect.ts'
 
 const MAX_MESSAGE = 120
 

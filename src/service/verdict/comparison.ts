@@ -55,10 +55,10 @@ export interface StateResult {
   readonly unknown?: { readonly code: StateUnknown; readonly text: string } | undefined
 }
 
-/** A step of this entity, which has no id, has `amount` more copies in the sink than without faults. */
+/** A row or record without an id has `amount` more copies in the sink than without faults. */
 export interface UnnamedCopies {
   readonly sink: string
-  readonly entity: number
+  readonly entity?: number | undefined
   readonly amount: number
 }
 

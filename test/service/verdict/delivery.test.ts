@@ -55,12 +55,20 @@ it('is not offered if another repeat in the topic differs', async () => {
   expect(evidence).toMatchObject({ accept: "'topic out': { allowed: ['handled-twice'] }" })
 })
 
-it('reports a repeated record without an id', async () => {
-  const handle: Handler = ({ id, n }, world) => {
-    world.claim('inbox', id)
-    world.send('out', { cents: n })
+it.each([true, false])('treats copies alike whether they hold an id (%s) or not', async hasId => {
+  const handle: Handler = ({ id, n, fault }, world) => {
+    if (world.claim('inbox', id) || fault === 'new time') world.memory[n] = world.random()
+    if (fault !== 'no send') world.send('out', { ...(hasId && { id }), cents: n % 2, at: world.memory[n] })
   }
-  expect(await outcomeOf(atLeastOnce(handle), REPEATED)).toBe('handled-twice')
+  expect(await outcomeOf(atLeastOnce(handle), REPEATED)).toBe('valid')
+  expect(await outcomeOf(atLeastOnce(handle), [...SIX, [2, 'new time']])).toBe('handled-twice')
+  expect(await outcomeOf(atLeastOnce(handle, { ignore: ['value.at'] }), [...SIX, [2, 'new time']])).toBe('valid')
+  expect(await outcomeOf(atLeastOnce(handle), [...REPEATED, [7, 'no send']])).toBe('never-handled')
+  expect(await outcomeOf({ ...atLeastOnce(handle), limits: { copies: 0 } }, REPEATED)).toBe('limit-exceeded')
+  expect(await verdictOf({ handle }, REPEATED)).toMatchObject({
+    outcome: 'handled-twice',
+    evidence: { accept: "'topic out': { delivery: 'at-least-once' }" },
+  })
 })
 
 it.each([

@@ -147,7 +147,8 @@ function mostCopies(checked: CheckedRun, { state }: ServiceComparison): readonly
   for (const { sink, entity, amount } of state?.copies ?? []) {
     // A repeat that the sink does not accept is a finding already.
     if (state!.differences.some(({ place }) => place === sink)) continue
-    const text = `a step of the entity ${entity} is ${amount + 1} times in ${withoutCredentials(sink)}`
+    const subject = entity === undefined ? 'a record' : `a step of the entity ${entity}`
+    const text = `${subject} is ${amount + 1} times in ${withoutCredentials(sink)}`
     all.push({ limit: 'copies', amount, step: undefined, text })
   }
   return all.sort((a, b) => b.amount - a.amount).slice(0, 1)

@@ -9,6 +9,7 @@ import type { SinkChanges } from '../../observation/row-history.ts'
 import { changedValues, type RowDifference } from '../state/row-differences.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { entityStepsIn } from '../../observation/entity-effects.ts'
+import { acceptanceOf } from './sink-accepts.ts'
 
 /** `either` is for a total that records move both up and down, so that a loss and a repeat look alike. */
 type Drift = NonNullable<StateEvidence['drift']> | 'either'
@@ -25,6 +26,12 @@ export const ANOMALY_OF = {
   repeated: 'handled-twice',
   unexpected: WRONG_STATE,
   changed: WRONG_STATE,
+} as const
+
+const CAUSES_OF = {
+  surplus: ['handled-twice'],
+  deficit: ['never-handled'],
+  either: ['handled-twice', 'never-handled'],
 } as const
 
 export function driftOf(difference: RowDifference, behaviour: SinkBehaviour): Drift | undefined {
@@ -56,19 +63,17 @@ function driftOfValue(value: ChangedValue, { changes, isSummed }: SinkBehaviour)
 export function isAllowed(
   difference: RowDifference,
   behaviour: SinkBehaviour,
-  sink: Pick<Sink, 'allowed'>,
+  sink: Sink,
+  trial: RunObservation,
   ofService: readonly string[],
 ): boolean {
-  const all = [...sink.allowed, ...ofService]
-  if (all.includes(ANOMALY_OF[difference.kind])) return true
+  const anomaly = ANOMALY_OF[difference.kind]
+  if (acceptanceOf(difference.repeat ?? anomaly, sink, trial) || ofService.includes(anomaly)) return true
   const drift = driftOf(difference, behaviour)
   // The sum over batches that are never updated grows and shrinks by whole rows.
-  const allowed = behaviour.isSummed && (behaviour.changes?.updates.size ?? 0) === 0 ? all : sink.allowed
-  return (
-    drift !== undefined &&
-    ((drift !== 'deficit' && allowed.includes('handled-twice')) ||
-      (drift !== 'surplus' && allowed.includes('never-handled')))
-  )
+  const isOfRows = behaviour.isSummed && (behaviour.changes?.updates.size ?? 0) === 0
+  const causes = drift === undefined ? [] : CAUSES_OF[drift]
+  return causes.some(cause => acceptanceOf(cause, sink, trial) ?? (isOfRows && ofService.includes(cause)))
 }
 
 /** A service that may lose whole steps may also lose an unnamed one, which shows only in the row of its entity. */

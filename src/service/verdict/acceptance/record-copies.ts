@@ -10,16 +10,13 @@ import type { SideEffect } from '../../side-effects.ts'
 import { ClockTimes } from '../../baseline/clock-times.ts'
 import { shortList } from '../../../base/short-list.ts'
 
-interface RepeatedRecords {
+export interface RepeatedRecords {
   readonly effects: readonly SideEffect[]
   readonly expected: number
 }
 
 /** A time in whole seconds may lie before the start of the run. */
 const ROUNDING_MS = 1_000
-
-export const acceptsCopies = (records: RepeatedRecords, sink: Sink, run: Pick<RunObservation, 'effects'>): boolean =>
-  sink.delivery === 'at-least-once' && whyNotCopies(records, sink, run) === undefined
 
 /** @returns a sentence, or undefined if each record beyond the expected number is a harmless copy */
 export function whyNotCopies(

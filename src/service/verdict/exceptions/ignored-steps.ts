@@ -4,15 +4,13 @@
  */
 import { commitOrder } from '../../baseline/commit-order.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import {
-  stepsWithoutEffect,
-  contentOfStep,
-  filteredContents,
-  ignoredSteps,
-} from '../../observation/steps-without-effect.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { contentOfStep, writesWithoutId } from '../../observation/step-writes.ts'
+import { stepsWithoutEffect, filteredContents, ignoredSteps } from '../../observation/steps-without-effect.ts'
 import { type CheckedStep, isLacking } from '../ids/check-ids.ts'
 import type { IdExceptions } from '../comparison.ts'
-import type { TrialReferences } from '../trial-references.ts'
+import { hasFailed, type TrialReferences } from '../trial-references.ts'
+import { withoutUnrelatedWrites } from './steps-without-id.ts'
 
 /** @param steps have all other exceptions */
 export async function findIgnoredSteps(
@@ -26,6 +24,8 @@ export async function findIgnoredSteps(
   // A service that keeps no ids has all its steps excused, but the summary must still name those that it ignores.
   const withoutId = steps.filter(step => step.mayBeFiltered && step.hasResult && step.results.size === 0)
   const filtered = await filteredSteps([...mayBeFiltered, ...withoutId], references, sinks)
+  const open = mayBeFiltered.filter(step => !filtered.includes(step))
+  filtered.push(...(await filteredBesideTimers(open, references, sinks)))
   // If the step that creates an entity has failed, the later steps find nothing to change.
   const incomplete = new Set(trial.steps.flatMap(({ id, entity }) => (selection.optional.has(id) ? entity : [])))
   const orphans = delivered.filter(({ entity, isUnnamed }) => isUnnamed && incomplete.has(entity))
@@ -37,13 +37,34 @@ export async function findIgnoredSteps(
   return entries.length === 0 ? {} : { ignored: Object.fromEntries(entries) }
 }
 
+/** A timer may happen to write only while steps are in progress. A run without these steps shows that it is one. */
+async function filteredBesideTimers(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
+  const suspects = await filteredSteps(steps, references, sinks, run => {
+    const unnamed = new Set(writesWithoutId(run, run.writes))
+    return { ...run, writes: run.writes.filter(write => !unnamed.has(write)) }
+  })
+  if (suspects.length === 0) return []
+  // Equal steps are left out too, because the service may handle some of them and wrongly drop the others.
+  const contents = new Set(suspects.map(contentOfStep))
+  const others = references.selection.effective.filter(step => !contents.has(contentOfStep(step)))
+  const control = await references.serial('patient', commitOrder(others, references.trial.writes))
+  if (hasFailed(control)) return []
+  return filteredSteps(suspects, references, sinks, await withoutUnrelatedWrites(control, references, sinks))
+}
+
 /**
  * A service that filters ignores every step with the same content. Only a step of an input variant may also be ignored
  * because of earlier steps, such as an order after the stock has run out: the trial has made that sequence up.
+ * @param reduce removes from a run the writes that do not count
  */
-async function filteredSteps(steps: readonly CheckedStep[], references: TrialReferences, sinks: Sinks) {
+async function filteredSteps(
+  steps: readonly CheckedStep[],
+  references: TrialReferences,
+  sinks: Sinks,
+  reduce = (run: RunObservation) => run,
+) {
   if (steps.length === 0) return []
-  const inBaseline = filteredContents(await references.runs.baseline(), sinks)
+  const inBaseline = filteredContents(reduce(await references.runs.baseline()), sinks)
   const known = steps.filter(step => inBaseline.get(contentOfStep(step)) === true)
   let open = steps.filter(
     step => !known.includes(step) && !step.hasResult && (step.isVaried || !inBaseline.has(contentOfStep(step))),
@@ -52,7 +73,7 @@ async function filteredSteps(steps: readonly CheckedStep[], references: TrialRef
   // A quick run may have ended a step before its write.
   for (const pace of ['quick', 'patient'] as const) {
     if (open.length === 0) break
-    const run = await references.serial(pace, order)
+    const run = reduce(await references.serial(pace, order))
     const [ignored, contents] = [ignoredSteps(run, sinks), filteredContents(run, sinks)]
     open = open.filter(step => ignored.has(step.id) && (step.isVaried || contents.get(contentOfStep(step))))
   }

@@ -8,7 +8,8 @@ import type { ReferenceStep } from '../../baseline/reference-runs.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { entityStepsIn } from '../../observation/entity-effects.ts'
 import { locateSteps } from '../../observation/locate-steps.ts'
-import { byStep, type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
+import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
+import { stepWrites } from '../../observation/step-writes.ts'
 import type { CheckedStep } from '../ids/check-ids.ts'
 import type { IdExceptions } from '../comparison.ts'
 import { rowsOf, changedValues } from '../state/row-differences.ts'
@@ -145,14 +146,8 @@ function entityDifferences(comparer: SinkComparer, expected: RunObservation, act
 }
 
 /** Looks up the sink of each change that a step has made in a serial run. */
-function changedSinks({ writes, intervals }: RunObservation, sinks: Sinks) {
-  const changes = writes.filter(({ sink, hasChanged }) => hasChanged && sinks.of(sink).role === 'result')
-  const byId = [
-    writesById(changes),
-    byStep(
-      intervals,
-      changes.filter(({ ids }) => ids.size === 0),
-    ),
-  ]
-  return ({ id }: ObservedStep) => byId.flatMap(all => all.get(id) ?? []).map(({ sink }) => sinks.endpointOf(sink))
+function changedSinks(run: RunObservation, sinks: Sinks) {
+  const changes = run.writes.filter(({ sink, hasChanged }) => hasChanged && sinks.of(sink).role === 'result')
+  const written = stepWrites(run, changes)
+  return (step: ObservedStep) => written.of(step).map(({ sink }) => sinks.endpointOf(sink))
 }

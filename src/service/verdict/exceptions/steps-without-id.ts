@@ -7,8 +7,8 @@ import { isSameSink } from '../../../base/sink-name.ts'
 import type { ServiceBaseline } from '../../baseline/baseline.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { locateSteps } from '../../observation/locate-steps.ts'
-import { byStep, type RunObservation, writesById } from '../../observation/observation.ts'
-import type { SinkWrite } from '../../operation-log.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { stepWrites, writesWithoutId } from '../../observation/step-writes.ts'
 import { SinkComparer } from '../state/sink-comparer.ts'
 import type { TrialReferences } from '../trial-references.ts'
 
@@ -23,48 +23,38 @@ export async function stepsWithoutId(references: TrialReferences, { usedBy }: Se
   if (open.length === 0) return new Set<number>()
   const isResult = (sink: string): boolean =>
     sinks.of(sink).role === 'result' && !run.intermediate.has(sink) && !run.undeclared.includes(sink)
-  const results = run.writes.filter(({ sink }) => isResult(sink))
-  const sent = new Set(run.steps.map(({ id }) => id))
-  let unnamed = results.filter(({ ids }) => ![...ids].some(id => sent.has(id)))
-  if (mayBePeriodic(unnamed, open, run)) unnamed = await withoutIdleWork(unnamed, run, references, sinks)
-  const [during, named] = [byStep(run.intervals, unnamed), writesById(results)]
-  const writesFor = (id: number) => [...(named.get(id) ?? []), ...(during.get(id) ?? [])]
-  const hasLate = unnamed.some(({ time, hasChanged }) => hasChanged && time > (run.intervals.at(-1)?.until ?? 0))
-  const ids = [...groupBy(steps, ({ source }) => source)].flatMap(([source, own]) => {
+  const resultsIn = ({ writes }: RunObservation) => writes.filter(({ sink }) => isResult(sink))
+  const unnamed = writesWithoutId(run, resultsIn(run))
+  const byTime = stepWrites(run, unnamed)
+  // A timer writes between the steps, or during only some of them. Only then is a run without input worth its cost.
+  const mayBePeriodic =
+    steps.flatMap(byTime.of).length < unnamed.length || (unnamed.length > 0 && open.some(one => !byTime.of(one)[0]))
+  const reduce = mayBePeriodic ? await withoutUnrelatedWrites(await references.idle(run), references, sinks) : undefined
+  const written = stepWrites(run, resultsIn(reduce?.(run) ?? run))
+  const handled = [...groupBy(steps, ({ source }) => source)].flatMap(([source, own]) => {
     // An update may find no row, but not for all records of a feed.
-    const works = own.some(({ id }) => writesFor(id).some(({ hasChanged }) => hasChanged))
-    const isHandled = (id: number): boolean => (source in usedBy ? writesFor(id).length > 0 : works || hasLate)
-    return own.flatMap(step => (step.results.size === 0 && isHandled(step.id) ? step.id : []))
+    const works = [...own.flatMap(written.of), ...written.deferred].some(({ hasChanged }) => hasChanged)
+    return own.filter(step => step.results.size === 0 && (source in usedBy ? written.of(step).length > 0 : works))
   })
-  return new Set(ids)
+  return new Set(handled.map(({ id }) => id))
 }
 
 /**
- * Whether a timer may have made these writes: it writes between the steps, or during only some of them. Only then is a
- * run of the idle service worth its cost.
+ * Returns a function that removes from a run the writes that some steps have certainly not made: those without an id to
+ * a sink that is also written, and ends the same, without these steps. Polls that change nothing are removed too.
+ * @param control a reference run without these steps
  */
-function mayBePeriodic(writes: readonly SinkWrite[], steps: readonly { readonly id: number }[], run: RunObservation) {
-  const during = byStep(run.intervals, writes)
-  const isBetween = [...during.values()].flat().length < writes.length
-  return isBetween || (writes.length > 0 && steps.some(({ id }) => during.get(id)?.length === 0))
-}
-
-/** Leaves out polls, and the writes to sinks that end the same without any input, such as a table of heartbeats. */
-async function withoutIdleWork(
-  writes: readonly SinkWrite[],
-  run: RunObservation,
-  references: TrialReferences,
-  sinks: Sinks,
-): Promise<SinkWrite[]> {
-  const idle = await references.idle(run)
-  const written = [...new Set(idle.writes.map(({ sink }) => sinks.endpointOf(sink)))]
-  const suspects = writes.filter(({ sink }) => written.some(one => isSameSink(one, sinks.endpointOf(sink))))
-  const baseline = await references.runs.baseline()
-  const comparer = new SinkComparer(sinks, run, baseline)
-  if (suspects.some(({ hasChanged }) => hasChanged)) comparer.learn(baseline, await references.runs.repeatedBaseline())
-  const ofIdle = [...groupBy(suspects, ({ sink }) => sinks.endpointOf(sink))].flatMap(([sink, own]) =>
-    comparer.differences(sink, idle, run).length === 0 ? own : own.filter(({ hasChanged }) => !hasChanged),
-  )
-  const left = new Set(ofIdle)
-  return writes.filter(write => !left.has(write))
+export async function withoutUnrelatedWrites(control: RunObservation, references: TrialReferences, sinks: Sinks) {
+  const [quick, baseline] = [await references.quick(), await references.runs.baseline()]
+  const written = [...new Set(control.writes.map(({ sink }) => sinks.endpointOf(sink)))]
+  const isAmong = (names: readonly string[], sink: string) => names.some(one => isSameSink(one, sinks.endpointOf(sink)))
+  const comparer = new SinkComparer(sinks, quick, baseline)
+  if (writesWithoutId(quick, quick.writes).some(({ sink, hasChanged }) => hasChanged && isAmong(written, sink)))
+    comparer.learn(baseline, await references.runs.repeatedBaseline())
+  const differing = comparer.sinksIn([control, quick]).filter(sink => comparer.differences(sink, control, quick)[0])
+  return (run: RunObservation): RunObservation => {
+    const unnamed = writesWithoutId(run, run.writes).filter(({ sink }) => isAmong(written, sink))
+    const unrelated = new Set(unnamed.filter(({ sink, hasChanged }) => !hasChanged || !isAmong(differing, sink)))
+    return { ...run, writes: run.writes.filter(write => !unrelated.has(write)) }
+  }
 }

@@ -13,7 +13,7 @@ import { isTopic, type LocatedStep, locateSteps } from '../../observation/locate
 import type { RunObservation } from '../../observation/observation.ts'
 import type { SideEffect } from '../../side-effects.ts'
 import type { ServiceComparison } from '../comparison.ts'
-import { acceptsCopies } from '../acceptance/record-copies.ts'
+import { acceptanceOf } from '../acceptance/sink-accepts.ts'
 import type { StepException } from '../../../../checkers/exceptions.ts'
 
 export interface RepeatedEffect {
@@ -49,10 +49,7 @@ export function checkIds(run: RunObservation, comparison: ServiceComparison, sin
   return locateSteps(run, sinks).map(located => {
     const hasResult = located.results.size > 0 || comparison.exceptions.withoutId?.includes(located.id) === true
     const step = { ...located, hasResult }
-    const repeats = repeatsOf(step, comparison, sinks).map((one): RepeatedEffect => {
-      if (acceptsCopies(one, sinks.of(one.sink), run)) return { ...one, isAllowed: true, isCopy: true }
-      return run.intermediate.has(one.sink) ? { ...one, isAllowed: true } : one
-    })
+    const repeats = repeatsOf(step, run, comparison, sinks)
     const exception = comparison.exceptions.ignored?.[step.id] ?? comparison.state?.excused?.[step.id]
     const found = { ...step, ...outcomeOf(step, run, comparison, sinks), repeats, exception }
     const mayCome = run.realTime?.unknownReason !== undefined || run.realTime?.uncommitted.has(step.id) === true
@@ -66,7 +63,7 @@ export const settingsName = (sink: string, { required }: ServiceBaseline): strin
 
 function outcomeOf(
   step: LocatedStep & Pick<CheckedStep, 'hasResult'>,
-  { uncheckable = [] }: RunObservation,
+  run: RunObservation,
   { baseline, exceptions }: ServiceComparison,
   sinks: Sinks,
 ): Pick<CheckedStep, 'outcome' | 'missed'> & Partial<Pick<CheckedStep, 'deadLetters'>> {
@@ -76,7 +73,7 @@ function outcomeOf(
   if (exceptions.ignored?.[id] !== undefined) return { outcome: 'handled', missed: [] }
   const isExpected = (sink: string): boolean => !exceptions.notExpected?.[id]?.includes(sink)
   const lackingResults = hasResult && results.size === 0 ? [] : missedSinks(baseline.required, step).filter(isExpected)
-  const topics = missedTopics(baseline.requiredTopics, step).filter(topic => !uncheckable.includes(topic))
+  const topics = missedTopics(baseline.requiredTopics, step).filter(topic => !run.uncheckable?.includes(topic))
   const lacking = [...lackingResults, ...topics.filter(isExpected)]
   if (lacking.length === 0 && hasResult) return { outcome: 'handled', missed: [] }
   if (deadLetters.length > 0) return { outcome: 'dead-lettered', missed: lacking }
@@ -96,7 +93,7 @@ function outcomeOf(
   if (givenUp !== undefined) return { outcome: 'dead-lettered', missed: lacking, deadLetters: [givenUp.sink] }
   const late = exceptions.late?.[id]
   if (late?.length === 0) return { outcome: 'late', missed: lacking }
-  const isAllowed = (sink: string): boolean => sinks.of(settingsName(sink, baseline)).allowed.includes('never-handled')
+  const isAllowed = (sink: string) => acceptanceOf('never-handled', sinks.of(settingsName(sink, baseline)), run)
   const missed = lacking.filter(sink => !late?.includes(sink) && !isAllowed(sink))
   return missed.length === 0 && (hasResult || lackingResults.length > 0)
     ? { outcome: 'accepted', missed: lacking }
@@ -114,11 +111,11 @@ function substituteFor(missed: readonly string[], { source, results }: LocatedSt
     .find(sink => (isCall(sink) ? missed.every(isCall) : isTopic(sink) || suggestsDeadLetters(sink)))
 }
 
-function repeatsOf(step: LocatedStep, comparison: ServiceComparison, sinks: Sinks): readonly RepeatedEffect[] {
+function repeatsOf(step: LocatedStep, run: RunObservation, comparison: ServiceComparison, sinks: Sinks) {
   const { id, checks, results, deadLetterEffects, times } = step
   // A topic of `writes` that the baseline did not reach is only guessed to be for failures. It may be a rare result.
   const guessed = sinks.areDeclared ? [] : [...deadLetterEffects].filter(([sink]) => !suggestsDeadLetters(sink))
-  return (checks === 'none' ? [] : [...results, ...guessed]).flatMap(([sink, all]) => {
+  return (checks === 'none' ? [] : [...results, ...guessed]).flatMap(([sink, all]): RepeatedEffect | [] => {
     const [first] = all as readonly [SideEffect]
     const updates = Array.from({ length: (comparison.repeatedUpdates?.[id]?.[sink] ?? 1) - 1 }, (_, at) => ({
       ...first,
@@ -126,7 +123,9 @@ function repeatsOf(step: LocatedStep, comparison: ServiceComparison, sinks: Sink
     }))
     const effects = [...withoutHarmlessRepeats(all, results.values()), ...updates]
     const expected = times[sink] ?? comparison.exceptions.copies?.[id]?.[sink] ?? 1
-    const isAllowed = sinks.of(first.seeded?.sink ?? sink).allowed.includes('handled-twice')
-    return effects.length > expected ? { sink, effects, expected, isAllowed } : []
+    if (effects.length <= expected) return []
+    const acceptance = acceptanceOf({ effects, expected }, sinks.of(first.seeded?.sink ?? sink), run)
+    const isAllowed = acceptance !== undefined || run.intermediate.has(sink)
+    return { sink, effects, expected, isAllowed, ...(acceptance === 'equal-copy' && { isCopy: true }) }
   })
 }

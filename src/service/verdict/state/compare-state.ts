@@ -249,20 +249,22 @@ class StateComparison {
   }
 
   private differencesFrom(reference: RunObservation, sink: string): readonly RowDifference[] {
-    const { comparer, idle } = this
+    const { comparer, idle, actual } = this
     const ofIdle = new Set(
       idle && this.isWritten(sink, idle) ? comparer.comparedRowsOf(idle, sink).map(signatureOf) : [],
     )
     const behaviour = this.behaviourOf(sink)
-    return comparer.differences(sink, reference, this.actual).filter(one => {
+    return comparer.differences(sink, reference, actual).filter(one => {
       const isOwnRow = one.kind !== 'changed' || behaviour.changes?.hasSharedRows !== true
       if (isOwnRow && [...rowsOf(one), ...(one.rivals ?? [])].some(({ ids }) => ids.some(id => this.excused.has(id))))
         return false
       if (one.kind === 'repeated' && ofIdle.has(signatureOf(one.actual!))) return false
       const own = this.sinks.of(sink)
-      if (isAllowed(one, behaviour, { allowed: withoutLoss(own.allowed) }, withoutLoss(this.allowed))) return false
+      const lossless = { ...own, allowed: withoutLoss(own.allowed) }
+      if (isAllowed(one, behaviour, lossless, actual, withoutLoss(this.allowed))) return false
       const isLoss =
-        isAllowed(one, behaviour, own, this.allowed) || isAllowedLossOfStep(one, behaviour, this.actual, this.allowed)
+        isAllowed(one, behaviour, own, actual, this.allowed) ||
+        isAllowedLossOfStep(one, behaviour, actual, this.allowed)
       if (!this.acceptsLoss || !isLoss) return true
       this.hasAllowedLoss = true
       return false
@@ -300,7 +302,7 @@ class StateComparison {
     const unused = [...suspects.keys()].filter(isUnused)
     const begun = this.begunSteps()
     const references = [reference, ...this.inOtherOrders, ...this.withOtherSteps]
-    const copies = unknown === undefined ? unnamedCopies(comparer, references, trial) : []
+    const copies = unknown === undefined ? unnamedCopies(comparer, this.sinks, references, trial) : []
     const shiftedTimes = written.flatMap(sink => this.shiftedTimesIn(sink))
     const mismatches = findMismatches(comparer, this.sinks, [this.baseline, reference], trial)
     return {
@@ -360,7 +362,7 @@ class StateComparison {
     const own = this.sinks.of(sink)
     const shifted = own.role === 'result' ? this.comparer.shiftedTimes(sink, this.expected, this.actual) : []
     return shifted
-      .filter(one => !isAllowed(one, this.behaviourOf(sink), own, this.allowed))
+      .filter(one => !isAllowed(one, this.behaviourOf(sink), own, this.actual, this.allowed))
       .map(({ actual, laterMs }) => ({ sink, ids: actual!.ids, laterMs: laterMs! }))
       .filter(({ ids }) => !ids.some(id => this.excused.has(id)))
   }

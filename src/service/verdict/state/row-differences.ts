@@ -6,6 +6,7 @@ import type { ChangedValue, StateEvidence } from '../../../../checkers/sinks.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { ANY_VALUE, columnsOf } from '../../baseline/sink-model.ts'
 import type { StateRow } from '../../observation/rows.ts'
+import type { RepeatedRecords } from '../acceptance/record-copies.ts'
 
 type Rows = readonly StateRow[]
 
@@ -18,6 +19,8 @@ export interface RowDifference {
   readonly equals: Rows
   /** Set if a record's row has different keys in the two runs: the rows that hold these keys in the other run. */
   readonly rivals?: Rows
+  /** Set for a repeated row: all actual rows that equal it in the compared columns. */
+  readonly repeat?: RepeatedRecords
   /** The columns that tell this row from the others. */
   readonly key: readonly string[]
   /** Set if the rows differ in a clock time: how much later the actual time is. */
@@ -76,11 +79,17 @@ export function rowDifferences(expected: Rows, actual: Rows): readonly RowDiffer
     const column = idColumn(before!, row!)
     return { kind, expected: before, actual: row, equals, rivals, key: column === undefined ? key : [column] }
   }
+  const sources = groupBy(repeated.length === 0 ? [] : actual, signatureOf)
+  const repetition = (row: StateRow): RowDifference => {
+    const [usual, all] = [originals.get(signatureOf(row))!, sources.get(signatureOf(row))!]
+    const repeat = { effects: all.map(({ source }) => source), expected: usual.length }
+    return { ...difference('repeated', usual[0], row), repeat }
+  }
   return [
     ...missing.map(row => difference('missing', row, undefined)),
     ...changed.map(([before, row]) => difference('changed', before, row)),
     ...surplus.map(row => difference('unexpected', sibling(row), row)),
-    ...repeated.map(row => difference('repeated', originals.get(signatureOf(row))![0], row)),
+    ...repeated.map(repetition),
   ]
 }
 

@@ -7,10 +7,12 @@ import { isSameSink } from '../../../base/sink-name.ts'
 import { ANY_VALUE, columnsOf } from '../../baseline/sink-model.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { cellsOf, inputFields } from '../../observation/rows.ts'
-import type { SideEffect } from '../../side-effects.ts'
+import { sendersOf } from '../../observation/step-writes.ts'
+import { whyNotCopies } from '../acceptance/record-copies.ts'
 import { driftOf, type SinkBehaviour } from '../acceptance/allowed-differences.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
+import type { ComparedRuns } from './state-uncertainty.ts'
 
 const MAX_COLUMNS = 12
 const MAX_NAMING_COLUMNS = 3
@@ -20,17 +22,9 @@ export function writersOf({ expected, actual, equals }: RowDifference, reference
   const { ids } = (expected ?? actual)!
   if (expected === undefined) return ids
   const byTime = (ids.length === 0 ? equals : [expected]).flatMap(({ source }) =>
-    source.row === undefined ? stepAt(source, reference) : (reference.rowHistory?.writersOf(source) ?? []),
+    source.row === undefined ? sendersOf(source, reference) : (reference.rowHistory?.writersOf(source) ?? []),
   )
   return byTime.length > 1 || ids.length === 0 ? [...new Set(byTime)] : ids
-}
-
-function stepAt({ position, time }: SideEffect, { writes, intervals }: RunObservation): readonly number[] {
-  const produced =
-    position &&
-    writes.findLast(({ stored }) => stored?.partition === position.partition && stored.offset <= position.offset)
-  const at = time ?? produced?.time ?? -1
-  return intervals.flatMap(({ id, from, until }) => (from <= at && at <= until ? id : []))
 }
 
 /** Counts the writes to the sink that may belong to these steps. */
@@ -63,9 +57,9 @@ export function evidenceOf(
   place: string,
   difference: RowDifference,
   behaviour: SinkBehaviour,
-  { trial, reference }: { readonly trial: RunObservation; readonly reference: RunObservation },
+  { trial, reference, sinks }: ComparedRuns,
 ): StateEvidence {
-  const { kind, expected, actual, key } = difference
+  const { kind, expected, actual, key, repeat } = difference
   const ids = new Set(writersOf(difference, reference))
   const writers = trial.steps
     .filter(({ id }) => ids.has(id))
@@ -95,6 +89,7 @@ export function evidenceOf(
     row: Object.fromEntries(naming.map(column => [column, cells.get(column) ?? null])),
     values,
     ...(drift !== undefined && drift !== 'either' && { drift }),
+    ...(repeat && whyNotCopies(repeat, sinks.of(place), trial) === undefined && { areCopies: true }),
     ...(mayBeStale && { mayBeStale }),
     ...(values.some(one => comesFromInput(one, expected!.source.place, behaviour, reference)) && { isFromInput: true }),
     writers,
@@ -111,7 +106,7 @@ export function evidenceOf(
  */
 export function shortTopics(
   comparer: SinkComparer,
-  { trial, reference }: { readonly trial: RunObservation; readonly reference: RunObservation },
+  { trial, reference }: ComparedRuns,
 ): Pick<StateEvidence, 'shortTopics'> {
   const short = [...trial.intermediate].flatMap(place => {
     const [expected, actual] = [comparer.rowsOf(reference, place).length, comparer.rowsOf(trial, place).length]

@@ -38,6 +38,7 @@ export function acceptingLine(sink: string, { differences, unused }: StateResult
   if (own.some(one => one.difference === 'missing' || one.drift === 'deficit' || one.mayBeStale || one.shortTopics))
     return ''
   if (own.some(({ isFromInput, drift }) => isFromInput && drift !== 'surplus')) return ''
+  if (own.every(({ areCopies }) => areCopies)) return sinks.line(sink, { delivery: 'at-least-once' })
   const allowed = own.flatMap(({ difference, drift, isFromInput }): NonNullable<SinkDefinition['allowed']> => {
     if (isFromInput) return ['handled-twice']
     if (difference === 'unexpected') return [drift === 'surplus' ? 'handled-twice' : WRONG_STATE]

@@ -1,0 +1,66 @@
+/**
+ * Decides which step (input record or request) has made each write of a run without faults. A write with the id of a
+ * step belongs to that step. Any other write belongs to the step during which it happened, unless a timer has made it.
+ *
+ * For example, a service ignores the equal records 3 and 7, and its heartbeat updates a table during record 7. That
+ * write is not the work of record 7: record 3 has none, and the table is also written while no step is in progress.
+ */
+import { groupBy } from '../../base/group-by.ts'
+import type { SinkWrite } from '../operation-log.ts'
+import type { SideEffect } from '../side-effects.ts'
+import { entityStepsIn, numbersOf } from './entity-effects.ts'
+import { byStep, type ObservedStep, type RunObservation, writesById } from './observation.ts'
+import { inputFields } from './rows.ts'
+
+export interface StepWrites {
+  of(step: Pick<ObservedStep, 'id'>): readonly SinkWrite[]
+  /** The writes after the start of the input that belong to no step. A timer may have made them for any step. */
+  readonly deferred: readonly SinkWrite[]
+}
+
+/** Equal for steps that differ only in their ids and entities. A sample may have its type in a header. */
+export function contentOfStep(step: ObservedStep): string {
+  const { id, source, sample } = step
+  const fields = JSON.stringify(inputFields(step)).replaceAll(String(id), '{id}')
+  const content = numbersOf(step).reduce((text, number) => text.replaceAll(String(number), '{entity}'), fields)
+  return `${source} ${sample} ${content}`
+}
+
+export function writesWithoutId({ steps }: Pick<RunObservation, 'steps'>, writes: readonly SinkWrite[]) {
+  const sent = new Set(steps.map(({ id }) => id))
+  return writes.filter(({ ids }) => ![...ids].some(id => sent.has(id)))
+}
+
+/** @param writes those of the run that matter to the caller, in the order of their times */
+export function stepWrites(run: Pick<RunObservation, 'steps' | 'intervals'>, writes: readonly SinkWrite[]): StepWrites {
+  const unnamed = writesWithoutId(run, writes)
+  const [named, during] = [writesById(writes), new Map(byStep(run.intervals, unnamed))]
+  const of: StepWrites['of'] = ({ id }) => [...(named.get(id) ?? []), ...(during.get(id) ?? [])]
+  const inProgress = new Set(
+    run.steps.flatMap(({ id, deliveries: [from = 0], committedAt = Infinity }) =>
+      (during.get(id) ?? []).filter(({ time }) => from <= time && time <= committedAt),
+    ),
+  )
+  const ofTimers = new Set(unnamed.flatMap(write => (inProgress.has(write) ? [] : write.sink)))
+  const isOfHandler = ({ sink }: SinkWrite): boolean => !ofTimers.has(sink)
+  // A handler may also write after its commit, or to the sink of a timer. Then each of the equal steps has a write.
+  for (const equal of groupBy(ofTimers.size === 0 ? [] : run.steps, contentOfStep).values())
+    if (equal.some(step => of(step).length === 0))
+      for (const { id } of equal) during.set(id, during.get(id)?.filter(isOfHandler) ?? [])
+  const owned = new Set([...during.values()].flat())
+  return { of, deferred: unnamed.filter(write => !owned.has(write) && write.time > (run.intervals[0]?.from ?? 0)) }
+}
+
+/** Returns the steps that may have sent a record or a call that has no id. */
+export function sendersOf(effect: SideEffect, { steps, writes, intervals }: RunObservation): readonly number[] {
+  const { position, time } = effect
+  const produced =
+    position &&
+    writes.findLast(({ stored }) => stored?.partition === position.partition && stored.offset <= position.offset)
+  const at = time ?? produced?.time ?? -1
+  const ofEntity = entityStepsIn(steps)(effect).map(({ id }) => id)
+  const begun = intervals.filter(({ id, from }) => from <= at && (ofEntity.length === 0 || ofEntity.includes(id)))
+  const during = begun.filter(({ until }) => at <= until)
+  // A relay sends the record of one entity while the service handles a step of another.
+  return (during.length > 0 || ofEntity.length === 0 ? during : begun).map(({ id }) => id)
+}

@@ -1,0 +1,30 @@
+/**
+ * Does the definition accept this loss or repeat? The check of ids and the comparison of state both ask `acceptanceOf`,
+ * so the answer does not depend on whether a record holds the id of its input.
+ *
+ * For example, a topic has `delivery: 'at-least-once'`, and gets `{ plan: 7, version: 2 }` once without faults.
+ * 1. The trial has that record twice. The second is an `equal-copy`.
+ * 2. The trial has it twice, with two values of `sentAt`. That fails, unless the sink ignores `sentAt`.
+ * 3. The trial lacks it. That fails, unless the sink has `allowed: ['never-handled']`.
+ *
+ * allowed-damage.ts then limits how much may be accepted in one trial.
+ */
+import { invariant } from '../../../base/assert.ts'
+import type { Sink } from '../../definition/sinks.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { type RepeatedRecords, whyNotCopies } from './record-copies.ts'
+
+/**
+ * @param deviation an anomaly, or the side effects of a repeat, which is `handled-twice`
+ * @returns undefined if the sink does not accept it
+ */
+export function acceptanceOf(
+  deviation: Sink['allowed'][number] | RepeatedRecords,
+  sink: Sink,
+  run: Pick<RunObservation, 'effects'>,
+): 'equal-copy' | 'allowed' | undefined {
+  if (typeof deviation === 'string') return sink.allowed.includes(deviation) ? 'allowed' : undefined
+  invariant(deviation.effects.length > deviation.expected, 'a repeat has more side effects than are expected')
+  const isCopy = sink.delivery === 'at-least-once' && whyNotCopies(deviation, sink, run) === undefined
+  return isCopy ? 'equal-copy' : acceptanceOf('handled-twice', sink, run)
+}
