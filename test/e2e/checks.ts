@@ -23,6 +23,7 @@ export const CHECKS: Readonly<Record<string, string>> = {
   languages: 'test/e2e/languages/check-languages.ts',
   pins: 'test/e2e/pins/check-pins.ts',
   state: 'test/e2e/state/check-state.ts',
+  combinations: 'test/e2e/combinations/check-combinations.ts',
   services: 'scripts/check-services.mjs',
 }
 
