@@ -277,8 +277,8 @@ function vanished(story: Story, scan: Scan, send: SendRecord) {
     },
     steps: story.ordered(
       ...story.sending(send),
-      story.read(send.seenAt, key, send.seenOffset, send.value),
-      ...story.faultsBetween(send.seenAt, scan.timeline.length, 2),
+      story.committedRead(send),
+      ...story.faultsBetween(send.committedRead.at, scan.timeline.length, 2),
       story.step(
         last === -1 ? scan.timeline.length - 1 : last,
         `The final read covers all of ${show(key)} and finds ` +

@@ -34,7 +34,7 @@ export function findPollOrder(scan: Scan, story: Story, context: CheckContext, f
     while (skipped !== undefined && context.isHidden?.(partition.key, skipped) === true)
       skipped = partition.firstReadBetween(skipped, to)
     if (skipped !== undefined)
-      addSkip({ gap: polls.moveOf(from, to, passage, isFirst), skipped, partition }, story, requires, found)
+      addSkip({ gap: polls.moveOf(from, to, passage, isFirst), skipped, partition }, scan, story, requires, found)
   })
 }
 
@@ -60,6 +60,7 @@ interface Skip {
 
 function addSkip(
   { gap, skipped, partition }: Skip,
+  scan: Scan,
   story: Story,
   requires: readonly GuaranteeId[] | undefined,
   found: FindingCollector,
@@ -67,7 +68,9 @@ function addSkip(
   found.add(
     gap.internal ? 'int-poll-skip' : 'poll-skip',
     () => {
-      const slot = partition.first(partition.find(skipped))
+      const first = partition.first(partition.find(skipped))
+      const committed = scan.sendOf(first.value, gap.key)?.committedRead
+      const slot = committed?.offset === skipped ? { ...first, at: committed.at } : first
       // The reader itself had got the record, in an operation that failed.
       const isOwn = slot.at >= gap.fromAt && slot.at < gap.at && story.who(slot.at) === story.who(gap.at)
       return {

@@ -83,7 +83,7 @@ function addConflict(
           ...story.sending(send),
           story.step(send.completed, `Record ${value} was stored at offset ${offset} of ${show(key)}.`),
           ...other.steps,
-          story.read(proof.seenAt, proof.key!, proof.seenOffset, proof.value),
+          story.committedRead(proof),
         ),
         contradiction:
           `Record ${value} lies at offset ${offset} of ${show(key)}, because it got this offset, and a reader got ` +

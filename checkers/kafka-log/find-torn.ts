@@ -94,7 +94,8 @@ function mustBeThere(scan: Scan, context: CheckContext, send: number): boolean {
 function torn(scan: Scan, story: Story, there: readonly SendRecord[], missing: readonly SendRecord[]) {
   const [one, other] = [there[0]!, missing[0]!]
   const last = scan.partitions.get(other.key ?? other.target)?.drainHighestAt ?? -1
-  const [readAt, readOffset] = one.drainAt === -1 ? [one.seenAt, one.seenOffset] : [one.drainAt, one.drainOffset]
+  const { at: readAt, offset: readOffset } =
+    one.drainAt === -1 ? one.committedRead : { at: one.drainAt, offset: one.drainOffset }
   return {
     title:
       `A transaction is incomplete: record ${show(one.value)} is in ${one.key}, but record ${show(other.value)} is ` +

@@ -265,19 +265,20 @@ function duplicate(story: Story, send: SendRecord, places: readonly (readonly [n
 
 function abortedRead(story: Story, send: SendRecord) {
   const key = send.key!
+  const { offset } = send.committedRead
   return {
     title: `Record ${show(send.value)} was read from ${show(key)} although its send had failed.`,
     evidence: {
       value: send.value,
-      offsets: [send.seenOffset],
+      offsets: [offset],
       producer: send.producer,
       error: story.error(send.completed),
     },
-    steps: story.ordered(...story.sending(send), story.read(send.seenAt, key, send.seenOffset, send.value)),
+    steps: story.ordered(...story.sending(send), story.committedRead(send)),
     contradiction:
       `Record ${show(send.value)} is not in ${show(key)}, because its send failed; however, a reader got it at ` +
-      `offset ${send.seenOffset}.`,
+      `offset ${offset}.`,
     key,
-    offset: send.seenOffset,
+    offset,
   }
 }

@@ -344,7 +344,7 @@ export class Scan {
       if (writer === polling) transactions.ownRead(polling, send)
       if (sends.outcomes[send] === OPEN && !isUncommitted && !this.committedAt.has(writer))
         this.committedAt.set(writer, at)
-      sends.flags[send]! |= flags
+      sends.addReadFlags(send, flags, offset, at)
       if (sends.seenAt[send] === NONE) {
         sends.seenOffsets.set(send, offset)
         sends.seenAt[send] = at

@@ -71,6 +71,8 @@ export class SendTable {
   flags = new Uint8Array(FIRST_CAPACITY)
   /** By send: reads at other offsets than in `seenOffsets`. They show copies of the record. */
   readonly elsewhere = new Map<number, SeenAt[]>()
+  /** By send: its `committedRead`, if that is not its first read. */
+  readonly committedReads = new Map<number, SendRecord['committedRead']>()
   /** A value that was sent twice to one partition: the history cannot be checked. */
   repeated: Json | undefined = undefined
   readonly names: NameTable
@@ -130,11 +132,20 @@ export class SendTable {
    * same value.
    */
   forgetReads(send: number): void {
+    this.committedReads.delete(send)
     this.keys[send] = this.seenAt[send] = this.drainAt[send] = NONE
     this.seenOffsets.set(send, NONE)
     this.drainOffsets.set(send, NONE)
     this.flags[send]! &= ANSWERED
     this.elsewhere.delete(send)
+  }
+
+  /** Adds the flags of a poll that has returned the record. */
+  addReadFlags(send: number, flags: number, offset: number, at: number): void {
+    const isFirstCommitted = (flags & ~this.flags[send]! & READ_COMMITTED) !== 0
+    this.flags[send]! |= flags
+    if (!isFirstCommitted || this.seenAt[send] === NONE || this.outcomes[send] === ACKNOWLEDGED) return
+    if (this.log.isTransaction(this.transactions[send]!)) this.committedReads.set(send, { offset, at })
   }
 
   /** The offset of the record: as read, otherwise as acknowledged; -1: unknown. */
@@ -221,6 +232,14 @@ export class SendRecord {
   }
   get seenAt(): number {
     return this.table.seenAt[this.number]!
+  }
+  /**
+   * The read that an explanation cites to show that the record was committed. That is the first read, unless that was
+   * read_uncommitted and the transaction has no acknowledgement. Its time decides which events can have caused a
+   * finding.
+   */
+  get committedRead(): Pick<SeenAt, 'at' | 'offset'> {
+    return this.table.committedReads.get(this.number) ?? { at: this.seenAt, offset: this.seenOffset }
   }
   get drainOffset(): number {
     return this.table.drainOffsets.at(this.number)

@@ -72,6 +72,10 @@ export class Story {
     return this.step(position, text, { code: 'read', client })
   }
 
+  committedRead({ committedRead: { at, offset }, key, value }: SendRecord): ExplanationStep {
+    return this.read(at, key!, offset, value)
+  }
+
   /** The first faults that began between two positions, at most `most`. */
   faultsBetween(from: number, to: number, most: number): ExplanationStep[] {
     const steps: ExplanationStep[] = []

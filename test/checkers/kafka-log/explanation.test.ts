@@ -14,6 +14,22 @@ function only(build: (h: HistoryBuilder) => HistoryBuilder, anomaly: string) {
 const texts = (finding: ReturnType<typeof only>): string[] => finding.steps.map(({ text }) => text)
 
 describe('an explanation', () => {
+  it.each(['aborted-read', 'poll-skip'])('of %s cites the read that was not read_uncommitted', anomaly => {
+    const { steps } = only(
+      h =>
+        h
+          .send(1, 'x', 0)
+          .compound(1, 'fail', ['a', 1], ['b', 2])
+          .send(1, 'y', 4)
+          .poll(2, '1:a', { node: 'uncommitted', isolation: 'read_uncommitted' })
+          .poll(3, '0:x')
+          .poll(3, '4:y')
+          .poll(4, '1:a', { node: 'committed' }),
+      anomaly,
+    )
+    expect(steps.flatMap(({ fact }) => (fact?.code === 'read' ? fact.client : []))).toEqual(['committed'])
+  })
+
   it('of a lost record: sent, acknowledged, a fault, and what lies there instead', () => {
     const finding = only(
       h =>
