@@ -53,7 +53,8 @@ type CoordinatorEvidence = {
   'hanging-transaction': Transaction | { transactionalId: string; producerId: number; partitions: string[] }
   'coordinator-state-mismatch': Numbers<'offset' | 'coordinatorEpoch'> &
     ({ topic: string; partition: number; digest: number; other: number } | { transactionalId: string; known: number })
-  'two-owners': Owners & Numbers<'epoch' | 'coordinatorEpoch'>
+  /** `lostAt`: the coordinator has loaded both owners, and its replicas have differed since a loss at this time. */
+  'two-owners': Owners & Numbers<'epoch' | 'coordinatorEpoch'> & Partial<Numbers<'lostAt'>>
   'two-holders': Acquired & { holder: string }
   'decided-record-acquired': Acquired
 }

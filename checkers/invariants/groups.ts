@@ -7,11 +7,16 @@
  * acknowledged the revocation. In the classic protocol the group leader's assignment names each partition once in a
  * generation. A fenced member that continues for a while is no fault of the coordinator; the `groups` checker checks
  * the commits of such a member from the histories of clients.
+ *
+ * A coordinator that lacks the record of an owner assigns its partitions again, and a successor that has both records
+ * loads two owners (ConsumerGroup#addPartitionEpochs). This is permitted only for the state that a coordinator loads,
+ * and only if the configuration has permitted the loss that made the replicas differ (`LossesAfterCompaction`).
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
+import { LossesAfterCompaction } from './losses-after-compaction.ts'
 import type { ObservedStep } from './partition-shadow.ts'
 
 interface Replayed {
@@ -100,6 +105,7 @@ interface AcknowledgedTransaction {
 
 interface Owned {
   readonly memberId: string
+  readonly partitions: readonly string[]
   readonly moment: ObservedStep
 }
 
@@ -107,11 +113,22 @@ interface Owners {
   coordinatorEpoch: number
   /** Generation of the classic protocol; 0 with KIP-848. */
   generation: number
-  readonly byPartition: Map<string, Owned>
+  readonly byMember: Map<string, Owned>
 }
 
 export class SingleOwner extends InvariantMonitor {
-  override readonly kinds = ['group-state', 'member-assigned', 'topic-created'] as const
+  override readonly kinds = [
+    'group-state',
+    'member-assigned',
+    'topic-created',
+    'coordinator-loaded',
+    'log-cleaned',
+    'log-truncate',
+    'became-leader',
+  ] as const
+  private readonly losses = new LossesAfterCompaction(this.cluster)
+  /** By node. A coordinator reports the assignments that it has loaded at this same time. */
+  private readonly loadedAt = new Map<string, number>()
   private readonly groups = new Map<string, Owners>()
   /** By topic id. */
   private readonly topicNames = new Map<string, string>()
@@ -127,6 +144,8 @@ export class SingleOwner extends InvariantMonitor {
     if (event.kind === 'group-state' && event.to === 'CompletingRebalance') this.groups.delete(event.groupId)
     else if (event.kind === 'member-assigned') this.checkAssignment(event, node, time)
     else if (event.kind === 'topic-created') this.topicNames.set(event.topicId, event.topic)
+    else if (event.kind === 'coordinator-loaded') this.loadedAt.set(node, time)
+    else if (event.kind !== 'group-state') this.losses.observe(event, node)
   }
 
   /** Turns the `topicId-index` of a KIP-848 group into `topic-index`. Both a topic and its id may contain `-`. */
@@ -143,25 +162,40 @@ export class SingleOwner extends InvariantMonitor {
     // The event comes from a deposed coordinator that does not know its successor yet.
     if (owners !== undefined && coordinatorEpoch < owners.coordinatorEpoch) return
     if (owners === undefined || owners.coordinatorEpoch !== coordinatorEpoch || owners.generation !== generation) {
-      owners = { coordinatorEpoch, generation, byPartition: new Map() }
+      owners = { coordinatorEpoch, generation, byMember: new Map() }
       this.groups.set(groupId, owners)
     }
-    for (const [partition, owner] of owners.byPartition)
-      if (owner.memberId === memberId) owners.byPartition.delete(partition)
+    const held = owners.byMember.get(memberId)?.partitions ?? []
+    owners.byMember.delete(memberId)
     const named = (list: readonly string[]): string => list.map(one => this.nameOf(one)).join(' ')
     const text =
       `${node} assigns [${named(partitions)}] to member ${memberId} of group ` +
       `${groupId}${releasing.length > 0 ? `, to revoke [${named(releasing)}]` : ''} in epoch ${epoch}.`
-    for (const partition of [...partitions, ...releasing]) {
-      const owner = owners.byPartition.get(partition)
-      if (owner === undefined) owners.byPartition.set(partition, { memberId, moment: this.cluster.moment(text) })
-      else if (this.isNew(undefined, node, `${groupId} ${partition}`)) {
+    const owned = [...partitions, ...releasing]
+    const others = [...owners.byMember.values()]
+    const own = { memberId, partitions: owned, moment: this.cluster.moment(text) }
+    if (owned.length > 0) owners.byMember.set(memberId, own)
+    const loss = this.loadedAt.get(node) === time ? this.losses.of(groupId) : undefined
+    for (const [index, partition] of owned.entries()) {
+      // A partition that the member keeps was checked when it got it.
+      const rivals = owned.indexOf(partition) < index ? [own] : held.includes(partition) ? [] : others
+      const owner = rivals.find(other => other.partitions.includes(partition))
+      if (owner !== undefined && this.isNew(undefined, node, `${groupId} ${partition} ${loss === undefined}`)) {
         const name = this.nameOf(partition)
         const members = [owner.memberId, memberId]
         this.report('two-owners', undefined, node, time, {
           title: `Group ${groupId} assigns ${name} to ${memberId}, although ${owner.memberId} still owns it.`,
-          evidence: { groupId, partition: name, members, epoch, protocol, coordinatorEpoch },
-          before: [owner.moment],
+          evidence: {
+            groupId,
+            partition: name,
+            members,
+            epoch,
+            protocol,
+            coordinatorEpoch,
+            ...(loss && { lostAt: loss.time }),
+          },
+          before: [loss, owner.moment],
+          ...(loss && { requires: ['read-stays'] }),
           event: text,
           contradiction:
             `${name} belongs only to ${owner.memberId}, because ${owner.memberId} has not revoked it yet; ` +

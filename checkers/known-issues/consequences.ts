@@ -13,6 +13,7 @@ import {
   onFencing,
   onForgottenBatch,
   onLastingState,
+  onLossAfterCompaction,
   onLostRecords,
   onOpenTransaction,
   onRecords,
@@ -313,5 +314,8 @@ export function losesCommitted({ anomalies }: Harm): boolean {
 export function harmsOf({ issue, coordinatorTopic, alsoCauses = [], onlyCauses }: Mechanism): readonly Harm[] {
   if (onlyCauses !== undefined) return onlyCauses
   if (coordinatorTopic === undefined) return [...CONSEQUENCES[issue], ...alsoCauses]
-  return [harm(onDamage, LOSS_OF_COORDINATOR_STATE.get(coordinatorTopic) ?? [])]
+  return [
+    harm(onDamage, LOSS_OF_COORDINATOR_STATE.get(coordinatorTopic) ?? []),
+    harm(onLossAfterCompaction, ['two-owners']),
+  ]
 }

@@ -39,6 +39,10 @@ export const onReplicaState: Dependence = (finding, mechanism) => {
   return broker === mechanism.node
 }
 
+/** The monitor has traced the finding to a loss in the offsets topic that did not precede the mechanism. */
+export const onLossAfterCompaction: Dependence = (finding, { coordinatorTopic, since }) =>
+  coordinatorTopic === '__consumer_offsets' && Number(evidenceOf(finding).lostAt ?? -1) >= since
+
 /** The client of the finding gave up a batch between its two uses of a sequence number. */
 export const onAbandonedBatch: Dependence = (finding, { node, time }) =>
   evidenceOf(finding).node === node && time >= startOf(finding)

@@ -1,0 +1,48 @@
+/**
+ * Finds the groups about which the replicas of the offsets topic may disagree although their logs have the same
+ * batches.
+ *
+ * 1. A cleaner removes a record, because a later committed record has the same key.
+ * 2. An unclean election loses the later record.
+ * 3. The replica that was cleaned now has no value for the key, while the others still have the earlier one.
+ *
+ * Kafka never repairs this, because a follower only fetches from the end of its log (UnifiedLog#truncateTo).
+ */
+import { partitionName } from '../../src/base/partition-name.ts'
+import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { ClusterShadow } from './cluster-shadow.ts'
+import type { ObservedStep } from './partition-shadow.ts'
+
+type Removed = ObservationOf<'log-cleaned'>['removed']
+
+export class LossesAfterCompaction {
+  /** By partition. A follower may have copied a cleaned log, so it does not matter which replica has removed them. */
+  private readonly removed = new Map<number, Removed>()
+  private readonly losses: { readonly records: Removed; readonly step: ObservedStep }[] = []
+  private readonly cluster: ClusterShadow
+
+  constructor(cluster: ClusterShadow) {
+    this.cluster = cluster
+  }
+
+  observe(event: ObservationOf<'log-cleaned' | 'log-truncate' | 'became-leader'>, node: string): void {
+    const { topic, partition } = event
+    if (topic !== '__consumer_offsets') return
+    const removed = this.removed.get(partition) ?? []
+    if (event.kind === 'log-cleaned') return void this.removed.set(partition, [...removed, ...event.removed])
+    // A follower loses only what it had. A leader also loses what it has not fetched.
+    const [from, to] =
+      event.kind === 'log-truncate' ? [event.endOffset, event.previousEnd] : [event.logEndOffset, Infinity]
+    const records = removed.filter(({ offset, newer }) => offset < from && from <= newer && newer < to)
+    if (records.length === 0) return
+    const text =
+      `${node} continues ${partitionName(topic, partition)} at offset ${from}, so later records are lost. ` +
+      'Compaction has already removed the earlier values of their keys from some replicas.'
+    this.losses.push({ records, step: this.cluster.moment(text) })
+  }
+
+  /** The first such loss of a record of the group. The key of each of its records contains its id. */
+  of(groupId: string): ObservedStep | undefined {
+    return this.losses.find(({ records }) => records.some(({ key }) => key.includes(groupId)))?.step
+  }
+}
