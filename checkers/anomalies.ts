@@ -91,7 +91,7 @@ export function statusOf(
   const anomaly = byId.get(id)
   invariant(anomaly !== undefined, `the catalogue in checkers/anomalies.ts must list the anomaly ${id}`)
   const forbidding = requires ?? anomaly.forbiddenBy
-  if (forbidding === 'never') return { status: 'allowed', guarantee: null }
+  if (forbidding === 'never' || set.allowedByFixes?.includes(id) === true) return { status: 'allowed', guarantee: null }
   const missing = forbidding.find(one => !set.owed.has(one))
   return missing === undefined
     ? { status: 'bad', guarantee: forbidding[0] ?? null }

@@ -50,6 +50,8 @@ export interface GuaranteeSet {
   readonly config: GuaranteeConfig
   /** Ids of the guarantees that hold for this configuration and fault budget. */
   readonly owed: ReadonlySet<GuaranteeId>
+  /** Anomalies that Kafka rules out, but a fix of a known issue in this run does not. */
+  readonly allowedByFixes?: readonly string[]
 }
 
 export interface Guarantee {
@@ -135,6 +137,20 @@ export function guaranteesFor(config: GuaranteeConfig): GuaranteeSet {
   // the partition a leader again.
   if ((config.heals ?? true) && metadata && (withinBudget || config.uncleanLeaderElection)) owed.add('liveness')
   return { config, owed }
+}
+
+/** The result follows `set`, because the guarantees of `trial serve` change during a run. */
+export function withAllowedByFixes(set: GuaranteeSet, allowedByFixes: readonly string[]): GuaranteeSet {
+  if (allowedByFixes.length === 0) return set
+  return {
+    allowedByFixes,
+    get config() {
+      return set.config
+    },
+    get owed() {
+      return set.owed
+    },
+  }
 }
 
 /**

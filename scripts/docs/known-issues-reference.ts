@@ -3,6 +3,7 @@ import { SCENES } from '../../test/real-kafka/index.ts'
 import { markdownTable } from '../../src/cli/table.ts'
 import { KNOWN_ISSUES, type KnownIssue } from '../../src/config/known-issues/known-issues.ts'
 import { describeEvidence, resultOn, TRIED_RELEASES } from '../../src/config/known-issues/evidence.ts'
+import { describeFixCost } from '../../src/config/known-issues/fix-costs.ts'
 import { byNeeds, kindOfIssue, needsOfIssue } from '../../src/config/known-issues/issue-needs.ts'
 import type { KindOfNeeds } from '../../src/config/needs.ts'
 import { describeUpstream, upstreamStatus } from '../../src/config/known-issues/upstream.ts'
@@ -59,6 +60,7 @@ function knownIssue(issue: KnownIssue): string {
     ...(kindOfIssue(id) === undefined ? [] : [`- **Needs:** it ${needsOfIssue(id)}.`]),
     ...(notes === undefined ? [] : [`- **Notes:** ${notes}`]),
     ...(inZooKeeperMode === undefined ? [] : [`- **ZooKeeper mode:** ${inZooKeeperMode}`]),
+    ...describeFixCost(id).map(cost => `- **Fix:** ${cost}`),
     `- **Source:** ${[cite(name, link), ...methods.map(code)].join(', ')}`,
     `- **Real Kafka:** ${describeEvidence(id, SCENES)}`,
     `- **Upstream:** ${describeUpstream(issue.upstream, cite)}`,

@@ -4,7 +4,7 @@
  */
 import { type SelectedCheckers, selectCheckers } from '../../checkers/index.ts'
 import type { ClientKind } from '../../checkers/clients/client-rules.ts'
-import type { GuaranteeSet } from '../../checkers/guarantees.ts'
+import { type GuaranteeSet, withAllowedByFixes } from '../../checkers/guarantees.ts'
 import { Invariants } from '../../checkers/invariants/invariants.ts'
 import type { Setting } from '../../checkers/invariants/rules/watch.ts'
 import { LostMarkers } from '../../checkers/liveness/lost-markers.ts'
@@ -18,6 +18,7 @@ import type { World, WorldOptions } from '../backend/simulated/world.ts'
 import { Future } from '../base/task.ts'
 import type { Micros } from '../base/time.ts'
 import { controllersOf, DEFAULT_SERVER_CONFIG } from '../config/cluster.ts'
+import { anomaliesAllowedBy } from '../config/known-issues/fix-costs.ts'
 import type { TopicSpec } from '../config/workload.ts'
 import type { Observation, Observer } from '../sim-api/observation.ts'
 import { HistoryRecorder } from '../history/history-recorder.ts'
@@ -132,7 +133,9 @@ export class RunningTrial {
     this.recorder = new HistoryRecorder(() => this.simulation.now, this.backend.hasRealClients)
     this.view = new ObservedCluster(plan.cluster.servers)
     this.driver = this.backend.driverFor(this)
-    this.guarantees = this.driver.guarantees
+    const lateFixes = options.lateFixes ?? (plan.lateFixes && new LateFixes(plan.lateFixes))
+    const allowedByFixes = anomaliesAllowedBy([...plan.mends, ...(lateFixes?.fixes ?? []).map(({ id }) => id)])
+    this.guarantees = withAllowedByFixes(this.driver.guarantees, allowedByFixes)
     this.checkers = selectCheckers(options.checkers ?? ['all'])
     this.invariants = this.createInvariants(options)
     this.recreated = recreatedTopics(plan.operations)
@@ -159,7 +162,7 @@ export class RunningTrial {
         ...(options.progress === undefined ? [] : [options.progress]),
       ],
       ...(options.trace === undefined ? {} : { trace: options.trace }),
-      lateFixes: options.lateFixes ?? (plan.lateFixes && new LateFixes(plan.lateFixes)),
+      lateFixes,
       ...(options.flip === undefined ? {} : { flip: options.flip }),
     })
     this.world.observeFault = (phase, id, fault, text, recorded): void => {

@@ -55,3 +55,11 @@ it('shows KAFKA-19954 to clients alone, and nothing without it', LONG, () => {
 variants.each([2, 3, 4])('trial %s under faults is valid', index => {
   expect(runPlan(planOf(index), shareQueue).findings.filter(({ status }) => status === 'bad')).toEqual([])
 })
+
+it('does not demand the delivery limit when attribution switches on the fix that gives it up', LONG, () => {
+  const { plan } = readPlanFile('test/corpus/fix-lifts-delivery-limit.trial.json')
+  const lateFixes = [{ id: 'lost-deliveries-count', since: 0 }] as const
+  const { verdict, findings } = runPlan({ ...plan, mends: [], lateFixes }, shareQueue)
+  expect(verdict).toBe('valid')
+  expect(findings.find(({ anomaly }) => anomaly === 'too-many-deliveries')).toMatchObject({ status: 'allowed' })
+})

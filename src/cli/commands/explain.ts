@@ -14,6 +14,7 @@ import { DEFAULT_OUT } from '../../replay/run-store/write-artifacts.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { DEFECTS } from '../../config/defects.ts'
 import { describeEvidence } from '../../config/known-issues/evidence.ts'
+import { describeFixCost } from '../../config/known-issues/fix-costs.ts'
 import { SCENE_TEXTS } from '../../config/known-issues/generated/scene-texts.ts'
 import { needsOfIssue } from '../../config/known-issues/issue-needs.ts'
 import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
@@ -167,6 +168,7 @@ function explainKnownIssue(name: string): string[] | undefined {
       '',
       issue.link,
       `Switch it off: ${trialCommand('run', ...modeFlags(issue), '--fix', issue.id)}`,
+      ...describeFixCost(issue.id),
     ]
   )
 }

@@ -10,7 +10,7 @@ import type { TrialResult } from '../trial-result.ts'
 
 /** Serves one trial. Further runs that its checks need get the same fixes. */
 export class LateFixes {
-  private readonly fixes: readonly LateFix[]
+  readonly fixes: readonly LateFix[]
   /** The number of events before the last of the fixes was first found switched on. */
   private eventsBefore = Number.POSITIVE_INFINITY
   private runs = 0

@@ -194,7 +194,23 @@ const CORRECTIONS: Corrections = {
       rule: 'the topics of a foreign-key join in Kafka Streams are internal, so they are neither fed nor results',
     })),
   ],
-  c31f6158: [],
+  c31f6158: [
+    {
+      anomaly: 'two-owners',
+      rule: 'a coordinator may load two owners after the compacted offsets topic has lost committed records',
+    },
+    ...['aborted-read', 'poll-skip', 'int-poll-skip'].map(anomaly => ({
+      anomaly,
+      concerns: ({ clients }: Plan) => clients.some(isTransactional),
+      rule: 'a known issue can explain the read of an aborted record that a read_uncommitted consumer had got earlier',
+    })),
+    {
+      anomaly: 'too-many-deliveries',
+      concerns: ({ mends, lateFixes = [] }) =>
+        [...mends, ...lateFixes.map(({ id }) => id)].includes('lost-deliveries-count'),
+      rule: 'the fix of lost-deliveries-count gives up the delivery limit for records that no member has released',
+    },
+  ],
 }
 
 /**
