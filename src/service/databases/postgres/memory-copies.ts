@@ -69,7 +69,8 @@ export class MemoryCopy implements Copy {
 
 export function carry(from: Memory, to: Memory, ranges: readonly Range[]): void {
   if (from === to) return
-  for (const [at, length] of ranges) new Uint8Array(to.buffer, at, length).set(new Uint8Array(from.buffer, at, length))
+  const [source, target] = [from.buffer, new Uint8Array(to.buffer)]
+  for (const [at, length] of ranges) target.set(new Uint8Array(source, at, length), at)
 }
 
 /** Returns the gaps between the sorted `ranges`, from address `from` to `end`. */

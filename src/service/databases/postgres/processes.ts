@@ -246,6 +246,7 @@ export class Processes {
 
   /** Puts shared memory and files in place, for this process. */
   placeShared(process: PostgresProcess, { memory, files }: SharedState): void {
+    this.shared.lockEntries.reset(process.memory)
     memory.restore(process.memory)
     this.current = process
     const moveStreams = this.files.restore(files)
@@ -282,6 +283,7 @@ export class Processes {
     // Read the current process first. The other order costs two more swaps if both processes share an engine.
     const used = this.shared.used(this.current)
     const [from, to] = [this.current.memory, process.memory]
+    if (from !== to) this.shared.lockEntries.reset(to)
     carry(from, to, used)
     this.current = process
     return from === to ? undefined : from

@@ -7,6 +7,7 @@ import { others, type Range } from './memory-copies.ts'
 import type { PostgresProcess } from './process.ts'
 import { queryMessage } from './protocol.ts'
 import { rowsOf } from './rows.ts'
+import { UnusedEntries } from './unused-entries.ts'
 
 /** The magic numbers at the start of the main segment and of the control segment of dynamic shared memory. */
 const SEGMENT = 679_834_894
@@ -17,16 +18,27 @@ const CONTROL_SIZE = 8_192
 const ITEM_COUNT = 4
 const ITEMS = 12
 const ITEM_SIZE = 24
+/** This count is above 1 while the segment exists. */
+const REFERENCES = 4
 const FIRST_PAGE = 8
 const PAGE_COUNT = 12
 const PAGE_SIZE = 4_096
 /** PostgreSQL's free page manager keeps its lists in the first free pages, so this many more are copied. */
 const MANAGER_PAGES = 16
 
+/** Offsets in a segment of a dynamic shared area. Its `FreePageManager` follows `dsa_segment_header`. */
+const TREE_DEPTH = 44
+const FIRST_FREE_PAGE = 52
+const FREE_PAGES = 56
+/** The first of several free pages begins with this magic number, and then the number of these pages. */
+const FREE_SPAN = 0xea40_20f0
+
+const LOCK_TABLES = ['LOCK hash', 'PROCLOCK hash', 'PREDICATELOCKTARGET hash', 'PREDICATELOCK hash']
+
 /** The names of PostgreSQL's SLRU caches. They take a fifth of shared memory, and most of their pages are empty. */
 const CACHES =
   'transaction commit_timestamp subtransaction multixact_offset multixact_member serializable notify'.split(' ')
-/** An entry of the index of shared memory has a name of this size, and then an address. */
+/** An entry of the index of shared memory has a name of this size, and then an address and a size. */
 const NAME_SIZE = 48
 /** Offsets in `SlruSharedData`, which begins with the number of pages. */
 const CACHE_PAGES = 4
@@ -45,12 +57,12 @@ export class SharedMemory {
   /** Both segments, in the order of their addresses. */
   readonly all: readonly Range[]
   readonly segment: Range
+  readonly lockEntries: UnusedEntries
   private readonly control: Range
   /** The area reserved for dynamic segments, which are allocated from its start. */
   private readonly room: Range
   /** This is a high-water mark, because a freed page may still hold a list of the free page manager. */
   private usedPages = 0
-  /** In the order of their addresses, which lie after `room`. */
   private readonly cachePages: readonly CachePage[]
 
   constructor(process: PostgresProcess) {
@@ -64,14 +76,19 @@ export class SharedMemory {
     const [room] = rowsOf(process.handle(queryMessage(ROOM_FOR_SEGMENTS)))
     invariant(room !== undefined, 'PostgreSQL has no room for dynamic shared memory')
     this.room = [this.segment[0] + Number(room['off']), Number(room['size'])]
-    this.cachePages = CACHES.flatMap(name => this.pagesOf(process, name)).sort((a, b) => a.range[0] - b.range[0])
+    this.cachePages = CACHES.flatMap(name => this.pagesOf(process, name))
+    this.lockEntries = new UnusedEntries(process.memory, LOCK_TABLES.map(name => this.rangeOf(process, name)))
+  }
+
+  private rangeOf(process: PostgresProcess, name: string): Range {
+    const [start, length] = this.segment
+    const entry = Buffer.from(process.memory.buffer, start, length).indexOf(name.padEnd(NAME_SIZE, '\0'))
+    invariant(entry >= 0, `PostgreSQL has no shared memory called ${name}`)
+    return [process.read(start + entry + NAME_SIZE), process.read(start + entry + NAME_SIZE + 4)]
   }
 
   private pagesOf(process: PostgresProcess, cache: string): CachePage[] {
-    const [start, length] = this.segment
-    const entry = Buffer.from(process.memory.buffer, start, length).indexOf(cache.padEnd(NAME_SIZE, '\0'))
-    invariant(entry >= 0, `PostgreSQL has no cache called ${cache}`)
-    const header = process.read(start + entry + NAME_SIZE)
+    const [header] = this.rangeOf(process, cache)
     const [pages, statuses] = [process.read(header + CACHE_PAGES), process.read(header + CACHE_STATUSES)]
     return Array.from({ length: process.read(header) }, (_, slot) => ({
       range: [process.read(pages + 4 * slot), CACHE_PAGE_SIZE],
@@ -82,16 +99,30 @@ export class SharedMemory {
   /** Returns the ranges in use. `process` must hold the current content of shared memory. */
   used(process: PostgresProcess): readonly Range[] {
     const [control] = this.control
+    const [room, size] = this.room
+    const unused = [...this.lockEntries.rangesIn(process.memory)]
     for (let index = process.read(control + ITEM_COUNT) - 1; index >= 0; index--) {
       const item = control + ITEMS + index * ITEM_SIZE
       this.usedPages = Math.max(this.usedPages, process.read(item + FIRST_PAGE) + process.read(item + PAGE_COUNT))
+      if (process.read(item + REFERENCES) > 1)
+        unused.push(...freePagesOf(process, room + process.read(item + FIRST_PAGE) * PAGE_SIZE, process.read(item + PAGE_COUNT)))
     }
     const [start, length] = this.segment
-    const [room, size] = this.room
     const usedEnd = room + Math.min(size, (this.usedPages + MANAGER_PAGES) * PAGE_SIZE)
     // PostgreSQL overwrites the whole of an empty page when it takes the page into use.
     const numbers = new Uint32Array(process.memory.buffer)
     const empty = this.cachePages.filter(({ statusAt }) => numbers[statusAt >>> 2] === EMPTY).map(({ range }) => range)
-    return [...others([[usedEnd, room + size - usedEnd], ...empty], start + length, start), this.control]
+    unused.push([usedEnd, room + size - usedEnd], ...empty)
+    unused.sort((a, b) => a[0] - b[0])
+    return [...others(unused, start + length, start), this.control]
   }
+}
+
+/** Returns the free pages of a segment if they lie side by side. The statistics fill only a small part of theirs. */
+function freePagesOf(process: PostgresProcess, segment: number, pages: number): readonly Range[] {
+  const [first, count] = [process.read(segment + FIRST_FREE_PAGE), process.read(segment + FREE_PAGES)]
+  if (process.read(segment + TREE_DEPTH) !== 0 || count < 2 || first + count > pages) return []
+  const span = segment + first * PAGE_SIZE
+  const isFree = process.read(span) === FREE_SPAN && process.read(span + 4) === count
+  return isFree ? [[span + PAGE_SIZE, (count - 1) * PAGE_SIZE]] : []
 }
