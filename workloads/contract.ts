@@ -234,8 +234,11 @@ export interface InputVariants {
   updates?(): readonly UpdatesCandidate[]
   /** Always the same object for a name. Undefined: the definition has no such variant. */
   workload(name: string | undefined): Workload | undefined
-  /** How the service rejects this input without faults, if it does. */
-  whyDropped?(name: string, runsOf: (workload: Workload) => ControlRuns): Promise<string | undefined>
+  /**
+   * How the service rejects this input without faults, if it does.
+   * @param isBrief decide from a few steps, without the baseline that trials with this input need
+   */
+  whyDropped?(name: string, runsOf: (workload: Workload) => ControlRuns, isBrief: boolean): Promise<string | undefined>
   /**
    * Tells whether a later record of this input can hide the loss of an earlier one. Both baselines must have run.
    * @param single an input in which no two records share an entity

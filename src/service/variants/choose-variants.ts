@@ -63,7 +63,7 @@ export function chooseVariants(input: VariableInput, baseline: RunObservation, g
   const ranked = fields.toSorted((a, b) => b.rank - a.rank)
   const sharing = ranked.map(({ field }): InputVariant => ({ kind: 'shared', field }))
   const shared = usable(sharing, MOST.shared)
-  const early = (ranked[0]?.rank ?? 0) >= RANKS.updated ? 1 : 0
+  const early = (ranked[0]?.rank ?? 0) >= RANKS.sampled ? 1 : 0
   return [
     ...usable([{ kind: 'small-seeds' }]),
     ...shared.slice(0, early),
@@ -107,9 +107,10 @@ const examinedIds = (template: Template, { steps }: RunObservation): readonly nu
 
 /**
  * How promising it is to let records share a field, best first: it is the key that several samples share, it selects a
- * row that is updated, it is the key of its record or of another row, or it is listed in `ids` of the samples.
+ * row that is updated (best if samples share it too), samples share it, it is the key of its record or of another row,
+ * or it is listed in `ids` of the samples.
  */
-const RANKS = { sampledKey: 4, updated: 3, key: 2, declared: 1 }
+const RANKS = { sampledKey: 6, sampledAndUpdated: 5, updated: 4, sampled: 3, key: 2, declared: 1 }
 
 function identifyingFields(template: Template, baseline: RunObservation) {
   const { state, writes } = baseline
@@ -125,7 +126,8 @@ function identifyingFields(template: Template, baseline: RunObservation) {
       const isSampled = sampledSteps(template, field).length > 0
       if (first !== field || !template.canShare(copies, id, isSampled)) return []
       if (isSampled && [...copies.keys()].some(isOfKey)) return { field, rank: RANKS.sampledKey }
-      if (ofUpdates.includes(field)) return { field, rank: RANKS.updated }
+      if (ofUpdates.includes(field)) return { field, rank: isSampled ? RANKS.sampledAndUpdated : RANKS.updated }
+      if (isSampled) return { field, rank: RANKS.sampled }
       if (ofRows.includes(field) || [...copies.keys()].some(isOfKey)) return { field, rank: RANKS.key }
       return template.loaded === undefined ? [] : { field, rank: RANKS.declared }
     })

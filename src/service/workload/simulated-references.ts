@@ -160,13 +160,19 @@ export class SimulatedReferences {
     return (this.shared.baseline = run)
   }
 
+  /** A baseline with few steps, which only shows whether the service accepts its input. */
+  briefBaseline(runs: ControlRuns, steps: number): Promise<RunObservation> {
+    return this.serial(runs, 'baseline', { followsRows: true }, new Map(), steps)
+  }
+
   private async serial(
     runs: ControlRuns,
     input: 'baseline' | 'trial',
     changes: Partial<SerialInput>,
     more: ReadonlyOutside = new Map(),
+    operations = this.operations,
   ): Promise<RunObservation> {
-    const { definition, operations } = this
+    const { definition } = this
     const given = { ...PATIENT, ...changes }
     const lastsUs = Math.max(given.endsAt, given.steps?.at(-1)?.at ?? 0)
     const variant = (input === 'trial' ? 2 : 0) + (given.skipsGeneratedKeys ? 1 : 0)

@@ -47,9 +47,11 @@ export function withVariants(definition: ResolvedService, schemas: TopicSchemas,
       return baseline === undefined || baseline.isStuck ? [] : updatesCandidates(variableInput(definition), baseline)
     },
     workload: name => (name === undefined ? workload : varied(name)?.workload),
-    async whyDropped(name, runsOf) {
+    async whyDropped(name, runsOf, isBrief) {
       const { service, references, workload: own } = varied(name)!
-      return service.whyDropped(schemas, await plain.baseline(runsOf(workload)), () => references.baseline(runsOf(own)))
+      const steps = isBrief ? own.facts!.smallInput : undefined
+      const run = () => (steps ? references.briefBaseline(runsOf(own), steps) : references.baseline(runsOf(own)))
+      return service.whyDropped(schemas, await plain.baseline(runsOf(workload)), run)
     },
     hidesLosses(name, single) {
       const baselineOf = (one: string | undefined) =>

@@ -177,7 +177,8 @@ export class ConditionSchedule {
     // The experiments of the sweep have the cheap conditions.
     const costly = withinBounds.filter(({ conditions }) => !CHEAP.some(name => name in conditions))
     const ofBounds = trialsOf(costly).map(choice => async (): Promise<TrialChoice | undefined> => choice)
-    const racing = [...(await this.mixed()), ...variants.filter(sharesEntities)]
+    // The first experiments already have the mixed input, so a field that it does not share comes before it.
+    const racing = inTurns([variants.filter(sharesEntities), await this.mixed()])
     const early = inTurns([
       racing.map(name => () => this.ofVariant(name, async () => [])),
       variants.map(name => () => this.ofVariant(name, () => this.redelivery(name))),

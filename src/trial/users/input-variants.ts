@@ -11,6 +11,7 @@ import {
   isRejection,
   isUpdates,
   mixedName,
+  NOT_APPLICABLE,
   partsOfVariant,
   type UpdatesCandidate,
   sharesEntities,
@@ -23,21 +24,26 @@ import type { ResolvedConditions } from '../../config/conditions.ts'
 
 type Progress = Pick<RunOptions, 'progress'>
 
-const reasons = new WeakMap<Workload, string | undefined>()
+const ofBaselines = new WeakMap<Workload, string | undefined>()
+const ofBriefRuns = new WeakMap<Workload, string | undefined>()
 
 /** The most promising comes first. It needs no run but the baseline of the input as the definition gives it. */
 export async function variantsOf(workload: Workload, options: Progress = {}): Promise<readonly string[]> {
   return workload.variants?.names?.(await surveyPoints(inVariant(workload, undefined), options)) ?? []
 }
 
-/** Why no trial may have this variant. It runs the variant's baseline, which its trials need anyway. */
-export async function whyDropped(workload: Workload, name: string, options: Progress = {}) {
+/**
+ * Why no trial may have this variant. It runs the variant's baseline, which its trials need anyway.
+ * @param isBrief decide from about a dozen steps, for a variant that may never get a trial
+ */
+export async function whyDropped(workload: Workload, name: string, options: Progress = {}, isBrief = false) {
   const varied = inVariant(workload, name)
+  const reasons = isBrief ? ofBriefRuns : ofBaselines
   if (reasons.has(varied)) return reasons.get(varied)
   const runsOf = (one: Workload) => limitedControlRuns(baselinePlan(one, 1), one, options)
   const reason = await withMaskedErrors(baselinePlan(workload, 1), workload, async () => {
     try {
-      return masked(await workload.variants!.whyDropped!(name, runsOf))
+      return masked(await workload.variants!.whyDropped!(name, runsOf, isBrief))
     } catch (error) {
       if (error instanceof ExceededLimit) return error.message
       throw error
@@ -69,8 +75,8 @@ export function reasonOfError(workload: Workload, name: string, error: unknown):
   return masked(isError(error) ? error.message : String(error))
 }
 
-const whyUnusable = (workload: Workload, name: string, options: Progress): Promise<string | undefined> =>
-  whyDropped(workload, name, options).catch((error: unknown) => reasonOfError(workload, name, error))
+const whyUnusable = (workload: Workload, name: string, options: Progress, isBrief = false): Promise<string | undefined> =>
+  whyDropped(workload, name, options, isBrief).catch((error: unknown) => reasonOfError(workload, name, error))
 
 interface ChosenUpdates {
   /** The variants `updates` to run. They run after all other input, so that a risk hides no failure. */
@@ -81,7 +87,8 @@ interface ChosenUpdates {
   readonly dropped: Readonly<Record<string, string>>
 }
 
-type WhyNot = (name: string) => Promise<string | undefined>
+/** With `isBrief`, the runtime may decide from a shorter run. */
+type WhyNot = (name: string, isBrief?: boolean) => Promise<string | undefined>
 
 /** The inputs that the experiments of a service get. A variant that is undefined is the input of the definition. */
 export interface ExperimentInputs extends ChosenUpdates {
@@ -98,8 +105,8 @@ const inputs = new WeakMap<Workload, ExperimentInputs>()
 export async function experimentInputs(workload: Workload, options: Progress = {}): Promise<ExperimentInputs> {
   if (inputs.has(workload)) return inputs.get(workload)!
   const names = await variantsOf(workload, options)
-  const whyNot: WhyNot = name => whyUnusable(workload, name, options)
-  const { mixed, dropped, inapplicable } = await acceptedMix(names.filter(canBeMixed), whyNot)
+  const whyNot: WhyNot = (name, isBrief) => whyUnusable(workload, name, options, isBrief)
+  const { mixed, dropped, inapplicable } = await acceptedMix(names.filter(canBeMixed), whyNot, workload.facts?.smallInput !== undefined)
   const hasDistinct = names.includes('distinct') && (await whyUnusable(workload, 'distinct', options)) === undefined
   const single = hasDistinct ? 'distinct' : undefined
   const needsSingle = single !== mixed && workload.variants!.hidesLosses!(mixed, single)
@@ -131,21 +138,23 @@ export async function chooseUpdates(
 ): Promise<ChosenUpdates> {
   const { statedUpdates = [] } = workload.facts!.conditions
   const chosen = { updates: [] as string[], unstatedUpdates: [] as string[], dropped: {} as Record<string, string> }
-  const why: WhyNot = async name =>
-    workload.variants?.workload(name) ? whyNot(name) : 'no input that may be varied has an id in this field'
+  const why: WhyNot = async (name, isBrief) =>
+    workload.variants?.workload(name) ? whyNot(name, isBrief) : 'no input that may be varied has an id in this field'
   for (const name of statedUpdates) {
     const reason = await why(name)
     if (reason === undefined) chosen.updates.push(name)
     else chosen.dropped[name] = reason
   }
   for (const { name, shared, isKeyed, isUpsert } of candidates.filter(one => !statedUpdates.includes(one.name))) {
-    const reason = await why(name)
+    // Updates without a key are never sent, and only an upsert makes it likely that the others will be.
+    const early = isKeyed && isUpsert ? undefined : await why(name, true)
+    const reason = early ?? (isKeyed ? await why(name) : undefined)
     if (reason !== undefined) {
       if (!isUpsert && !isRejection(reason)) continue
       const what = isRejection(reason) ? reason : 'the generated updates change no row'
       chosen.dropped[name] = `${what}; to test updates, give two samples with the same value in this field`
     } else if (isKeyed) chosen.updates.push(name)
-    else if ((await why(mixedName([shared]))) !== undefined) chosen.unstatedUpdates.push(name)
+    else if ((await why(mixedName([shared]), true)) !== undefined) chosen.unstatedUpdates.push(name)
   }
   return chosen
 }
@@ -161,25 +170,37 @@ export async function valuesAlone(workload: Workload, options: Progress): Promis
   return values.length === 0 || name === mixed || (await whyUnusable(workload, name, options)) ? [] : [name]
 }
 
-/** Each try costs a baseline, so the parts run one by one only if the service rejects their mix. */
-export async function acceptedMix(names: readonly string[], whyNot: WhyNot) {
+/** Each try costs a run, so the parts run one by one only if the service rejects their mix. */
+export async function acceptedMix(names: readonly string[], whyNot: WhyNot, isBriefCheaper = false) {
   const isShared = (name: string): boolean => name.startsWith('shared:')
   // The steps of an entity share one field. The next field only takes its place if the service rejects it.
   const fits = (name: string, others: readonly string[]): boolean => !isShared(name) || !others.some(isShared)
   const why = (parts: readonly string[]) => whyNot(mixedName(parts))
+  const whyBriefly = async (parts: readonly string[]) => {
+    const reason = await whyNot(mixedName(parts), true)
+    // After a few steps, a sum may still look like a value that each step replaces.
+    return reason === NOT_APPLICABLE.replaced ? why(parts) : reason
+  }
   const dropped: Record<string, string> = {}
   const inapplicable: Record<string, string> = {}
   let parts = names.filter((name, at) => fits(name, names.slice(0, at)))
-  if (parts.length > 0 && (await why(parts)) !== undefined) {
+  const leaveOut = (name: string, reason: string): void => {
+    if (isRejection(reason)) dropped[name] = `in the mixed input, ${reason}`
+    else inapplicable[name] = reason
+  }
+  // Most rejections are due to a shared field, so a brief run tries that before the whole mix gets its baseline.
+  const early = parts.some(isShared) ? await whyBriefly(isBriefCheaper ? parts.filter(isShared) : parts) : undefined
+  if (parts.length > 0 && (early ?? (await why(parts))) !== undefined) {
     parts = []
     for (const name of names) {
       if (!fits(name, parts)) continue
-      const reason = await why([name])
+      const reason = await whyBriefly([name])
       if (reason === undefined) parts.push(name)
-      else if (isRejection(reason)) dropped[name] = `in the mixed input, ${reason}`
-      else inapplicable[name] = reason
+      else leaveOut(name, reason)
     }
     while (parts.length > 1 && (await why(parts)) !== undefined) parts.pop()
+    const reason = parts.length === 1 ? await why(parts) : undefined
+    if (reason !== undefined) leaveOut(parts.pop()!, reason)
   }
   return { mixed: parts.length === 0 ? undefined : mixedName(parts), dropped, inapplicable }
 }
