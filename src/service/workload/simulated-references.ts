@@ -32,7 +32,11 @@ import { withAims } from '../injection/aimed-input.ts'
 import { withFailureResponses } from '../definition/failure-responses.ts'
 import { FIRST_ID } from '../side-effects.ts'
 
-const MAX_RECENT_RUNS = 32
+/** The cache is limited by steps, because the runs that trials share are small, and must outlast many others. */
+const MAX_RECENT_STEPS = 5_000
+/** A run takes about as much memory as this many steps, even if it has none. */
+const STEPS_PER_RUN = 15
+const MIN_RECENT_RUNS = 16
 const MIN_BASELINE_STEPS = 60
 /** A campaign may try many variants to find those that the service accepts, and each changes just one thing. */
 export const SHORT_BASELINE_STEPS = 30
@@ -123,7 +127,8 @@ export class SimulatedReferences {
         const run = recent.get(key) ?? (await serial('trial', changes))
         recent.delete(key)
         recent.set(key, run)
-        if (recent.size > MAX_RECENT_RUNS) recent.delete(recent.keys().next().value!)
+        while (recent.size > MIN_RECENT_RUNS && sizeOf(recent) > MAX_RECENT_STEPS)
+          recent.delete(recent.keys().next().value!)
         return run
       },
       longer: () => observed(runs.again(WAITS_LONG.given(true))),
@@ -181,6 +186,9 @@ export class SimulatedReferences {
     return observeRun(definition, await runs.serial(options, outside))
   }
 }
+
+const sizeOf = (runs: ReadonlyMap<string, RunObservation>): number =>
+  [...runs.values()].reduce((sum, { steps }) => sum + STEPS_PER_RUN + steps.length, 0)
 
 function settingsOf(pace: ReferencePace, baseline: RunObservation, trial: RunObservation): Partial<SerialInput> {
   const { stepUs, hasLateWork } = timingOf(baseline)

@@ -75,7 +75,12 @@ export function reasonOfError(workload: Workload, name: string, error: unknown):
   return masked(isError(error) ? error.message : String(error))
 }
 
-const whyUnusable = (workload: Workload, name: string, options: Progress, isBrief = false): Promise<string | undefined> =>
+const whyUnusable = (
+  workload: Workload,
+  name: string,
+  options: Progress,
+  isBrief = false,
+): Promise<string | undefined> =>
   whyDropped(workload, name, options, isBrief).catch((error: unknown) => reasonOfError(workload, name, error))
 
 interface ChosenUpdates {
@@ -106,7 +111,11 @@ export async function experimentInputs(workload: Workload, options: Progress = {
   if (inputs.has(workload)) return inputs.get(workload)!
   const names = await variantsOf(workload, options)
   const whyNot: WhyNot = (name, isBrief) => whyUnusable(workload, name, options, isBrief)
-  const { mixed, dropped, inapplicable } = await acceptedMix(names.filter(canBeMixed), whyNot, workload.facts?.smallInput !== undefined)
+  const { mixed, dropped, inapplicable } = await acceptedMix(
+    names.filter(canBeMixed),
+    whyNot,
+    workload.facts?.smallInput !== undefined,
+  )
   const hasDistinct = names.includes('distinct') && (await whyUnusable(workload, 'distinct', options)) === undefined
   const single = hasDistinct ? 'distinct' : undefined
   const needsSingle = single !== mixed && workload.variants!.hidesLosses!(mixed, single)

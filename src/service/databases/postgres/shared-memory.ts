@@ -77,7 +77,10 @@ export class SharedMemory {
     invariant(room !== undefined, 'PostgreSQL has no room for dynamic shared memory')
     this.room = [this.segment[0] + Number(room['off']), Number(room['size'])]
     this.cachePages = CACHES.flatMap(name => this.pagesOf(process, name))
-    this.lockEntries = new UnusedEntries(process.memory, LOCK_TABLES.map(name => this.rangeOf(process, name)))
+    this.lockEntries = new UnusedEntries(
+      process.memory,
+      LOCK_TABLES.map(name => this.rangeOf(process, name)),
+    )
   }
 
   private rangeOf(process: PostgresProcess, name: string): Range {
@@ -105,7 +108,9 @@ export class SharedMemory {
       const item = control + ITEMS + index * ITEM_SIZE
       this.usedPages = Math.max(this.usedPages, process.read(item + FIRST_PAGE) + process.read(item + PAGE_COUNT))
       if (process.read(item + REFERENCES) > 1)
-        unused.push(...freePagesOf(process, room + process.read(item + FIRST_PAGE) * PAGE_SIZE, process.read(item + PAGE_COUNT)))
+        unused.push(
+          ...freePagesOf(process, room + process.read(item + FIRST_PAGE) * PAGE_SIZE, process.read(item + PAGE_COUNT)),
+        )
     }
     const [start, length] = this.segment
     const usedEnd = room + Math.min(size, (this.usedPages + MANAGER_PAGES) * PAGE_SIZE)
