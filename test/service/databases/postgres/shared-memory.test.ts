@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { SharedMemory } from '../../../../src/service/databases/postgres/shared-memory.ts'
 import { LONG } from '../../../long.ts'
 import { createDatabase, Sessions } from './sessions.ts'
+import { carry } from '../../../../src/service/databases/postgres/memory-copies.ts'
 
 it('gives the next process all of shared memory, also after it has grown', LONG, async () => {
   const database = await createDatabase('select 1')
@@ -11,6 +12,8 @@ it('gives the next process all of shared memory, also after it has grown', LONG,
   const [first, second] = processes.all
   processes.use(first!)
   const memory = new SharedMemory(first!)
+  // Free pages may still hold what an earlier test has written.
+  carry(first!.memory, second!.memory, memory.all)
   const size = (): number => memory.used(first!).reduce((sum, [, length]) => sum + length, 0)
   const before = size()
   // The table of channels gets a segment of dynamic shared memory.
@@ -32,7 +35,8 @@ it('leaves out only empty pages of the caches, and constants that no statement c
   const before = constants()
   processes.use(first)
   const memory = new SharedMemory(first)
-  expect(memory.used(first).reduce((sum, [, length]) => sum + length, 0)).toBeLessThan(5_500_000)
+  carry(first.memory, second.memory, memory.all)
+  expect(memory.used(first).reduce((sum, [, length]) => sum + length, 0)).toBeLessThan(3_500_000)
   // These statements take pages for notifications, subtransactions and multixacts into use.
   sessions.run(1, 'listen orders')
   sessions.run(1, 'begin isolation level serializable; select * from t for share')
@@ -43,6 +47,23 @@ it('leaves out only empty pages of the caches, and constants that no statement c
   processes.use(second)
   for (const range of memory.all)
     expect(Buffer.from(second.memory.buffer, ...range).equals(Buffer.from(first.memory.buffer, ...range))).toBe(true)
+})
+
+it('has all entries of its lock tables again after a reset', LONG, async () => {
+  const database = await createDatabase('select 1')
+  const lockAll = 'begin; select count(pg_advisory_xact_lock(n)) from generate_series(1, 2000) n'
+  const held = "select count(*)::int as n from pg_locks where locktype = 'advisory' and granted"
+  for (const [holder, waiter] of [
+    [0, 1],
+    [1, 0],
+    [0, 1],
+  ] as const) {
+    const sessions = new Sessions(database)
+    sessions.run(holder, 'begin; select pg_advisory_xact_lock(1000)')
+    expect(sessions.run(waiter, lockAll)).toBe('waits')
+    sessions.run(holder, 'commit')
+    expect(sessions.run(holder, held)).toEqual([{ n: 2000 }])
+  }
 })
 
 it('keeps the files that others create, replace and drop while a statement waits', LONG, async () => {
