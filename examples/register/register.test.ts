@@ -28,12 +28,10 @@ const register = (reads: 'local' | 'through-log') =>
     checkers: [{ name: 'linearizable', model: 'register' }],
   })
 
-const options = { faults: ['partition', 'crash', 'clock'], configuration: 'safe', seeds: 100 } as const
-
 test('reads through the log are linearizable', { timeout: 600_000 }, async () => {
-  await runTrials({ workload: register('through-log'), ...options })
+  await runTrials({ workload: register('through-log') })
 })
 
 test('local reads are stale', { timeout: 600_000 }, async () => {
-  await expect(runTrials({ workload: register('local'), ...options })).rejects.toThrow('FAIL nonlinearizable')
+  await expect(runTrials({ workload: register('local') })).rejects.toThrow('FAIL nonlinearizable')
 })

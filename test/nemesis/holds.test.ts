@@ -8,7 +8,7 @@ import { pointOfName } from '../../src/plan/sweep/scenario.ts'
 
 const SETTING = { instances: [], pointNames: [], sessionMs: 1, replicaLagMs: 1, commitsByTimer: false, outageMs: 1 }
 const chainAt = (fault: ExperimentFault, point: string) =>
-  chainOf(fault, { ...SETTING, ...SERVICE_TIMES, point: pointOfName(point), nth: 1 })
+  chainOf({ fault, point }, { ...SETTING, ...SERVICE_TIMES, point: pointOfName(point), nth: 1 }, [])
 
 it.each([
   ['kill', 'before Produce bills', 'crash'],

@@ -1,4 +1,6 @@
 /** The trial hands generated operations to its clients, and records their outcomes. */
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { defineWorkload, type GeneratorDefinition, OperationFailed } from '../../src/index.ts'
@@ -15,6 +17,7 @@ const define = (more: Partial<GeneratorDefinition>) =>
     generator: id => fc.constant({ f: 'add', value: id }),
     finalOperations: [{ f: 'read' }],
     operations: [12, 12],
+    recoveryMs: 1000,
     client: context => () => context.sleep(300),
     check: () => true,
     ...more,
@@ -112,3 +115,54 @@ it.each([
   { finalOperation: [], finalOperations: undefined },
   { client: () => {} },
 ])('refuses a wrong definition (%#)', more => expect(run(more as never)).rejects.toMatchObject({ code: 'config' }))
+
+it('tells the generator its client, and counts the outcomes of each function', async () => {
+  const { stats, own } = await run({
+    generator: (_, { name, index }) => fc.constant({ f: index === 0 ? 'add' : 'peek', value: name }),
+    client: context => async operation => {
+      if (operation.f !== 'read') expect(operation.value).toBe(context.name)
+      if (operation.f === 'peek') throw new OperationFailed('empty')
+    },
+  })
+  const adds = own.filter(({ f, type, value }) => f === 'add' && type === 'ok' && value === 'n1').length
+  expect(stats).toEqual({
+    add: { ok: adds, fail: 0, info: 0 },
+    peek: { ok: 0, fail: 12 - adds, info: 0 },
+    read: { ok: 3, fail: 0, info: 0 },
+  })
+})
+
+it.each([
+  ['Map', { generator: fc.constant({ f: 'add', value: { prices: new Map([['a', 1]]) } }) }],
+  ['RegExp', { finalOperations: [{ f: 'read', value: [/a/] }] }],
+  ['Set', { client: () => async () => new Set([1]) }],
+  [
+    'OperationFailed',
+    {
+      generator: fc.constant({ f: 'cas', value: [1, 2] }),
+      client: () => async () => false,
+      checkers: [{ name: 'linearizable', model: 'cas-register' }],
+    },
+  ],
+])('names %s when it refuses a value', (name, more) =>
+  expect(run(more as never)).rejects.toMatchObject({ code: 'config', message: expect.stringContaining(name) }),
+)
+
+it('accepts dates, bytes and values with toJSON', async () => {
+  const value = [new Date(5), Buffer.from('a'), new URL('https://example.com/')] as never
+  const { own } = await run({ operations: [1, 1], generator: fc.constant({ f: 'add', value }) })
+  expect(own[0]!.value).toEqual([new Date(5), Buffer.from('a'), 'https://example.com/'])
+})
+
+it('refuses a client that waits for a real socket, and names its line', async ({ onTestFinished }) => {
+  const server = createServer(socket => socket.end()).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  const client = () => async () => void (await once(connect(port, '127.0.0.1').resume(), 'close'))
+  await expect(run({ client })).rejects.toMatchObject({
+    code: 'config',
+    message: expect.stringMatching(/generated-operations\.test\.ts:\d+/),
+    hint: expect.stringContaining('defineService'),
+  })
+})

@@ -3,7 +3,7 @@ import { type Micros, type Millis, msToUs } from '../../base/time.ts'
 import { fitsPoint, type InjectionPoint } from '../../config/injection-point.ts'
 import type { ActionOf, FaultAction, Occurrence, Target } from '../../nemesis/fault.ts'
 import { type Chain, RECEIVER, SENDER } from '../scenarios/services.ts'
-import type { AimedFault } from './experiment.ts'
+import type { AimedFault, Experiment } from './experiment.ts'
 import type { ExperimentFault } from './fault-catalogue.ts'
 import { refusalOf } from './refusals.ts'
 import { without } from '../../base/without.ts'
@@ -22,7 +22,9 @@ const DELAY_MS = 35_000
 /** Longer than a request timeout of most clients, together with their retries. */
 const ISOLATION_MS = 60_000
 /** Each isolation leaves one outcome unknown, which only some of the next operations can show to be mishandled. */
-const ISOLATIONS = { most: 8, withinUs: msToUs(180_000) }
+const ISOLATIONS = { most: 8, withinUs: msToUs(120_000) }
+/** After these shares of that time, the client library may have given up while the user's code still retries. */
+const SHORTER_ISOLATIONS = [1 / 2, 1 / 3, 1 / 4, 1 / 6]
 /** Each step is longer than a usual lease. Steps back come first: a lease from the future would block all clients. */
 const CLOCK_STEPS_MS = [-60_000, 60_000].flatMap(ms => Array<number>(6).fill(ms))
 const WRONG_CLOCK_US = msToUs(3_000)
@@ -187,16 +189,16 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
   },
 
   isolate(aim) {
-    const durationUs = msToUs(aim.outageMs ?? ISOLATION_MS) + (aim.extraRetryUs ?? 0)
-    const cutOff: FaultAction =
+    const longUs = msToUs(aim.outageMs ?? ISOLATION_MS) + (aim.extraRetryUs ?? 0)
+    const cutOff = (durationUs: Micros): readonly FaultAction[] => [
+      { kind: 'drop-message', target: SENDER },
       aim.point.protocol === 'kafka'
         ? { kind: 'partition', shape: 'one', direction: 'both', target: SENDER, durationUs }
-        : { kind: 'clog', from: SENDER, to: RECEIVER, durationUs }
-    const length = Math.min(ISOLATIONS.most, Math.ceil(ISOLATIONS.withinUs / durationUs))
-    return repeated(
-      aim,
-      Array.from({ length }, () => [{ kind: 'drop-message', target: SENDER }, cutOff]),
-    )
+        : { kind: 'clog', from: SENDER, to: RECEIVER, durationUs },
+    ]
+    const length = Math.min(ISOLATIONS.most, Math.ceil(ISOLATIONS.withinUs / longUs))
+    const shares = [...Array<number>(length).fill(1), ...SHORTER_ISOLATIONS]
+    return repeated(aim, shares.map(share => cutOff(Math.ceil(share * longUs))))
   },
 
   'skew-clock': aim =>
@@ -225,5 +227,7 @@ function endedAt(point: InjectionPoint, chain: Chain, aim: Aim): Chain {
   ]
 }
 
-export const chainOf = (fault: ExperimentFault, aim: Aim): Chain =>
-  aim.until === undefined ? CHAINS[fault](aim) : endedAt(aim.until, CHAINS[fault](aim), aim)
+export function chainOf({ fault, nth }: AimedFault, aim: Aim, scenario: Experiment): Chain {
+  const chain = CHAINS[fault]({ ...aim, isOnce: nth !== undefined || scenario.length > 1 })
+  return aim.until === undefined ? chain : endedAt(aim.until, chain, aim)
+}

@@ -86,10 +86,7 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
     const { nth = isInBatch ? choices : 1 + below(draw32(aimKey, 'nth'), choices), leaderOf, response } = aimed
     const until = aimed.until !== undefined && { until: pointOf({ point: aimed.until }) }
     const aim = { ...around, point, nth, ...setting.target, ...(leaderOf && { leaderOf }), ...until, response }
-    const isOnce = aimed.nth !== undefined || scenario.length > 1
-    faults.push(
-      ...numberChains([chainOf(aimed.fault, { ...aim, isOnce })], faults.length).map(after(faults.at(-1)?.id)),
-    )
+    faults.push(...numberChains([chainOf(aimed, aim, scenario)], faults.length).map(after(faults.at(-1)?.id)))
   }
   const { stepUs = WAIT_US, idleUs = 0 } = ofWorkload ?? {}
   const waitUs = (scenario.length + Number(restarts)) * stepUs + (restarts ? msToUs(around.sessionMs) : 0) + idleUs

@@ -31,7 +31,7 @@ import { DELAYED_CALLS } from '../dependencies/delayed-calls.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import { brokerErrors } from '../traffic/broker-errors.ts'
 import { followCalls } from './follow-calls.ts'
-import type { Address, ByteTap, ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
+import type { Address, ByteTap, ServiceProcess, ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
 import { noteSqliteRefusals, noteSqliteWrites } from '../databases/written-rows.ts'
 import type { ProcessPoints } from '../injection/process-points.ts'
 import type { Expectations } from '../traffic/expectations.ts'
@@ -116,7 +116,7 @@ function noteUnsupported({ outside }: ClientContext, sentence: string): void {
 }
 
 export function* runService(runtime: ServiceRuntime, context: ClientContext, program: ServiceProgram): Task<void> {
-  const { env, edge, spec, stop, settleUs, outside, logEnds, isBusy, orchestrator } = context
+  const { env, edge, spec, stop, outside, logEnds } = context
   const traffic = ServiceTraffic.of(outside, logEnds, () => env.now(), program.expected)
   const activity = SERVICE_ACTIVITY.of(outside)
   /** Ends the process at a livelock, which would otherwise use minutes of real time until the faults are over. */
@@ -176,6 +176,12 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   program.sqlite?.provide(process, env.disk, outside)
   yield* runProbe({ env, outside, enter: process.enter })
   yield* stop.wait()
+  yield* stopWhenDone(process, context, program, traffic)
+}
+
+function* stopWhenDone(process: ServiceProcess, context: ClientContext, program: ServiceProgram, traffic: ServiceTraffic): Task<void> {
+  const { env, settleUs, outside, isBusy, orchestrator } = context
+  const activity = SERVICE_ACTIVITY.of(outside)
   if (program.endsWithOperations) traffic.finishes()
   const mustGoOn = (): boolean =>
     program.feeders.some(isBusy) || orchestrator.inDeploy.length > 0 || !OPERATION_PROGRESS.in(outside).isDone

@@ -47,6 +47,9 @@ export function* awaitOperations(trial: RunningTrial): Generator<Micros, void, v
     TESTS_RECOVERY.in(outside) &&
     (recoveryObstacle(trial) ?? settings.whyTooEarly) === undefined &&
     !hasUsedRealResources(outside)
-  for (const client of progress.clients) if (client.isWorking) client.phase = 'stuck'
-  if (progress.clients.some(({ phase }) => phase !== 'done')) progress.abandoned.complete()
+  for (const client of progress.clients.filter(({ phase }) => phase !== 'done')) {
+    if (client.isWorking) client.phase = 'stuck'
+    trial.recorder.abandon(client.host, 'the operation never ended')
+    progress.abandoned.complete()
+  }
 }

@@ -162,10 +162,7 @@ export function scriptContext(
       noteClockRead(outside)
       return env.wallClock()
     },
-    record(f, value) {
-      const { ok, fail, info } = recordOperation(context, calls, f, value)
-      return { ok, fail, info }
-    },
+    record: (f, value) => recordOperation(context, calls, f, value),
   }
   CALLS.set(script, calls)
   return script

@@ -129,8 +129,9 @@ export class UserCalls {
    */
   async performGenerated<Op extends object, T>(operation: Op, invoke: (operation: Op) => Promise<T>): Promise<T> {
     this.operationLine = null
+    const onRead = (): void => void (this.operationLine = this.currentLine() ?? this.operationLine)
     // Also without a trace, so that the user's code gets the same object in a trial and in its replay.
-    return await invoke(withWatchedReads(operation, () => void this.currentLine()))
+    return await invoke(withWatchedReads(operation, onRead))
   }
 
   /** Line from which the user's code has made the current call; null: it is not known, or there is no trace. */

@@ -1,0 +1,90 @@
+/** The entry of a service performs generated operations. */
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { defineService, type ServiceOptions } from '../../../src/index.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import type { Plan } from '../../../src/plan/plan.ts'
+import { killOf } from '../../../src/plan/sweep/experiment-faults.ts'
+import { scenarioOf } from '../../../src/plan/sweep/scenario.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
+import { firstBad } from '../../../src/trial/trial-result.ts'
+import { notesOf } from '../../../src/trial/users/notes.ts'
+import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
+import { LONG } from '../../long.ts'
+
+async function run(more: Partial<ServiceOptions>, faults: Plan['faults'] | string = []) {
+  const workload = defineService({
+    name: 'ids',
+    entry: '../programs/operations.mjs',
+    generator: fc.constant({ f: 'generate' }),
+    operations: [10, 10],
+    checkers: [{ name: 'unique-ids' }],
+    ...more,
+  })
+  const scenario = typeof faults === 'string' && { scenario: scenarioOf(faults) }
+  const plan = await planOfSeed('a', { ...DEFAULT_GENERATE_OPTIONS, families: [], ...scenario }, workload)
+  return runTrial(typeof faults === 'string' ? plan : { ...plan, faults }, workload)
+}
+
+const inMode = (MODE: string) => ({ env: { MODE } })
+
+it('gives each process its own modules, and goes on with the next operation after a crash', async () => {
+  const { verdict, stats, history } = await run({ ...inMode('exits'), finalOperations: [{ f: 'generate' }] })
+  expect([verdict, stats]).toEqual(['valid', { generate: { ok: 10, fail: 0, info: 2 } }])
+  const firstIds = history.map(({ value }) => String(value)).filter(id => id.endsWith('/1'))
+  expect(firstIds.sort()).toEqual(['ids-1/0/1', 'ids-1/1/1', 'ids-2/0/1', 'ids-2/1/1'])
+})
+
+it('tells the generator its instance, and takes OperationFailed for a failure', async () => {
+  const { history } = await run({ generator: (_, { index }) => fc.constant({ f: index === 0 ? 'generate' : 'refuse' }) })
+  const failed = history.filter(({ f, type }) => f === 'refuse' && type !== 'invoke')
+  expect(new Set(failed.map(({ node, type }) => `${node} ${type}`))).toEqual(new Set(['client-4 fail']))
+})
+
+it('reports the findings of checkers', async () => {
+  expect(firstBad(await run(inMode('local-ids')))?.historyChecker?.name).toBe('unique-ids')
+})
+
+it('reports a mistake in the code', LONG, async () => {
+  expect(firstBad(await run(inMode('mistake')))?.anomaly).toBe('client-error')
+})
+
+it('reports instances that do not recover', LONG, async () => {
+  const kills = ['client-3', 'client-4'].map((host, id) => ({ id, when: { at: 1_000_000 }, action: killOf({ host }) }))
+  const result = await run({ ...inMode('wedged'), recoveryMs: 2000 }, kills)
+  expect(firstBad(result)).toMatchObject({ anomaly: 'no-progress', evidence: { error: 'closed' } })
+})
+
+it('ends the campaign with the error of a module that never starts', LONG, async () => {
+  const { results } = await run(inMode('no-start'))
+  expect(results.find(({ isHopeless }) => isHopeless)?.reason).toContain('no licence')
+})
+
+it('keeps the default check of feeds, except for the state that operations write', LONG, async () => {
+  const writingTo = (TARGET: string): Partial<ServiceOptions> => ({
+    entry: '../programs/operations-and-feed.mjs',
+    env: { TARGET },
+    feeds: [{ name: 'orders', partitions: 1 }],
+    writes: [...new Set(['copies', TARGET])].map(name => ({ name, partitions: 1 })),
+    records: [6, 6],
+    instances: 1,
+    strict: true,
+  })
+  const [apart, shared] = [await run(writingTo('tickets')), await run(writingTo('copies'))]
+  expect([apart.verdict, apart.stats!['generate']!.ok, shared.verdict]).toEqual(['valid', 10, 'valid'])
+  expect(notesOf(apart.results).filter(({ kind }) => kind === 'sink')).toEqual([])
+  expect(notesOf(shared.results).filter(({ kind }) => kind === 'sink')).toMatchObject([{ sink: 'topic copies' }])
+  expect(firstBad(await run(writingTo('copies'), 'kill before OffsetCommit'))?.anomaly).toBe('handled-twice')
+})
+
+it.each([
+  { checkers: undefined },
+  { checkers: ['linearisable'] },
+  { generator: undefined },
+  { generator: fc.nat() },
+  { entry: undefined, command: ['true'] },
+  { scales: true },
+  { records: [1, 2] },
+  { sinks: {} },
+  inMode('no-function'),
+])('refuses a wrong definition (%#)', more => expect(run(more as never)).rejects.toMatchObject({ code: 'config' }))

@@ -1,0 +1,16 @@
+/** Copies orders to a topic, and performs operations that write to the topic `TARGET`. */
+import { Kafka, logLevel } from 'kafkajs'
+
+export default async function open({ brokers }) {
+  const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING })
+  const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId: 'copier' })]
+  await producer.connect()
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.run({
+    eachMessage: ({ message: { value } }) => producer.send({ topic: 'copies', messages: [{ value }] }),
+  })
+  return async () => {
+    const [{ baseOffset }] = await producer.send({ topic: process.env.TARGET, messages: [{ value: 'ticket' }] })
+    return Number(baseOffset)
+  }
+}
