@@ -38,11 +38,16 @@ it.each([
   [() => performance.now(), ['isolate after Produce log']],
 ])('steps only a wall clock that is read (%#)', async (now, expected) => {
   const { points } = await surveyPoints(writer(now, 2))
-  expect(planSweep(points, { faults: ['isolate', 'skew-clock'], seed: 'a' }).singles.map(experimentText)).toEqual(expected)
+  expect(planSweep(points, { faults: ['isolate', 'skew-clock'], seed: 'a' }).singles.map(experimentText)).toEqual(
+    expected,
+  )
 })
 
 it('isolates a client beyond its own timeout, after its write has taken effect', LONG, async () => {
-  expect(await run('isolate after Produce log', 2)).toMatchObject({ verdict: 'invalid', stats: { append: { info: 1 } } })
+  expect(await run('isolate after Produce log', 2)).toMatchObject({
+    verdict: 'invalid',
+    stats: { append: { info: 1 } },
+  })
 })
 
 it('sets the clock both back and ahead', LONG, async () => {

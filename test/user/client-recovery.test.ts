@@ -37,8 +37,10 @@ const endless = () => new Promise<void>(() => {})
 const finalOperations = [{ f: 'read' }]
 const only =
   (names: readonly string[], behaviour: Behaviour): Behaviour =>
-  async context => (names.includes(context.name) ? behaviour(context) : undefined)
-const openFor = (ms: number, error = new Error('the breaker is open')): Behaviour =>
+  async context =>
+    names.includes(context.name) ? behaviour(context) : undefined
+const openFor =
+  (ms: number, error = new Error('the breaker is open')): Behaviour =>
   async () => {
     if (performance.now() < ms) throw error
   }
@@ -57,7 +59,10 @@ it('reports one client that waits for ever', LONG, async () => {
 })
 
 it('warns of one client that gets only errors, and needs the final reads of all others', LONG, async () => {
-  expect(await run(only(['n2'], closed), { finalOperations })).toMatchObject({ verdict: 'valid', warnings: ['recovery'] })
+  expect(await run(only(['n2'], closed), { finalOperations })).toMatchObject({
+    verdict: 'valid',
+    warnings: ['recovery'],
+  })
   expect(await run(only(['n1', 'n2'], closed), { finalOperations })).toMatchObject({ code: 'final-read-incomplete' })
 })
 

@@ -198,7 +198,10 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
     ]
     const length = Math.min(ISOLATIONS.most, Math.ceil(ISOLATIONS.withinUs / longUs))
     const shares = [...Array<number>(length).fill(1), ...SHORTER_ISOLATIONS]
-    return repeated(aim, shares.map(share => cutOff(Math.ceil(share * longUs))))
+    return repeated(
+      aim,
+      shares.map(share => cutOff(Math.ceil(share * longUs))),
+    )
   },
 
   'skew-clock': aim =>

@@ -179,7 +179,12 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   yield* stopWhenDone(process, context, program, traffic)
 }
 
-function* stopWhenDone(process: ServiceProcess, context: ClientContext, program: ServiceProgram, traffic: ServiceTraffic): Task<void> {
+function* stopWhenDone(
+  process: ServiceProcess,
+  context: ClientContext,
+  program: ServiceProgram,
+  traffic: ServiceTraffic,
+): Task<void> {
   const { env, settleUs, outside, isBusy, orchestrator } = context
   const activity = SERVICE_ACTIVITY.of(outside)
   if (program.endsWithOperations) traffic.finishes()

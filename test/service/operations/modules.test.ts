@@ -36,7 +36,11 @@ it('gives each process its own modules, and goes on with the next operation afte
 })
 
 it('tells the generator its instance, and takes OperationFailed for a failure', async () => {
-  const { history } = await run({ generator: (_, { index }) => fc.constant({ f: index === 0 ? 'generate' : 'refuse' }) })
+  const { history } = await run({
+    generator: (_, { index }) => fc.constant({ f: index === 0 ? 'generate' : 'refuse' }),
+    checkers: [],
+    check: () => true,
+  })
   const failed = history.filter(({ f, type }) => f === 'refuse' && type !== 'invoke')
   expect(new Set(failed.map(({ node, type }) => `${node} ${type}`))).toEqual(new Set(['client-4 fail']))
 })
