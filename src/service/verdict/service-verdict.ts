@@ -1,6 +1,14 @@
 /**
  * Gives the verdict on a finished trial of a service. It combines the user's `check`, the default check, and the checks
- * of API calls, recovery, order and progress.
+ * of API calls, recovery, order and progress. Each folder answers one question, and its main file has an example.
+ *
+ * - ids/check-ids.ts: has each step left its id once in each sink?
+ * - exceptions/id-exceptions.ts: is an id also missing or repeated without faults, or only late?
+ * - state/compare-state.ts: does a run without faults reach the same final state?
+ * - acceptance/sink-accepts.ts: does the definition accept a loss or a repeat?
+ * - order/key-order.ts: have the steps of a key taken effect in their order?
+ * - progress/recovery.ts: does the service go on working and committing after the faults?
+ * - accounting/account-for-steps.ts: what has the trial checked, and is that enough for a verdict?
  */
 import type { CheckContext, CheckResult, Note } from '../../../checkers/contract.ts'
 import type { History } from '../../history/operation.ts'

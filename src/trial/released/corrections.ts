@@ -196,6 +196,19 @@ const CORRECTIONS: Corrections = {
   ],
   c31f6158: [
     {
+      anomaly: 'handled-twice',
+      concerns: ({ workload }) => findWorkload(workload) === undefined,
+      concernsExperiments: true,
+      rule: 'a topic with at-least-once delivery also accepts an equal copy that holds no id',
+    },
+    {
+      anomaly: 'never-handled',
+      concerns: ({ workload }) => findWorkload(workload) === undefined,
+      concernsExperiments: true,
+      rule: 'a record that a filtered feed ignores is not lost because a timer writes during an equal one',
+    },
+
+    {
       anomaly: 'two-owners',
       rule: 'a coordinator may load two owners after the compacted offsets topic has lost committed records',
     },

@@ -92,7 +92,7 @@ export class World {
   }
 
   /** @returns whether the row is new */
-  claim(table: string, key: number): boolean {
+  claim(table: string, key: number | string): boolean {
     if (this.get(table, key) !== undefined) return false
     this.put(table, { key })
     return true
@@ -128,7 +128,7 @@ export class World {
     this.loggedErrors.push({ text, time: ++this.now })
   }
 
-  private wrote(sink: string, content: unknown): void {
+  wrote(sink: string, content: unknown): void {
     const [ids, { transaction }] = [idsIn(JSON.stringify(content)), this]
     const transactionIds = transaction === undefined ? ids : new Set([transaction].flat())
     this.writes.push({ sink, ids, transactionIds, hasChanged: true, time: ++this.now })
@@ -140,6 +140,10 @@ export interface Model extends Partial<ServiceDefinition> {
   readonly isFaultFree?: boolean
   /** Runs at each start. The fault `restart` is one. */
   readonly start?: (world: World) => void
+  /** Runs after the offset of each delivery is committed, and before the next delivery. It gets their number. */
+  readonly timer?: (world: World, count: number) => void
+  /** The feed or route of each step. By default the feeds take turns. */
+  readonly source?: (n: number) => string
   /** Runs after the wait for late work. */
   readonly end?: (world: World, hasWaitedLong: boolean) => void
   /** The value of each record. */
@@ -173,11 +177,14 @@ function observe(model: Model, all: readonly Timed[], variant: number, hasWaited
   const world = new World(variant, model.numbered)
   model.start?.(world)
   const rowHistory = new RowHistory(world.rows)
-  const intervals = all.map((record): StepInterval => {
+  const commits = new Map<number, { committedAt: number }>()
+  const intervals = all.map((record, count): StepInterval => {
     const from = (world.now = Math.max(world.now + 100, record.at))
     if (record.fault === 'restart') model.start?.(world)
     if (record.fault !== 'drop') model.handle(record, world)
     world.transaction = undefined
+    if (model.timer) commits.set(record.n, { committedAt: world.now })
+    model.timer?.(world, count)
     rowHistory.update(world.rows, record.id)
     return { id: record.id, from, until: world.now }
   })
@@ -187,7 +194,7 @@ function observe(model: Model, all: readonly Timed[], variant: number, hasWaited
   const state = [...world.rows, ...world.sent]
   const { writes, errors, now: endedAt } = world
   return {
-    steps: [...new Set(all.map(({ n }) => n))].map(n => stepOf(model, n, intervals)),
+    steps: [...new Set(all.map(({ n }) => n))].map(n => ({ ...stepOf(model, n, intervals), ...commits.get(n) })),
     intervals,
     rowHistory,
     effects: state,
@@ -228,17 +235,19 @@ export const requestOf = (n: number, status: number | undefined): Partial<Observ
 })
 
 function stepOf(
-  { feeds = [], hasRequests, invalid, origin, value: given = '' }: Model,
+  { feeds = [], hasRequests, invalid, origin, source: sourceOf, value: given = '' }: Model,
   n: number,
   intervals: readonly StepInterval[],
 ): ObservedStep {
-  const { name: source = 'orders', checked = true, times = {} } = feeds[n % feeds.length] ?? {}
+  const source = sourceOf?.(n) ?? feeds[n % feeds.length]?.name ?? 'orders'
+  const { checked = true, times = {}, filtered } = feeds.find(({ name }) => name === source) ?? {}
   const value = typeof given === 'string' ? given : given(n)
   return {
     ...origin?.(n),
     id: idOf(n),
     source,
     times,
+    ...(filtered && { mayBeFiltered: true }),
     isAcknowledged: true,
     checks: checked ? 'all' : 'repeats',
     ...((typeof hasRequests === 'function' ? hasRequests(n) : hasRequests)

@@ -1,7 +1,11 @@
 /**
  * Accounts for every step (input record or request) that a trial has sent. Either the step has each of its results
  * once, or an entry of `STEP_EXCEPTIONS` excuses it. Any other step is a finding, or else leaves the trial unknown.
+ *
+ * For example, a trial sends 40 requests. 37 have all results, and are `checked`. Two got a 503, and are `refused`. One
+ * got a 200 and has no row, and is `unexcused`. If no finding names that request, the trial cannot be valid.
  */
+import { invariant } from '../../../base/assert.ts'
 import type { PlaceCounts } from '../../../../checkers/contract.ts'
 import { STEP_EXCEPTIONS, type StepException } from '../../../../checkers/exceptions.ts'
 import { groupBy } from '../../../base/group-by.ts'
@@ -77,6 +81,10 @@ export function accountForSteps(checked: CheckedRun, absences: readonly Absence[
       ...repeats.map(repeat => accountOfRepeat(repeat, checked)),
       ...accountsOfHarmlessRepeats(step),
     ]
+    invariant(
+      accounts.every(one => one === undefined || ORDER.includes(one)),
+      'an exception outside the catalogue must not count as checked',
+    )
     return { ...step, account: ORDER.find(one => accounts.includes(one)) ?? 'checked' }
   })
 }

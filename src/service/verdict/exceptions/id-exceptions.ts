@@ -2,7 +2,13 @@
  * Finds the exceptions to the id check of a trial. A step (input record or request) may seem lost or repeated for a
  * harmless reason: a filter, an overwritten row, a batch, or work that is only late. Runs without faults, or a longer
  * run of the trial, show whether such a reason applies.
+ *
+ * For example, every order of the baseline is in the topic `shipments`, but three orders of a trial are not.
+ * 1. Order 7 is a download, and is missing there in a run without faults too. The topic is `notExpected` for it.
+ * 2. Order 8 arrives when the trial is repeated with a longer wait. It is `late`.
+ * 3. Order 9 arrives only without faults. It gets no exception, so the id check reports it.
  */
+import { invariant } from '../../../base/assert.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import { isRequiredTopic, type ServiceBaseline } from '../../baseline/baseline.ts'
@@ -32,6 +38,7 @@ export async function findExceptions(
   allowed: readonly string[],
 ): Promise<IdExceptions> {
   const { trial } = references
+  invariant(trial.gotInput, 'only a service that got input can be excused for a step')
   const steps = checkIds(trial, { baseline, exceptions: {} }, sinks)
   const lacking = steps.filter(isLacking)
   let exceptions: IdExceptions = {}

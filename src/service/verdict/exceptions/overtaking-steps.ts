@@ -1,6 +1,11 @@
 /**
  * Finds the steps that have lost a result by overtaking an earlier step of their entity, which Kafka permits between
  * partitions. Runs without faults prove it: in the order of each entity, in the other order, and without those steps.
+ *
+ * For example, a member and their device come from two topics, and the trial's row of that member lacks the device.
+ * 1. `inOrder` sends the member first, and has the device. So the entity is a suspect.
+ * 2. `reordered` sends the device first, and lacks it too. So the order explains the loss, and no fault is needed.
+ * 3. `withoutEarly` omits the device. An equal row shows that a write of the device, if any, was overwritten.
  */
 import { isSameSink } from '../../../base/sink-name.ts'
 import { entityOrder, queuesOf } from '../../baseline/commit-order.ts'

@@ -1,7 +1,14 @@
 /**
  * The id check: looks for the id of each step (input record or request) in the sinks of a trial, and decides which
  * steps were lost and which were handled more than once.
+ *
+ * For example, in the baseline every order has one row in `bills` and one call to the bank.
+ * 1. Order 7 has both once. It is `handled`.
+ * 2. Order 8 has only the row. It is `lost`, and `missed` names the bank.
+ * 3. Order 9 has only a record in a dead-letter topic. It is `dead-lettered`.
+ * 4. Order 10 has the call and two rows. It is `handled`, and `repeats` names `bills`.
  */
+import { invariant } from '../../../base/assert.ts'
 import { parseSink } from '../../../base/sink-name.ts'
 import type { ServiceBaseline } from '../../baseline/baseline.ts'
 import { missedTopics } from '../../baseline/intermediate-topics.ts'
@@ -46,6 +53,7 @@ export const isLacking = ({ outcome }: CheckedStep): boolean => outcome === 'los
 const isCall = (sink: string): boolean => parseSink(sink).kind === 'call'
 
 export function checkIds(run: RunObservation, comparison: ServiceComparison, sinks: Sinks): readonly CheckedStep[] {
+  invariant(new Set(run.steps.map(({ id }) => id)).size === run.steps.length, 'each step has an id of its own')
   return locateSteps(run, sinks).map(located => {
     const hasResult = located.results.size > 0 || comparison.exceptions.withoutId?.includes(located.id) === true
     const step = { ...located, hasResult }

@@ -8,7 +8,11 @@
  * the step's key, or output records with equal keys. If the option names no feed, feeds are checked only in trials with
  * the condition `ordered`, which tests the service as if order mattered. Routes that the option omits are always
  * checked, but a reordering there is only a risk: it is reported, and does not change the verdict.
+ *
+ * For example, the records A and B have one key, and A has the lower offset. Calls in the order A, B, A, B pass this
+ * check, since the first calls are in order. B, A fails. So do the upserts A, B, A of one row, which leave A in it.
  */
+import { invariant } from '../../../base/assert.ts'
 import type { ServiceFinding } from '../../service-finding.ts'
 import type { ReorderedWrites } from '../../../../checkers/evidence/of-services.ts'
 import type { AllowedDamage } from '../../../../checkers/exceptions.ts'
@@ -98,6 +102,8 @@ export function checkKeyOrder(
     ...recordSequences(isTried ? { ...definition, ordered: true } : definition, outside),
     ...requestSequences(definition, outside, history),
   ]
+  const isSorted = (steps: Sequence): boolean => steps.slice(1).every((step, at) => steps[at]!.from <= step.from)
+  invariant(sequences.every(isSorted), 'the steps of a key are in the order of the input')
   const { overtaken, pairs } = compareEffects(sequences, outside, subjectIn)
   const stale = overwrittenTables(sequences, outside).flatMap(({ row, stays, gone }): Reordering[] => {
     const newer = gone.findLast(one => precedes(stays.step, one.step))

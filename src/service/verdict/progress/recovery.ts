@@ -2,7 +2,13 @@
  * Decides whether a service has recovered after the faults of a trial. A step (input request or record) that was
  * refused or dead-lettered needs no result, but only if the same instance or partition accepts a later step of that
  * kind. Otherwise a service that refuses everything after a fault would pass.
+ *
+ * For example, an instance loses its database connection, and responds to the last requests of a trial with 503.
+ * 1. These are `lastingRefusals`, so the trial is repeated, and further requests follow until `recoveryMs` is over.
+ * 2. If that instance accepts one of them, as after a circuit breaker has closed, it has recovered.
+ * 3. If it refuses them all, and a run without faults accepts them, that is `no-progress`.
  */
+import { invariant } from '../../../base/assert.ts'
 import type { Note } from '../../../../checkers/contract.ts'
 import { OutsideKey, type ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { groupBy } from '../../../base/group-by.ts'
@@ -212,7 +218,8 @@ export function recoveryVerdict({ refusals, attempts, reference, final, recovery
     return recoveryUnknown(`it accepted no new step of ${required[0]!.kind} at ${required[0]!.place}`)
   const { kind, place, isRequest, refusal = '' } = refused
   // The report and shrinking need a step of the trial itself.
-  const { id } = refusals.find(one => one.kind === kind && one.place === place) ?? refusals[0]!
+  invariant(refusals[0] !== undefined, 'recovery is only checked after a lasting refusal')
+  const { id } = refusals.find(one => one.kind === kind && one.place === place) ?? refusals[0]
   const stall = {
     id,
     waitedMs: recoveryMs,

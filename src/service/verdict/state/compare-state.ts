@@ -2,8 +2,13 @@
  * The state comparison: the final state of a trial's sinks must be one that the service also reaches without faults,
  * when it gets one step (input record or request) at a time. Most trials equal their first reference run. For the
  * others, each stage tries one harmless explanation, and only a difference that none of them explains is reported.
+ *
+ * For example, two partitions have orders for the last seat. The trial gives it to order 8, and the first reference run
+ * to order 7. The stage `tryOrders` sends order 8 first, and gets the trial's state, so the trial is valid. If both
+ * orders have the seat, no stage gets that state, and the row is reported.
  */
-import type { SinkCoverage, StateEvidence } from '../../../../checkers/sinks.ts'
+import { invariant } from '../../../base/assert.ts'
+import type { SinkCoverage } from '../../../../checkers/sinks.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import { areWritesAttributed, commitOrder, oppositeOrders, ordersFor } from '../../baseline/commit-order.ts'
 import { isSumColumn } from '../../baseline/summed-fields.ts'
@@ -12,21 +17,16 @@ import type { RunObservation } from '../../observation/observation.ts'
 import { isStored } from '../../side-effects.ts'
 import { isAllowed, type SinkBehaviour, isAllowedLossOfStep } from '../acceptance/allowed-differences.ts'
 import { type BatchSuspicion, explainBatches } from './batches.ts'
-import type { ShiftedTime, StateResult, EntityException } from '../comparison.ts'
+import type { ShiftedTime, StateResult } from '../comparison.ts'
 import { hasNoId, type RowDifference, rowsOf, signatureOf } from './row-differences.ts'
 import { SinkComparer } from './sink-comparer.ts'
-import { evidenceOf, writersOf, shortTopics } from './state-evidence.ts'
-import { unknownText, whyUncertain, type ComparedRuns } from './state-uncertainty.ts'
+import { writersOf } from './state-evidence.ts'
 import { hasFailed, otherSelections, type TrialReferences } from '../trial-references.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { findMismatches } from './shared-values.ts'
 import { learnPositions } from './stored-positions.ts'
-import { entityExcuses } from './entity-exceptions.ts'
-import { entityLimits } from './entity-limits.ts'
+import { classifyDifferences } from './classify-differences.ts'
 import { unnamedCopies } from './unnamed-copies.ts'
-
-/** The most differences that are reported for one sink. */
-const MAX_REPORTED = 20
 
 interface ComparisonOptions {
   /** If false, differences are reported without the search for a harmless explanation. */
@@ -42,6 +42,8 @@ export async function compareState(
   definition: ResolvedService,
   options: ComparisonOptions,
 ) {
+  const { order, selection } = references
+  invariant(order.length === selection.effective.length, 'a reference run gets each effective step once')
   const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }
   return new StateComparison(references, sinks, definition, runs, options).run(options.confirms)
 }
@@ -102,17 +104,26 @@ class StateComparison {
       this.learn(this.baseline, await this.references.runs.repeatedBaseline())
     for (const { topic } of cachedTopics)
       this.comparer.learnBatches(topic, await this.references.quick(), (await this.references.atOnce())!)
+    // A run with an equal state is proof, whereas leaving out a column or a sink weakens the check. So the stages that
+    // seek such a run come early, and among them the short runs come before the long ones.
     const stages = [
+      // A shared run has another order or other steps, so it cannot be the base of the later stages.
       this.runQuickly,
+      // Stored offsets would differ in every further run, and hide one that is otherwise equal.
       this.followPositions,
+      // Rows of a failed step could be mistaken for a batch, and no order explains a batch.
       this.tryOtherSteps,
       this.tryBatches,
       this.tryOrders,
+      // These two take as long as the trial. Late work may remove the difference, and then no column is given up.
       this.waitLonger,
       this.keepTimes,
+      // These leave out dates and whole sinks. They need the run with the trial's timing and the writers of its rows.
       this.followDates,
       this.watchIdle,
+      // The longer trial may have further writes, which suggest new orders.
       this.tryOrders,
+      // These orders are unlikely. They mainly show what depends on the order, and so makes the verdict unknown.
       this.tryOppositeOrders,
     ]
     let suspects = this.suspects()
@@ -322,40 +333,15 @@ class StateComparison {
     }
   }
 
-  /** Sorts the unexplained differences into findings, warnings, exceptions, and a reason for an unknown verdict. */
   private classify(suspects: Suspects) {
-    const { comparer, sinks, actual: trial, expected: reference } = this
-    const [differences, times]: [StateEvidence[], StateEvidence[]] = [[], []]
-    const excused = new Map<number, EntityException>()
-    const [ofCache] = this.references.cachedTopics.flatMap(one => one.unknown ?? [])
-    let unknown: StateResult['unknown'] = ofCache === undefined ? undefined : { code: 'batch-unknown', text: ofCache }
-    for (const [sink, found] of suspects) {
-      const runs: ComparedRuns = {
-        trial,
-        reference,
-        sinks,
-        selection: this.references.selection,
-        inOtherOrders: [...this.inOtherOrders],
-        withOtherSteps: [...this.withOtherSteps],
-        differences: (one, other) => comparer.differences(sink, one, other),
-      }
-      const [uncertain, excuseOf, isWithinLimits] = [whyUncertain(runs), entityExcuses(runs), entityLimits(runs)]
-      const unexcused = found.filter(difference => {
-        const excuse = excuseOf(difference, uncertain(difference))
-        if (excuse === undefined || !isWithinLimits(difference, excuse.steps)) return true
-        for (const { id } of excuse.steps) excused.set(id, excuse.exception)
-        return false
-      })
-      for (const difference of unexcused.slice(0, MAX_REPORTED)) {
-        const evidence = evidenceOf(sink, difference, this.behaviourOf(sink), runs)
-        const ofBatch = this.batched.get(sink)?.(difference) ? 'batch-unknown' : undefined
-        const code = this.hasFindings ? 'after-finding' : (uncertain(difference) ?? ofBatch)
-        if (this.warnsOfTimes && difference.laterMs !== undefined) times.push(...(code === undefined ? [evidence] : []))
-        else if (code === undefined) differences.push({ ...evidence, ...shortTopics(comparer, runs) })
-        else unknown ??= { code, text: unknownText(code, evidence, sinks) }
-      }
-    }
-    return { differences, times, excused, unknown }
+    const { comparer, sinks, hasFindings, warnsOfTimes, actual: trial, expected: reference } = this
+    const { selection, cachedTopics } = this.references
+    const [inOtherOrders, withOtherSteps] = [[...this.inOtherOrders], [...this.withOtherSteps]]
+    const runs = { trial, reference, sinks, selection, inOtherOrders, withOtherSteps }
+    const all = [...suspects].map(([sink, found]) => {
+      return { sink, found, behaviour: this.behaviourOf(sink), mayBeBatch: this.batched.get(sink) }
+    })
+    return classifyDifferences(all, runs, { comparer, cachedTopics, hasFindings, warnsOfTimes })
   }
 
   private shiftedTimesIn(sink: string): readonly ShiftedTime[] {

@@ -21,6 +21,8 @@ import { ClockTimes } from '../../baseline/clock-times.ts'
 import { textDifferences } from './text-differences.ts'
 import { clockColumns, roundedColumns, timeDifferences, type TimedPair } from './time-differences.ts'
 
+type Compared = readonly [expected: RunObservation, actual: RunObservation, differences: readonly RowDifference[]]
+
 export class SinkComparer {
   private readonly sinks: Sinks
   private readonly runs: { readonly trial: RunObservation; readonly baseline: RunObservation }
@@ -36,6 +38,8 @@ export class SinkComparer {
   /** By sink, the columns with a date that has followed the trial's clock. */
   private readonly dates = new Map<string, readonly string[]>()
   private readonly models = new Map<string, SinkModel>()
+  /** Each stage of the comparison asks for the same differences again. They hold until the sink gets a new model. */
+  private readonly compared = new Map<SinkModel, readonly Compared[]>()
 
   constructor(sinks: Sinks, trial: RunObservation, baseline: RunObservation) {
     this.sinks = sinks
@@ -116,12 +120,20 @@ export class SinkComparer {
 
   differences(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
     if (this.sinks.of(sink).role !== 'result') return []
-    const found = rowDifferences(this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink))
-    return [
-      ...(found.length > 0 ? found : this.missingCopies(sink, expected, actual)),
-      ...this.timed(sink, expected, actual).flatMap(pair => timeDifferences(this.modelOf(sink), pair)),
+    // A new model learns from the rows of all runs that have been read.
+    this.stateOf(expected)
+    const model = this.modelOf(sink)
+    const earlier = this.compared.get(model) ?? []
+    const known = earlier.find(([a, b]) => a === expected && b === actual)
+    if (known !== undefined) return known[2]
+    const ofRows = rowDifferences(this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink))
+    const found = [
+      ...(ofRows.length > 0 ? ofRows : this.missingCopies(sink, expected, actual)),
+      ...this.timed(sink, expected, actual).flatMap(pair => timeDifferences(model, pair)),
       ...this.changedTexts(sink, expected, actual),
     ]
+    this.compared.set(model, [...earlier, [expected, actual, found]])
+    return found
   }
 
   /** Returns the rows whose times are within the tolerance for backoffs, but further apart than the clocks explain. */

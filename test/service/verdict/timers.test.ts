@@ -1,0 +1,60 @@
+/** A write by a timer does not belong to the step during which it happens, and a timer excuses no dropped step. */
+import { describe, expect, it } from 'vitest'
+import { type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
+
+const TWELVE = upTo(12)
+const isView = (n: number): boolean => n % 3 === 2
+const beat = (world: World): void => world.put('workers', { key: 'plans', seen: world.random() })
+const ignoresViews: Handler = ({ id, n }, world) => void (isView(n) || world.put('plans', { key: id }))
+
+const filtered = (handle: Handler): Model => ({
+  handle,
+  strict: true,
+  feeds: [{ name: 'orders', filtered: true }],
+  value: n => JSON.stringify({ id: idOf(n), type: isView(n) ? 'viewed' : 'created' }),
+})
+
+const betweenSteps = (handle: Handler): Model => ({
+  ...filtered(handle),
+  timer: (world, count) => void (count % 5 === 0 && beat(world)),
+})
+
+/** As in a real process that commits rarely, nothing shows that a step was over when the timer wrote. */
+const withinSteps = (handle: Handler): Model =>
+  filtered((record, world) => {
+    handle(record, world)
+    if (world.memory.push(record.n) % 5 === 1) beat(world)
+  })
+
+describe.each([
+  ['between steps', betweenSteps, false],
+  ['only within steps', withinSteps, true],
+])('beside a timer that writes %s', (_, modelOf, needsControl) => {
+  it('an ignored type of record is valid', async () => {
+    const { outcome, exceptions } = await verdictOf(modelOf(ignoresViews), TWELVE)
+    expect([outcome, exceptions.ignored?.[idOf(2)]]).toEqual(['valid', 'filtered'])
+  })
+
+  it(`a run without those records is ${needsControl ? 'needed' : 'saved'}`, async () => {
+    const { paces } = await verdictOf({ ...modelOf(ignoresViews), onIdle() {} }, TWELVE)
+    expect(paces.includes('patient')).toBe(needsControl)
+  })
+
+  it('that type is lost unless the feed is filtered', async () => {
+    expect(await outcomeOf({ ...modelOf(ignoresViews), feeds: [{ name: 'orders' }] }, TWELVE)).toBe('never-handled')
+  })
+
+  it('a type that is counted only at times is lost, even in a sink that other steps write too', async () => {
+    const handle: Handler = (record, world) => {
+      ignoresViews(record, world)
+      if (record.n !== 8) world.add('totals', 'all', 1)
+    }
+    expect(await outcomeOf(modelOf(handle), TWELVE)).toBe('never-handled')
+  })
+
+  it("a step whose only write is to the timer's table is checked", async () => {
+    const handle: Handler = (record, world) => (isView(record.n) ? world.add('workers', 'views', 1) : ignoresViews(record, world))
+    expect(await verdictOf(modelOf(handle), TWELVE)).toMatchObject({ outcome: 'valid', counts: { steps: { 'without-id': 4 } } })
+    expect(await outcomeOf(modelOf(handle), [...upTo(11), [11, 'drop']])).toBe('wrong-state')
+  })
+})
