@@ -220,8 +220,8 @@ export interface SinkDefinition {
    */
   readonly ignore?: readonly string[]
   /**
-   * Only for a topic. `at-least-once` accepts copies of a record with the id of a step. Their key, value and headers
-   * must be equal, apart from the fields in `ignore`.
+   * Only for a topic. `at-least-once` accepts copies of a record. Their key, value and headers must be equal,
+   * apart from the fields in `ignore`.
    * @default 'exactly-once'
    */
   readonly delivery?: 'exactly-once' | 'at-least-once'

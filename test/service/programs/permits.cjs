@@ -17,7 +17,6 @@ async function permit({ id }) {
 async function eachMessage({ message }) {
   const { id, key } = JSON.parse(message.value)
   if (db.prepare('INSERT OR IGNORE INTO seen (id) VALUES (?)').run(id).changes === 0) return
-  if (moods.has('filters') && key === 'slow') return
   if (moods.has('announces')) await producer.send({ topic: 'permits', messages: [{ value: `notice ${id}` }] })
   if (key === 'slow') await new Promise(resolve => setTimeout(resolve, 3000))
   await permit({ id })

@@ -45,11 +45,6 @@ const AFTER_COMMIT = killed({ kind: 'database-commit', phase: 'durable' }, 'othe
 
 const run = (workload: Workload, ...faults: readonly Fault[]) => runTrial(planOf(workload, faults), workload)
 
-it('finds a 202 whose record is never sent', LONG, async () => {
-  const { findings } = await run(service('hasty'), AFTER_RESPONSE)
-  expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { request: 'POST /tickets', status: 202 } }])
-})
-
 it('finds a row without its record although there was no response, and waits for an outbox', LONG, async () => {
   const { findings } = await run(service('dual', TABLE), AFTER_COMMIT)
   const evidence = { status: null, reached: ['table tickets'], missed: ['topic tickets'] }

@@ -6,6 +6,9 @@ import { verdictOf } from './model-service.ts'
 import { doesHarm, planTrial, type Run, RUNS, SECOND_INPUT_STEPS, TRIGGERS } from './plans-model.ts'
 import { MISTAKE_NAMES, type Service, services } from './traits.ts'
 
+/** This record creates a plan that no other step changes. */
+const SINGLE_RECORD = 9
+
 /** Returns `valid`, `invalid`, or the code of the reason for an unknown verdict. */
 async function verdictOn(service: Service, run: Run, changes = {}) {
   const { model, deliveries } = planTrial(service, run)
@@ -14,7 +17,10 @@ async function verdictOn(service: Service, run: Run, changes = {}) {
 }
 
 function forAll(all: fc.Arbitrary<Service>, numRuns: number, body: (service: Service, run: Run) => Promise<void>) {
-  return fc.assert(fc.asyncProperty(all, fc.noBias(RUNS), body), { numRuns })
+  return fc.assert(
+    fc.asyncProperty(all, fc.noBias(RUNS), async (service, run) => void (await body(service, run))),
+    { numRuns },
+  )
 }
 
 itScaled('a correct service is valid', 1_400, count =>
@@ -26,13 +32,10 @@ for (const mistake of MISTAKE_NAMES)
     forAll(services(mistake), count, async (service, given) => {
       const run = { ...given, fault: TRIGGERS[mistake] }
       expect(await verdictOn(service, run)).toBe(doesHarm(service, run) ? 'invalid' : 'valid')
-      // No later step overwrites the results of these steps. The guard for offsets does not cover a request.
       const target = mistake === 'early-response' ? SECOND_INPUT_STEPS[0]! : SINGLE_RECORD
       expect(await verdictOn(service, { ...run, target })).toBe('invalid')
     }),
   )
-
-const SINGLE_RECORD = 9
 
 // No combination of traits is unknown by itself. These are unknown because of the definition or the reference run.
 it.each<[string, string, Partial<Run>, object]>([
@@ -40,8 +43,9 @@ it.each<[string, string, Partial<Run>, object]>([
   ['a reference run that gets stuck', 'reference-failed', { first: 12 }, { reference: { isStuck: true } }],
 ])('%s is unknown', (_, code, ofRun, changes) =>
   forAll(
-    services().filter(({ deadLetters }) => deadLetters === 'failed'),
+    services().filter(({ deadLetters, ignores }) => deadLetters === 'failed' && ignores === 'nothing'),
     3,
-    async (service, run) => expect(await verdictOn(service, { ...run, ...ofRun, target: SINGLE_RECORD }, changes)).toBe(code),
+    async (service, run) =>
+      expect(await verdictOn(service, { ...run, ...ofRun, target: SINGLE_RECORD }, changes)).toBe(code),
   ),
 )

@@ -171,6 +171,10 @@ export const trialOf = (given: Case, isFaulty: boolean): ModelTrial => ({
   aborted: given.knownBug && given.first,
 })
 
+/** The service rejects a record of this run even without faults. */
+export const isRejected = (given: Case): boolean =>
+  given.filter === 'rejects' && given.input !== 'given' && deliveriesOf(given, false).some(([n]) => n === RARE_RECORD)
+
 /** Returns all rows, records and calls, with each item of a batch by itself. It uses no code of the verdict. */
 function resultOf(given: Case, deliveries: Deliveries): readonly string[] {
   const [{ handle, end }, world] = [modelOf(given), new World(0)]

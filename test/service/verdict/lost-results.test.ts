@@ -7,7 +7,7 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { missedSinks, requiredSinks } from '../../../src/service/baseline/required-sinks.ts'
-import { LONG, variants } from '../../long.ts'
+import { LONG, NIGHTLY } from '../../long.ts'
 import { stepIn as record } from './model-service.ts'
 
 const [SEEN, OK, NO, MAIL] = ['table seen', 'topic confirmed', 'topic failed', 'POST https://mail.example/send']
@@ -113,13 +113,10 @@ describe('a service with a table of processed events', LONG, () => {
     expect(runs).toHaveBeenCalledTimes(2)
   })
 
-  variants.each([
-    ['filters', 2],
-    ['sweeps', 3],
-  ])('is valid if it %s the record that lacks its result', async (moods, permits) => {
-    const workload = service(moods)
+  it('is valid if it sweeps the record that lacks its result', NIGHTLY, async () => {
+    const workload = service('sweeps')
     const { verdict, results } = await runTrial(crashPlan(workload), workload)
-    expect(placeCountsOf(results)).toMatchObject(counts(permits))
+    expect(placeCountsOf(results)).toMatchObject(counts(3))
     expect(verdict).toBe('valid')
   })
 })

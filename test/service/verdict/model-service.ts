@@ -243,11 +243,11 @@ function stepOf(
   const { checked = true, times = {}, filtered } = feeds.find(({ name }) => name === source) ?? {}
   const value = typeof given === 'string' ? given : given(n)
   return {
+    ...(filtered && { mayBeFiltered: true }),
     ...origin?.(n),
     id: idOf(n),
     source,
     times,
-    ...(filtered && { mayBeFiltered: true }),
     isAcknowledged: true,
     checks: checked ? 'all' : 'repeats',
     ...((typeof hasRequests === 'function' ? hasRequests(n) : hasRequests)

@@ -62,7 +62,7 @@ const FILTERS: Model = {
   feeds: [{ name: 'orders', filtered: true }],
   handle: ({ n, id }, world) => isWanted(n) && world.put('bills', { id }),
   value: n => JSON.stringify({ id: idOf(n), type: n % 4 }),
-  origin: n => ({ sample: 1 + (n % 4), mayBeFiltered: true }),
+  origin: n => ({ sample: 1 + (n % 4) }),
 }
 
 it.each<[string, Handler]>([
@@ -77,7 +77,7 @@ it.each<[string, Handler]>([
 
 it.each<[string, Partial<Model>, readonly Delivery[]]>([
   ['a wanted record is lost', {}, [0, [1, 'drop'], 2, 3]],
-  ['the feed does not say so', { origin: () => false }, upTo(4)],
+  ['the feed does not say so', { feeds: [{ name: 'orders' }] }, upTo(4)],
   [
     'an error is logged',
     { handle: (one, world) => (isWanted(one.n) ? FILTERS.handle(one, world) : world.logError('no')) },

@@ -1,11 +1,11 @@
-/** A property of the whole verdict on a service: a correct run is never invalid, and a damaged run never passes. */
+/** A property of the whole verdict: apart from the listed cases, a correct run is valid and a damaged one invalid. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { NIGHTLY } from '../../long.ts'
-import { type Case, CASES, changesResult, hasWrongTotal, trialOf } from './generated-service.ts'
+import { type Case, CASES, changesResult, hasWrongTotal, isRejected, trialOf } from './generated-service.ts'
 import { wholeVerdict } from './whole-verdict.ts'
 
 let project: string
@@ -19,23 +19,35 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(project, { recursive: true }))
 
+/** Returns the reasons for which this run may be unknown. Whether it is depends on the rows that its steps share. */
+function permittedReasons(given: Case, isFaulty: boolean): readonly string[] {
+  const { alert, knownBug, input, deadLetter, entities } = given
+  const isEntityDamaged = isFaulty && (input === 'named' || input === 'unnamed')
+  const reasons = {
+    'sink-role-needed': alert === 'undeclared',
+    'after-finding': knownBug === 'all sinks' || (knownBug !== undefined && (isFaulty || alert === 'undeclared')),
+    'indeterminate-step': isEntityDamaged && deadLetter !== undefined,
+    'order-unknown': isEntityDamaged && entities === 3,
+  }
+  return Object.entries(reasons).flatMap(([code, isPermitted]) => (isPermitted ? code : []))
+}
+
 async function checkRun(given: Case, isFaulty: boolean) {
   const result = await wholeVerdict(trialOf(given, isFaulty), join(project, 'main.js'))
   const { verdict, countsAs } = result
-  expect(verdict).not.toBe(isFaulty || hasWrongTotal(given) ? 'valid' : 'invalid')
+  if (isRejected(given)) expect(result).toMatchObject({ verdict: 'unknown', reasonCode: 'variant-rejected' })
+  else if (verdict === 'unknown') expect(permittedReasons(given, isFaulty)).toContain(result.reasonCode)
+  else expect(verdict).toBe(isFaulty || hasWrongTotal(given) ? 'invalid' : 'valid')
   const onlyWarns = given.isLenient && given.input !== 'given'
   expect(countsAs).toBe(onlyWarns ? { valid: 'verdict', invalid: 'risk', unknown: 'warning' }[verdict] : 'verdict')
   return result
 }
 
 async function checkCases(numRuns: number): Promise<void> {
-  const counts = { valid: 0, invalid: 0, unknown: 0 }
   const property = fc.asyncProperty(CASES, fc.noBias(fc.nat(3)), async (given, fault) => {
-    counts[(await checkRun(given, fault > 0 && changesResult(given))).verdict]++
+    await checkRun(given, fault > 0 && changesResult(given))
   })
   await fc.assert(property, { numRuns })
-  // A verdict that is always unknown would have the property too.
-  expect(counts.unknown).toBeLessThan(counts.valid + counts.invalid)
 }
 
 it('holds for 30 generated runs', () => checkCases(30))

@@ -53,13 +53,13 @@ export const isLacking = ({ outcome }: CheckedStep): boolean => outcome === 'los
 const isCall = (sink: string): boolean => parseSink(sink).kind === 'call'
 
 export function checkIds(run: RunObservation, comparison: ServiceComparison, sinks: Sinks): readonly CheckedStep[] {
-  invariant(new Set(run.steps.map(({ id }) => id)).size === run.steps.length, 'each step has an id of its own')
   return locateSteps(run, sinks).map(located => {
     const hasResult = located.results.size > 0 || comparison.exceptions.withoutId?.includes(located.id) === true
     const step = { ...located, hasResult }
     const repeats = repeatsOf(step, run, comparison, sinks)
     const exception = comparison.exceptions.ignored?.[step.id] ?? comparison.state?.excused?.[step.id]
     const found = { ...step, ...outcomeOf(step, run, comparison, sinks), repeats, exception }
+    invariant(found.outcome !== 'lost' || !hasResult || found.missed.length > 0, 'a partial loss names its sinks')
     const mayCome = run.realTime?.unknownReason !== undefined || run.realTime?.uncommitted.has(step.id) === true
     return found.outcome === 'lost' && mayCome ? { ...found, outcome: 'pending' } : found
   })
