@@ -46,7 +46,10 @@ export class Announcer {
   }
 
   failsAlways(workload: string): void {
-    this.output.warn(`${workload} fails even without faults, so the campaign ends early; -x N runs until N trials fail`)
+    this.output.warn(
+      `${workload} fails even without faults, and most trials repeat that failure, so the campaign ends early; ` +
+        '-x N runs until N trials fail',
+    )
   }
 
   update({ index, failure, reported }: TrialSummary): void {

@@ -1,10 +1,9 @@
 /** The risks that a campaign has found and the stated bounds that it has not reached, in words. */
 import { clocksText } from '../../reports/clock-sentence.ts'
-import { conditionEntries } from '../config/conditions.ts'
+import { count } from '../base/words.ts'
 import { isUpdates, statedUpdatesLine } from '../config/variants.ts'
-import { conditionNamed } from '../plan/conditions/catalogue.ts'
 import { describeConditions } from '../plan/conditions/describe-conditions.ts'
-import { writtenAmount } from '../plan/conditions/units.ts'
+import { conditionLines } from '../plan/conditions/unstated.ts'
 import type { Risk } from '../plan/conditions/condition-results.ts'
 import { unreachedBounds } from '../plan/conditions/condition-totals.ts'
 import type { CampaignOutcome, DistinctFailure } from './campaign-outcome.ts'
@@ -27,10 +26,19 @@ const repeats = ({ anomaly, cause }: Risk, failure: DistinctFailure): boolean =>
     ? anomaly === 'handled-twice'
     : (failure.causes ?? []).some(({ code }) => code === cause && code !== 'first-difference'))
 
+/** Several probes may find one mistake, and shrinking does not always remove the conditions that it does not need. */
+function addsConditions(risk: Risk, other: Risk): boolean {
+  const [own, fewer] = [Object.keys(risk.conditions), Object.keys(other.conditions)]
+  const isAlike = risk.anomaly === other.anomaly && risk.cause === other.cause && risk.variant === other.variant
+  const hasCause = fewer.length > 0 || other.variant !== undefined
+  return isAlike && hasCause && fewer.length < own.length && fewer.every(name => own.includes(name))
+}
+
 export const risksOf = ({ workloads, failures }: CampaignOutcome): readonly CampaignRisk[] =>
   Object.entries(workloads).flatMap(([workload, { conditions, damage = [] }]) => [
     ...(conditions?.risks ?? [])
       .filter(risk => !failures.some(one => one.workload === workload && repeats(risk, one)))
+      .filter((risk, _, all) => !all.some(other => addsConditions(risk, other)))
       .map(risk => ({
         workload,
         ...risk,
@@ -51,12 +59,13 @@ export const risksOf = ({ workloads, failures }: CampaignOutcome): readonly Camp
       })),
   ])
 
-function textOf({ anomaly, cause, conditions, variant, faults, wrongClocks, brokenKinds }: Risk): string {
+function textOf({ anomaly, cause, conditions, variant, faults, wrongClocks, brokenKinds, unexplained }: Risk): string {
   const when = describeConditions(conditions, brokenKinds)
   const clocks = wrongClocks && `(${clocksText(wrongClocks.clocks)}, the smallest skew found)`
   const parts = [
     anomaly,
     cause && `(${cause})`,
+    unexplained && `(${count(unexplained, 'unexplained record')}, unless the undeclared sink holds dead letters)`,
     when && `when ${when}`,
     clocks,
     variant && `in the input variant ${variant}`,
@@ -65,13 +74,7 @@ function textOf({ anomaly, cause, conditions, variant, faults, wrongClocks, brok
 }
 
 function boundsFor({ conditions, variant = '' }: Risk): string {
-  if (isUpdates(variant) && conditionEntries(conditions).length === 0) return statedUpdatesLine(variant)
-  const fields = conditionEntries(conditions).map(([name, value]) => {
-    const { kind, scale } = conditionNamed(name)
-    if (kind !== 'bounded') return `${name}: true`
-    return scale!.unit === 'records' ? `${name}: ${value}` : `${name}: '${writtenAmount(scale!.unit, value)}'`
-  })
-  return fields.length === 0 ? 'strict: true' : `conditions: { ${fields.join(', ')} }`
+  return conditionLines(conditions)[0] ?? (isUpdates(variant) ? statedUpdatesLine(variant) : 'strict: true')
 }
 
 export const riskLines = (outcome: CampaignOutcome): readonly string[] =>

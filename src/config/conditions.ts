@@ -87,8 +87,8 @@ export interface ResolvedConditions {
   readonly ofInput: Conditions
   /** Every run checks the order of each key: in all feeds, or in the named ones. */
   readonly ordered: boolean | readonly string[]
-  /** The severity of a violation that needs an input variant. */
-  readonly variantSeverity: 'failure' | 'risk'
+  /** The lines that the definition lacks for a violation in an input variant to be a failure. */
+  readonly unstatedForVariants: readonly string[]
   /** The variants `updates` that the definition states. Any other updates are inferred, and give only risks. */
   readonly statedUpdates?: readonly string[]
 }
@@ -100,6 +100,10 @@ export interface ServiceFacts {
   readonly feeding: Feeding
   readonly input: InputFacts
   readonly hasRequests: boolean
+  /** The user's `check` may rely on the input of the definition, so runs with an input variant leave it out. */
+  readonly hasCheck?: boolean
+  /** What a `check` or an arbitrary switches off. Each reason ends with the remedy. */
+  readonly switchedOff?: (skipsRisks: boolean) => readonly { readonly name: string; readonly reason: string }[]
   /** The number of records that an experiment needs. Undefined if it must get as many as a random trial. */
   readonly smallInput?: number | undefined
   /** It has no database, and all its results are topics. */

@@ -9,7 +9,11 @@ export const VARIANT_KINDS = [
   'large-amounts',
   'value',
   'updates',
+  'sequences',
 ] as const
+
+/** Only probes have this variant, which invents further steps for the entities that are made of samples. */
+export const SEQUENCES = 'sequences'
 
 type VariantKind = (typeof VARIANT_KINDS)[number]
 
@@ -88,6 +92,8 @@ export function describeVariant(name: string): string {
       return `several records update one ${shown}`
     case 'entities':
       return 'the samples are steps of one entity'
+    case 'sequences':
+      return 'an entity goes on with its samples in any order'
     case 'small-seeds':
       return 'seeded quantities are small'
     case 'large-amounts':

@@ -78,6 +78,8 @@ export interface TrialSummary extends CampaignJob {
   readonly experiment?: TrialExperiment
   /** Only of a simulated service: what its plan has beside the options of the campaign and `experiment`. */
   readonly choice?: TrialChoice
+  /** The run that leaves the trial unknown, if that is not its first run. */
+  readonly unknownRun?: { readonly seed: string; readonly choice: TrialChoice }
   /** Only of services and client libraries. */
   readonly conditions?: ConditionResults
   /** The failure is a duplicate, which does not end the campaign before the trial with this index. */
@@ -90,7 +92,7 @@ export interface TrialSummary extends CampaignJob {
     readonly causes: readonly Cause[]
     /** Only of a random trial: an experiment with a lower index than this may be shrunk in its place. */
     readonly waitsUntil?: number
-    /** The plan also fails without its faults. Only one trial of a campaign tests this. */
+    /** The plan also fails without its faults. Only some early trials test this. */
     readonly needsNoFault?: boolean
   }
   /** The other failures of those experiments, which have their reports. */

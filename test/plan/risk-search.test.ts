@@ -4,21 +4,26 @@ import type { ConditionOptions, Conditions } from '../../src/config/conditions.t
 import { scenarioOf } from '../../src/plan/sweep/scenario.ts'
 import { resolveConditions } from '../../src/service/definition/resolve-conditions.ts'
 import { type ProbeRun, RiskSearch } from '../../src/plan/conditions/risk-search.ts'
+import { RunList } from '../../src/plan/conditions/run-list.ts'
+import { viewsOf } from '../../src/plan/conditions/list-views.ts'
 
 const KILL = scenarioOf('kill before OffsetCommit')
-const resolved = (conditions?: ConditionOptions) => resolveConditions({ name: 'a', ...(conditions && { conditions }) })
+const listOf = (conditions?: ConditionOptions) =>
+  new RunList(resolveConditions({ name: 'a', ...(conditions && { conditions }) }))
+const undecidedIn = ({ entries }: RunList) => Object.keys(viewsOf(entries).undecided!)
 type Rule = (conditions: Required<Conditions>, run: ProbeRun) => unknown
 
 async function searched(conditions: Conditions, fails: Rule, stated?: ConditionOptions, variant?: string) {
   let executions = 0
-  const search = new RiskSearch(resolved(stated), async run => {
+  const list = listOf(stated)
+  const search = new RiskSearch(list, async run => {
     executions++
     const outcome = fails({ ...run.choice.conditions } as Required<Conditions>, run)
     return outcome === 'unknown' ? { anomalies: [], reason: 'a limit' } : { anomalies: outcome ? ['lost'] : [] }
   })
   await search.probe({ conditions, variant, experiments: [[], KILL] })
-  const { failure, unknownReasons, risks } = search
-  return { executions, failure, unknownReasons: Object.keys(unknownReasons), risks: risks.map(({ choice }) => choice) }
+  const [failure, { risks }] = [list.first('failure'), search]
+  return { executions, failure, unknownReasons: undecidedIn(list), risks: risks.map(({ choice }) => choice) }
 }
 
 describe('a probe', () => {
@@ -44,7 +49,7 @@ describe('a probe', () => {
     [true, [{ backlog: 1_000 }]],
     [false, []],
   ])('goes on to a large backlog only if the service writes batches (%s)', async (writesBatches, expected) => {
-    const search = new RiskSearch(resolved({ backlog: 300 }), async ({ choice }) => ({
+    const search = new RiskSearch(listOf({ backlog: 300 }), async ({ choice }) => ({
       anomalies: (choice.conditions?.backlog ?? 0) > 500 ? ['lost'] : [],
       writesBatches,
     }))
@@ -62,7 +67,7 @@ describe('a probe', () => {
   it('blames no condition for what the fault shows alone at another moment', async () => {
     const found = await searched({ jitter: 9 }, (one, run) => run.choice.scenario === KILL && (one.jitter || run.draw))
     expect(found.risks).toEqual([])
-    expect(found.failure).toEqual({ draw: 1, choice: { scenario: KILL } })
+    expect(found.failure).toEqual(expect.objectContaining({ draw: 1, choice: { scenario: KILL } }))
   })
 
   it('blames no condition for its own restart', async () => {
@@ -97,11 +102,14 @@ it.each([
   ['reports nothing that does not come back', [], 9, { risks: 0, runs: 1, unknown: 'backlog,latency' }],
 ])('a probe in real time %s', async (_, confirmed: Conditions[], budget, expected) => {
   let runs = 0
-  const search = new RiskSearch(resolved({ latency: 10 }), async () => (runs++, { anomalies: ['lost'] }), {
+  const list = listOf({ latency: 10 })
+  const search = new RiskSearch(list, async () => (runs++, { anomalies: ['lost'] }), {
     mayRun: () => runs < budget,
     confirm: async () => confirmed.map(conditions => ({ conditions }))[runs - 1],
   })
   await search.probe({ conditions: { backlog: 200, latency: 50 }, experiments: [[]] })
-  const unknown = Object.keys(search.unknownReasons).join() || undefined
-  expect({ runs, risks: search.risks.length, failure: search.failure?.choice.conditions, unknown }).toEqual(expected)
+  const unknown = undecidedIn(list).join() || undefined
+  expect({ runs, risks: search.risks.length, failure: list.first('failure')?.choice.conditions, unknown }).toEqual(
+    expected,
+  )
 })

@@ -25,6 +25,7 @@ import { JOB } from './messages.ts'
 import { unpack } from './packing.ts'
 import { isCodeCounts } from '../../base/code-counts.ts'
 import { VALUE_EXCEPTIONS } from '../../../checkers/exceptions.ts'
+import { RUN_KINDS } from '../../plan/conditions/run-list.ts'
 
 export const isCounts = check('an object of numbers', value => isFields(value) && Object.values(value).every(isNumber))
 const isOutcomes = (one: unknown): boolean => isFields(one) && [one['ok'], one['fail'], one['info']].every(isCount)
@@ -109,6 +110,9 @@ const CLOCKS = { wrongClocks: isOptional(isShaped({ text: isString, clocks: isLi
 const CONDITIONS = {
   stated: isOptional(isByCondition(value => isCount(value) || isFlag(value))),
   risks: isListOf(isShaped({ ...INPUT, ...RISK, ...CLOCKS, report: isNullOr(isString) })),
+  gaps: isOptional(
+    isListOf(isShaped({ kind: isOneOf(...RUN_KINDS), name: isString, result: isText, unstated: isTexts })),
+  ),
   inapplicable: isOptional(isByCondition(isString)),
   notTried: isOptional(isByCondition(isString)),
   undecided: isOptional(isByCondition(isString)),
@@ -139,6 +143,8 @@ export const isTotals = isShaped({
   faultsAtWork: isOptional(isCounts),
 })
 
+const isChoice = isShaped({ ...INPUT, conditions: isOptional(isConditions), scenario: isOptional(isScenario) })
+
 const TRIAL = {
   ...JOB,
   ...COUNTS,
@@ -154,7 +160,8 @@ const TRIAL = {
     isShaped({ faults: isScenario, isInjected: isFlag, isWeak: isOptional(isFlag), points: isTexts, sweep: isTexts }),
   ),
   conditions: isOptional(isShaped({ ...CONDITIONS, runs: isListOf(isShaped({ ...INPUT, isValid: isFlag })) })),
-  choice: isOptional(isShaped({ ...INPUT, conditions: isOptional(isConditions), scenario: isOptional(isScenario) })),
+  choice: isOptional(isChoice),
+  unknownRun: isOptional(isShaped({ seed: isText, choice: isChoice })),
   countsFrom: isOptional(isCount),
   cause: isOptional(isText),
   followUps: isOptional(isCount),

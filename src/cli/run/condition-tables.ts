@@ -15,7 +15,7 @@ export const conditionTablesOf = ({ workloads }: CampaignOutcome): readonly Cond
   Object.entries(workloads).flatMap(([name, { conditions }]) => (conditions ? tableOf(name, conditions) : []))
 
 function tableOf(service: string, totals: ConditionTotals): ConditionTable {
-  const { variants, droppedVariants = {}, untriedVariants = [] } = totals
+  const { variants, droppedVariants = {}, untriedVariants = [], gaps = [] } = totals
   return {
     title: `${service}: conditions`,
     columns: ['condition', 'required', 'largest passed', 'smallest failed', 'note'],
@@ -24,6 +24,7 @@ function tableOf(service: string, totals: ConditionTotals): ConditionTable {
       ...(variants.length === 0 ? [] : [`input variants: ${variants.join(', ')}`]),
       ...Object.entries(droppedVariants).map(([name, why]) => `the input variant ${name} was dropped: ${why}`),
       ...untriedVariants.map(name => `the input variant ${name} was not tried; --variant runs it`),
+      ...gaps.flatMap(({ kind, name, reason }) => (kind === 'combination' ? `no verdict for ${name}: ${reason}` : [])),
     ],
   }
 }

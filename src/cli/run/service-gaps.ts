@@ -1,10 +1,11 @@
 /** Puts into words what the trials of a service have left untested. Each text ends with the way to close that gap. */
 import { type CodeCounts, describeWrite, writesThatNeverRan } from '../../base/code-counts.ts'
-import { describeVariant, statedUpdatesLine, variantOffLine } from '../../config/variants.ts'
+import { describeVariant, SEQUENCES, statedUpdatesLine, variantOffLine } from '../../config/variants.ts'
 import type { ConditionTotals } from '../../plan/conditions/condition-totals.ts'
 import type { SweepCell, SweepTable } from '../../plan/sweep/sweep-table.ts'
 import { quote } from '../../replay/shell-command.ts'
 import { shortList } from '../../base/short-list.ts'
+import { groupBy } from '../../base/group-by.ts'
 
 const MAX_NAMED = 3
 
@@ -39,9 +40,17 @@ function inputOf([first, ...others]: readonly string[]): string {
 }
 
 export function untriedInput(totals: Partial<ConditionTotals> = {}): string[] {
-  const { unstatedUpdates = [], untriedVariants = [], droppedVariants = {} } = totals
-  const dropped = Object.keys(droppedVariants)
+  const { unstatedUpdates = [], untriedVariants = [], droppedVariants = {}, gaps = [] } = totals
+  // A service is right to reject an invented sequence, so only --verbose lists that.
+  const dropped = Object.keys(droppedVariants).filter(name => name !== SEQUENCES)
+  const skipped = gaps.filter(({ kind, result }) => result === 'not-run' && kind !== 'variant' && kind !== 'conditions')
   return [
+    ...[...groupBy(skipped, ({ reason }) => reason)].flatMap(([reason, all]) =>
+      gap(
+        all.map(({ name }) => name),
+        list => `${list}: ${reason}`,
+      ),
+    ),
     ...unstatedUpdates.map(name => `${inputOf([name])}: if production sends it, add \`${statedUpdatesLine(name)}\``),
     ...untriedVariants.slice(0, 1).map(name => `${inputOf(untriedVariants)}: run with --variant ${quote(name)}`),
     ...dropped
@@ -56,7 +65,17 @@ export function untriedInput(totals: Partial<ConditionTotals> = {}): string[] {
 }
 
 /** Under `--conditions`, such a run is a trial of its own, which prints the code of its reason and a replay. */
-export function runsWithoutVerdict({ undecided = {} }: Partial<ConditionTotals> = {}): string[] {
+export function runsWithoutVerdict({ undecided = {}, gaps = [] }: Partial<ConditionTotals> = {}): string[] {
   const names = Object.keys(undecided)
-  return gap(names, list => `under ${list}: run with --conditions ${names[0]} to see what to correct`)
+  const unknown = gaps.filter(
+    ({ kind, result }) => result === 'unknown' && ['error-path', 'combination'].includes(kind),
+  )
+  return [
+    ...gap(names, list => `under ${list}: run with --conditions ${names[0]} to see what to correct`),
+    ...gap(
+      unknown.map(({ name }) => name),
+      list => `${list}: ${unknown[0]!.command ?? unknown[0]!.reason}`,
+      1,
+    ),
+  ]
 }

@@ -2,8 +2,9 @@
 import type { ConditionName, Conditions, StatedConditions } from '../../config/conditions.ts'
 import type { NeededClocks } from '../../config/wrong-clocks.ts'
 import type { BrokenKind } from '../../config/feeding.ts'
+import type { ListedRun } from './run-list.ts'
 
-export interface ConditionRun {
+interface ConditionRun {
   /** For a failed run, these are only the conditions that are needed to reproduce the violation. */
   readonly conditions: Conditions
   readonly variant?: string
@@ -28,11 +29,18 @@ export interface Risk {
   readonly wrongClocks?: NeededClocks
   /** The line of the definition that makes it a failure, unless that follows from its conditions. */
   readonly require?: string
+  /** The number of records without a result that lie in a sink whose role the definition does not state. */
+  readonly unexplained?: number
   readonly token: string | null
   /** The shell command that reproduces it. */
   readonly command: string
   /** The path of its HTML report. */
   readonly report: string | null
+}
+
+/** A planned run that has tested nothing. It affects neither verdict nor exit code. */
+export interface Gap extends Pick<ListedRun, 'kind' | 'result' | 'unstated' | 'reason' | 'command'> {
+  readonly name: string
 }
 
 /** The results of one trial, or of a whole sweep of real processes. */
@@ -41,6 +49,7 @@ export interface ConditionResults {
   /** Includes the runs that searched for the smallest failing value, but not runs without a verdict. */
   readonly runs: readonly ConditionRun[]
   readonly risks: readonly Risk[]
+  readonly gaps?: readonly Gap[]
   /** Why a stated condition cannot be applied to this runtime or service, whatever the options are. */
   readonly inapplicable?: { readonly [Name in ConditionName]?: string }
   /** Why a condition cannot be applied, or why this campaign has left it out. */

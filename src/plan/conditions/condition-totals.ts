@@ -2,7 +2,7 @@
 import { groupBy } from '../../base/group-by.ts'
 import { conditionEntries, type ConditionName, type Conditions } from '../../config/conditions.ts'
 import { partsOfVariant } from '../../config/variants.ts'
-import type { ConditionResults, Risk } from './condition-results.ts'
+import type { ConditionResults, Gap, Risk } from './condition-results.ts'
 
 export interface ConditionTotals extends Omit<ConditionResults, 'runs'> {
   readonly largestPassed: Conditions
@@ -37,10 +37,20 @@ export function addConditionTotals(earlier: ConditionTotals | undefined, b: Cond
     notTried: merge(a.notTried ?? {}, b.notTried ?? {}, byText),
     undecided: merge(a.undecided ?? {}, b.undecided ?? {}, byText),
     droppedVariants: merge<string>(a.droppedVariants ?? {}, b.droppedVariants ?? {}, byText),
-    ...((a.errorPaths ?? b.errorPaths) && {
-      errorPaths: merge<string>(a.errorPaths ?? {}, b.errorPaths ?? {}, byText),
-    }),
+    ...mergeGaps(a, b),
   }
+}
+
+/** A fault that another run has tested is no gap. An unknown result stays one, because it may hide a violation. */
+function mergeGaps(a: ConditionTotals, b: ConditionTotals): Pick<ConditionTotals, 'gaps' | 'errorPaths'> {
+  const errorPaths: Record<string, string> = merge<string>(a.errorPaths ?? {}, b.errorPaths ?? {}, byText)
+  const isUnknown = ({ result }: Gap): boolean => result === 'unknown'
+  const all = [...(a.gaps ?? []), ...(b.gaps ?? [])]
+    .filter(gap => gap.kind !== 'error-path' || isUnknown(gap) || errorPaths[gap.name] !== '')
+    .sort((x, y) => Number(isUnknown(y)) - Number(isUnknown(x)) || byText(JSON.stringify(x), JSON.stringify(y)))
+  const gaps = [...groupBy(all, ({ kind, name }) => `${kind} ${name}`).values()].map(([first]) => first!)
+  for (const { kind, name, reason = '' } of gaps) if (kind === 'error-path') errorPaths[name] = reason
+  return { ...((a.errorPaths ?? b.errorPaths) && { errorPaths }), ...((a.gaps ?? b.gaps) && { gaps }) }
 }
 
 /** The conditions that the definition states, and that no run has passed at their bound. */
@@ -67,8 +77,9 @@ function bySize(a: Conditions, b: Conditions): number {
 
 /** Keeps one risk per anomaly and set of conditions. A risk without faults is preferred, since it is more likely. */
 function smallestRisks(risks: readonly Risk[]): Risk[] {
-  const keyOf = ({ conditions, variant, anomaly, require }: Risk): string =>
-    `${namesOf(conditions)} ${variant} ${anomaly} ${require}`
+  const kindOf = ({ variant, anomaly, require = '' }: Risk): string =>
+    `${variant} ${anomaly} ${require.replace(/^conditions: {.*?}(?: and )?/, '')}`
+  const keyOf = (risk: Risk): string => `${namesOf(risk.conditions)} ${kindOf(risk)}`
   const sorted = risks.toSorted(
     (a, b) =>
       Number(a.faults !== undefined) - Number(b.faults !== undefined) ||

@@ -23,6 +23,7 @@ import { limitOf, whyNotTried } from './named-conditions.ts'
 import { slowBatchProbe } from './slow-batch-probe.ts'
 import { hasLegalTombstones } from './broken-kinds.ts'
 import { valueOfKind } from '../../config/feeding.ts'
+import { isOfStart } from '../../config/injection-point.ts'
 
 export interface Capabilities {
   /** Selects the conditions and values that the catalogue defines for this runtime. */
@@ -61,6 +62,8 @@ export interface ConditionPlan {
   readonly forOrder?: ConditionCase
   /** The conditions under which input variants run, to expose races and redeliveries. */
   readonly forVariant?: ConditionCase
+  /** The largest backlog and latency that a probe combines with any fault. */
+  readonly largestLoad?: Conditions
 }
 
 type Names = readonly ConditionName[]
@@ -80,6 +83,8 @@ const MAX_TOGETHER = 5
 const MIN_RECORDS = 4
 /** After each of these faults, a service may lose or repeat the rest of its batch. */
 const IN_BATCH: readonly ExperimentFault[] = ['kill', 'deploy', 'cut', 'pause']
+/** This backlog fills the usual queues and batches of 100 records, although it is spread over two instances. */
+const COMBINED_BACKLOG = 200
 const SLOW_TO_NOTICE = 'a client may need five minutes to notice it; set it to true in `conditions`'
 
 /** @param service undefined for a client library, which has no definition and must survive all its conditions */
@@ -118,6 +123,9 @@ function inVirtualTime({ restarts }: ServiceFacts, { points, faults, possible, b
     // Restarts are tested much more cheaply with the smaller backlog that is combined with `latency`.
     if ('backlog' in conditions && !('latency' in conditions))
       return { conditions, experiments: [[]], ifBatching: { backlog: BEYOND_BATCH_LIMITS } }
+    // A restart must meet the conditions that shape a batch. Combined probes bring faults to the others.
+    if (![...CHEAP, ...SLOW].some(name => name in conditions) && Object.keys(conditions).length > 0)
+      return { conditions, experiments: [[]] }
     // Only a deploy exposes a graceful shutdown that drops the rest of its batch.
     return { conditions, experiments: [...experiments, ...('fullBatches' in conditions ? first('deploy') : [])] }
   }
@@ -133,6 +141,7 @@ function inVirtualTime({ restarts }: ServiceFacts, { points, faults, possible, b
   const slow = possible.includes('latency') ? among(possible, SLOW) : []
   const whenSlow = (name: ConditionName): number => most(name, { latency: most('latency') })
   const control = withValues(among(possible, CROWDING), most)
+  const calls = points.filter(one => one.name.startsWith('before') && one.protocol !== 'kafka' && !isOfStart(one))
   const probesOrder = possible.includes('ordered') && bound('ordered') === 0
   return {
     ofInput: [],
@@ -145,6 +154,10 @@ function inVirtualTime({ restarts }: ServiceFacts, { points, faults, possible, b
     ].map(probeOf),
     ...(probesOrder && { forOrder: { conditions: { ...control, ordered: 1 }, experiments, control } }),
     forVariant: { ...probeOf(control), control },
+    // All calls of a record share the latency, because a long run of a service that polls is expensive.
+    largestLoad: withValues(among(possible, SLOW), name =>
+      name === 'backlog' ? Math.min(COMBINED_BACKLOG, most(name)) : most(name) / Math.max(1, calls.length),
+    ),
   }
 }
 
@@ -197,12 +210,16 @@ function inRealTime(service: ServiceFacts, planning: Planning): Cases {
   }
 }
 
+const hides = (a: ConditionName, b: ConditionName) => conditionNamed(a).hides?.includes(b)
+
+export const conflicts = (name: ConditionName, others: Names): boolean =>
+  others.some(other => hides(name, other) || hides(other, name))
+
 /** Puts each condition into the first group that has room for it, and nothing that conflicts with it. */
 function inGroups(names: Names, room = MAX_TOGETHER): readonly Names[] {
-  const hides = (a: ConditionName, b: ConditionName) => conditionNamed(a).hides?.includes(b)
   const groups: ConditionName[][] = []
   for (const name of names) {
-    const group = groups.find(all => all.length < room && !all.some(other => hides(name, other) || hides(other, name)))
+    const group = groups.find(all => all.length < room && !conflicts(name, all))
     if (group === undefined) groups.push([name])
     else group.push(name)
   }

@@ -325,10 +325,11 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions, Opera
   readonly seed?: Seed
   /**
    * Switches input variants off: all of them, or some by their name or kind. `'updates:FIELD': true` states that
-   * production sends several records that update the row which this field selects.
+   * production sends several records that update the row which this field selects. Beside a `check`, variants give only
+   * risks, unless this field or one of its entries is `true`.
    * @example { 'shared:value.sku': false, 'large-amounts': false }
    */
-  readonly variants?: false | Readonly<Record<string, boolean>>
+  readonly variants?: boolean | Readonly<Record<string, boolean>>
   /**
    * A schema registry with Confluent's REST API.
    * @default true if a topic has a schema for a registry, or `env` has `{registry}`

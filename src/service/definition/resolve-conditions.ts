@@ -12,8 +12,9 @@ import { checkFields } from './unknown-fields.ts'
 
 type Given = Pick<
   ServiceDefinition,
-  'name' | 'conditions' | 'backlog' | 'ordered' | 'brokenRecords' | 'lateTopics' | 'variants'
->
+  'name' | 'conditions' | 'backlog' | 'ordered' | 'brokenRecords' | 'lateTopics' | 'variants' | 'check' | 'requests'
+> &
+  Partial<Pick<ServiceDefinition, 'feeds'>>
 
 const NAMES = CATALOGUE.map(({ name }) => name)
 
@@ -34,10 +35,17 @@ export function resolveConditions(given: Given): ResolvedConditions {
     off: NAMES.filter(name => stated?.[name] === false),
     ofInput: onlyConditions(ofInput, (_, value) => value > 0),
     ordered,
-    variantSeverity: stated === undefined ? 'risk' : 'failure',
+    unstatedForVariants: [...(stated ? [] : ['strict: true']), ...(asksForVariants(given) ? [] : ['variants: true'])],
     ...(statedUpdates.length > 0 && { statedUpdates }),
   }
 }
+
+/** Earlier releases ran no variants beside a `check`, so such a definition keeps its verdict unless it asks for them. */
+const asksForVariants = ({ check, variants, feeds = [], requests = [] }: Given): boolean =>
+  check === undefined ||
+  variants === true ||
+  Object.values(variants || {}).includes(true) ||
+  [...feeds, ...requests].some(({ vary }) => vary === true)
 
 function statedBy({ name, conditions }: Given): StatedConditions | undefined {
   if (conditions === undefined) return undefined

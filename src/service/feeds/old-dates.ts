@@ -7,6 +7,7 @@ import { EPOCH_MS, type Millis } from '../../base/time.ts'
 import { decodeUtf8 } from '../../base/utf8.ts'
 import { bytesOf, loadData, storeData } from '../../../workloads/user/input/stored-data.ts'
 import type { RecordData } from './definition.ts'
+import { isPlain } from '../variants/field-values.ts'
 
 /** A number counts as a time if it is within three years of the start of a trial. */
 const NEAR_MS = 3 * 365 * 86_400_000
@@ -16,6 +17,13 @@ const DATE_TIME = /^"(\d{4}-\d\d-\d\d)([T ])(\d\d:\d\d:\d\d)((?:\.\d+)?(?:Z|[+-]
 
 /** Dates are not moved if the user has a `check`, which may expect exactly the dates that the feeds give. */
 export const hasOldDates = ({ check }: { readonly check?: unknown }): boolean => check === undefined
+
+/** Whether a value has a time that `withOldDates` would move. */
+export function hasDates(data: unknown): boolean {
+  if (data === undefined || !isPlain(data)) return false
+  const json = typeof data === 'string' ? data : storeData([data])
+  return (json.match(JSON_TOKEN) ?? []).some(token => older(token, 1) !== token)
+}
 
 /** @param staysData true if the result must be an object again, and not its JSON */
 export function withOldDates(data: RecordData, ageMs: Millis, staysData: boolean): RecordData {

@@ -10,6 +10,7 @@ import { type StoreName, storesOf } from '../definition/stores.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import type { Seed, SeedRow } from './definition.ts'
 import { usesDefaultCheck } from '../definition/resolve-service.ts'
+import type { FieldValue } from './samples/sample-fields.ts'
 
 /** SQL, or one row. `source` names the field of the definition, for error messages. */
 export type SeedStep = { readonly source: string } & (
@@ -60,6 +61,8 @@ export interface SeededDefinition extends ServiceDefinition {
   isSpared?(source: string, id: number): boolean
   /** Returns the entity of a request that must wait for that entity's previous response. Only for the mixed input. */
   orderedEntityOf?(source: string, id: number): number | undefined
+  /** Changes a field of the step with this id. Only the variant `sequences` has this. */
+  inventedValue?(topic: string, path: string, field: FieldValue, id: number): FieldValue
 }
 
 const stepsOf = (seed: Seed, source: string): readonly SeedStep[] =>

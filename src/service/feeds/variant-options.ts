@@ -13,12 +13,12 @@ import type { ResolvedService } from '../definition/resolved-service.ts'
 export const mayVary = (input: { readonly vary?: boolean }): boolean =>
   input.vary ?? loadedSamplesOf(input) !== undefined
 
-/** Variants need the state comparison to check records that share rows, and a user's `check` may rely on its input. */
-export const hasVariants = ({ severities, check, feeds, requests = [] }: ResolvedService): boolean =>
-  severities.wrongState === 'failure' && check === undefined && [...feeds, ...requests].some(mayVary)
+/** Variants need the state comparison of the default check, for records that share rows. */
+export const hasVariants = ({ severities, check, defaultCheck, feeds, requests = [] }: ResolvedService): boolean =>
+  severities.wrongState === 'failure' && (check === undefined || defaultCheck) && [...feeds, ...requests].some(mayVary)
 
 export const isSwitchedOff = ({ variants = {} }: ServiceDefinition, name: string): boolean =>
-  variants === false || variants[name] === false || variants[name.split(':')[0]!] === false
+  typeof variants === 'boolean' ? !variants : variants[name] === false || variants[name.split(':')[0]!] === false
 
 /** A field needs its full path: failures say "records share sku", but `shared:sku` would switch nothing off. */
 function isVariantName(name: string): boolean {
@@ -35,10 +35,10 @@ export function checkVariantOptions(
   const isEntry = ([name, value]: readonly [string, unknown]): boolean =>
     (value === false || (value === true && isUpdates(name))) &&
     (isVariantName(name) || VARIANT_KINDS.some(kind => kind === name))
-  if (variants !== false && !(isObject(variants) && Object.entries(variants).every(isEntry)))
+  if (typeof variants !== 'boolean' && !(isObject(variants) && Object.entries(variants).every(isEntry)))
     refuse(
       `has variants: ${shownValue(variants)}`,
-      `false, or names as in { 'shared:value.sku': false, 'updates:value.userId': true }; ` +
+      `true, false, or names as in { 'shared:value.sku': false, 'updates:value.userId': true }; ` +
         `the kinds are ${VARIANT_KINDS.join(', ')}`,
     )
 }

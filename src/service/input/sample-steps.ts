@@ -11,7 +11,7 @@ import { dataOf, loadedSamplesOf, sampleStepsOf } from '../feeds/samples/sampled
 import { evaluate, type RecordParts, samplePart } from '../../../workloads/user/input/record-parts.ts'
 import { inputGroups, type InputOperation, storedInputOf } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
-import type { ServiceDefinition } from '../definition/definition.ts'
+import type { SeededDefinition } from '../feeds/seeds.ts'
 import type { FedTopicDefinition, Seed } from '../feeds/definition.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -20,7 +20,7 @@ import type { SampleStep } from './definition.ts'
 /** These numbers lie between those of the entities that input variants make. */
 const FIRST_NUMBER = FIRST_ENTITY + 50_000
 
-type Definition = Pick<ServiceDefinition, 'feeds' | 'entities'>
+type Definition = Pick<SeededDefinition, 'feeds' | 'entities' | 'inventedValue'>
 
 interface StepModel {
   readonly feed: FedTopicDefinition
@@ -52,8 +52,12 @@ export function sampleStepOf(definition: Definition, operation: PlanOperation) {
       `entity '${entity.name}' has other steps than in this plan`,
       'the plan was made with another version of the definition',
     )
-  const all = stepModels(definition, steps, entity.firstId)
-  return { ...steps[position]!, all, own: all[position]!, entity: FIRST_NUMBER + entity.firstId }
+  const models = stepModels(definition, steps, entity.firstId)
+  // In an invented sequence, a repeated sample is a new event. It shares only the values that other samples have too.
+  const firstLike = (step: StepModel): StepModel =>
+    definition.inventedValue ? models.find(({ model }) => model === step.model)! : step
+  const all = [...new Set(models.map(firstLike))]
+  return { ...steps[position]!, all, own: firstLike(models[position]!), entity: FIRST_NUMBER + entity.firstId }
 }
 
 /** Equal results relate two fields. Short numbers are equal by chance, unless their fields have the same name. */
@@ -122,7 +126,12 @@ export function recordOfSample(definition: Definition, operation: InputOperation
     const path = names.join('.')
     if (links.has(path)) return typeof field === 'string' ? linkedText(path) : Number(linkedText(path))
     // A key that the feed makes must keep the steps in one partition.
-    if (!identities.has(path)) return renumbered(field, model, isOfKey(path) ? entity : id)
+    if (!identities.has(path))
+      return renumbered(
+        definition.inventedValue?.(feed.name, path, field, id) ?? field,
+        model,
+        isOfKey(path) ? entity : id,
+      )
     const inKey = [...links.keys()].find(other => isPartOf(other, path))
     if (inKey !== undefined && typeof field === 'string')
       return renumbered(

@@ -24,6 +24,7 @@ import { selectorOf } from './seed-rows.ts'
 import { distinctEntities, sharedField, smallSeeds } from './shared-entities.ts'
 import { isOfKey, type Template } from './template.ts'
 import type { VariableInput, Variation } from './variation.ts'
+import { inventedSequences } from './invented-sequences.ts'
 
 const MOST = { all: 6, shared: 3, values: 2, updates: 2 }
 
@@ -40,6 +41,8 @@ export function variationOf(input: VariableInput, name: string): Variation | und
       return mixedInput(input, [name], () => undefined)
     case 'entities':
       return entitySteps(input)
+    case 'sequences':
+      return inventedSequences(input)
     case 'small-seeds':
       return smallSeeds(input)
     case 'large-amounts':

@@ -16,6 +16,7 @@ import { renumbered, hasNumber } from './field-values.ts'
 import { rowsOf, mergedSeeds } from './seed-rows.ts'
 import { exactData, type Fields, type Template } from './template.ts'
 import { sampleStepOf } from '../input/sample-steps.ts'
+import { without } from '../../base/without.ts'
 
 export interface RecordChange {
   /** New values by path. */
@@ -35,6 +36,8 @@ export interface Variation {
   changeOf(template: Template, id: number): RecordChange | undefined
   /** Replaces `seed` of the service. */
   readonly seed?: Seed | undefined
+  /** Replaces the entities of the definition. */
+  readonly invented?: Pick<SeededDefinition, 'entities' | 'inventedValue'>
   /** Changes a generated plan so that related records meet. */
   arrange?(operations: readonly PlanOperation[]): readonly PlanOperation[]
   /** See `SeededDefinition`. */
@@ -68,7 +71,9 @@ export function variedDefinition(
     return template && ask(template, id)
   }
   return {
-    ...definition,
+    // The user's check may rely on the input of the definition.
+    ...without(definition, ['check']),
+    ...variation.invented,
     feeds: definition.feeds.map(feed => varied(feed, partsOfFeed)),
     ...(definition.requests && { requests: definition.requests.map(request => varied(request, partsOfRequest)) }),
     ...(variation.seed !== undefined && { seed: variation.seed }),

@@ -13,6 +13,7 @@ import { isIdempotent } from '../../config/client-problems.ts'
 import type { GivenCluster } from '../../config/given-settings.ts'
 import { resultTopicsOf } from '../definition/sinks.ts'
 import { loadedSamplesOf } from '../feeds/samples/sampled-input.ts'
+import { switchedOff } from '../variants/switched-off.ts'
 
 /** @throws TrialError('config') */
 export function factsOf(
@@ -29,6 +30,8 @@ export function factsOf(
     feeding: feedingOf(definition, inputCounts.records[1]),
     input: inputFacts(service),
     hasRequests: requests.length > 0,
+    hasCheck: definition.check !== undefined,
+    switchedOff: skipsRisks => switchedOff(definition, skipsRisks),
     smallInput: smallInputOf(definition),
     keepsLogStarts:
       feeds.length > 0 && feeds.every(({ configs }) => configs?.['cleanup.policy']?.includes('delete') === false),

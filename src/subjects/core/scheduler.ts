@@ -28,7 +28,7 @@ interface CountedFailure {
 
 /** When this many first results of a deterministic subject are unknown for one reason, its setup is wrong. */
 export const MAX_UNKNOWN_AT_START = 10
-/** When this many first results all fail, and their usual failure needs no fault, later results would repeat it. */
+/** When most of at least this many results have one failure that needs no fault, later results would repeat it. */
 export const MAX_FAILING_AT_START = 10
 /** Other subjects run in real time, so they are given up after this many unknown results in all. */
 const MAX_UNKNOWN = 2

@@ -248,6 +248,7 @@ export class ProcessSubject implements Subject<Experiment> {
     const faults = options.rounds === 0 ? [] : options.faults
     return new SweepConditions({ definition, facts, baseline, faults, instances }, options, {
       scheduler,
+      list: variants.list,
       start: this.runner.start,
       costs: this.planned?.costs ?? new RunCosts(baseline),
       check: async run => {

@@ -1,6 +1,6 @@
 /**
  * Decides which conditions and which input variant a trial of a simulated service gets. The run that gives the verdict
- * stays within the bounds of the definition. Some trials are followed by a probe, which goes beyond them.
+ * stays within the bounds of the definition. `ProbeSchedule` plans the runs that go beyond them.
  */
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
@@ -20,18 +20,16 @@ import { allowsTypical } from '../../plan/service/typical-cluster.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../plan/sweep/fault-catalogue.ts'
 import { planSweep } from '../../plan/sweep/plan-sweep.ts'
-import { hasRandomTrials, RANDOM_EVERY, sweptFaults } from '../../plan/sweep/sweep-turns.ts'
+import { hasRandomTrials, sweptFaults } from '../../plan/sweep/sweep-turns.ts'
 import type { RunOptions } from '../../trial/run-plan.ts'
-import { experimentInputs, variantsOf, whyDropped } from '../../trial/users/input-variants.ts'
+import { experimentInputs, whyUnusable } from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
 import type { CampaignJob } from '../trial-summary.ts'
 import type { ScheduleOptions } from './options.ts'
-import type { RiskProbe } from '../../plan/conditions/risk-search.ts'
+import type { RunList } from '../../plan/conditions/run-list.ts'
 import type { SweepTurn } from './sweep-trials.ts'
-import { type ResponseProbe, responseProbes } from '../../plan/sweep/response-probes.ts'
+import { givesOnlyRisks } from '../../plan/conditions/unstated.ts'
 
-/** All probes run within so many trials, which is the default of `--seeds`. */
-const PROBES_END = 100
 /** The first of so many trials beside the sweep stays random. */
 const STAYS_RANDOM_EVERY = 3
 /** They make a service handle a record again, or let two instances work on it. */
@@ -56,12 +54,15 @@ export const hasUsualFaults = (generate: GenerateOptions): boolean =>
 
 /** Whether the service must survive any condition or input variant. */
 export const hasRequirements = ({ facts }: Workload): boolean =>
-  facts!.conditions.variantSeverity === 'failure' || hasConditions(facts!.conditions.bounds)
+  facts!.conditions.unstatedForVariants.length === 0 || hasConditions(facts!.conditions.bounds)
 
 export const onlyStated = (conditions: Conditions, { facts }: Workload): Conditions =>
   onlyConditions(conditions, name => name in (facts!.conditions.stated ?? {}))
 
-interface ScheduledTrial {
+export interface ScheduledTrial {
+  readonly list: RunList
+  /** The seed of the campaign. */
+  readonly baseSeed?: string | undefined
   readonly job: CampaignJob
   readonly generate: GenerateOptions
   readonly workload: Workload
@@ -73,15 +74,12 @@ interface ScheduledTrial {
 }
 
 export class ConditionSchedule {
-  readonly droppedVariants: Record<string, string> = {}
   private readonly trial: ScheduledTrial
   private readonly hasUsualFaults: boolean
-  private readonly requiresVariants: boolean
 
   constructor(trial: ScheduledTrial) {
     this.trial = trial
     this.hasUsualFaults = hasUsualFaults(trial.generate)
-    this.requiresVariants = trial.workload.facts!.conditions.variantSeverity === 'failure'
   }
 
   /** A choice with a scenario takes the place of the trial's own faults. */
@@ -100,51 +98,6 @@ export class ConditionSchedule {
     const { notTried, required } = planConditions(facts, { points: [] }, { runtime: 'entry', faults: [] })
     const stated = onlyStated(required, this.trial.workload)
     return { ...(!this.hasUsualFaults && without(NOT_SCHEDULED, Object.keys(stated))), ...notTried }
-  }
-
-  /**
-   * Probes follow the first tier of the sweep. If it is too long, the last slot before `PROBES_END` has them all.
-   * Only trials that are never in the sweep take part, because a probe may put a failure in their place.
-   */
-  get probeSlot(): { readonly at: number; readonly of: number } | undefined {
-    const { job, turn, workloads, skipsRisks } = this.trial
-    if (skipsRisks || turn === undefined || turn.firstTierEnd === 0 || !this.hasUsualFaults) return undefined
-    const slots = Math.max(1, Math.ceil(Math.floor(PROBES_END / workloads) / RANDOM_EVERY))
-    const first = Math.min(Math.ceil(turn.firstTierEnd / workloads / RANDOM_EVERY), slots - 1)
-    const of = slots - first
-    const at = Math.floor(job.index / workloads) / RANDOM_EVERY - first
-    return Number.isInteger(at) && at >= 0 && at < of ? { at, of } : undefined
-  }
-
-  /** A campaign has each probe once, so it never looks for the smallest value of a risk again. */
-  async probes({ at, of }: NonNullable<this['probeSlot']>): Promise<readonly (RiskProbe | ResponseProbe)[]> {
-    const { points } = await surveyPoints(this.trial.workload, this.trial.progress)
-    const all = [
-      ...(await this.plan()).probes.map(probe => async () => probe),
-      () => this.probeOfOrder(),
-      ...(this.requiresVariants ? [] : await this.variants()).map(name => () => this.probeOfVariant(name)),
-      ...responseProbes(points).map(probe => async () => probe),
-      () => this.probeOfOrder().then(probe => probe && inBursts(probe)),
-    ]
-    const probes: (RiskProbe | ResponseProbe | undefined)[] = []
-    for (const probe of all.filter((_, index) => index % of === at)) probes.push(await probe())
-    return probes.filter(probe => probe !== undefined)
-  }
-
-  /** Where each record has a key of its own, only a variant has an order to keep. */
-  private async probeOfOrder(): Promise<RiskProbe | undefined> {
-    const { workload, progress } = this.trial
-    const all = (await variantsOf(workload, progress)).filter(name => workload.variants!.workload(name))
-    for (const variant of [undefined, ...all]) {
-      if ((await this.plan(variant)).forOrder && (await this.unlessDropped(variant)) === variant)
-        return { ...(await this.plan(variant, variant)).forOrder!, variant }
-    }
-    return undefined
-  }
-
-  private async probeOfVariant(variant: string): Promise<RiskProbe | undefined> {
-    if ((await this.unlessDropped(variant)) === undefined) return undefined
-    return { ...(await this.plan(variant, variant)).forVariant!, variant }
   }
 
   /** The trials of the bounds follow the experiments of the chosen faults, or else the first trial. */
@@ -207,10 +160,12 @@ export class ConditionSchedule {
     }
   }
 
-  /** Half of the random trials have the mixed input or a variant. The very first has the definition's input. */
+  /** Half of the random trials have the mixed input or a variant, unless that would leave out the user's check. */
   private async randomTrial(): Promise<TrialChoice> {
-    const { job, workloads } = this.trial
-    const variants = job.index < workloads ? [] : [...(await this.mixed()), ...(await this.variants())]
+    const { job, workloads, workload } = this.trial
+    // The very first trial should not wait for the baselines of variants.
+    const isGiven = job.index < workloads || workload.facts!.hasCheck
+    const variants = isGiven ? [] : [...(await this.mixed()), ...(await this.variants())]
     const variant = await this.unlessDropped(variants[this.below('variant', 2 * variants.length)])
     const { required } = await this.plan(variant)
     return { conditions: chooseConditions(required, job.seed, 'random'), ...(variant && { variant }) }
@@ -232,7 +187,7 @@ export class ConditionSchedule {
   }
 
   /** @param aimedAt the variant whose injection points the experiments have, which costs a baseline of its own */
-  private async plan(variant?: string, aimedAt?: string): Promise<ConditionPlan> {
+  async plan(variant?: string, aimedAt?: string): Promise<ConditionPlan> {
     const { generate, workload, progress } = this.trial
     const baseline = await surveyPoints(inVariant(workload, aimedAt), progress)
     const { facts } = inVariant(workload, variant)
@@ -240,18 +195,19 @@ export class ConditionSchedule {
   }
 
   private async variants(): Promise<readonly string[]> {
-    return (await experimentInputs(this.trial.workload, this.trial.progress)).others
+    const { workload, progress, list } = this.trial
+    return (await experimentInputs(workload, progress)).others.filter(name => !givesOnlyRisks(list.stated, name))
   }
 
   private async mixed(): Promise<readonly string[]> {
     const { mixed } = await experimentInputs(this.trial.workload, this.trial.progress)
-    return mixed === undefined ? [] : [mixed]
+    return mixed === undefined || givesOnlyRisks(this.trial.list.stated, mixed) ? [] : [mixed]
   }
 
-  private async unlessDropped(variant: string | undefined): Promise<string | undefined> {
-    const why = variant && (await whyDropped(this.trial.workload, variant, this.trial.progress))
+  async unlessDropped(variant: string | undefined): Promise<string | undefined> {
+    const why = variant && (await whyUnusable(this.trial.workload, variant, this.trial.progress))
     if (why === undefined) return variant
-    if (isRejection(why)) this.droppedVariants[variant!] = why
+    if (isRejection(why)) this.trial.list.addVariant(variant!, 'dropped', why)
     return undefined
   }
 
@@ -259,17 +215,6 @@ export class ConditionSchedule {
     return below(draw32(rootOf(this.trial.job.seed).rootKey, purpose), bound)
   }
 }
-
-/**
- * Full batches put the records of other keys between the steps of an entity. Without them, a restart gives the service
- * these steps side by side.
- */
-const inBursts = (probe: RiskProbe): RiskProbe => ({
-  ...probe,
-  conditions: without(probe.conditions, ['fullBatches']),
-  control: without(probe.control!, ['fullBatches']),
-  experiments: probe.experiments.slice(-1),
-})
 
 /** Each case runs without faults before any gets a restart. */
 const trialsOf = (cases: readonly ConditionCase[]): readonly TrialChoice[] =>

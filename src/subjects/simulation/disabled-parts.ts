@@ -23,7 +23,7 @@ function enabledParts(options: ScheduleOptions, workload: Workload): Readonly<Re
   const isSwept = sweepsEvery !== undefined && hasSweep(options, workload)
   const isScheduled = hasConditionSchedule(options, workload)
   const isUsual = hasUsualFaults(generate)
-  const skipsVariants = options.skipsRisks && workload.facts!.conditions.variantSeverity === 'risk'
+  const skipsVariants = options.skipsRisks && workload.facts!.conditions.unstatedForVariants.length > 0
   return {
     sweep: isSwept,
     'mixed input in experiments':

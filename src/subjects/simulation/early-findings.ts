@@ -7,7 +7,7 @@ import { isDuplicate } from '../../trial/duplicates.ts'
 import { runTrial } from '../../trial/run-plan.ts'
 import { reasonOf, sameReason, withoutFaults } from '../../trial/same-failure.ts'
 import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
-import { MAX_FAILING_AT_START } from '../core/scheduler.ts'
+import { RANDOM_EVERY } from '../../plan/sweep/sweep-turns.ts'
 import type { TrialSummary } from '../trial-summary.ts'
 import type { WorkerOptions } from './options.ts'
 import type { SweepTurn } from './sweep-trials.ts'
@@ -21,6 +21,9 @@ interface FailingTrial {
   readonly isRandom: boolean
 }
 
+/** Every third of these trials repeats its failure without faults. A race may need several tries to show again. */
+const WITHOUT_FAULTS = { from: 6, until: 30 }
+
 /** The kinds of failure that need no further traced run. A worker has one `checkOptions` for each campaign. */
 const explained = new WeakMap<CheckPlanOptions, Set<string>>()
 
@@ -33,7 +36,8 @@ export async function earlyFindings(
   const countsLate = turn !== undefined && isDuplicate(failure.finding)
   const isGroupedByCause = turn !== undefined && !countsLate && options.hasOneFailure !== true
   const causes = await (isGroupedByCause ? causesOf(failure, workload, options) : causesUnlessRepeated(failure, trial))
-  const needsNoFault = turn && index === MAX_FAILING_AT_START - 1 && (await failsWithoutFaults(failure, trial))
+  const isTested = index % RANDOM_EVERY === 0 && index >= WITHOUT_FAULTS.from && index < WITHOUT_FAULTS.until
+  const needsNoFault = turn && isTested && !options.hasOneFailure && (await failsWithoutFaults(failure, trial))
   return {
     ...(countsLate && { countsFrom: turn.firstTierEnd }),
     ...(isGroupedByCause && { cause: causes[0]?.code }),

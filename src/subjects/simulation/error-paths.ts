@@ -4,56 +4,47 @@
  */
 import { withHost } from '../../../workloads/injection/point-survey.ts'
 import { fitsPoint, type InjectionPoint, withoutPlace } from '../../config/injection-point.ts'
-import type { Risk } from '../../plan/conditions/condition-results.ts'
-import type { ProbeRun, ProbeVerdict } from '../../plan/conditions/risk-search.ts'
+import type { FoundRisk } from '../../plan/conditions/broken-kinds.ts'
+import { type Execute, finishedRun } from '../../plan/conditions/risk-search.ts'
+import type { RunList } from '../../plan/conditions/run-list.ts'
 import { withConditions } from '../../plan/conditions/with-conditions.ts'
 import type { TrialChoice } from '../../plan/generate-options.ts'
-import { experimentText, isSameExperiment } from '../../plan/sweep/experiment.ts'
+import { isSameExperiment } from '../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../plan/sweep/fault-catalogue.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
-import type { ProbeRuns } from './probe-runs.ts'
 import type { ServiceFacts } from '../../config/conditions.ts'
-import { isUpdates, statedUpdatesLine } from '../../config/variants.ts'
-import { givesOnlyRisks } from '../../trial/users/input-variants.ts'
 import type { SentWrite } from '../../../checkers/contract.ts'
 import { requiringLine, responseProbes } from '../../plan/sweep/response-probes.ts'
 
 /** Calls whose paths have data each count as another write, so a trial needs a limit. */
 const MAX_WRITES = 4
 const TOO_MANY = `a trial tests only ${MAX_WRITES} such writes`
-export const DID_NOT_END = 'a run with it did not end, or exhausted its thread'
 
 type SeenWrite = SentWrite & { readonly choice: TrialChoice }
 
-export interface Testing {
+interface Testing {
   /** The injection points of the baselines. */
   readonly points: readonly InjectionPoint[]
   /** The faults of the sweep. */
   readonly faults: readonly ExperimentFault[]
-  readonly runs: Pick<ProbeRuns, 'run' | 'riskOf'>
+  readonly list: RunList
+  readonly execute: Execute
+  readonly onRisk: (risk: FoundRisk) => Promise<void>
   readonly facts: ServiceFacts
 }
 
-/** Returns what the definition would have to state for a violation at this write to be a failure. */
-function unstated({ choice, unnamedSink }: SeenWrite, { facts, points }: Testing): readonly string[] {
-  const { conditions, variant, scenario = [] } = choice
-  const stated = facts.conditions
+/** Returns the failure response and the sink that a run with a fault at this write needs, unless they are stated. */
+function unstatedFor({ choice: { scenario = [] }, unnamedSink }: SeenWrite, { points }: Testing): readonly string[] {
   const probes = responseProbes(points.filter(({ name }) => name === scenario[0]?.point)).filter(({ refusal }) =>
     isSameExperiment([refusal], scenario),
   )
   return [
     probes.length > 0 && requiringLine(probes),
-    conditions?.brokenRecords && !stated.bounds.brokenRecords && 'conditions: { brokenRecords: true }',
-    variant && givesOnlyRisks(stated, variant) && (isUpdates(variant) ? statedUpdatesLine(variant) : 'strict: true'),
     unnamedSink && `an entry for '${unnamedSink}' in \`sinks\``,
   ].flatMap(line => line || [])
 }
 
 export class ErrorPaths {
-  readonly risks: Risk[] = []
-  /** As `errorPaths` of `ConditionResults`. */
-  readonly outcomes: Record<string, string> = {}
-  failure: ProbeRun | undefined = undefined
   /** Each write, with the first run that led to it. */
   private readonly seen = new Map<string, SeenWrite>()
   private readonly isFedBrokenRecords: boolean
@@ -75,18 +66,8 @@ export class ErrorPaths {
       if (!this.seen.has(write.point)) this.seen.set(write.point, { ...write, choice })
   }
 
-  /** Makes a run, and keeps the reason if it gives no verdict on its last fault. */
-  async noted(run: ProbeRun, execute: Testing['runs']['run']): Promise<ProbeVerdict> {
-    const name = experimentText(run.choice.scenario!.slice(-1))
-    this.outcomes[name] = DID_NOT_END
-    const verdict = await execute(run)
-    const isTested = verdict.isInjected === true || verdict.anomalies.length > 0
-    this.outcomes[name] = verdict.reason ?? (isTested ? '' : 'the fault did not fire')
-    return verdict
-  }
-
   async test(testing: Testing): Promise<void> {
-    const { points, faults, runs, facts } = testing
+    const { points, faults, list, execute, onRisk, facts } = testing
     const usual = points.map(({ name, protocol, scope = '//*' }) =>
       withoutPlace(protocol === 'http' ? withHost(name, scope) : name),
     )
@@ -95,12 +76,17 @@ export class ErrorPaths {
       for (const fault of errorPathFaults(faults, facts)) {
         const { point, choice } = write
         const run = { choice: { ...choice, scenario: [...choice.scenario!, { fault, point }] }, draw: 0 }
-        const execute = at < MAX_WRITES ? runs.run : async () => ({ anomalies: [], reason: TOO_MANY })
-        const [anomaly] = (await this.noted(run, execute)).anomalies
-        if (anomaly === undefined) continue
-        const lacking = unstated(write, testing)
-        if (lacking.length === 0) return void (this.failure = run)
-        this.risks.push(await runs.riskOf({ ...run, anomaly, require: lacking.join(' and ') }))
+        const planned = { ...run, kind: 'error-path', unstated: unstatedFor(write, testing) } as const
+        if (at >= MAX_WRITES) {
+          list.add({ ...planned, result: 'not-run', reason: TOO_MANY })
+          continue
+        }
+        const verdict = await execute(planned)
+        const entry = list.entryOf(finishedRun(planned, verdict))
+        const countsAs = list.add(entry)
+        if (countsAs === 'failure') return
+        if (countsAs === 'risk')
+          await onRisk({ ...run, anomaly: verdict.anomalies[0]!, require: entry.unstated.join(' and ') })
       }
   }
 

@@ -13,18 +13,14 @@ import { type Experiment, experimentText } from '../../plan/sweep/experiment.ts'
 import { homeOf, reproduceLines, seedCommand } from '../../replay/reproduce-lines.ts'
 import type { SeededFailure } from '../../replay/run-store/report-failure.ts'
 import type { RunOptions } from '../../trial/run-plan.ts'
-import {
-  experimentInputs,
-  givesOnlyRisks,
-  reasonOfError,
-  variantRunCountsAs,
-  valuesAlone,
-} from '../../trial/users/input-variants.ts'
+import { experimentInputs, reasonOfError, valuesAlone } from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
 import type { TrialSummary } from '../trial-summary.ts'
 import type { ScheduleOptions, WorkerOptions } from './options.ts'
 import type { Running } from './simulated-trial.ts'
 import { addCodeCounts, type CodeCounts } from '../../base/code-counts.ts'
+import { countsAs, type RunList } from '../../plan/conditions/run-list.ts'
+import { givesOnlyRisks, unstatedOf } from '../../plan/conditions/unstated.ts'
 
 type Progress = Pick<RunOptions, 'progress'>
 
@@ -76,14 +72,13 @@ class ExperimentRuns {
   private readonly progress: Progress
   /** The runs that count for the verdict, by their input variant. */
   private readonly done = new Map<string | undefined, TrialSummary>()
-  private readonly risks: Risk[] = []
-  private readonly dropped: Record<string, string> = {}
-  private unstatedUpdates: readonly string[] = []
+  private readonly list: RunList
   private isAbandoned = false
 
   constructor(experiment: ScheduledExperiment) {
     const { progress } = experiment.running.checkOptions
     this.experiment = experiment
+    this.list = experiment.running.list!
     this.progress = progress === undefined ? {} : { progress }
   }
 
@@ -93,8 +88,8 @@ class ExperimentRuns {
     if (options.generate.scenario !== undefined && (await this.hasPoints(undefined))) await this.runGiven()
     if (this.isDecided) return
     const { all, updates, unstatedUpdates, dropped } = await experimentInputs(workload, this.progress)
-    Object.assign(this.dropped, dropped)
-    this.unstatedUpdates = unstatedUpdates
+    for (const [name, why] of Object.entries(dropped)) this.list.addVariant(name, 'dropped', why)
+    for (const name of unstatedUpdates) this.list.addVariant(name, 'not-sent')
     const values = this.experiment.faults[0]?.fault === 'refuse' ? await valuesAlone(workload, this.progress) : []
     const wanted = updates.filter(name => !options.skipsRisks || !givesOnlyRisks(workload.facts!.conditions, name))
     for (const variant of [...all, ...values, ...wanted]) {
@@ -111,24 +106,19 @@ class ExperimentRuns {
   }
 
   get summary(): TrialSummary {
-    const { risks, dropped: droppedVariants, unstatedUpdates, isAbandoned } = this
+    const { isAbandoned } = this
     const all = this.tested.length > 0 ? this.tested : [...this.done.values()]
     const aimed = all.findLast(one => isInjected(one) && !one.experiment?.isWeak)
     const shown = all.find(isDeciding) ?? aimed ?? all.findLast(isInjected) ?? all.at(-1)!
-    const runs = all.flatMap(({ conditions }) => conditions?.runs ?? [])
     const damage = all.flatMap(one => one.damage ?? [])
     const code = all
       .flatMap(one => (one.code ? [one.code] : []))
       .reduce<CodeCounts | undefined>(addCodeCounts, undefined)
-    const hasResults = runs.length + risks.length + unstatedUpdates.length + Object.keys(droppedVariants).length > 0
     return {
       ...shown,
       wallMs: all.reduce((ms, { wallMs }) => ms + wallMs, 0),
       ...(code && { code }),
       ...(damage.length > 0 && { damage }),
-      ...(hasResults && {
-        conditions: { runs, risks, droppedVariants, ...(unstatedUpdates.length > 0 && { unstatedUpdates }) },
-      }),
       ...(isAbandoned && { isAbandoned }),
     }
   }
@@ -160,22 +150,23 @@ class ExperimentRuns {
   /** @returns false if the run says nothing about the verdict of the experiment */
   private async runVariant(variant: string): Promise<boolean> {
     const { run, choice, workload, running } = this.experiment
-    const isRisk = givesOnlyRisks(workload.facts!.conditions, variant)
+    const unstated = unstatedOf(this.list.stated, { variant })
+    const isRisk = countsAs({ result: 'invalid', unstated }) === 'risk'
     if (isRisk && this.experiment.options.skipsRisks) return false
     // The campaign must not hear of a violation that may only be a risk.
     const given = isRisk ? { ...running, host: { ...running.host, onFailure: async () => false } } : running
     const varied = withConditions<TrialChoice>(choice, { ...choice, variant })
     const summary = await run(varied, given).catch((error: unknown) => {
-      this.dropped[variant] = `in some trials, ${reasonOfError(workload, variant, error)}`
+      this.list.addVariant(variant, 'unknown', `in some trials, ${reasonOfError(workload, variant, error)}`)
     })
     if (summary === undefined || summary.isUntested === true) return false
-    const countsAs = variantRunCountsAs(workload.facts!.conditions, variant, summary.verdict)
-    if (countsAs === 'warning') this.dropped[variant] = `in some trials, ${summary.reason}`
-    if (countsAs === 'risk') {
+    const counted = countsAs({ result: summary.verdict, unstated })
+    if (counted === 'gap') this.list.addVariant(variant, 'unknown', `in some trials, ${summary.reason}`)
+    if (counted === 'risk') {
       await this.runGiven()
-      if (!this.isDecided) this.risks.push(this.riskOf(summary, variant))
+      if (!this.isDecided) this.list.risks.push({ ...this.riskOf(summary, variant), require: unstated.join(' and ') })
     }
-    if (countsAs !== 'verdict' || (isRisk && summary.clusterBug !== undefined)) return false
+    if (counted === 'gap' || counted === 'risk' || (isRisk && summary.clusterBug !== undefined)) return false
     this.done.set(variant, summary)
     return isDeciding(summary) || isInjected(summary)
   }

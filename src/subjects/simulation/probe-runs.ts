@@ -25,21 +25,40 @@ import type { Running } from './simulated-trial.ts'
 import type { FoundRisk } from '../../plan/conditions/broken-kinds.ts'
 import { damageIn, type DamageRisk, worstDamage } from '../../trial/users/damage-risks.ts'
 import type { TrialSummary } from '../trial-summary.ts'
+import { coded } from '../../../checkers/verdict.ts'
+import { unexplainedIn } from './unexplained-records.ts'
+import { tokenOf } from '../../trial/input/resolve-token.ts'
 
 const violationsIn = ({ findings }: TrialResult): readonly Finding[] =>
   findings
     .filter(({ status, isClusterBug }) => status === 'bad' && isClusterBug !== true)
     .sort((a, b) => Number(isDuplicate(a)) - Number(isDuplicate(b)))
 
-function whyNotPassed({ plan, workload, result }: Omit<FailedTrial, 'finding'>): string | undefined {
+function verdictOf(trial: Omit<FailedTrial, 'finding'>): ProbeVerdict {
+  const { result } = trial
+  const anomalies = [...new Set(violationsIn(result).map(({ anomaly }) => anomaly))]
+  if (anomalies.length > 0) return { anomalies }
+  const unexplained = unexplainedIn(result)
+  const unstated = unexplained && [unexplained.line]
+  if (unexplained?.loss) return { anomalies: [unexplained.loss.anomaly], unstated }
+  if (result.verdict === 'unknown')
+    return { anomalies, unstated, reason: 'a checker could not decide', ...whyUnknown(result) }
+  const reason = whyMissed(trial)
+  return reason === undefined ? { anomalies } : { anomalies, reason, isMissed: true }
+}
+
+const keyOf = ({ choice, draw }: ProbeRun): string => JSON.stringify([choice, draw])
+
+function whyMissed({ plan, workload, result }: Omit<FailedTrial, 'finding'>): string | undefined {
   const bug = firstBad(result)
   if (bug !== undefined) return `the simulated cluster broke a rule (${bug.anomaly}: ${bug.title})`
-  if (result.verdict !== 'valid') return whyUnknown(result)?.reason ?? 'a checker could not decide'
   const [unmet] = unmetConditions(plan, workload, result)
   if (unmet !== undefined) return `${unmet} did not come about`
   const known = result.findings.find(finding => finding.known !== undefined)?.known
   return known && `the run has met a known issue (${known.mend})`
 }
+
+export const reasonOfError = (error: unknown) => coded('trial-error', isError(error) ? error.message : String(error))
 
 export class ProbeRuns {
   /** The statements of the service that these runs have reached. */
@@ -67,34 +86,38 @@ export class ProbeRuns {
   }
 
   /** As in a campaign whose seed is the seed of this trial, so that `runTrials` can repeat the run. */
-  seedOf({ draw }: ProbeRun): string {
+  seedOf({ draw = 0 }: Partial<ProbeRun>): string {
     return trialSeed(this.seed, draw)
   }
 
-  async run(run: ProbeRun): Promise<ProbeVerdict & { readonly isInjected?: boolean }> {
+  async simulate(run: ProbeRun): Promise<Omit<FailedTrial, 'finding'>> {
     const { options, workload, checkOptions } = this
-    if (checkOptions.isInterrupted?.() === true) return { anomalies: [], reason: 'the campaign was interrupted' }
+    const plan = await planOfSeed(this.seedOf(run), { ...options.generate, ...run.choice }, workload, checkOptions)
+    return { plan, workload, result: await runAttributed(plan, workload, checkOptions) }
+  }
+
+  async run(run: ProbeRun): Promise<ProbeVerdict> {
+    if (this.checkOptions.isInterrupted?.() === true)
+      return { anomalies: [], reason: 'the campaign was interrupted', isMissed: true }
     try {
-      const plan = await planOfSeed(this.seedOf(run), { ...options.generate, ...run.choice }, workload, checkOptions)
-      const result = await runAttributed(plan, workload, checkOptions)
+      const trial = await this.simulate(run)
+      const { plan, result } = trial
       this.onResult?.(run.choice, result)
       for (const { code } of result.results) if (code) this.code = addCodeCounts(this.code, code)
       // Limits on other damage hold only within the bounds of the definition.
       for (const one of result.verdict === 'valid' ? damageIn(result.results) : [])
         if (one.cause !== undefined) this.damage.push({ ...one, token: null, command: this.commandOf(run) })
-      const anomalies = [...new Set(violationsIn(result).map(({ anomaly }) => anomaly))]
-      if (anomalies.length > 0) this.failed.set(JSON.stringify(run), { plan, workload, result })
-      const reason = anomalies.length > 0 ? undefined : whyNotPassed({ plan, workload, result })
-      const writesBatches = result.results.some(one => one.writesBatches)
+      const verdict = verdictOf(trial)
+      if (verdict.anomalies.length > 0) this.failed.set(keyOf(run), trial)
       return {
-        anomalies,
-        writesBatches,
+        ...verdict,
+        writesBatches: result.results.some(one => one.writesBatches),
         isInjected: wasInjected(plan, result),
         reduced: reducedConditionsOf(result),
-        ...(reason !== undefined && { reason }),
+        ...(verdict.reason !== undefined && { command: this.commandOf(run) }),
       }
     } catch (error) {
-      return { anomalies: [], reason: isError(error) ? error.message : String(error) }
+      return { anomalies: [], ...reasonOfError(error), command: this.commandOf(run) }
     }
   }
 
@@ -110,26 +133,39 @@ export class ProbeRuns {
   /** The replay writes the report, which would cost several runs for a page that few readers open. */
   async riskOf({ anomaly, require, brokenKinds, ...run }: FoundRisk): Promise<Risk> {
     const { conditions = {}, variant, scenario = [] } = run.choice
-    const trial = this.failed.get(JSON.stringify(run))!
-    const finding = violationsIn(trial.result).find(one => one.anomaly === anomaly)!
-    // The search for risks has lowered the skew already, and its command names that value.
-    const tested = await shrinkClocks({ ...trial, finding }, plan => this.runAgain(plan), true)
-    const failure = unshrunk(tested)
-    const { causes, wrongClocks } = await explainFailure(failure, this.workload, this.options)
-    const cause = causes?.[0]?.code
+    const trial = this.failed.get(keyOf(run))!
+    const found = unexplainedIn(trial.result)?.loss
+    const evidence = found
+      ? { ...found, token: tokenOf(trial.plan, trial.result.digests, undefined) ?? null }
+      : await this.explain(trial, anomaly)
     return {
       conditions,
       ...(brokenKinds && { conditions: { ...conditions, brokenRecords: 1 }, brokenKinds }),
       ...(variant !== undefined && { variant }),
       anomaly,
-      title: finding.title,
-      ...(cause !== undefined && { cause }),
+      ...evidence,
       ...(scenario.length > 0 && { faults: experimentText(scenario) }),
-      ...(wrongClocks && { wrongClocks }),
       ...(require !== undefined && { require }),
-      token: failure.token ?? null,
-      command: this.commandOf(run, failure.token),
+      command: this.commandOf(run, evidence.token ?? undefined),
       report: null,
+    }
+  }
+
+  async explain(
+    trial: Omit<FailedTrial, 'finding'>,
+    anomaly: string,
+  ): Promise<Pick<Risk, 'title' | 'cause' | 'wrongClocks' | 'token'>> {
+    const finding = violationsIn(trial.result).find(one => one.anomaly === anomaly)!
+    // The search for risks has lowered the skew already, and its command names that value.
+    const failure = unshrunk(await shrinkClocks({ ...trial, finding }, plan => this.runAgain(plan), true))
+    // A risk is still reported if its explanation fails.
+    const explained = await explainFailure(failure, this.workload, this.options).catch(() => undefined)
+    const { causes: [cause] = [], wrongClocks } = explained ?? {}
+    return {
+      title: finding.title,
+      ...(cause && { cause: cause.code }),
+      ...(wrongClocks && { wrongClocks }),
+      token: failure.token ?? null,
     }
   }
 

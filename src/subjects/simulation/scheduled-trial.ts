@@ -1,26 +1,30 @@
 /** One simulated trial with all that its campaign schedules for it: faults, conditions, a variant and probes. */
 import type { Workload } from '../../../workloads/contract.ts'
-import { isError } from '../../base/kinds.ts'
-import { conditionEntries } from '../../config/conditions.ts'
+import { coded } from '../../../checkers/verdict.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { conditionNamed } from '../../plan/conditions/catalogue.ts'
 import { whyNotTried } from '../../plan/conditions/named-conditions.ts'
-import { type ConditionResults, type Risk, statedResults } from '../../plan/conditions/condition-results.ts'
+import { statedResults } from '../../plan/conditions/condition-results.ts'
 import type { TrialChoice } from '../../plan/generate-options.ts'
-import { checkVariant } from '../../trial/users/input-variants.ts'
+import { checkVariant, listSwitchedOff } from '../../trial/users/input-variants.ts'
 import type { CampaignJob, TrialSummary } from '../trial-summary.ts'
-import { ConditionSchedule, hasConditionSchedule, NOT_SCHEDULED } from './condition-schedule.ts'
+import { ConditionSchedule, hasConditionSchedule, NOT_SCHEDULED, type ScheduledTrial } from './condition-schedule.ts'
 import { runExperiment, sweptPoints } from './experiment-inputs.ts'
 import type { WorkerOptions } from './options.ts'
-import { ProbeRuns } from './probe-runs.ts'
-import { type ProbeRun, RiskSearch } from '../../plan/conditions/risk-search.ts'
+import { ProbeRuns, reasonOfError } from './probe-runs.ts'
+import { type Execute, RiskSearch } from '../../plan/conditions/risk-search.ts'
 import { type Running, SimulatedTrial } from './simulated-trial.ts'
 import { sweepTurnOf } from './sweep-trials.ts'
-import { DID_NOT_END, ErrorPaths, type Testing } from './error-paths.ts'
+import { ErrorPaths } from './error-paths.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { sweptFaults } from '../../plan/sweep/sweep-turns.ts'
-import { byBrokenKinds } from '../../plan/conditions/broken-kinds.ts'
+import { byBrokenKinds, type FoundRisk } from '../../plan/conditions/broken-kinds.ts'
 import { withSharedInput, sharesInput } from './shared-input.ts'
+import { viewsOf } from '../../plan/conditions/list-views.ts'
+import { countsAs, type ListedRun, type NewRun, RunList } from '../../plan/conditions/run-list.ts'
+import { ProbeSchedule } from './probe-schedule.ts'
+
+const DID_NOT_END = coded('trial-error', 'a run did not end, or exhausted its thread')
 
 export async function runScheduled(
   job: CampaignJob,
@@ -30,18 +34,18 @@ export async function runScheduled(
 ): Promise<TrialSummary> {
   const scenario = scenarios?.[job.index % scenarios.length]
   const options = scenario ? { ...given, generate: { ...given.generate, scenario } } : given
-  const { checkOptions, host } = ofCampaign
-  const { sweepsEvery: workloads = 1, skipsRisks } = options
+  const { checkOptions } = ofCampaign
+  const { sweepsEvery: workloads = 1, skipsRisks, baseSeed, generate } = options
   const progress = checkOptions.progress === undefined ? {} : { progress: checkOptions.progress }
   await checkVariant(workload, options.generate.variant, progress)
   const swept = await sweepTurnOf(job, options, workload, progress)
   const isFirst =
     swept?.experiment !== undefined && experimentText(swept.experiment.faults) === swept.experiment.sweep[0]
   const paths = new ErrorPaths(isFirst && workload.facts?.conditions.ofInput.brokenRecords !== undefined)
-  const running: Running = { ...ofCampaign, onResult: paths.add }
-  const schedule = hasConditionSchedule(options, workload)
-    ? new ConditionSchedule({ skipsRisks, job, generate: options.generate, workload, workloads, turn: swept, progress })
-    : undefined
+  const list = workload.facts && new RunList(workload.facts.conditions)
+  const running: Running = { ...ofCampaign, list, onResult: paths.add }
+  const scheduled = list && { list, baseSeed, skipsRisks, job, generate, workload, workloads, turn: swept, progress }
+  const schedule = hasConditionSchedule(options, workload) ? new ConditionSchedule(scheduled!) : undefined
   const bounded = (await schedule?.withinBounds()) ?? {}
   const turn = swept && bounded.scenario ? { ...swept, experiment: undefined } : swept
   const choice =
@@ -50,86 +54,110 @@ export async function runScheduled(
     new SimulatedTrial(job, options, workload, given).run({ turn, seed: job.seed, choice: own })
   const faults = turn?.experiment?.faults ?? options.generate.scenario
   const summary = await (faults ? runExperiment({ faults, choice, options, workload, running, run }) : run(choice))
-  const stated = workload.facts?.conditions.stated
-  const withResults = (one: TrialSummary, probed?: ConditionResults): TrialSummary => {
-    const runs = [...(one.conditions?.runs ?? []), ...(probed?.runs ?? [])]
-    if (stated === undefined && probed === undefined && one.conditions === undefined) return one
-    const { notTried = NOT_SCHEDULED } = schedule ?? {}
-    const droppedVariants = { ...one.conditions?.droppedVariants, ...schedule?.droppedVariants }
-    const conditions = {
-      ...one.conditions,
-      ...statedResults(stated, name => whyNotTried(conditionNamed(name), 'entry', workload.facts)),
-      runs,
-      risks: [...(one.conditions?.risks ?? []), ...(probed?.risks ?? [])],
-      // The reasons are the same in each trial, and would fill the file of a campaign.
-      ...((probed || job.index < workloads) && { notTried }),
-      ...(probed?.undecided && { undecided: probed.undecided }),
-      ...(probed?.errorPaths && { errorPaths: probed.errorPaths }),
-      ...(Object.keys(droppedVariants).length > 0 && { droppedVariants }),
-    }
-    return { ...one, conditions }
-  }
-  if (schedule === undefined || (!schedule.probeSlot && paths.isEmpty) || endsCampaign(summary, options))
-    return withResults(summary)
-  const runs = new ProbeRuns(job.seed, options, workload, running)
-  const { points } = await sweptPoints(workload, options, progress)
-  const testing = { points, faults: sweptFaults(options.generate), runs, facts: workload.facts! }
-  const { failure, ...probed } = await probe(schedule, paths, testing, soFar =>
-    host.onProbe?.(withResults(summary, soFar)),
-  )
-  const withProbes = (one: TrialSummary) => withResults(runs.addedTo(one), probed)
-  // The campaign has counted a failing trial already.
-  if ((summary.failure ?? summary.clusterBug) !== undefined) return withProbes(summary)
-  if (checkOptions.isInterrupted?.() === true) return { ...summary, isAbandoned: true }
-  if (failure === undefined) return withProbes(summary)
-  const instead = {
-    turn: turn && { ...turn, experiment: undefined },
-    seed: runs.seedOf(failure),
-    choice: failure.choice,
-  }
-  const failed = await new SimulatedTrial(job, options, workload, ofCampaign).run(instead)
-  return withProbes({ ...failed, ...(summary.experiment && { experiment: summary.experiment }) })
+  if (scheduled === undefined) return summary
+  if (job.index < workloads) listSwitchedOff(scheduled.list, workload, skipsRisks)
+  const { notTried = NOT_SCHEDULED } = schedule ?? {}
+  const isProbed = schedule && (new ProbeSchedule(scheduled).slot || !paths.isEmpty) && !endsCampaign(summary, options)
+  // The reasons are the same in each trial, and would fill the file of a campaign.
+  if (!isProbed) return withList(summary, scheduled, job.index < workloads ? { notTried } : {})
+  const probed = await new ProbingTrial(scheduled, options, running, summary).run(paths)
+  return withList(probed, scheduled, { notTried })
 }
 
 const endsCampaign = ({ isHopeless, failure }: TrialSummary, { hasOneFailure }: WorkerOptions): boolean =>
   isHopeless === true || (failure !== undefined && hasOneFailure === true)
 
-/** @param beforeRun gets the results that hold if the next run never ends */
-async function probe(
-  schedule: ConditionSchedule,
-  paths: ErrorPaths,
-  testing: Testing,
-  beforeRun: (soFar: ConditionResults) => void,
-): Promise<ConditionResults & { readonly failure: ProbeRun | undefined }> {
-  const { runs, facts } = testing
-  const risks: Risk[] = []
-  let current: ProbeRun | undefined
-  const results = (why?: string): ConditionResults => {
-    const stopped = why === undefined ? [] : conditionEntries(current?.choice.conditions).map(([name]) => [name, why])
-    return {
-      runs: search.runs,
-      risks: [...risks, ...paths.risks],
-      undecided: masked({ ...search.unknownReasons, ...Object.fromEntries(stopped) }),
-      ...(Object.keys(paths.outcomes).length > 0 && { errorPaths: masked(paths.outcomes) }),
+function withList(
+  summary: TrialSummary,
+  { list, workload }: ScheduledTrial,
+  more = {},
+  entries = list.entries,
+): TrialSummary {
+  const { stated } = list.stated
+  if (stated === undefined && entries.length + list.risks.length === 0) return summary
+  const ofStated = statedResults(stated, name => whyNotTried(conditionNamed(name), 'entry', workload.facts))
+  return { ...summary, conditions: { ...ofStated, ...viewsOf(entries), risks: list.risks, ...more } }
+}
+
+/** Follows the run of a trial with its probes, and with the faults on the error paths that these runs have shown. */
+class ProbingTrial {
+  private readonly trial: ScheduledTrial
+  private readonly options: WorkerOptions
+  private readonly running: Running
+  private readonly summary: TrialSummary
+  private readonly runs: ProbeRuns
+
+  constructor(trial: ScheduledTrial, options: WorkerOptions, running: Running, summary: TrialSummary) {
+    this.trial = trial
+    this.options = options
+    this.running = running
+    this.summary = summary
+    this.runs = new ProbeRuns(trial.job.seed, options, trial.workload, running)
+  }
+
+  async run(paths: ErrorPaths): Promise<TrialSummary> {
+    const { options, running, summary, runs, execute } = this
+    const { job, list, workload, progress, turn } = this.trial
+    const { points } = await sweptPoints(workload, options, progress)
+    await this.probe()
+    const onRisk = (risk: FoundRisk) => this.addRisk(risk)
+    await paths.test({ points, faults: sweptFaults(options.generate), facts: workload.facts!, list, execute, onRisk })
+    // The campaign has counted a failing trial already.
+    if ((summary.failure ?? summary.clusterBug) !== undefined) return runs.addedTo(summary)
+    if (running.checkOptions.isInterrupted?.() === true) return { ...summary, isAbandoned: true }
+    const failure = list.first('failure')
+    if (failure === undefined) return runs.addedTo(this.withVerdict(summary, list.entries))
+    this.prepareForHang({ ...failure, result: 'unknown' })
+    const instead = {
+      turn: turn && { ...turn, experiment: undefined },
+      seed: runs.seedOf(failure),
+      choice: failure.choice,
+    }
+    const failed = await new SimulatedTrial(job, options, workload, running).run(instead)
+    return runs.addedTo({
+      ...this.withVerdict(failed, list.entries),
+      ...(summary.experiment && { experiment: summary.experiment }),
+    })
+  }
+
+  private async probe(): Promise<void> {
+    const { list, workload } = this.trial
+    const search = new RiskSearch(list, this.execute)
+    const remaining = { kind: 'combination', choice: {}, name: 'further probes', result: 'not-run' } as const
+    this.prepareForHang(remaining)
+    await new ProbeSchedule(this.trial)
+      .run(search)
+      .catch((error: unknown) => list.add({ ...remaining, ...reasonOfError(error) }))
+    for (const found of search.risks) {
+      const risks = await byBrokenKinds(found, workload.facts!.input, run =>
+        this.execute({ ...run, kind: 'conditions' }),
+      )
+      for (const risk of risks) await this.addRisk(risk)
     }
   }
-  const execute = (run: ProbeRun) => {
-    current = run
-    beforeRun(results(DID_NOT_END))
-    return runs.run(run)
+
+  private readonly execute: Execute = run => {
+    this.prepareForHang({ ...run, result: 'unknown' })
+    return this.runs.run(run)
   }
-  const search: RiskSearch = new RiskSearch(facts.conditions, run =>
-    run.choice.scenario?.[0]?.response ? paths.noted(run, execute) : execute(run),
-  )
-  beforeRun(results())
-  try {
-    for (const one of schedule.probeSlot ? await schedule.probes(schedule.probeSlot) : []) await search.probe(one)
-    for (const found of search.risks)
-      for (const risk of await byBrokenKinds(found, facts.input, execute)) risks.push(await runs.riskOf(risk))
-    await paths.test({ ...testing, runs: { run: execute, riskOf: risk => runs.riskOf(risk) } })
-    return { ...results(), failure: search.failure ?? paths.failure }
-  } catch (error) {
-    // Nothing beyond the bounds may change the verdict.
-    return { ...results(isError(error) ? error.message : String(error)), failure: search.failure }
+
+  private async addRisk(risk: FoundRisk): Promise<void> {
+    this.trial.list.risks.push(await this.runs.riskOf(risk))
+  }
+
+  /** A thread that hangs cannot report, so the campaign is told beforehand what the trial then ends with. */
+  private prepareForHang(next: NewRun): void {
+    const { list } = this.trial
+    const entries = [...list.entries, list.entryOf({ ...next, ...DID_NOT_END })]
+    this.running.host.onProbe?.(withList(this.withVerdict(this.summary, entries), this.trial, {}, entries))
+  }
+
+  /** A trial is only valid if each of its required runs is. */
+  private withVerdict(summary: TrialSummary, entries: readonly ListedRun[]): TrialSummary {
+    const open = entries.find(one => ['unknown', 'failure'].includes(countsAs(one)))
+    if (open === undefined || summary.verdict !== 'valid') return summary
+    const { choice, reason = 'a run had a violation that could not be reported', reasonCode = 'trial-error' } = open
+    const unknownRun = { seed: this.runs.seedOf(open), choice }
+    return { ...summary, verdict: 'unknown', reason: masked(reason), reasonCode, unknownRun }
   }
 }

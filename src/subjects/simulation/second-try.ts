@@ -31,14 +31,8 @@ export function secondTryOf({ turn, choice }: Try, generate: GenerateOptions, pl
   return { turn: { ...turn, experiment }, choice: without(choice, ['conditions', 'inputSeed']) }
 }
 
-/** The second try gives the verdict. The first was valid, and has still shown its conditions and any allowed damage. */
-export function withFirstTry(first: Pick<TrialSummary, 'conditions' | 'damage'>, second: TrialSummary): TrialSummary {
-  const passed = second.verdict === 'unknown' ? [] : (first.conditions?.runs ?? [])
-  const runs = [...passed, ...(second.conditions?.runs ?? [])]
+/** The second try gives the verdict. The first was valid, and may still have shown allowed damage. */
+export function withFirstTry(first: Pick<TrialSummary, 'damage'>, second: TrialSummary): TrialSummary {
   const damage = [...(first.damage ?? []), ...(second.damage ?? [])]
-  return {
-    ...second,
-    ...(runs.length > 0 && { conditions: { risks: [], ...second.conditions, runs } }),
-    ...(damage.length > 0 && { damage }),
-  }
+  return { ...second, ...(damage.length > 0 && { damage }) }
 }

@@ -43,8 +43,10 @@ export class SimulatedSubject implements Subject<number> {
   /** Trials that have yet to be settled or shrunk, by index. */
   private readonly unfinished = new Map<number, { isWanted?: boolean; result?: TrialSummary }>()
   private readonly postponed = new PostponedFailures(result => this.passOn(result))
-  /** The anomaly of each failure among the first trials. */
-  private readonly firstFailures: string[] = []
+  /** The number of failing trials by their anomaly. */
+  private readonly failing = new Map<string, number>()
+  private readonly needNoFault = new Set<string>()
+  private isEndingEarly = false
   /** Whether unknown trials may end the campaign. */
   private countsUnknown: boolean
   private scheduler!: Scheduler<number>
@@ -189,17 +191,18 @@ export class SimulatedSubject implements Subject<number> {
   }
 
   private stopIfAlwaysFailing({ index, workload, failure, early, countsFrom = 0 }: TrialSummary): void {
-    const { firstFailures, options } = this
-    if (failure === undefined || index >= MAX_FAILING_AT_START || !this.seeksAllFailures) return
+    const { failing, needNoFault, options } = this
+    if (failure === undefined || this.isEndingEarly || !this.seeksAllFailures || this.workloads.length > 1) return
     const { anomaly } = failure.finding
-    firstFailures.push(anomaly)
-    if (firstFailures.length < MAX_FAILING_AT_START || early?.needsNoFault !== true || this.workloads.length > 1) return
-    // In some trials, a fault causes another failure first.
-    if (firstFailures.filter(one => one === anomaly).length <= MAX_FAILING_AT_START / 2) return
+    const [failed, trials] = [(failing.get(anomaly) ?? 0) + 1, this.trialsBefore(index + 1)]
+    failing.set(anomaly, failed)
+    if (early?.needsNoFault === true) needNoFault.add(anomaly)
+    if (trials < MAX_FAILING_AT_START || !needNoFault.has(anomaly) || failed <= trials / 2) return
     // After a duplicate, the first tier still looks for losses.
-    const end = Math.max(MAX_FAILING_AT_START, countsFrom)
+    const end = Math.max(index + 1, countsFrom)
     if (options.trials <= end) return
-    this.scheduler.stopRepeatingAfter(end)
+    this.isEndingEarly = true
+    this.scheduler.stopRepeatingAfter(this.trialsBefore(end))
     options.onAlwaysFailing?.(workload)
   }
 

@@ -27,7 +27,8 @@ import type { WorkerOptions } from './options.ts'
 import { type CampaignJob, type TrialSummary, summaryOf } from '../trial-summary.ts'
 import { planOfJob } from './jobs.ts'
 import { secondTryOf, withFirstTry } from './second-try.ts'
-import { conditionRunOf } from '../../plan/conditions/risk-search.ts'
+import type { RunList } from '../../plan/conditions/run-list.ts'
+import { withConditions } from '../../plan/conditions/with-conditions.ts'
 import type { SweepTurn } from './sweep-trials.ts'
 import { earlyFindings } from './early-findings.ts'
 import { reportInWorker } from './worker-report.ts'
@@ -55,6 +56,8 @@ export interface TrialHost {
 export interface Running {
   readonly checkOptions: CheckPlanOptions
   readonly host: TrialHost
+  /** Only a service has one. */
+  readonly list?: RunList | undefined
   /** Called after each run of an experiment or a probe, with its scenario, conditions and variant. */
   readonly onResult?: ((choice: TrialChoice, result: TrialResult) => void) | undefined
 }
@@ -103,7 +106,8 @@ export class SimulatedTrial {
     const isMissed = result.verdict === 'valid' && !(failure ?? nondeterminism) && !wasInjected(plan, result)
     const next = isMissed ? secondTryOf(scheduled, options.generate, plan) : undefined
     if (next !== undefined) {
-      const first = { ...this.shownConditions(plan, result), ...this.allowedDamage(plan, result) }
+      this.listConditions(plan, result)
+      const first = this.allowedDamage(plan, result)
       return withFirstTry(first, await this.run({ ...scheduled, ...next }))
     }
     const summary = summaryOf(result, performance.now() - this.started)
@@ -111,11 +115,11 @@ export class SimulatedTrial {
     const { isRepeated, turn } = this
     const why = result.verdict === 'valid' ? await this.whyUntested(plan, result) : undefined
     const weak = (await isWeak(turn?.experiment?.faults ?? [], plan, workload)) && { isWeak: true }
+    if (why === undefined) this.listConditions(plan, result, failed.failure)
     const trial: TrialSummary = {
       ...job,
       ...summary,
       ...(Object.keys(scheduled.choice).length > 0 && { choice: scheduled.choice }),
-      ...(why === undefined && this.shownConditions(plan, result, failed.failure)),
       ...this.allowedDamage(plan, result),
       ...followingOf(checked),
       ...failed,
@@ -157,9 +161,9 @@ export class SimulatedTrial {
   }
 
   /** Only shrinking tells which conditions a failure needs. */
-  private shownConditions(plan: Plan, result: TrialResult, failure?: ShrunkFailure): Pick<TrialSummary, 'conditions'> {
+  private listConditions(plan: Plan, result: TrialResult, failure?: ShrunkFailure): void {
     const { workload } = this
-    if (workload.facts === undefined) return {}
+    if (workload.facts === undefined) return
     const isValid = result.verdict === 'valid' && result.findings.every(({ known }) => known === undefined)
     // A definition that states `ordered` has it checked in every run in which a key has two records.
     const hasOrder =
@@ -167,7 +171,9 @@ export class SimulatedTrial {
     const all = { ...plan.conditions, ...reducedConditionsOf(result), ...(hasOrder && { ordered: 1 }) }
     const needed = failure?.executions ? failure.plan : {}
     const shown = isValid ? { ...plan, conditions: without(all, unmetConditions(plan, workload, result)) } : needed
-    return partsOf(shown).length === 0 ? {} : { conditions: { runs: [conditionRunOf(shown, isValid)], risks: [] } }
+    if (partsOf(shown).length === 0) return
+    const choice = withConditions<TrialChoice>({}, shown)
+    this.running.list?.add({ kind: 'conditions', choice, result: isValid ? 'valid' : 'invalid' })
   }
 
   private allowedDamage(plan: Plan, result: TrialResult): Pick<TrialSummary, 'damage'> {

@@ -9,7 +9,6 @@ import { limitedControlRuns, type RunOptions } from '../run-plan.ts'
 import {
   canBeMixed,
   isRejection,
-  isUpdates,
   mixedName,
   NOT_APPLICABLE,
   partsOfVariant,
@@ -19,8 +18,8 @@ import {
 import { baselinePlan } from './control-runs.ts'
 import { withMaskedErrors } from './masked-run.ts'
 import { surveyPoints } from './scenario-trial.ts'
-import type { Verdict } from '../../../checkers/contract.ts'
-import type { ResolvedConditions } from '../../config/conditions.ts'
+import { countsAs, type RunList } from '../../plan/conditions/run-list.ts'
+import { givesOnlyRisks, unstatedOf } from '../../plan/conditions/unstated.ts'
 
 type Progress = Pick<RunOptions, 'progress'>
 
@@ -53,29 +52,20 @@ export async function whyDropped(workload: Workload, name: string, options: Prog
   return reason
 }
 
-/** Updates give only risks unless the definition states them, and other variants without `strict` or `conditions`. */
-export function givesOnlyRisks(conditions: ResolvedConditions, name: string): boolean {
-  const { variantSeverity, statedUpdates = [] } = conditions
-  return isUpdates(name) ? !statedUpdates.includes(name) : variantSeverity === 'risk'
-}
-
-/** Says what a finished run with a variant means for its campaign, in both runtimes. No result is discarded. */
-export function variantRunCountsAs(
-  conditions: ResolvedConditions,
-  name: string,
-  verdict: Verdict,
-): 'verdict' | 'risk' | 'warning' {
-  if (!givesOnlyRisks(conditions, name) || verdict === 'valid') return 'verdict'
-  return verdict === 'invalid' ? 'risk' : 'warning'
+/** Lists the runs that a `check` or an arbitrary switches off, in both runtimes. */
+export function listSwitchedOff(list: RunList, { facts }: Workload, skipsRisks = false): void {
+  for (const part of facts!.switchedOff?.(skipsRisks) ?? [])
+    list.add({ kind: 'definition', choice: {}, result: 'not-run', ...part })
 }
 
 /** Input that can only give risks must not end a campaign. @throws the error itself for any other input */
 export function reasonOfError(workload: Workload, name: string, error: unknown): string {
-  if (!givesOnlyRisks(workload.facts!.conditions, name)) throw error
+  const unstated = unstatedOf(workload.facts!.conditions, { variant: name })
+  if (countsAs({ result: 'unknown', unstated }) === 'unknown') throw error
   return masked(isError(error) ? error.message : String(error))
 }
 
-const whyUnusable = (
+export const whyUnusable = (
   workload: Workload,
   name: string,
   options: Progress,
@@ -129,7 +119,8 @@ export async function experimentInputs(workload: Workload, options: Progress = {
   )
   const chosen = await chooseUpdates(workload, candidates, whyNot)
   const stated = chosen.updates.filter(name => !givesOnlyRisks(workload.facts!.conditions, name))
-  const all = needsSingle ? [single, mixed] : [mixed]
+  // Only the input of the definition gets the user's check.
+  const all = [...new Set([...(workload.facts?.hasCheck ? [undefined] : []), ...(needsSingle ? [single] : []), mixed])]
   inputs.set(workload, {
     ...chosen,
     mixed,
@@ -163,7 +154,10 @@ export async function chooseUpdates(
       const what = isRejection(reason) ? reason : 'the generated updates change no row'
       chosen.dropped[name] = `${what}; to test updates, give two samples with the same value in this field`
     } else if (isKeyed) chosen.updates.push(name)
-    else if ((await why(mixedName([shared]), true)) !== undefined) chosen.unstatedUpdates.push(name)
+    else {
+      const ofSharing = await why(mixedName([shared]), true)
+      if (ofSharing !== undefined && ofSharing !== NOT_APPLICABLE.eventId) chosen.unstatedUpdates.push(name)
+    }
   }
   return chosen
 }

@@ -11,9 +11,15 @@ import { sweepTurnOf } from '../../../src/subjects/simulation/sweep-trials.ts'
 import { runTrials } from '../../../src/vitest/index.ts'
 import { LONG } from '../../long.ts'
 import { stockroom } from '../variants/stockroom.ts'
+import { RunList } from '../../../src/plan/conditions/run-list.ts'
+import { ProbeSchedule } from '../../../src/subjects/simulation/probe-schedule.ts'
 
 const OPTIONS = { generate: DEFAULT_GENERATE_OPTIONS, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
 const ALL_OFF = Object.fromEntries(CATALOGUE.map(({ name }) => [name, false]))
+const withList = (workload: ReturnType<typeof defineService>) => ({
+  workload,
+  list: new RunList(workload.facts!.conditions),
+})
 const jobAt = (index: number) => ({ index, seed: `a${index}`, workload: 'sessions' })
 
 /** It handles only the first 25 records of a batch. */
@@ -41,7 +47,7 @@ it('gives no trial a condition, a variant or another scenario without `condition
     const schedule = new ConditionSchedule({
       ...OPTIONS,
       job: jobAt(index),
-      workload,
+      ...withList(workload),
       workloads: 1,
       turn,
       progress: {},
@@ -62,12 +68,12 @@ it.each([
 ] as const)('with %j and a sweep of %s trials, trials %j have the bound', async (more, sweepTurns, expected) => {
   const turn =
     sweepTurns === undefined ? undefined : { experiment: undefined, firstTierEnd: 2, sweepTurns, othersBefore: 0 }
-  const common = { generate: { ...OPTIONS.generate, ...more }, workload: bounded, workloads: 1, turn, progress: {} }
+  const common = { generate: { ...OPTIONS.generate, ...more }, ...withList(bounded), workloads: 1, turn, progress: {} }
   const atBound: number[] = []
   for (let index = 0; index < 10; index++) {
     const schedule = new ConditionSchedule({ ...common, job: jobAt(index) })
     if ((await schedule.withinBounds()).conditions?.backlog === 40) atBound.push(index)
-    expect(schedule.probeSlot).toBeUndefined()
+    expect(new ProbeSchedule({ ...common, job: jobAt(index) }).slot).toBeUndefined()
   }
   expect(atBound).toEqual(expected)
 })
@@ -75,7 +81,7 @@ it.each([
 it('adds no condition to chosen faults unless the definition names it', async () => {
   const common = { generate: { ...OPTIONS.generate, families: [] }, workloads: 1, turn: undefined, progress: {} }
   const workload = sessions({ conditions: {}, variants: false })
-  expect(await new ConditionSchedule({ ...common, workload, job: jobAt(1) }).withinBounds()).toEqual({})
+  expect(await new ConditionSchedule({ ...common, ...withList(workload), job: jobAt(1) }).withinBounds()).toEqual({})
 })
 
 it('fails at a stated bound although only kills are chosen', LONG, async () => {

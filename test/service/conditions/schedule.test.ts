@@ -8,12 +8,14 @@ import { conditionsOf, conditionsText } from '../../../src/plan/conditions/named
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
-import { ConditionSchedule, hasConditionSchedule } from '../../../src/subjects/simulation/condition-schedule.ts'
+import { hasConditionSchedule } from '../../../src/subjects/simulation/condition-schedule.ts'
 import { planProblem } from '../../../src/trial/input/plan-problems.ts'
 import { unmetConditions } from '../../../src/trial/users/unmet-conditions.ts'
 import { runTrials } from '../../../src/vitest/index.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
+import { RunList } from '../../../src/plan/conditions/run-list.ts'
+import { ProbeSchedule } from '../../../src/subjects/simulation/probe-schedule.ts'
 
 const FIELDS = {
   name: 'counter',
@@ -23,6 +25,7 @@ const FIELDS = {
   instances: 1,
 }
 const counter = defineService(FIELDS)
+const list = new RunList(counter.facts!.conditions)
 const optionsWith = (more: Partial<GenerateOptions>) => ({ ...DEFAULT_GENERATE_OPTIONS, workload: 'counter', ...more })
 
 afterAll(removeFolders)
@@ -71,7 +74,7 @@ describe('the schedule', () => {
     const common = { generate: optionsWith({}), workload: counter, workloads, turn, progress: {} }
     const slots = Array.from({ length: 100 }, (_, index) => ({ index, seed: 'a', workload: 'counter' }))
       .filter(({ index }) => index % workloads === workloads - 1)
-      .flatMap(job => new ConditionSchedule({ ...common, job }).probeSlot ?? [])
+      .flatMap(job => new ProbeSchedule({ list, ...common, job }).slot ?? [])
     expect(slots.map(({ at }) => at)).toEqual([...Array(slots[0]!.of).keys()])
   })
 
@@ -83,8 +86,8 @@ describe('the schedule', () => {
     const turn = { experiment: undefined, firstTierEnd, sweepTurns: 500, othersBefore: 0 }
     const common = { generate: optionsWith({}), workload: counter, workloads: 1, turn, progress: {} }
     const jobs = Array.from({ length: 100 }, (_, index) => ({ index, seed: 'a', workload: 'counter' }))
-    expect(jobs.findIndex(job => new ConditionSchedule({ ...common, job }).probeSlot)).toBe(expected)
-    expect(jobs.filter(job => new ConditionSchedule({ ...common, job, skipsRisks: true }).probeSlot)).toEqual([])
+    expect(jobs.findIndex(job => new ProbeSchedule({ list, ...common, job }).slot)).toBe(expected)
+    expect(jobs.filter(job => new ProbeSchedule({ list, ...common, job, skipsRisks: true }).slot)).toEqual([])
   })
 
   it.each([

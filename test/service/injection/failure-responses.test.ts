@@ -15,6 +15,7 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import { planOfSeed, surveyPoints, wasInjected } from '../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { LONG } from '../../long.ts'
+import { RunList } from '../../../src/plan/conditions/run-list.ts'
 
 const REFUSAL = 'refuse before POST /post'
 const listing = (...responses: readonly unknown[]) =>
@@ -104,12 +105,13 @@ describe('a simulated service', LONG, () => {
 
   it('has a risk if it drops a record at 401', async () => {
     const workload = poster('drops-401')
-    const search = new RiskSearch(workload.facts!.conditions, async ({ choice }) => ({
+    const list = new RunList(workload.facts!.conditions)
+    const search = new RiskSearch(list, async ({ choice }) => ({
       anomalies: await anomaliesOf(workload, choice.scenario!),
     }))
-    for (const probe of responseProbes((await surveyPoints(workload)).points)) await search.probe(probe)
+    for (const probe of responseProbes((await surveyPoints(workload)).points)) await search.probeResponse(probe)
     const require = "failureResponses: { 'chat.example.com': [{ status: 401 }] }"
-    expect(search).toMatchObject({ failure: undefined, risks: [{ anomaly: 'never-handled', require }] })
+    expect([list.first('failure'), search.risks]).toMatchObject([undefined, [{ anomaly: 'never-handled', require }]])
   })
 
   it('exceeds its limit of dead letters only at a listed response', async () => {

@@ -93,12 +93,12 @@ it.each<[string, Partial<ServiceOptions>]>([
   ['a function', { feeds: [{ name: 'orders', value: order }] }],
   ['an arbitrary', { feeds: [{ name: 'orders', value: id => fc.constant(order(id)), vary: true }] }],
   ['samples that say so', { feeds: [{ ...ORDERS, vary: false }] }],
-  ["the input of a user's check", { check: () => [] }],
+  ['the input of a check that replaces the default check', { check: () => [], defaultCheck: false }],
 ])('does not vary %s', (_, options) => {
   const workload = stockroom(options)
   expect(() => inVariant(workload, 'shared:value.sku')).toThrow(expect.objectContaining({ code: 'config' }))
 })
 
-it.each([true, ['entities'], { entity: false }, { entities: true }])('refuses variants: %j', variants => {
+it.each(['all', ['entities'], { entity: false }, { entities: true }])('refuses variants: %j', variants => {
   expect(() => stockroom({ variants } as never)).toThrow(expect.objectContaining({ code: 'config' }))
 })

@@ -27,6 +27,8 @@ import { inVariant } from '../../../workloads/in-variant.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { stockroom } from './stockroom.ts'
 import { variedDefinition } from '../../../src/service/variants/variation.ts'
+import { RunList } from '../../../src/plan/conditions/run-list.ts'
+import { viewsOf } from '../../../src/plan/conditions/list-views.ts'
 
 const file = './samples.jsonl'
 const postgres = {
@@ -169,29 +171,29 @@ describe.each(['baseline', 'trial'])('an error in the %s of the mixed input', pl
   function failIn(here: string): undefined {
     if (here === place) throw new RangeError('no such amount')
   }
-  const experimentOf = (more: Partial<ServiceOptions>, skipsRisks = false) =>
-    runExperiment({
+  const experimentOf = async (more: Partial<ServiceOptions>, skipsRisks = false) => {
+    const workload = withBaselines(more, () => failIn('baseline'))
+    const list = new RunList(workload.facts!.conditions)
+    const { verdict } = await runExperiment({
       faults: [],
       choice: {},
       options: { generate: OPTIONS, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1, skipsRisks },
-      workload: withBaselines(more, () => failIn('baseline')),
-      running: { checkOptions: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } },
+      workload,
+      running: { list, checkOptions: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } },
       async run({ variant }) {
         if (variant !== undefined) failIn('trial')
         return { verdict: 'valid', wallMs: 0 } as TrialSummary
       },
     })
+    return { verdict, dropped: Object.keys(viewsOf(list.entries).droppedVariants!) }
+  }
 
   it('leaves the verdict to the given input if variants only give risks', async () => {
-    const { verdict, conditions } = await experimentOf({})
-    expect([verdict, Object.keys(conditions!.droppedVariants!)]).toEqual([
-      'valid',
-      [expect.stringContaining('large-amounts')],
-    ])
+    expect(await experimentOf({})).toEqual({ verdict: 'valid', dropped: [expect.stringContaining('large-amounts')] })
   })
 
   it.runIf(place === 'trial')('is reached with --no-risks only if variants can fail the campaign', async () => {
-    expect(await experimentOf({}, true)).toEqual({ verdict: 'valid', wallMs: 0 })
+    expect(await experimentOf({}, true)).toEqual({ verdict: 'valid', dropped: [] })
     await expect(experimentOf({ strict: true }, true)).rejects.toThrow(RangeError)
   })
 

@@ -23,6 +23,7 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { NIGHTLY } from '../../long.ts'
 import { ORDERS } from './stockroom.ts'
+import { viewsOf } from '../../../src/plan/conditions/list-views.ts'
 
 const OPTIONS: SweepOptions = { seed: 'a', faults: [], switches: {} }
 const MIXED = 'mixed:shared:value.sku+large-amounts'
@@ -129,7 +130,7 @@ describe('a sweep', () => {
     const variants = new SweepVariants(plain, OPTIONS)
     const scheduler = { waiting, deadline, failures: 0, shard: { index: 0 } }
     await variants.tryIfDue({ singles, experiments, firstTier: [PAUSE] }, scheduler as never, check)
-    const { runs, droppedVariants, untriedVariants } = variants.results([])
+    const { runs, droppedVariants, untriedVariants } = viewsOf(variants.list.entries)
     expect([runs.map(({ variant }) => variant), Object.keys(droppedVariants!)[0]]).toEqual([one.tried, dropped])
     expect([check.mock.calls.length, untriedVariants?.find(name => name === 'small-seeds')]).toEqual([
       checks,

@@ -22,6 +22,7 @@ import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
+import { RunList } from '../../../src/plan/conditions/run-list.ts'
 
 const UPDATES = 'updates:value.accountId'
 const STATED = { variants: { [UPDATES]: true } }
@@ -95,7 +96,7 @@ it.each([
     choice: {},
     options,
     workload: { ...plain, variants },
-    running,
+    running: { ...running, list: new RunList(plain.facts!.conditions) },
     run: async ({ variant }) => ({ verdict: variant === UPDATES ? 'unknown' : given, wallMs: 0 }) as TrialSummary,
   })
   expect(verdict).toBe(expected)

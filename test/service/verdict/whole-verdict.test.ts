@@ -39,7 +39,9 @@ async function checkRun(given: Case, isFaulty: boolean) {
   else if (verdict === 'unknown') expect(permittedReasons(given, isFaulty)).toContain(result.reasonCode)
   else expect(verdict).toBe(isFaulty || hasWrongTotal(given) ? 'invalid' : 'valid')
   const onlyWarns = given.isLenient && given.input !== 'given'
-  expect(countsAs).toBe(onlyWarns ? { valid: 'verdict', invalid: 'risk', unknown: 'warning' }[verdict] : 'verdict')
+  expect(countsAs).toBe(
+    { valid: 'passed', invalid: onlyWarns ? 'risk' : 'failure', unknown: onlyWarns ? 'gap' : 'unknown' }[verdict],
+  )
   return result
 }
 

@@ -7,7 +7,8 @@ import { compareRun } from '../../../src/service/verdict/compare-run.ts'
 import { COMPARISON } from '../../../src/service/verdict/comparison.ts'
 import { serviceVerdict } from '../../../src/service/verdict/service-verdict.ts'
 import { withCommandVariants } from '../../../src/service/workload/variant-workloads.ts'
-import { variantRunCountsAs } from '../../../src/trial/users/input-variants.ts'
+import { countsAs } from '../../../src/plan/conditions/run-list.ts'
+import { unstatedOf } from '../../../src/plan/conditions/unstated.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 import { runUserCheck } from '../../../workloads/user/scripts/user-check.ts'
@@ -52,7 +53,6 @@ export async function wholeVerdict({ model, deliveries, variant, aborted }: Mode
   await runUserCheck(definition, [], outside)
   const result = allowAnomalies(workload.check!([], CONTEXT, outside), definition.allowed)
   const { verdict } = compose([result])
-  const countsAs =
-    variant === undefined ? 'verdict' : variantRunCountsAs(definition.resolvedConditions, variant, verdict)
-  return { ...result, verdict, countsAs }
+  const unstated = unstatedOf(definition.resolvedConditions, { variant })
+  return { ...result, verdict, countsAs: countsAs({ result: verdict, unstated }) }
 }

@@ -8,6 +8,7 @@ import { SweepConditions } from '../../../src/subjects/process/conditions/sweep-
 import { RunCosts } from '../../../src/subjects/process/run-costs.ts'
 import type { RunRequest } from '../../../src/subjects/process/sweep-failures.ts'
 import { recordMsOf } from '../../../src/subjects/process/throughput.ts'
+import { RunList } from '../../../src/plan/conditions/run-list.ts'
 
 it.each([
   ['works slowly', [0, 0, 0], [1_000, 2_000, 3_000], 1_000],
@@ -28,6 +29,7 @@ function sweepOf({ recordMs = 0, timeMs = 0, skipsRisks = false, conditions = {}
   const service = { definition: commandOf(workload)!.definition, facts: workload.facts, baseline, faults, instances: 1 }
   const sweep = new SweepConditions(service as never, { faults, skipsRisks, warn } as never, {
     scheduler: new Scheduler({ name: 'a', capabilities: [], async run() {} }, { timeMs }),
+    list: new RunList(workload.facts!.conditions),
     costs: new RunCosts(baseline),
     async start(request) {
       runs.push(request.conditions)

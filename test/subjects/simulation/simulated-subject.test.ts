@@ -142,12 +142,13 @@ it('reports a postponed failure after an interrupt', async () => {
   expect(await campaign({ 0: RANDOM }, options)).toEqual({ counted: [0], shrunk: [] })
 })
 
-it('stops after ten failures only if they need no fault and failures are not limited', async () => {
+it('stops after ten trials only if most have one failure that needs no fault, and failures are not limited', async () => {
   const all = Object.fromEntries(Array.from({ length: 12 }, (_, at) => [at, LOST]))
   const always = { ...all, 0: failing({ anomaly: 'other' }), 9: { ...LOST, early: { causes: [], needsNoFault: true } } }
+  const rarely = { ...always, 1: {}, 2: {}, 3: {}, 4: {}, 5: {} }
   const ran = async (results: typeof all, maxFailures = 0) =>
     (await campaign(results, { trials: 12, jobs: 2, maxFailures })).counted.length
-  expect(await Promise.all([ran(always), ran(all), ran({ ...always, 3: {} }), ran(always, 11)])).toEqual([
-    10, 12, 12, 11,
+  expect(await Promise.all([ran(always), ran(all), ran({ ...always, 3: {} }), ran(always, 11), ran(rarely)])).toEqual([
+    10, 12, 10, 11, 12,
   ])
 })

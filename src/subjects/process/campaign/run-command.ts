@@ -30,6 +30,7 @@ import { surveyOf } from '../survey-command.ts'
 import { damageIn, worstDamage } from '../../../trial/users/damage-risks.ts'
 import { wholeRun } from '../candidates.ts'
 import { reasonIn, reworded } from '../../../../checkers/verdict.ts'
+import { listedResults } from './listed-results.ts'
 
 export interface CommandRun
   extends
@@ -128,9 +129,7 @@ async function summarise(
   const risky = [...swept.variants.risks, ...(swept.conditions?.risks ?? [])]
   const risks = []
   for (const risk of risky) risks.push(await reportRisk(risk, workload, run, output))
-  const ofConditions = swept.conditions?.results(swept.runner.passed, failures)
-  const ofVariants = swept.variants.results(runs)
-  const tried = ofConditions && { ...ofConditions, ...ofVariants, runs: [...ofConditions.runs, ...ofVariants.runs] }
+  const tried = listedResults(swept)
   const stored = run.writesReports ? [...[...failures, ...risky].map(one => one.run), stalled, bug] : []
   new Set(runs.flatMap(({ plan }) => limitsMet(plan))).forEach(warn)
   new Set(stored.flatMap(one => (one ? secretsInData(one.plan, commandOf(workload)!) : []))).forEach(warn)

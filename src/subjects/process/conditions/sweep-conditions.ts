@@ -14,16 +14,14 @@ import {
   hasConditions,
   type ServiceFacts,
 } from '../../../config/conditions.ts'
-import { CATALOGUE } from '../../../plan/conditions/catalogue.ts'
-import { NEED_METADATA } from '../../../plan/conditions/combinations.ts'
 import { describeConditions } from '../../../plan/conditions/describe-conditions.ts'
 import { type ConditionCase, type ConditionPlan, planConditions } from '../../../plan/conditions/plan-conditions.ts'
 import { BASIC_FAULTS, type ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
 import type { ServiceDefinition } from '../../../service/definition/definition.ts'
 import { hasSingleRecords } from '../../../service/input/generate-entity.ts'
 import { REJECTED_LARGE } from '../../../service/verdict/exceptions/large-records.ts'
-import { type ConditionResults, type ConditionRun, statedResults } from '../../../plan/conditions/condition-results.ts'
-import { type ProbeRun, type ProbeVerdict, RiskSearch } from '../../../plan/conditions/risk-search.ts'
+import { type ListedRun, RunList, type RunResult } from '../../../plan/conditions/run-list.ts'
+import { plannedResponse, type ProbeRun, type ProbeVerdict, RiskSearch } from '../../../plan/conditions/risk-search.ts'
 import { ADD_RECORDS } from '../batches.ts'
 import type { Candidate } from '../candidates.ts'
 import { confirm, type Confirmed } from '../confirm.ts'
@@ -64,6 +62,7 @@ interface SweptService {
 export interface ConditionHost {
   readonly scheduler: Scheduler<unknown>
   readonly costs: RunCosts
+  readonly list: RunList
   start(request: RunRequest): Promise<ProcessRun>
   /** Counts a run for the verdict, and confirms its failure. */
   check(run: ProcessRun): Promise<void>
@@ -97,12 +96,9 @@ export class SweepConditions {
   /** Whether the runs within the bounds were put off until the end of the first tier. */
   awaitsFirstTier = false
   private readonly service: SweptService
-  private readonly plan: ConditionPlan
-  private readonly options: SweepOptions
+  readonly plan: ConditionPlan
+  readonly options: SweepOptions
   private readonly host: ConditionHost
-  private readonly passedElsewhere: Conditions[] = []
-  private readonly reasons = new Map<ConditionName, string>()
-  private readonly unknownReasons: { [Name in ConditionName]?: string } = {}
   private withinBoundsMs: Millis | undefined = undefined
 
   constructor(service: SweptService, options: SweepOptions, host: ConditionHost) {
@@ -179,7 +175,7 @@ export class SweepConditions {
       const isLate = scheduler.limit === 'time' || (!scheduler.limit && !options.conditions && this.overruns(one))
       if (isLate) options.warn?.(`--time ended the sweep before \`${names}\` was tried`)
       if (isLate || scheduler.limit === 'failures') {
-        this.leaveOut(one, 'the sweep ended early')
+        this.list(one, 'not-run', 'the sweep ended early')
         continue
       }
       const run = await this.start(one, false)
@@ -209,7 +205,7 @@ export class SweepConditions {
   async seekRisks(sweptMs: Millis, isWhole: boolean): Promise<void> {
     const cases = this.ownOf(this.plan.probes)
     const why = this.whyNoRisks(isWhole)
-    if (why !== undefined) return cases.forEach(one => this.leaveOut(one, why))
+    if (why !== undefined) return cases.forEach(one => this.list(one, 'not-run', why))
     const fromNow = (): number => Math.min(this.host.scheduler.deadline, Date.now() + this.riskMs(sweptMs))
     await this.probeResponses(fromNow()).catch((error: unknown) => {
       if (error !== INTERRUPTED && !(error instanceof TrialError)) throw error
@@ -223,7 +219,7 @@ export class SweepConditions {
       } catch (error) {
         // The user's functions in the definition may throw under conditions beyond its bounds.
         if (error !== INTERRUPTED && !(error instanceof TrialError)) throw error
-        this.leaveOut(one, error instanceof TrialError ? error.message : 'the sweep was interrupted')
+        this.list(one, 'not-run', error instanceof TrialError ? error.message : 'the sweep was interrupted')
       }
     })
   }
@@ -239,17 +235,31 @@ export class SweepConditions {
   /** The probes share one run. After a risk the others run again, so that it hides none of them. */
   private async probeResponses(deadline: number): Promise<void> {
     let probes = this.ownResponseProbes
+    const list = (some: typeof probes, result: RunResult, reason?: string): void => {
+      for (const one of some) this.host.list.add({ ...plannedResponse(one), result, reason })
+    }
     while (probes.length > 0 && Date.now() < deadline) {
       const candidate = { experiments: probes.map(({ refusal }) => [refusal]), instances: 1 }
       const run = await this.start(candidate, true)
-      const finding = certainFailureOf(run)
+      const [{ verdict, reason }, finding] = [verdictOf(run), certainFailureOf(run)]
+      if (verdict === 'valid') {
+        const fired = probes.filter((_, at) => run.finished[at]?.isInjected)
+        list(fired, 'valid')
+        return list(
+          probes.filter(one => !fired.includes(one)),
+          'missed',
+          'the fault did not fire',
+        )
+      }
       const found = finding && (await this.reduce({ ...candidate, run, finding, failed: 0, runs: 0 }, deadline))
-      if (found === undefined) return
+      if (found === undefined) return list(probes, 'unknown', reason || 'a violation could not be confirmed')
       const needed = probes.filter(({ refusal }) => found.experiments.some(one => isSameExperiment(one, [refusal])))
       if (needed.length === 0) return this.host.confirm(found)
+      list(needed, 'invalid')
       this.risks.push({ ...found, require: requiringLine(needed) })
       probes = probes.filter(one => !needed.some(other => requiringLine([other]) === requiringLine([one])))
     }
+    list(probes, 'not-run', 'the time for risks was used up')
   }
 
   /** Gives all runs but the first to free threads. A run that does not pass there is repeated in this thread. */
@@ -269,36 +279,8 @@ export class SweepConditions {
       await runHere(one, false)
     }
     for (const [one, passes] of lent)
-      if (await passes) this.passedElsewhere.push(one.conditions)
+      if (await passes) this.list(one, 'valid')
       else await runHere(one, true)
-  }
-
-  /** @param passed the conditions of the valid runs of this thread */
-  results(passed: readonly Conditions[], failures: readonly Confirmed[]): Omit<ConditionResults, 'risks'> {
-    const { stated } = this.service.facts.conditions
-    const runs: readonly ConditionRun[] = [
-      ...[...passed, ...this.passedElsewhere].map(conditions => ({ conditions, isValid: true })),
-      ...[...failures, ...this.risks].map(({ conditions = {} }) => ({ conditions, isValid: false })),
-    ].filter(({ conditions }) => hasConditions(conditions))
-    const unnamed = this.options.conditions && 'the options of the run leave it out'
-    const { unprobed = {} } = this.plan
-    const hasRun = (name: string): boolean => runs.some(({ conditions }) => name in conditions)
-    const notTried = CATALOGUE.flatMap(({ name }) => {
-      const why =
-        this.plan.notTried[name] ??
-        this.reasons.get(name) ??
-        (this.options.conditions?.[name] ? undefined : unnamed) ??
-        (NEED_METADATA.includes(name) ? unprobed[name] : undefined)
-      return why === undefined || hasRun(name) ? [] : [[name, why] as const]
-    })
-    const further = unnamed ? [] : Object.entries(unprobed).filter(([name]) => hasRun(name))
-    return {
-      ...statedResults(stated, name => this.plan.notTried[name]),
-      runs,
-      notTried: Object.fromEntries(notTried),
-      ...(further.length > 0 && { notTriedFurther: Object.fromEntries(further) }),
-      undecided: this.unknownReasons,
-    }
   }
 
   private ownOf(cases: readonly ConditionCase[]): readonly PlannedRun[] {
@@ -331,12 +313,14 @@ export class SweepConditions {
       last = finding && { ...one, conditions, input: run.input, run, finding, failed: 0, runs: 0 }
       return finding ? { anomalies: [finding.anomaly] } : { anomalies: [], reason }
     }
-    const search = new RiskSearch(this.service.facts.conditions, execute, {
+    const own = new RunList(this.host.list.stated)
+    const isRejected = ({ reason }: ListedRun) => reason?.includes(REJECTED_LARGE)
+    const search = new RiskSearch(own, execute, {
       mayRun: conditions => {
         const isTimeUp = scheduler.isTimeUp || this.overruns({ ...one, conditions: conditions ?? {} })
         const isLate = isTimeUp || (Date.now() >= deadline && !(isSuspect && last === undefined))
         const why = scheduler.failures > 0 ? 'the sweep ended early' : isLate && 'the time for risks was used up'
-        if (why) this.leaveOut({ conditions }, why)
+        if (why) this.list({ conditions }, 'not-run', why)
         return !why
       },
       confirm: async () => {
@@ -350,10 +334,11 @@ export class SweepConditions {
     // A single run holds all experiments. An interrupt must not lose the risks that are already confirmed.
     await search.probe({ ...one, experiments: [[]] }).finally(() => {
       this.risks.push(...search.risks.map(({ choice }) => confirmed.get(choice)!))
-      Object.assign(this.unknownReasons, search.unknownReasons)
+      this.host.list.entries.push(...own.entries.filter(entry => !isRejected(entry)))
     })
-    if (search.failure) await this.host.confirm(confirmed.get(search.failure.choice)!)
-    if (search.unknownReasons.recordSize?.includes(REJECTED_LARGE) === true)
+    const failure = own.first('failure')
+    if (failure) await this.host.confirm(confirmed.get(failure.choice)!)
+    if (own.entries.some(isRejected))
       for (const rest of this.withoutLarge(one)) await this.seekIn(rest, deadline, false)
   }
 
@@ -386,13 +371,12 @@ export class SweepConditions {
 
   /** The other conditions of a run still need a verdict if the service has rejected its large records. */
   private withoutLarge(one: PlannedRun): readonly PlannedRun[] {
-    const { recordSize: _, ...conditions } = one.conditions
-    for (const [name] of conditionEntries(conditions)) delete this.unknownReasons[name]
-    this.unknownReasons.recordSize = REJECTED_LARGE
+    const { recordSize = 1, ...conditions } = one.conditions
+    this.list({ conditions: { recordSize } }, 'missed', REJECTED_LARGE)
     return hasConditions(conditions) ? [{ ...one, conditions }] : []
   }
 
-  private leaveOut({ conditions }: Pick<Candidate, 'conditions'>, reason: string): void {
-    for (const [name] of conditionEntries(conditions)) this.reasons.set(name, reason)
+  private list({ conditions = {} }: Pick<Candidate, 'conditions'>, result: RunResult, reason?: string): void {
+    this.host.list.add({ kind: 'conditions', choice: { conditions }, result, reason })
   }
 }

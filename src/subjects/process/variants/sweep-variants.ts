@@ -5,19 +5,14 @@
  */
 import type { Millis } from '../../../base/time.ts'
 import { canBeMixed, describeVariant, isRejection, NOT_APPLICABLE, partsOfVariant } from '../../../config/variants.ts'
-import type { ConditionResults } from '../../../plan/conditions/condition-results.ts'
+import { countsAs, RunList } from '../../../plan/conditions/run-list.ts'
+import { unstatedOf } from '../../../plan/conditions/unstated.ts'
 import { type Experiment, experimentText } from '../../../plan/sweep/experiment.ts'
 import type { SweepPlan } from '../../../plan/sweep/plan-sweep.ts'
 import { chooseVariants, updatesCandidates } from '../../../service/variants/choose-variants.ts'
 import { variableInput } from '../../../service/variants/varied-service.ts'
 import { commandOf } from '../../../service/workload/command-workload.ts'
-import {
-  acceptedMix,
-  chooseUpdates,
-  reasonOfError,
-  unusableVariant,
-  variantRunCountsAs,
-} from '../../../trial/users/input-variants.ts'
+import { acceptedMix, chooseUpdates, reasonOfError, unusableVariant } from '../../../trial/users/input-variants.ts'
 import type { Scheduler } from '../../core/scheduler.ts'
 import { INTERRUPTED } from '../../core/subject.ts'
 import { confirm, type Confirmed } from '../confirm.ts'
@@ -44,16 +39,15 @@ export class SweepVariants {
   readonly risks: Confirmed[] = []
   private readonly plain: SweepRuns
   private readonly options: SweepOptions
-  private readonly passed: string[] = []
-  private readonly dropped: Record<string, string> = {}
+  /** The sweep's runs under conditions are added to this list too. */
+  readonly list: RunList
   /** Maps each variant to the reason why the service rejects it, or to undefined if the service accepts the variant. */
   private readonly reasons = new Map<string, string | undefined>()
-  private readonly untried: string[] = []
-  private unstatedUpdates: readonly string[] = []
   private hasBegun = false
 
   /** @param plain makes the runs with the input of the definition */
   constructor(plain: SweepRuns, options: SweepOptions) {
+    this.list = new RunList(plain.workload.facts!.conditions)
     this.plain = plain
     this.options = options
   }
@@ -112,16 +106,18 @@ export class SweepVariants {
     try {
       for await (const name of this.accepted(names, mayGoOn)) {
         tried.push(name)
-        await this.run(name, scheduler, check).catch(
-          (error: unknown) => (this.dropped[name] = this.reasonOf(name, error)),
+        await this.run(name, scheduler, check).catch((error: unknown) =>
+          this.list.addVariant(name, 'unknown', this.reasonOf(name, error)),
         )
       }
     } catch (error) {
       // The sweep only looks for risks after it has passed, so an interruption here does not change its verdict.
       if (error !== INTERRUPTED || !this.seeksRisks) throw error
     }
-    const isOpen = (name: string): boolean => !(name in this.dropped) && this.reasons.get(name) === undefined
-    this.untried.push(...names.filter(name => isOpen(name) && !tried.flatMap(partsOfVariant).includes(name)))
+    const isOpen = (name: string): boolean =>
+      !this.list.entries.some(({ choice }) => choice.variant === name) && this.reasons.get(name) === undefined
+    for (const name of names.filter(isOpen))
+      if (!tried.flatMap(partsOfVariant).includes(name)) this.list.addVariant(name, 'not-run')
   }
 
   private get statedUpdates(): readonly string[] {
@@ -135,10 +131,11 @@ export class SweepVariants {
   private get candidates() {
     const { workload, serialBaseline: baseline } = this.plain
     if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return []
+    const passed = this.list.entries.flatMap(({ choice, result }) => (result === 'valid' && choice.variant) || [])
     // Each candidate costs a start of the service, so a field is only tried if a run has shown an update by it.
     return updatesCandidates(variableInput(commandOf(workload)!.definition), baseline)
       .filter(({ isUpsert, shared }) => isUpsert || this.reasons.get(shared) === NOT_APPLICABLE.replaced)
-      .filter(({ isKeyed, shared }) => isKeyed || !this.passed.flatMap(partsOfVariant).includes(shared))
+      .filter(({ isKeyed, shared }) => isKeyed || !passed.flatMap(partsOfVariant).includes(shared))
   }
 
   /** @param check if it is given, the stated updates are tried, and otherwise the inferred ones */
@@ -146,16 +143,16 @@ export class SweepVariants {
     const { workload, serialBaseline: baseline } = this.plain
     if (workload.variants === undefined || baseline === undefined || baseline.isStuck) return
     if (!this.hasTime(scheduler)) {
-      this.untried.push(...(check ? this.statedUpdates : this.inferredUpdates))
+      for (const name of check ? this.statedUpdates : this.inferredUpdates) this.list.addVariant(name, 'not-run')
       return
     }
     const candidates = check ? [] : this.candidates
     const { updates, unstatedUpdates, dropped } = await chooseUpdates(workload, candidates, name => this.whyNot(name))
-    this.unstatedUpdates = unstatedUpdates
-    Object.assign(this.dropped, dropped)
+    for (const name of unstatedUpdates) this.list.addVariant(name, 'not-sent')
+    this.drop(dropped)
     for (const name of updates.filter(one => check !== undefined || !this.statedUpdates.includes(one)))
-      await this.run(name, scheduler, check).catch(
-        (error: unknown) => (this.dropped[name] = this.reasonOf(name, error)),
+      await this.run(name, scheduler, check).catch((error: unknown) =>
+        this.list.addVariant(name, 'unknown', this.reasonOf(name, error)),
       )
   }
 
@@ -171,25 +168,12 @@ export class SweepVariants {
     return reasons.get(name)
   }
 
-  /** @param runs the runs of the sweep */
-  results(
-    runs: readonly ProcessRun[],
-  ): Pick<ConditionResults, 'runs' | 'droppedVariants' | 'untriedVariants' | 'unstatedUpdates'> {
-    const others = [...runs, ...this.risks.map(({ run }) => run)].flatMap(run => {
-      const [{ variant }, { verdict }] = [run.plan, verdictOf(run)]
-      return variant === undefined || verdict === 'unknown' ? [] : { variant, isValid: verdict === 'valid' }
-    })
-    const all = [...this.passed.map(variant => ({ variant, isValid: true })), ...others]
-    return {
-      runs: all.map(one => ({ conditions: {}, ...one })),
-      droppedVariants: this.dropped,
-      ...(this.untried.length > 0 && { untriedVariants: this.untried }),
-      ...(this.unstatedUpdates.length > 0 && { unstatedUpdates: this.unstatedUpdates }),
-    }
+  private drop(reasons: Readonly<Record<string, string>>): void {
+    for (const [name, why] of Object.entries(reasons)) this.list.addVariant(name, 'dropped', why)
   }
 
   private get seeksRisks(): boolean {
-    return this.plain.workload.facts!.conditions.variantSeverity === 'risk'
+    return this.list.stated.unstatedForVariants.length > 0
   }
 
   private get wantsRisks(): boolean {
@@ -217,14 +201,14 @@ export class SweepVariants {
 
   /** Yields the variants that the service accepts. A mix of several variants is yielded in place of the first one. */
   private async *accepted(names: readonly string[], mayGoOn: () => boolean): AsyncIterable<string> {
-    const { plain, reasons, dropped } = this
+    const { plain, reasons } = this
     const why = async (name: string) =>
       reasons.has(name) || mayGoOn() ? this.whyNot(name) : 'the sweep had no time for it'
     let mix: Awaited<ReturnType<typeof acceptedMix>> | undefined
     for (const name of names) {
       if (mix === undefined && canBeMixed(name) && mayGoOn()) {
         mix = await acceptedMix(names.filter(canBeMixed), why)
-        Object.assign(dropped, mix.dropped)
+        this.drop(mix.dropped)
         for (const [part, reason] of Object.entries(mix.inapplicable)) reasons.set(part, reason)
         if (mix.mixed !== undefined) yield mix.mixed
       }
@@ -232,12 +216,12 @@ export class SweepVariants {
       if (partsOfVariant(mix?.mixed ?? '').includes(name) || !plain.workload.variants!.workload(name)) continue
       const reason = await why(name)
       if (reason === undefined) yield name
-      else if (isRejection(reason)) dropped[name] = reason
+      else if (isRejection(reason)) this.drop({ [name]: reason })
     }
   }
 
   private async run(name: string, scheduler: Scheduler<Experiment>, check?: Check): Promise<void> {
-    const { plain } = this
+    const { plain, list } = this
     const { faults, onExperiment, shrinks = true } = this.options
     const runner = plain.forVariant(name)
     const run = await runner.start({
@@ -255,16 +239,19 @@ export class SweepVariants {
     })
     runner.baseline = run.baseline
     const [{ verdict, reason }, [finding]] = [verdictOf(run), failuresOf(run)]
-    const countsAs = variantRunCountsAs(plain.workload.facts!.conditions, name, verdict)
-    if (verdict === 'valid' && run.finished.some(({ isInjected }) => isInjected)) this.passed.push(name)
-    else if (verdict === 'valid') this.dropped[name] = 'no fault has hit it'
-    else if (countsAs === 'verdict') await check!(run)
-    else if (countsAs === 'warning') this.dropped[name] = reason
+    const unstated = unstatedOf(list.stated, { variant: name })
+    const counted = countsAs({ result: verdict, unstated })
+    if (counted === 'passed' && run.finished.some(({ isInjected }) => isInjected)) list.addVariant(name, 'valid')
+    else if (counted === 'passed') list.addVariant(name, 'missed', 'no fault has hit it')
+    else if (counted === 'gap') list.addVariant(name, 'unknown', reason)
+    else if (counted !== 'risk') await check!(run)
     else {
       const how = { isDefaultCheck: false, isRisk: true, shrinks, deadline: scheduler.deadline }
       const risk = await confirm(run, finding!, { ...how, run: candidate => runner.start(requestFor(candidate)) })
-      if (risk.failed > 0) this.risks.push(risk)
-      else this.dropped[name] = `${finding!.anomaly} was seen once, and did not come back`
+      if (risk.failed === 0)
+        return void list.addVariant(name, 'unknown', `${finding!.anomaly} was seen once, and did not come back`)
+      list.addVariant(name, 'invalid')
+      this.risks.push({ ...risk, require: unstated.join(' and ') })
     }
   }
 

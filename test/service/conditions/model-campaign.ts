@@ -1,0 +1,101 @@
+/**
+ * Runs whole campaigns of the model service. The schedules, the list of runs and the totals are the real ones, and the
+ * model with its real verdict takes the place of each simulation.
+ */
+import { vi } from 'vitest'
+import { DEFAULT_GENERATE_OPTIONS, type TrialChoice } from '../../../src/plan/generate-options.ts'
+import { pointOfName } from '../../../src/plan/sweep/scenario.ts'
+import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
+import { SENT_WRITES, sentWrites } from '../../../src/service/injection/sent-writes.ts'
+import { defineService } from '../../../src/service/workload/define-service.ts'
+import { ProbeRuns } from '../../../src/subjects/simulation/probe-runs.ts'
+import { runCampaign } from '../../../src/subjects/simulation/simulated-subject.ts'
+import { SimulatedTrial } from '../../../src/subjects/simulation/simulated-trial.ts'
+import { summaryOf, type TrialSummary } from '../../../src/subjects/trial-summary.ts'
+import type { TrialResult } from '../../../src/trial/trial-result.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { inVariant } from '../../../workloads/in-variant.ts'
+import { type Model, verdictOf } from '../verdict/model-service.ts'
+import { wholeVerdict } from '../verdict/whole-verdict.ts'
+import { generatePlan } from '../../../src/plan/generate-plan.ts'
+
+const CALL = { ...pointOfName('before POST /charges'), scope: 'http://bank.test', failureResponses: [] }
+const POINTS = [CALL, pointOfName('before OffsetCommit')].map(point => ({ ...point, count: 1 }))
+const SAMPLES = { file: './payments.jsonl', ids: ['value.id'], amounts: ['value.cents'] }
+
+export interface ModelCampaign {
+  /** What becomes of one record in a run. Otherwise it gets its result, or is dead-lettered if its call is refused. */
+  readonly outcome: (run: TrialChoice) => 'lost' | 'error' | false | undefined
+  /** The service reports a lost record to the topic `alerts`. */
+  readonly alerts?: boolean
+  readonly definition?: Pick<Partial<ServiceOptions>, 'sinks' | 'conditions' | 'check' | 'variants'>
+}
+
+/** Gives the workload the injection points and variants that a baseline would show. */
+function withoutBaselines(defined: Workload): Workload {
+  const known = new Map<string | undefined, Workload | undefined>()
+  const injectionPoints = async () => ({ points: POINTS, commitsByTimer: false })
+  const variants: Workload['variants'] = defined.variants && {
+    names: () => ['large-amounts'],
+    whyDropped: async () => undefined,
+    hidesLosses: () => false,
+    workload(name) {
+      const own = defined.variants!.workload(name)
+      if (!known.has(name)) known.set(name, own && { ...own, injectionPoints, variants: variants! })
+      return known.get(name)
+    },
+  }
+  return variants?.workload(undefined) ?? { ...defined, injectionPoints }
+}
+
+async function resultOf(model: Model, fault: string): Promise<TrialResult> {
+  const deliveries = [0, [1, fault], 2] as const
+  const [checked, { compared, baseline }] = [
+    await wholeVerdict({ model, deliveries }),
+    await verdictOf(model, deliveries),
+  ]
+  const topics = compared.run.writes.map(({ sink }) => sink).filter(sink => sink.startsWith('topic'))
+  const outside = SENT_WRITES.given(new Map(topics.map(sink => [sink.replace('topic', 'before Produce'), sink])))
+  const results = [
+    { ...checked, ...sentWrites(compared.definition, outside, name => name, baseline.topicsWithoutRole) },
+  ]
+  const digests = { events: '0'.repeat(16), history: '0'.repeat(16), eventCount: 0 }
+  return { ...checked, results, digests, history: [], faults: [], marks: {}, virtualUs: 0 } as unknown as TrialResult
+}
+
+export async function modelCampaign({ outcome, alerts, definition }: ModelCampaign, baseSeed = 'a') {
+  const sinks = { 'topic dlq': { role: 'dead-letter' }, ...definition?.sinks } as const
+  const fields = { name: 'model', entry: '../programs/retrier.cjs', feeds: [{ name: 'orders', samples: SAMPLES }] }
+  const workload = withoutBaselines(defineService({ ...fields, strict: true, ...definition, sinks }))
+  const handle: Model['handle'] = ({ id, fault }, world) => {
+    if (fault === 'refuse') world.send('dlq', { id })
+    else if (fault !== 'lost') world.call('http://bank.test/charges', { id })
+    else if (alerts) world.send('alerts', `dropped ${id}`)
+  }
+  const results = new Map<string, Promise<TrialResult>>()
+  const run = (choice: TrialChoice): Promise<TrialResult> => {
+    const fault = outcome(choice) || (choice.scenario?.[0]?.fault === 'refuse' ? 'refuse' : '')
+    if (fault === 'error') throw new Error('the run has failed')
+    const { check } = inVariant(workload, choice.variant).serviceDefinition as ServiceOptions
+    const key = `${fault} ${check === undefined}`
+    if (!results.has(key)) results.set(key, resultOf({ handle, sinks, strict: true, ...(check && { check }) }, fault))
+    return results.get(key)!
+  }
+  const generate = { ...DEFAULT_GENERATE_OPTIONS, workload: 'model' }
+  const plan = { ...generatePlan('a', generate, workload), faults: [] }
+  vi.spyOn(ProbeRuns.prototype, 'simulate').mockImplementation(async ({ choice }) => ({
+    plan,
+    workload,
+    result: await run(choice),
+  }))
+  vi.spyOn(ProbeRuns.prototype, 'explain').mockResolvedValue({ title: '', token: null })
+  vi.spyOn(SimulatedTrial.prototype, 'run').mockImplementation(async function (this: SimulatedTrial, { turn, choice }) {
+    const own = { ...choice, ...(turn?.experiment && { scenario: turn.experiment.faults }) }
+    const result = await run(own)
+    this['running'].onResult?.(own, result)
+    const failure = result.verdict === 'invalid' && { failure: { finding: result.findings[0], token: 'token' } }
+    return { ...this['job'], ...summaryOf(result, 0), ...failure } as TrialSummary
+  })
+  const options = { generate, baseSeed, trials: 100, jobs: 1, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
+  return runCampaign({ ...options, ownWorkloads: [workload], onResult() {} }).finally(() => vi.restoreAllMocks())
+}
