@@ -12,10 +12,7 @@ import type { Switches } from '../config/switches.ts'
 export function withOrigin(trial: TrialRecord, request: CampaignRequest): TrialRecord {
   const workload = request.workloads.find(({ name }) => name === trial.workload)
   if (workload === undefined || !supports(workload, 'deterministic') || request.kafka !== undefined) return trial
-  const origin =
-    (trial.failure ?? trial.clusterBug)?.origin ??
-    trial.origin ??
-    originOf({ ...trial, ...trial.unknownRun }, request, workload)
+  const origin = (trial.failure ?? trial.clusterBug)?.origin ?? trial.origin ?? originOf(trial, request, workload)
   const command = seedCommand(origin, homeOf(workload, request.configFile))
   return { ...trial, origin, ...(command !== undefined && { command }) }
 }

@@ -78,8 +78,6 @@ export interface TrialSummary extends CampaignJob {
   readonly experiment?: TrialExperiment
   /** Only of a simulated service: what its plan has beside the options of the campaign and `experiment`. */
   readonly choice?: TrialChoice
-  /** The run that leaves the trial unknown, if that is not its first run. */
-  readonly unknownRun?: { readonly seed: string; readonly choice: TrialChoice }
   /** Only of services and client libraries. */
   readonly conditions?: ConditionResults
   /** The failure is a duplicate, which does not end the campaign before the trial with this index. */

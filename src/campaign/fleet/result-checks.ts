@@ -161,7 +161,6 @@ const TRIAL = {
   ),
   conditions: isOptional(isShaped({ ...CONDITIONS, runs: isListOf(isShaped({ ...INPUT, isValid: isFlag })) })),
   choice: isOptional(isChoice),
-  unknownRun: isOptional(isShaped({ seed: isText, choice: isChoice })),
   countsFrom: isOptional(isCount),
   cause: isOptional(isText),
   followUps: isOptional(isCount),

@@ -1,4 +1,4 @@
-/** Derives from the list of runs what a campaign stores and prints. All keys but `gaps` are those of earlier releases. */
+/** Derives from the list of runs what a campaign stores and prints. Earlier releases had all keys but `gaps`. */
 import { masked } from '../../base/secrets/secrets.ts'
 import { conditionEntries, hasConditions } from '../../config/conditions.ts'
 import { describeVariant } from '../../config/variants.ts'

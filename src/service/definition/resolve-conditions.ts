@@ -40,7 +40,7 @@ export function resolveConditions(given: Given): ResolvedConditions {
   }
 }
 
-/** Earlier releases ran no variants beside a `check`, so such a definition keeps its verdict unless it asks for them. */
+/** Earlier releases ran no variants beside a `check`, so such a definition keeps its verdict unless it opts in. */
 const asksForVariants = ({ check, variants, feeds = [], requests = [] }: Given): boolean =>
   check === undefined ||
   variants === true ||

@@ -21,6 +21,7 @@ import type { Running } from './simulated-trial.ts'
 import { addCodeCounts, type CodeCounts } from '../../base/code-counts.ts'
 import { countsAs, type RunList } from '../../plan/conditions/run-list.ts'
 import { givesOnlyRisks, unstatedOf } from '../../plan/conditions/unstated.ts'
+import { unexplainedIn } from './unexplained-records.ts'
 
 type Progress = Pick<RunOptions, 'progress'>
 
@@ -153,27 +154,35 @@ class ExperimentRuns {
     const unstated = unstatedOf(this.list.stated, { variant })
     const isRisk = countsAs({ result: 'invalid', unstated }) === 'risk'
     if (isRisk && this.experiment.options.skipsRisks) return false
+    let unexplained: ReturnType<typeof unexplainedIn>
+    const onResult: Running['onResult'] = (own, result) => {
+      unexplained = unexplainedIn(result)
+      running.onResult?.(own, result)
+    }
     // The campaign must not hear of a violation that may only be a risk.
-    const given = isRisk ? { ...running, host: { ...running.host, onFailure: async () => false } } : running
+    const given = isRisk ? { ...running, onResult, host: { ...running.host, onFailure: async () => false } } : running
     const varied = withConditions<TrialChoice>(choice, { ...choice, variant })
     const summary = await run(varied, given).catch((error: unknown) => {
       this.list.addVariant(variant, 'unknown', `in some trials, ${reasonOfError(workload, variant, error)}`)
     })
     if (summary === undefined || summary.isUntested === true) return false
-    const counted = countsAs({ result: summary.verdict, unstated })
+    const counted = countsAs({ result: unexplained?.loss ? 'invalid' : summary.verdict, unstated })
     if (counted === 'gap') this.list.addVariant(variant, 'unknown', `in some trials, ${summary.reason}`)
     if (counted === 'risk') {
       await this.runGiven()
-      if (!this.isDecided) this.list.risks.push({ ...this.riskOf(summary, variant), require: unstated.join(' and ') })
+      const require = unstated.concat(unexplained?.line ?? []).join(' and ')
+      if (!this.isDecided) this.list.risks.push({ ...this.riskOf(summary, variant, unexplained?.loss), require })
     }
     if (counted === 'gap' || counted === 'risk' || (isRisk && summary.clusterBug !== undefined)) return false
     this.done.set(variant, summary)
     return isDeciding(summary) || isInjected(summary)
   }
 
-  private riskOf({ failure, cause }: TrialSummary, variant: string): Risk {
+  private riskOf(summary: TrialSummary, variant: string, loss?: Pick<Risk, 'anomaly' | 'title' | 'unexplained'>): Risk {
     const { faults, options, workload } = this.experiment
-    const { finding, token, origin } = failure as SeededFailure
+    const { failure, cause } = summary
+    const { token, origin } = (failure as SeededFailure | undefined) ?? summary
+    const finding = loss ?? failure!.finding
     // Commands begin as the user's did.
     if (options.reports !== undefined) process.argv[1] = options.reports.startedAs
     const home = homeOf(workload, options.configFile)
@@ -182,6 +191,7 @@ class ExperimentRuns {
       variant,
       anomaly: finding.anomaly,
       title: finding.title,
+      ...loss,
       ...(cause !== undefined && { cause }),
       ...(faults.length > 0 && { faults: experimentText(faults) }),
       token: token ?? null,

@@ -23,6 +23,7 @@ import { withSharedInput, sharesInput } from './shared-input.ts'
 import { viewsOf } from '../../plan/conditions/list-views.ts'
 import { countsAs, type ListedRun, type NewRun, RunList } from '../../plan/conditions/run-list.ts'
 import { ProbeSchedule } from './probe-schedule.ts'
+import { originOf } from '../../replay/seed-origin.ts'
 
 const DID_NOT_END = coded('trial-error', 'a run did not end, or exhausted its thread')
 
@@ -105,13 +106,15 @@ class ProbingTrial {
     // The campaign has counted a failing trial already.
     if ((summary.failure ?? summary.clusterBug) !== undefined) return runs.addedTo(summary)
     if (running.checkOptions.isInterrupted?.() === true) return { ...summary, isAbandoned: true }
-    const failure = list.first('failure')
-    if (failure === undefined) return runs.addedTo(this.withVerdict(summary, list.entries))
-    this.prepareForHang({ ...failure, result: 'unknown' })
+    // The deciding run takes the place of the trial's own, so that it is shrunk and reported. An error has no report.
+    const deciding = list.first('failure') ?? list.first('unknown')
+    if (deciding === undefined || deciding.reasonCode === 'trial-error')
+      return runs.addedTo(this.withVerdict(summary, list.entries))
+    this.prepareForHang({ ...deciding, result: 'unknown' })
     const instead = {
       turn: turn && { ...turn, experiment: undefined },
-      seed: runs.seedOf(failure),
-      choice: failure.choice,
+      seed: runs.seedOf(deciding),
+      choice: deciding.choice,
     }
     const failed = await new SimulatedTrial(job, options, workload, running).run(instead)
     return runs.addedTo({
@@ -157,7 +160,7 @@ class ProbingTrial {
     const open = entries.find(one => ['unknown', 'failure'].includes(countsAs(one)))
     if (open === undefined || summary.verdict !== 'valid') return summary
     const { choice, reason = 'a run had a violation that could not be reported', reasonCode = 'trial-error' } = open
-    const unknownRun = { seed: this.runs.seedOf(open), choice }
-    return { ...summary, verdict: 'unknown', reason: masked(reason), reasonCode, unknownRun }
+    const origin = originOf({ seed: this.runs.seedOf(open), choice }, this.options, this.trial.workload)
+    return { ...summary, verdict: 'unknown', reason: masked(reason), reasonCode, origin }
   }
 }

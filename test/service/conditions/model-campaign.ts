@@ -94,7 +94,7 @@ export async function modelCampaign({ outcome, alerts, definition }: ModelCampai
     const result = await run(own)
     this['running'].onResult?.(own, result)
     const failure = result.verdict === 'invalid' && { failure: { finding: result.findings[0], token: 'token' } }
-    return { ...this['job'], ...summaryOf(result, 0), ...failure } as TrialSummary
+    return { ...this['job'], ...summaryOf(result, 0), token: 'token', ...failure } as TrialSummary
   })
   const options = { generate, baseSeed, trials: 100, jobs: 1, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
   return runCampaign({ ...options, ownWorkloads: [workload], onResult() {} }).finally(() => vi.restoreAllMocks())

@@ -142,7 +142,7 @@ it('reports a postponed failure after an interrupt', async () => {
   expect(await campaign({ 0: RANDOM }, options)).toEqual({ counted: [0], shrunk: [] })
 })
 
-it('stops after ten trials only if most have one failure that needs no fault, and failures are not limited', async () => {
+it('stops after ten trials only if most have one failure that needs no fault, and -x is not set', async () => {
   const all = Object.fromEntries(Array.from({ length: 12 }, (_, at) => [at, LOST]))
   const always = { ...all, 0: failing({ anomaly: 'other' }), 9: { ...LOST, early: { causes: [], needsNoFault: true } } }
   const rarely = { ...always, 1: {}, 2: {}, 3: {}, 4: {}, 5: {} }

@@ -217,6 +217,7 @@ async function explainedConcurrently(
   return { notExpected }
 }
 
+/** Tries the reference run that trials with the same input share, before the trial gets runs in its own order. */
 async function explainedSerially(
   lacking: readonly CheckedStep[],
   references: TrialReferences,
@@ -224,7 +225,21 @@ async function explainedSerially(
   sinks: Sinks,
 ): Promise<IdExceptions> {
   if (lacking.length === 0) return {}
-  const quick = await references.quick()
+  if (references.shared === undefined && references.runs.plannedIds !== undefined) {
+    const exceptions = await explainedBy('shared', lacking, references, baseline, sinks)
+    if (!checkIds(references.trial, { baseline, exceptions }, sinks).some(isLacking)) return exceptions
+  }
+  return explainedBy('own', lacking, references, baseline, sinks)
+}
+
+async function explainedBy(
+  runs: 'shared' | 'own',
+  lacking: readonly CheckedStep[],
+  references: TrialReferences,
+  baseline: ServiceBaseline,
+  sinks: Sinks,
+): Promise<IdExceptions> {
+  const quick = await (runs === 'shared' ? references.cheapest() : references.quick())
   const written = writtenSinks(references.trial)
   const hasWritten = (id: number, sink: string): boolean => written.get(id)?.some(one => isSameSink(one, sink)) === true
   const transient = [await references.runs.baseline(), quick].flatMap(run => transientSinks(run, sinks))
@@ -232,9 +247,12 @@ async function explainedSerially(
   // A key may expire later than the baseline has ended.
   if (lacking.some(({ id, missed }) => missed.some(sink => hasWritten(id, sink) && !isTransient(sink))))
     transient.push(...transientSinks(await references.asTrial(), sinks))
-  const [filtered, unnamed] = [missedIn(quick, baseline, sinks), await stepsWithoutId(references, baseline, sinks)]
+  const [filtered, unnamed] = [
+    missedIn(quick, baseline, sinks),
+    await stepsWithoutId(quick, references, baseline, sinks),
+  ]
   // If other steps miss the sink in the reference run, the order may decide which ones do.
-  for (const sink of new Set(Object.values(filtered).flat()))
+  for (const sink of new Set(runs === 'own' ? Object.values(filtered).flat() : []))
     for (const order of ordersFor(sink, references.selection.effective, references.trial.writes))
       if (lacking.some(({ id, missed }) => missed.includes(sink) && !filtered[id]?.includes(sink)))
         Object.assign(filtered, missedIn(await references.quick(order), baseline, sinks))

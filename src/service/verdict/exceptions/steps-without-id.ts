@@ -16,8 +16,12 @@ import type { TrialReferences } from '../trial-references.ts'
  * Returns the ids of such steps in a run without faults. A step for which the service writes nothing was dropped,
  * unless the service stores no ids of that feed at all and writes later.
  */
-export async function stepsWithoutId(references: TrialReferences, { usedBy }: ServiceBaseline, sinks: Sinks) {
-  const run = await references.quick()
+export async function stepsWithoutId(
+  run: RunObservation,
+  references: TrialReferences,
+  { usedBy }: ServiceBaseline,
+  sinks: Sinks,
+) {
   const steps = locateSteps(run, sinks)
   const open = steps.filter(({ results }) => results.size === 0)
   if (open.length === 0) return new Set<number>()

@@ -7,13 +7,7 @@ import type { Millis } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { Scheduler } from '../../core/scheduler.ts'
 import { INTERRUPTED } from '../../core/subject.ts'
-import {
-  conditionEntries,
-  type ConditionName,
-  type Conditions,
-  hasConditions,
-  type ServiceFacts,
-} from '../../../config/conditions.ts'
+import { conditionEntries, type ConditionName, hasConditions, type ServiceFacts } from '../../../config/conditions.ts'
 import { describeConditions } from '../../../plan/conditions/describe-conditions.ts'
 import { type ConditionCase, type ConditionPlan, planConditions } from '../../../plan/conditions/plan-conditions.ts'
 import { BASIC_FAULTS, type ExperimentFault } from '../../../plan/sweep/fault-catalogue.ts'
