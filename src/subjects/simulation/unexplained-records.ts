@@ -12,7 +12,7 @@ export function unexplainedIn(result: TrialResult) {
   const sink = sentWrites.find(one => one.sinkWithoutRole)?.sinkWithoutRole
   if (sink === undefined) return undefined
   const line = `sinks: { '${sink}': { role: 'bookkeeping' } } (or 'dead-letter', if a record there is safe)`
-  const unexplained = sideEffects?.steps?.unexplained ?? 0
+  const unexplained = sideEffects?.steps?.unexcused ?? 0
   const title = `${count(unexplained, 'record')} reached ${sink}, and got no result.`
   return { line, loss: unexplained === 0 ? undefined : { anomaly: 'never-handled', title, unexplained } }
 }

@@ -20,7 +20,7 @@ import { wholeVerdict } from '../verdict/whole-verdict.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 
 const CALL = { ...pointOfName('before POST /charges'), scope: 'http://bank.test', failureResponses: [] }
-const POINTS = [CALL, pointOfName('before OffsetCommit')].map(point => ({ ...point, count: 1 }))
+const POINTS = [CALL, pointOfName('before OffsetCommit')].map(point => ({ ...point, count: 1, messages: 1 }))
 const SAMPLES = { file: './payments.jsonl', ids: ['value.id'], amounts: ['value.cents'] }
 
 export interface ModelCampaign {

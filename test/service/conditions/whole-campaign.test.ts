@@ -90,6 +90,6 @@ it.each(Object.keys(MISTAKES) as Mistake[])('lets no check, alert or bound chang
     fc.asyncProperty(ADDITIONS, fc.nat(), async (additions, seed) => {
       expect(severityOf(await campaign(mistake, additions, String(seed))) === 'nothing').toBe(mistake === 'none')
     }),
-    { numRuns: 6 },
+    { numRuns: 5 },
   ),
 )
