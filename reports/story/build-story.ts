@@ -25,6 +25,7 @@ import { idleFor, withoutSideEffects } from './idle-events.ts'
 import type { SentInput } from './input-steps.ts'
 import { leaderChangeSteps } from './leader-changes.ts'
 import { lostMembershipSteps } from './lost-membership.ts'
+import { moduleSteps } from './module-steps.ts'
 import { monitorStory } from './monitor-steps.ts'
 import { withOutputs } from './output-steps.ts'
 import { withPassingCommit } from './passed-record.ts'
@@ -98,18 +99,19 @@ function draftOf(run: StoryRun): StoryStep[] {
 }
 
 /** Returns the full explanation from one of a workload's `checkers`, with the client events before its last step. */
-function storyOfOperations(finding: Finding, input: StoryInput): StoryStep[] {
+function storyOfOperations(finding: Finding, input: StoryRun): StoryStep[] {
   const given = checkerSteps({ ...finding, steps: finding.steps.filter(({ time }) => time === undefined) }, input)
   const explained = given.map((step): StoryStep => ({ ...step, staysWithNext: true }))
   const end = explained.some(({ time }) => time !== null) ? Math.max(...timesOf(explained)) : Infinity
   const steps = finding.steps.filter(({ time }) => time !== undefined && time < end)
   const faults = faultSteps(finding, { ...input, story: explained })
-  const room = Math.max(0, MAX_STORY - explained.length - faults.length)
+  const writes = moduleSteps(input, end)
+  const room = Math.max(0, MAX_STORY - explained.length - faults.length - writes.length)
   const events = checkerSteps({ ...finding, steps }, input).filter(isNews(faults))
   const added = events.slice(Math.max(0, events.length - room)).map(step => ({ ...step, isAdded: true }))
   // The decisive step must be an operation, even if a client event has the same time.
   const run = { ...input, isOfUser: false }
-  return withDecisiveStep(inOrder([...withDecisiveStep(explained, run), ...added, ...faults]), run)
+  return withDecisiveStep(inOrder([...withDecisiveStep(explained, run), ...added, ...writes, ...faults]), run)
 }
 
 /** A user's own check has the name of its workload. */

@@ -1,4 +1,4 @@
-/** Runs the suites of two examples in vitest, and replays a failure that they expect. */
+/** Runs the suites of three examples in vitest, and replays a failure that they expect. */
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,23 +11,24 @@ import { LONG } from '../long.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /** Vite would transform a linked package, which it does not do with an installed one. */
-const CONFIG = 'export default { test: { server: { deps: { external: [/dist/] } } } }'
+const CONFIG = 'test: { server: { deps: { external: [/dist/] } },'
 
 afterAll(removeFolders)
 
-function runSuite(example: string, file: string): string {
+function runSuite(example: string, file: string, options = '', status = 0): string {
   const cwd = emptyFolder()
   cpSync(join(ROOT, 'examples', example), cwd, { recursive: true })
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(ROOT, join(cwd, 'node_modules/kafka-trial'))
-  for (const name of ['vitest', 'fast-check'])
+  for (const name of ['vitest', 'fast-check', 'kafkajs'])
     symlinkSync(join(ROOT, 'node_modules', name), join(cwd, 'node_modules', name))
-  writeFileSync(join(cwd, 'vitest.config.mjs'), CONFIG)
-  const suite = join(cwd, file)
-  writeFileSync(suite, readFileSync(suite, 'utf8').replaceAll(/seeds: \d+/g, 'seed: 1, seeds: 1, shrinkBudget: 3'))
+  const edit = (name: string, part: string | RegExp, replacement: string): void =>
+    writeFileSync(join(cwd, name), readFileSync(join(cwd, name), 'utf8').replaceAll(part, replacement))
+  edit('vitest.config.mjs', 'test: {', CONFIG)
+  edit(file, /(?<=runTrials\(.*) }\)/g, `, seed: 1, seeds: 1, shrinkBudget: 3, ${options} })`)
 
   const vitest = spawnSync(process.execPath, ['node_modules/vitest/vitest.mjs', 'run'], { cwd, encoding: 'utf8' })
-  expect(vitest.status, vitest.stderr).toBe(0)
+  expect(vitest.status, vitest.stderr).toBe(status)
   return cwd
 }
 
@@ -52,4 +53,13 @@ it('passes the correct leader, and draws and replays the ticket that the other i
     out: emptyFolder(),
   })
   expect(again.verdict).toBe('invalid')
+})
+
+it('tells the sends with which the wallet counts a deposit twice', LONG, () => {
+  const runs = join(
+    runSuite('wallet', 'wallet.test.ts', "scenario: 'isolate after Produce deposits'", 1),
+    'reports/runs',
+  )
+  const summary = readFileSync(join(runs, readFileSync(join(runs, 'latest'), 'utf8').trim(), 'summary.md'), 'utf8')
+  for (const part of [/nonlinearizable/, /wallet\.ts:\d+/, /client\.ts:\d+/]) expect(summary).toMatch(part)
 })

@@ -68,9 +68,11 @@ function noProgress(progress: OperationProgress, stuck: ClientProgress | undefin
   const waitedUs = progress.healthyUs - (stuck?.pending?.since ?? 0)
   const call = pending?.operation === undefined ? `The start of ${name}` : `The ${pending.operation.f} of ${name}`
   const steps = [...new Set([...indefinite.slice(0, 1), ...indefinite.slice(-1)])].map((attempt, at) => {
-    const outcome = attempt === stuck?.pending?.operation ? 'never ends' : `ends with: ${attempt.error ?? 'a crash'}`
+    const { f, index: operation, error = 'a crash' } = attempt
     const after = at === 0 ? '' : `After ${count(indefinite.length - 1, 'error')}, `
-    return { text: `${after}${host} invokes ${attempt.f}, which ${outcome}.`, operation: attempt.index }
+    return attempt === stuck?.pending?.operation
+      ? { text: `${after}${host} invokes ${f}, which never ends.`, operation }
+      : { text: `${after}${host} ends ${f} with: ${error}.`, operation, isReturn: true as const }
   })
   return {
     anomaly: 'no-progress',
