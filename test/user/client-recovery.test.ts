@@ -58,12 +58,12 @@ it('reports one client that waits for ever', LONG, async () => {
   expect(findings).toMatchObject([{ anomaly: 'no-progress', evidence: { client: 'client-2', f: 'add', error: null } }])
 })
 
-it('warns of one client that gets only errors, and needs the final reads of all others', LONG, async () => {
+it('warns of one client that gets only errors, but does not excuse two', LONG, async () => {
   expect(await run(only(['n2'], closed), { finalOperations })).toMatchObject({
     verdict: 'valid',
     warnings: ['recovery'],
   })
-  expect(await run(only(['n1', 'n2'], closed), { finalOperations })).toMatchObject({ code: 'final-read-incomplete' })
+  expect(await run(only(['n1', 'n2'], closed))).toMatchObject({ verdict: 'unknown', code: 'not-recovered' })
 })
 
 it('waits for a circuit breaker as long as `recoveryMs` says', LONG, async () => {
@@ -82,4 +82,16 @@ it('adds no operations to a plan of an earlier release', async () => {
     JSON.parse(JSON.stringify(plan, (name, value) => (name === 'recovers' ? undefined : value)))
   const { verdict, stats } = await run(closed, {}, released)
   expect([verdict, stats!['add']!.ok + stats!['add']!.info]).toEqual(['valid', 6])
+})
+
+it('warns of a function that stays broken while another works', async () => {
+  const client: GeneratorDefinition['client'] =
+    ({ incarnation }) =>
+    async ({ f }) =>
+      incarnation > 0 && f === 'add' ? closed() : undefined
+  expect(await run(closed, { client, finalOperations })).toMatchObject({ verdict: 'valid', warnings: ['recovery'] })
+})
+
+it('checks no recovery with `recoveryMs: false`', async () => {
+  expect(await run(closed, { recoveryMs: false })).toMatchObject({ verdict: 'valid', warnings: [] })
 })

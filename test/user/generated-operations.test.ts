@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { defineWorkload, type GeneratorDefinition, OperationFailed } from '../../src/index.ts'
+import { defineWorkload, type GeneratorDefinition, OperationFailed, type ScriptContext } from '../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { counterexampleOf } from '../../src/replay/counterexample.ts'
@@ -63,7 +63,7 @@ it.each([
 })
 
 it.each([
-  ['a mistake in the code', new SyntaxError('not JSON')],
+  ['a mistake in the code', new SyntaxError('not JSON', { cause: new Error('empty') })],
   ['a failed assertion of Jest', Object.assign(new Error('expected 1'), { matcherResult: { pass: false } })],
 ])('fails at %s in an operation', async (_, error) => {
   const { failure } = await run({ operations: [1, 1], finalOperations: [], client: () => () => Promise.reject(error) })
@@ -135,6 +135,13 @@ it('tells the generator its client, and counts the outcomes of each function', a
 it.each([
   ['Map', { generator: fc.constant({ f: 'add', value: { prices: new Map([['a', 1]]) } }) }],
   ['RegExp', { finalOperations: [{ f: 'read', value: [/a/] }] }],
+  [
+    'WeakMap',
+    {
+      checkers: ['set'],
+      clients: { other: async (context: ScriptContext) => context.record('add', 0).ok(new WeakMap() as never) },
+    },
+  ],
   ['Set', { client: () => async () => new Set([1]) }],
   [
     'OperationFailed',

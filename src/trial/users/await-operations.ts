@@ -1,5 +1,5 @@
 /** Waits, after the faults, until the clients of a generator have recovered and have made their final operations. */
-import { hasUsedRealResources } from '../../../workloads/user/globals/real-resources.ts'
+import { mayAwaitRealResource } from '../../../workloads/user/globals/real-resources.ts'
 import { OPERATION_PROGRESS, TESTS_RECOVERY } from '../../../workloads/user/operations/progress.ts'
 import { CLIENT_SETTINGS } from '../../../workloads/user/scripts/client-settings.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
@@ -42,11 +42,12 @@ export function* awaitOperations(trial: RunningTrial): Generator<Micros, void, v
       host => clients.unfinished.includes(host),
     )
   }
-  progress.isRecoveryRequired =
-    progress.isDone &&
-    TESTS_RECOVERY.in(outside) &&
-    (recoveryObstacle(trial) ?? settings.whyTooEarly) === undefined &&
-    !hasUsedRealResources(outside)
+  if (TESTS_RECOVERY.in(outside)) {
+    const ofCluster = progress.isDone ? recoveryObstacle(trial) : 'the cluster did not recover'
+    const ofResources = mayAwaitRealResource(outside) ? 'a client may be waiting for something real' : undefined
+    progress.obstacle = ofCluster ?? settings.whyTooEarly ?? ofResources
+    progress.isRecoveryRequired = progress.obstacle === undefined
+  }
   for (const client of progress.clients.filter(({ phase }) => phase !== 'done')) {
     if (client.isWorking) client.phase = 'stuck'
     trial.recorder.abandon(client.host, 'the operation never ended')

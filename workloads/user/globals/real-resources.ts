@@ -9,13 +9,14 @@ import { thrownAt } from '../scripts/thrown-at.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 
 const NETWORK = 'the real network'
+const RANDOMNESS = 'real randomness'
 /** By their types in `node:async_hooks`, the resources whose results depend on real time or randomness. */
 const RESOURCES = new Map(
   Object.entries({
     'a real timer': ['Timeout', 'Immediate'],
     [NETWORK]: ['TCPWRAP', 'TCPSERVERWRAP', 'PIPECONNECTWRAP', 'UDPWRAP', 'GETADDRINFOREQWRAP', 'QUERYWRAP'],
     'another process or thread': ['PROCESSWRAP', 'WORKER'],
-    'real randomness': ['RANDOMBYTESREQUEST', 'RANDOMPRIMEREQUEST', 'KEYGENREQUEST', 'KEYPAIRGENREQUEST'],
+    [RANDOMNESS]: ['RANDOMBYTESREQUEST', 'RANDOMPRIMEREQUEST', 'KEYGENREQUEST', 'KEYPAIRGENREQUEST'],
   }).flatMap(([what, types]) => types.map(type => [type, what] as const)),
 )
 /** The user's line may be below many frames of Node and of libraries. */
@@ -27,8 +28,11 @@ const REAL_RESOURCES = new OutsideKey('real-resources', () => new Map<string, No
 /** The first real socket of a client. A library may open it from a callback, with no line of the user on the stack. */
 const FIRST_SOCKET = optionalKey<{ readonly place: string | undefined }>('first-real-socket')
 
-export const hasUsedRealResources = (outside: ReadonlyOutside): boolean =>
-  REAL_RESOURCES.in(outside).size > 0 || FIRST_SOCKET.in(outside) !== undefined
+/** A client has started a real timer, socket, process or thread, which may resume it at any time. */
+const CAN_BE_WOKEN = new OutsideKey('can-be-woken', () => false)
+
+export const mayAwaitRealResource = (outside: ReadonlyOutside): boolean =>
+  CAN_BE_WOKEN.in(outside) || FIRST_SOCKET.in(outside) !== undefined
 
 /** Call this if a client has waited for something outside the simulation. @throws TrialError('config') for a socket */
 export function rejectRealSocket(workload: string, outside: ReadonlyOutside): void {
@@ -52,9 +56,11 @@ export function noteRealResource(outside: ClientContext['outside'], who: string,
   const call = new Error(type)
   Error.stackTraceLimit = stackTraceLimit
   const place = thrownAt(call)
-  if (what === NETWORK && who === 'a client' && FIRST_SOCKET.in(outside)?.place === undefined) FIRST_SOCKET.set(outside, { place })
+  if (what === NETWORK && who === 'a client' && FIRST_SOCKET.in(outside)?.place === undefined)
+    FIRST_SOCKET.set(outside, { place })
   // Test runners collect the output of the console with timers of their own.
   if (place === undefined || call.stack!.includes('node:internal/console/')) return false
+  if (what !== RANDOMNESS) CAN_BE_WOKEN.set(outside, true)
   const text = `${who} uses ${what} at ${place}. No fault affects it, and a replay may differ`
   REAL_RESOURCES.of(outside).set(place, { kind: 'unsimulated', sink: place, amount: 1, text })
   return true

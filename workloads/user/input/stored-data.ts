@@ -43,7 +43,8 @@ function untagged(json: unknown): unknown {
 export function lostContentIn(data: unknown, path: string, parents: readonly unknown[] = []): string | undefined {
   if (typeof data !== 'object' || data === null || types.isTypedArray(data) || types.isDate(data)) return undefined
   if (parents.includes(data)) return `\`${path}\` contains itself`
-  if ('toJSON' in data && typeof data.toJSON === 'function') return undefined
+  if ('toJSON' in data && typeof data.toJSON === 'function')
+    return lostContentIn(data.toJSON(), path, [...parents, data])
   const isInstance = !Array.isArray(data) && !isPlainObject(data)
   if (isInstance && (Object.keys(data).length === 0 || types.isMap(data) || types.isSet(data) || isError(data)))
     return `\`${path}\` is an instance of ${data.constructor?.name}, whose content JSON would lose`

@@ -59,10 +59,11 @@ export interface GeneratorDefinition<Op extends Invocation = Invocation, Final e
    */
   readonly operations?: readonly [number, number]
   /**
-   * How long clients may go on getting errors after the cluster has recovered from the faults, in virtual time.
+   * How long clients may go on getting errors after the cluster has recovered from the faults, in virtual time. With
+   * `false`, recovery is not checked, and no operations are added for it.
    * @default 60000
    */
-  readonly recoveryMs?: number
+  readonly recoveryMs?: number | false
   /** Further clients with loops of their own, such as the server that responds to the operations. */
   readonly clients?: WorkloadDefinition['clients']
 }
@@ -84,7 +85,9 @@ export class OperationFailed extends Error {
 }
 
 /** The generator of a workload or a service, with the clients that perform its operations. */
-export interface GeneratedClients extends Required<Pick<GeneratorDefinition, 'generator' | 'finalOperations' | 'operations' | 'recoveryMs'>> {
+export interface GeneratedClients extends Required<
+  Pick<GeneratorDefinition, 'generator' | 'finalOperations' | 'operations' | 'recoveryMs'>
+> {
   /** Such as `workload 'register'`. */
   readonly owner: string
   /** The machine of each client, by its name, which is also the route of its operations in a plan. */
@@ -100,7 +103,14 @@ export function generatedClients(
   return { generator, finalOperations, operations, recoveryMs, owner, hosts }
 }
 
-export const GENERATOR_FIELDS = ['generator', 'client', 'finalOperations', 'concurrency', 'operations', 'recoveryMs'] as const
+export const GENERATOR_FIELDS = [
+  'generator',
+  'client',
+  'finalOperations',
+  'concurrency',
+  'operations',
+  'recoveryMs',
+] as const
 
 /** Released versions ignored a field `generator` or `client` beside `clients`, so one of them alone changes nothing. */
 export const hasGenerator = (definition: object): definition is GeneratorDefinition =>

@@ -15,7 +15,8 @@ import { addedOperation, invocationOf } from './generate.ts'
 import { ClientProgress, OPERATION_PROGRESS, type OperationProgress, TESTS_RECOVERY } from './progress.ts'
 
 const WAIT_MS = 50
-const FINAL_ATTEMPTS = 8
+const MIN_ATTEMPTS = 8
+const MAX_DRAWS = 100
 const MAX_BACKOFF_MS = 10_000
 /** Each `info` makes the search for a linearizable order harder, so a long time for recovery gets longer pauses. */
 const SLOW_RETRIES = 6
@@ -47,7 +48,8 @@ export class Performer {
     const { env, stop, spec, settleUs, operations, allOperations } = context
     const progress = (this.progress = OPERATION_PROGRESS.of(context.outside))
     if (progress.clients.length === 0) progress.clients = clientsIn(allOperations, clients)
-    if (operations.some(one => one.f === 'run' && one.recovers)) progress.recoveryUs = msToUs(clients.recoveryMs)
+    if (operations.some(one => one.f === 'run' && one.recovers) && clients.recoveryMs !== false)
+      progress.recoveryUs = msToUs(clients.recoveryMs)
     this.client = progress.clients.find(({ host }) => host === spec.host)!
     this.client.pending = { since: progress.healthyUs }
     this.clients = clients
@@ -91,26 +93,39 @@ export class Performer {
     }
   }
 
-  /** Each attempt is a new operation, because checkers such as `list-append` rely on values being written once. */
+  /** Tries each function whose last operation ended with `info`, and then any function if the client needs it. */
   private async recover(process: ClientProcess): Promise<void> {
-    const { client, clients, progress } = this
-    const { env, outside, allOperations } = this.context
-    // A further write could hide a lost one from the final reads, so these alone test a client that seems to work.
-    const isUntested = clients.finalOperations.length === 0 && TESTS_RECOVERY.in(outside) && !client.hasRecovered
-    if (client.phase !== 'generated' || (client.indefinite.length === 0 && !isUntested)) return
-    const lastId = allOperations.reduce((last, { id }) => Math.max(last, id), 0)
+    const { client, clients, context } = this
+    // A further write could hide a lost one from the final reads. So these alone test a client that seems to work, and
+    // any other client reads before it writes.
+    const reads = clients.finalOperations.map(({ f }) => f)
+    const isUntested = reads.length === 0 && TESTS_RECOVERY.in(context.outside) && !client.hasRecovered
+    if (client.failing.size === 0 && !isUntested) return
     client.hasRecovered = false
-    await this.retry(process, 1, () => {
-      const id = lastId + ++progress.addedOperations
-      return this.perform(process, addedOperation(clients, client.name, id, env.draw('added-operation', id)), false)
-    })
+    for (const f of new Set([...reads, ...client.failing.keys()]))
+      await this.retry(process, 1, () => this.performAdded(process, f))
+    if (!client.hasRecovered) await this.retry(process, MIN_ATTEMPTS, () => this.performAdded(process))
+  }
+
+  /** Each attempt is a new operation, because checkers such as `list-append` rely on values being written once. */
+  private async performAdded(process: ClientProcess, f?: string): Promise<string | undefined> {
+    const { client, clients, progress } = this
+    const { env, allOperations } = this.context
+    const id = allOperations.reduce((last, one) => Math.max(last, one.id), 0) + ++progress.addedOperations
+    for (let draws = 0; draws < MAX_DRAWS && client.phase === 'generated'; draws++) {
+      const operation = addedOperation(clients, client.name, id, env.draw('added-operation', id, draws))
+      if (f === undefined || operation.f === f) return this.perform(process, operation, false)
+    }
+    // The generator does not give this function, so it cannot be tested.
+    if (f !== undefined) client.failing.delete(f)
+    return undefined
   }
 
   private async performFinal(process: ClientProcess, operation: Invocation): Promise<void> {
     const { client } = this
     if (this.progress.abandoned.isSettled) return
     client.hasFinalRead ||= operation.f === 'read'
-    const error = await this.retry(process, FINAL_ATTEMPTS, () => this.perform(process, operation, true))
+    const error = await this.retry(process, MIN_ATTEMPTS, () => this.perform(process, operation, true))
     if (error !== undefined)
       client.failedFinal ??= `the final ${operation.f} of client '${client.name}' ended with ${error}`
   }
@@ -141,16 +156,20 @@ export class Performer {
     const attempt = { f, index: recorded.index }
     let failure: string | undefined
     client.indefinite.push(attempt)
+    client.failing.set(f, 'the process has ended')
     client.pending = { since: progress.healthyUs, operation: attempt }
     try {
       const result = await process.invoke(copyValue(operation), isFinal, id)
-      recorded.ok(result === undefined ? value : checkedResult(f, result))
+      // Plans of version 0.5.0 may have given such a result to the user's own check.
+      if (progress.recoveryUs !== undefined) checkResult(f, result)
+      recorded.ok(result === undefined ? value : result)
     } catch (error) {
       const { name, message } = isError(error) ? error : { name: '', message: String(error) }
       if (name !== 'OperationFailed') {
         recorded.info(message)
         if (isMistake(name, error)) throw error
         client.activeAt = progress.healthyUs
+        client.failing.set(f, message)
         client.indefinite.splice(-1, 1, { ...attempt, error: message })
         if (errors.get(f) !== null) errors.set(f, [...(errors.get(f) ?? []), message])
         return message
@@ -162,6 +181,7 @@ export class Performer {
     }
     client.activeAt = progress.healthyUs
     client.indefinite = []
+    client.failing.delete(f)
     client.hasRecovered ||= isAfterFaults
     if (failure === undefined) errors.set(f, null)
     return failure
@@ -178,12 +198,14 @@ const clientsIn = (operations: ClientContext['allOperations'], { hosts }: Genera
     return start === undefined ? [] : new ClientProgress(name, start.client)
   })
 
-/** JavaScript's own errors have no `cause`. `fetch` reports a failure of the network as a `TypeError` with one. */
-const isMistake = (name: string, error: unknown): boolean =>
-  (MISTAKES.includes(name) && (error as Error).cause === undefined) || isFailedAssertion(error)
+function isMistake(name: string, error: unknown): boolean {
+  // `fetch` reports a failure of the network as a `TypeError`, whose cause has a code such as `ECONNRESET`.
+  const cause = name === 'TypeError' ? (error as Error).cause : undefined
+  return (MISTAKES.includes(name) && !(isError(cause) && 'code' in cause)) || isFailedAssertion(error)
+}
 
-function checkedResult(f: string, result: Json): Json {
+function checkResult(f: string, result: unknown): void {
   const lost = lostContentIn(result, 'result')
-  if (lost === undefined) return result
+  if (lost === undefined) return
   throw new TrialError('config', `${f} cannot be recorded: ${lost}`, 'return JSON, such as a list or a plain object')
 }

@@ -25,6 +25,8 @@ export class ClientProgress {
   phase: 'generated' | 'final' | 'done' | 'stuck' | 'down' = 'generated'
   /** The operations since the last one with a definite outcome. */
   indefinite: Attempt[] = []
+  /** The functions whose last operation has had no definite outcome, each with its error. */
+  readonly failing = new Map<string, string>()
   /** The call of the user's code that has not returned. It has no operation while the client is being opened. */
   pending: { readonly since: Micros; readonly operation?: Attempt } | undefined = undefined
   /** When the client last completed an operation, or waited for other clients. */
@@ -65,10 +67,12 @@ export class OperationProgress {
   addedOperations = 0
   /** Completes if the trial has given up on a client, and the others are done. */
   readonly abandoned = new Future<void>()
-  /** False if something other than the clients may have kept them from recovering. */
+  /** The trial has had faults, and nothing but their own code can have kept the clients from recovering. */
   isRecoveryRequired = false
-  /** Set only if some client has not recovered: whether all do when the plan runs without faults. */
-  recoversWithoutFaults: boolean | undefined = undefined
+  /** Why recovery is not required in spite of faults. */
+  obstacle: string | undefined = undefined
+  /** The clients of the same plan without faults. It runs only if some client or function has not recovered. */
+  withoutFaults: readonly ClientProgress[] | undefined = undefined
 
   get isDone(): boolean {
     return !this.clients.some(({ isWorking }) => isWorking)

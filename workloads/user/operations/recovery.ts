@@ -16,15 +16,19 @@ const hasProblem = ({ phase, isUnrecovered }: ClientProgress): boolean => phase 
 /** A client that also fails without faults may be refusing its input, as an empty queue refuses a dequeue. */
 export async function compareRecovery({ outside, isDrained }: FinishedRun, runs: ControlRuns): Promise<void> {
   const progress = OPERATION_PROGRESS.in(outside)
-  if (!isDrained || !progress.isRecoveryRequired || !progress.clients.some(hasProblem)) return
+  const isSuspect = progress.clients.some(one => hasProblem(one) || one.failing.size > 0)
+  if (!isDrained || !progress.isRecoveryRequired || !isSuspect) return
   const control = await runs.withoutFaults(TESTS_RECOVERY.given(true))
-  progress.recoversWithoutFaults = control.isDrained && !OPERATION_PROGRESS.in(control.outside).clients.some(hasProblem)
+  progress.withoutFaults = OPERATION_PROGRESS.in(control.outside).clients
 }
+
+const recoversWithoutFaults = ({ withoutFaults }: OperationProgress): boolean =>
+  withoutFaults?.some(hasProblem) === false
 
 /** One client among several may stay out for good, as a fenced writer does. The others make the final reads. */
 function excusedClient({ clients, isRecoveryRequired }: OperationProgress): ClientProgress | undefined {
   const [client, ...others] = clients.filter(hasProblem)
-  const isSingle = clients.length > 1 && others.length === 0 && client?.phase !== 'stuck'
+  const isSingle = clients.length > 1 && others.length === 0 && client?.phase === 'done'
   return isSingle && isRecoveryRequired ? client : undefined
 }
 
@@ -42,24 +46,39 @@ interface RecoveryVerdict {
 
 export function recoveryVerdict(outside: ReadonlyOutside): RecoveryVerdict {
   const progress = OPERATION_PROGRESS.in(outside)
-  const { clients, recoversWithoutFaults } = progress
+  const { clients } = progress
   const stuck = clients.find(({ phase }) => phase === 'stuck')
   const unrecovered = clients.filter(one => one.isUnrecovered && one.phase !== 'stuck')
-  if (recoversWithoutFaults && (stuck !== undefined || unrecovered.length === clients.length))
+  if (recoversWithoutFaults(progress) && (stuck !== undefined || unrecovered.length === clients.length))
     return { findings: [noProgress(progress, stuck)], notes: [], incomplete: whyIncomplete(progress) }
-  const notes = recoversWithoutFaults === undefined || unrecovered.length === 0 ? [] : [warning(progress, unrecovered)]
-  return { findings: [], notes, incomplete: whyIncomplete(progress) }
+  return { findings: [], notes: warningsOf(progress, unrecovered), incomplete: whyIncomplete(progress) }
 }
 
 const lastError = ({ phase, indefinite }: ClientProgress): string =>
   (phase === 'down' ? undefined : indefinite.at(-1)?.error) ?? 'the process has ended'
 
-function warning(progress: OperationProgress, unrecovered: readonly ClientProgress[]): Note {
-  const text =
-    `${listed(unrecovered.map(({ name }) => name))} got only errors for ${duration(progress.allowedUs)} after the ` +
-    `faults${progress.recoversWithoutFaults ? '' : ', and a run without faults also ends with errors'}. ` +
-    `The last error: ${lastError(unrecovered[0]!)}`
-  return { kind: 'recovery', sink: 'operations', amount: unrecovered.length, text }
+function warningsOf(progress: OperationProgress, unrecovered: readonly ClientProgress[]): Note[] {
+  const { clients, withoutFaults, obstacle, healthyUs } = progress
+  const warning = (sink: string, who: readonly ClientProgress[], what: string, error: string): Note => {
+    const text = `${listed(who.map(({ name }) => name))} got only errors ${what}. The last one: ${error}`
+    return { kind: 'recovery', sink, amount: who.length, text }
+  }
+  const period = `for ${duration(healthyUs)} after the faults`
+  if (unrecovered.length > 0 && (withoutFaults ?? obstacle) !== undefined) {
+    const excuse = recoversWithoutFaults(progress) ? '' : `, but ${obstacle ?? 'errors also remain without faults'}`
+    return [warning('operations', unrecovered, period + excuse, lastError(unrecovered[0]!))]
+  }
+  // This is no failure, because faults may have led to a state in which the function rightly refuses every call.
+  return [...new Map(clients.flatMap(({ failing }) => [...failing]))]
+    .filter(([f]) => withoutFaults?.every(({ failing }) => !failing.has(f)))
+    .map(([f, error]) =>
+      warning(
+        f,
+        clients.filter(({ failing }) => failing.has(f)),
+        `from ${f} ${period}`,
+        error,
+      ),
+    )
 }
 
 function noProgress(progress: OperationProgress, stuck: ClientProgress | undefined): ExplainedFinding {
@@ -71,15 +90,16 @@ function noProgress(progress: OperationProgress, stuck: ClientProgress | undefin
     const { f, index: operation, error = 'a crash' } = attempt
     const after = at === 0 ? '' : `After ${count(indefinite.length - 1, 'error')}, `
     return attempt === stuck?.pending?.operation
-      ? { text: `${after}${host} invokes ${f}, which never ends.`, operation }
-      : { text: `${after}${host} ends ${f} with: ${error}.`, operation, isReturn: true as const }
+      ? { text: `${after}${name} invokes ${f}, which never ends.`, operation }
+      : { text: `${after}${name} ends ${f} with: ${error}.`, operation, isReturn: true as const }
   })
   return {
     anomaly: 'no-progress',
     title: stuck ? `${call} never ended.` : `No client recovered after the faults: ${lastError(client)}`,
     because:
       `All faults had ended, and the cluster had been healthy for ${duration(waitedUs)}. Without faults, every ` +
-      'client finishes. If your code needs more time, set `recoveryMs`.',
+      `client finishes. ${stuck ? 'An operation that can block needs a timeout. ' : ''}` +
+      'If your code needs more time, set `recoveryMs`.',
     evidence: {
       client: host,
       f: (stuck ? pending?.operation : indefinite.at(-1))?.f ?? null,
@@ -92,14 +112,19 @@ function noProgress(progress: OperationProgress, stuck: ClientProgress | undefin
 
 /** A history without its final operations, or without any outcome of one function, may hide a violation. */
 function whyIncomplete(progress: OperationProgress): UnknownReason | undefined {
-  const clients = progress.clients.filter(one => !progress.recoversWithoutFaults || one !== excusedClient(progress))
+  const clients = progress.clients.filter(one => !recoversWithoutFaults(progress) || one !== excusedClient(progress))
   const down = clients.find(({ phase }) => phase === 'down')
+  const unrecovered = clients.filter(one => one.isUnrecovered && recoversWithoutFaults(progress))
   const stuck = clients.find(({ phase }) => phase !== 'done')
   const call = stuck?.pending !== undefined && stuck.pending.operation === undefined ? 'the start' : 'an operation'
   const [f, messages] = [...progress.errors].find(([, all]) => (all?.length ?? 0) >= MIN_ERRORS) ?? []
   return (
     coded('not-recovered', down && `the process of client '${down.name}' did not stay up`) ??
     coded('client-stuck', stuck && `${call} of client '${stuck.name}' never ended`) ??
+    coded(
+      'not-recovered',
+      unrecovered[0] && `${count(unrecovered.length, 'client')} got only errors after the faults`,
+    ) ??
     coded('final-read-incomplete', clients.find(one => one.failedFinal)?.failedFinal) ??
     coded('nothing-checked', f && `every ${f} ended with an error, such as ${messages!.at(-1)}`)
   )

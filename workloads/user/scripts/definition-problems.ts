@@ -182,7 +182,8 @@ export function checkGenerator(definition: GeneratorDefinition, refuse: Refuse):
     refuse(`has ${field}: ${shown(definition[field])}`, hint)
   if (typeof client !== 'function') wrong('client', 'give a function such as context => async operation => { ... }')
   if (!isCount(concurrency, 1, MAX_CLIENTS)) wrong('concurrency', `a whole number from 1 to ${MAX_CLIENTS}`)
-  if (!isCount(recoveryMs, 1, MAX_RECOVERY_MS)) wrong('recoveryMs', `a whole number from 1 to ${MAX_RECOVERY_MS}`)
+  if (recoveryMs !== false && !isCount(recoveryMs, 1, MAX_RECOVERY_MS))
+    wrong('recoveryMs', `false, or a whole number from 1 to ${MAX_RECOVERY_MS}`)
   const taken = clientNames(definition).find(name => clients?.[name] !== undefined)
   if (taken !== undefined) refuse(`has '${taken}' in \`clients\`, but \`client\` runs under that name`, 'rename it')
 }
@@ -193,7 +194,8 @@ export function checkOperations(
   refuse: Refuse,
 ): void {
   const { generator, finalOperations = [], operations = [1, 1], checkers = [], check } = definition
-  const wrong = (field: keyof typeof definition, hint: string) => refuse(`has ${field}: ${shown(definition[field])}`, hint)
+  const wrong = (field: keyof typeof definition, hint: string) =>
+    refuse(`has ${field}: ${shown(definition[field])}`, hint)
   if (!isArbitrary(generator) && typeof generator !== 'function')
     wrong('generator', "give an arbitrary such as fc.constant({ f: 'read', value: null })")
   if (!Array.isArray(finalOperations) || !finalOperations.every(isInvocation))

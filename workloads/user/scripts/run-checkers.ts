@@ -38,6 +38,7 @@ import { statsOf } from '../../../src/history/operation-stats.ts'
 import type { UserCode } from '../../contract.ts'
 import { sameValue } from '../../../checkers/linearizability/model.ts'
 import { casRegister } from '../../../checkers/linearizability/models/cas-register.ts'
+import { lostContentIn } from '../input/stored-data.ts'
 
 /** The indices of the invocations that `context.record` added. The history does not mark them, to keep its digest. */
 export const RECORDED_INVOCATIONS = new OutsideKey('recorded-invocations', () => new Set<number>())
@@ -89,12 +90,16 @@ export async function runCheckers(
     const check = (): unknown => {
       operations = history.filter(concernOf({ concerns })).filter(({ process }) => process !== 'nemesis')
       if (operations.length === 0) return undefined
+      if (!hasCheck(checker) || checker.name === LINEARIZABLE) refuseLostValues(operations, subject)
       // A copy: the checker may sort or change it, and the report is made from the history.
       const outcome = run(checker, structuredClone(operations), subject)
       return isPromise(outcome) ? outcome.then(keepResult) : keepResult(outcome)
     }
     const own = await findingsOfCall(subject, check, isMisfit)
-    const findings = [...own.map(found => withOperations(found, checker)), ...findingsOf(checker, result, operations, hosts)]
+    const findings = [
+      ...own.map(found => withOperations(found, checker)),
+      ...findingsOf(checker, result, operations, hosts),
+    ]
     const why = findings.length > 0 ? reasonIn(result) : whyUnknown(checker, result, operations)
     verdicts.push({ findings, ...reworded(why, reason => `checker '${checker.name}': ${reason}`) })
   }
@@ -140,6 +145,15 @@ function run(checker: NamedChecker | HistoryChecker, operations: History, subjec
   }
 }
 
+/** Built-in checkers compare values as JSON, in which all maps are equal. */
+function refuseLostValues(operations: History, subject: string): void {
+  for (const { f, value } of operations) {
+    const lost = lostContentIn(value, 'value')
+    if (lost !== undefined)
+      throw new TrialError('config', `${subject} cannot check ${f}: ${lost}`, 'record a list or a plain object')
+  }
+}
+
 /** The model takes every `ok` for a swap, so it would report a correct register whose `cas` returns false. */
 function refuseFalseCas(checker: NamedChecker | HistoryChecker, operations: History, subject: string): void {
   const model = hasCheck(checker) ? (checker as Partial<Checker>).builtInModel?.name : checker.model
@@ -149,7 +163,8 @@ function refuseFalseCas(checker: NamedChecker | HistoryChecker, operations: Hist
     if (one.type === 'invoke') invoked.set(one.process, one)
     if (one.type !== 'ok' || one.f !== 'cas') continue
     // With keys, the argument is [key, [from, to]]. Without them, [true, false] is the argument of a successful swap.
-    const result = Array.isArray(one.value) && !sameValue(one.value, invoked.get(one.process)!.value) ? one.value[1] : one.value
+    const result =
+      Array.isArray(one.value) && !sameValue(one.value, invoked.get(one.process)!.value) ? one.value[1] : one.value
     if (result === false)
       throw new TrialError(
         'config',
