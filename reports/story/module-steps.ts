@@ -11,7 +11,6 @@ const VERBS: Readonly<Record<Work['kind'], string>> = { send: 'sends', statement
  * outcome. They begin at the first interrupted write, or else are the last writes before `end`.
  */
 export function moduleSteps(run: StoryRun, end: number): StoryStep[] {
-  if (run.isMinimal !== true) return []
   const writes = workLog(run).works.filter(({ isWrite, event }) => isWrite && event.time <= end)
   const first = writes.findIndex(({ isInterrupted, effect }) => isInterrupted || effect !== 'done')
   const shown = first < 0 ? writes.slice(-MAX_WRITES) : writes.slice(first, first + MAX_WRITES)
