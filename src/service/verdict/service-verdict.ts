@@ -36,7 +36,7 @@ import { withoutFaults } from '../observation/notes.ts'
 import { COMPARISON } from './comparison.ts'
 import { ownComparison } from './compare-run.ts'
 import { type DefaultVerdict, defaultVerdict } from './default-verdict.ts'
-import { whyNoneAccepted, whyStepsRefused } from './accounting/refused-steps.ts'
+import { routesThatMayFail, whyNoneAccepted, whyStepsRefused } from './accounting/refused-steps.ts'
 import { whyNotRun } from './accounting/unknown-reasons.ts'
 import { noProgress, provenStalls } from './progress/no-progress.ts'
 import { attribution, breachesById } from './attribution.ts'
@@ -108,9 +108,11 @@ function checkService(
   const order = checkOrder(definition, { history, outside }, run, baseline)
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
   const observed = observedBy(definition, verdict, order, [...limits.notes, ...verdict.warnings])
+  const checksRecovery = !isFaultFree && !verdict.warnings.some(({ kind }) => kind === 'recovery')
+  const mayAllFail = checksRecovery ? routesThatMayFail(definition, run, baseline) : []
   const refused = coded(
     'requests-failed',
-    whyNoneAccepted(definition, outside) ?? whyStepsRefused(outside, !isFaultFree),
+    whyNoneAccepted(definition, outside, mayAllFail) ?? whyStepsRefused(outside, !isFaultFree),
   )
   const notRun = whyNotRun(run, baseline, { traffic, activity }, whyNoInput(definition, refused, verdict))
   const unchecked = notRun ?? verdict.unchecked

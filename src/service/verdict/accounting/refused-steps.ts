@@ -5,6 +5,8 @@ import { sentRequests, STEP_OUTCOMES, type StepOutcome } from '../../requests/se
 import { LOAD_BALANCER } from '../../requests/load-balancer.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { shortened } from '../../../base/shortened.ts'
+import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import type { RunObservation } from '../../observation/observation.ts'
 
 const MAX_SHOWN = 300
 /** Faults may well hit all requests of a route that has fewer requests than this. */
@@ -33,8 +35,28 @@ export function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): s
   return undefined
 }
 
-/** Returns why the trial has not tested a route of `requests`, or undefined if it has tested all of them. */
-export function whyNoneAccepted({ name, requests = [] }: ResolvedService, outside: ReadonlyOutside) {
+/**
+ * One outage may hit all requests of a route that works in the baseline. The trial then still checks its other input,
+ * and the check of recovery demands that the route accepts requests again.
+ */
+export function routesThatMayFail(
+  { allowed }: ResolvedService,
+  { steps }: RunObservation,
+  { usedBy }: ServiceBaseline,
+) {
+  const hasOtherInput = steps.some(({ isAcknowledged, checks }) => isAcknowledged && checks === 'all')
+  return hasOtherInput && !allowed.includes('no-progress') ? Object.keys(usedBy) : []
+}
+
+/**
+ * Returns why the trial has not tested a route of `requests`, or undefined if it has tested all of them.
+ * @param mayAllFail the routes whose requests may all get a 5xx or no response
+ */
+export function whyNoneAccepted(
+  { name, requests = [] }: ResolvedService,
+  outside: ReadonlyOutside,
+  mayAllFail: readonly string[],
+) {
   const [sent, names] = [sentRequests(outside), routeNames(requests)]
   const checked = requests.flatMap((request, at) =>
     request.checked === false ? [] : { ...request, route: names[at]! },
@@ -49,6 +71,7 @@ export function whyNoneAccepted({ name, requests = [] }: ResolvedService, outsid
     if (own.some(({ response }) => isAccepted(response?.status)) || (own.length === 0 && sent.length > 0)) continue
     const last = own.findLast(({ response }) => response !== undefined) ?? own.at(-1)
     if (last === undefined) return `no request was sent, since no instance of ${service} was up`
+    if (mayAllFail.includes(route) && own.every(({ response }) => (response?.status ?? 500) >= 500)) continue
     const body = last.response && shortened(last.response.body.replace(/\s+/g, ' ').trim(), MAX_SHOWN)
     const got = last.response ? `${last.response.status}${body ? `: ${body}` : ''}` : `no response (${last.error})`
     return `no request ${route} was accepted; the last one got ${got}`
