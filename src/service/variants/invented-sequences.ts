@@ -19,9 +19,10 @@ import type { VariableInput, Variation } from './variation.ts'
 
 /** Each plan has every sequence at least once, so their number decides the cost of a run. */
 const MAX_SEQUENCES = 8
-const RANDOM_STEPS = 2
 const CHANGED_LETTERS = /[a-z]{2}$/
 const LETTERS = 'abcdefghijklmnopqrstuvwxyz'
+
+type Steps = readonly SampleStep[]
 
 export function inventedSequences({ definition, templates }: VariableInput): Variation | undefined {
   const byEntity = (definition.entities ?? []).map(entity => {
@@ -51,17 +52,25 @@ export function inventedSequences({ definition, templates }: VariableInput): Var
 }
 
 /** A version or a time that grows with the steps shows that production never sends an earlier sample again. */
-const hasVersions = (template: Template, steps: readonly SampleStep[]): boolean =>
+const hasVersions = (template: Template, steps: Steps): boolean =>
   growingFields(
     template,
     steps.map(({ sample }) => template.loaded!.modelOf(sample, FIRST_ID)),
   ).size > 0
 
-/** Each sample follows the recorded steps once as the last step, and once before further random steps. */
-function sequencesOf(steps: readonly SampleStep[]): readonly (readonly SampleStep[])[] {
-  const randomAfter = ({ sample }: SampleStep) =>
-    Array.from({ length: RANDOM_STEPS }, (_, at) => steps[below(draw32(sample, 'sequence', at), steps.length)]!)
-  return [...steps.map(next => [...steps, next]), ...steps.map(next => [...steps, next, ...randomAfter(next)])]
+/**
+ * Each sample follows the recorded steps once as the last step, and once before further random steps. No sample follows
+ * itself: a second delete changes nothing, and a step without a side effect would get the whole variant dropped.
+ */
+function sequencesOf(steps: Steps): readonly Steps[] {
+  const continuations = (earlier: Steps): readonly Steps[] =>
+    steps.filter(({ sample }) => sample !== earlier.at(-1)!.sample).map(next => [...earlier, next])
+  const withRandomStep = (earlier: Steps, nth: number): Steps => {
+    const all = continuations(earlier)
+    return all[below(draw32(nth, 'sequence', earlier.length), all.length)]!
+  }
+  const short = continuations(steps)
+  return [...short, ...short.map(withRandomStep).map(withRandomStep)]
 }
 
 /** A field is a free text if it differs in all samples, has several words in one of them, and selects no seeded row. */
