@@ -8,7 +8,7 @@ import type { Cause } from './catalogue/mistakes.ts'
 import type { GuaranteeSet } from './guarantees.ts'
 import type { Limits } from './isolation/budget.ts'
 import type { VersionOrder } from './isolation/register-versions.ts'
-import type { AbsenceReason, SinkCoverage, SinkRole } from './sinks.ts'
+import type { AbsenceReason, SinkCoverage, SinkRole, SentWrite } from './sinks.ts'
 import type { Conditions } from '../src/config/conditions.ts'
 import type { CodeCounts } from '../src/base/code-counts.ts'
 import type { AllowedDamage, StepException } from './exceptions.ts'
@@ -388,13 +388,3 @@ export interface Monitor extends Observer {
 
 /** The anomaly of a user's check that returns false or fails an assertion. Its evidence has `place` and `diff`. */
 export const CHECK_FAILED = 'check-failed'
-
-/** A kind of write that a run of a service has sent. */
-export interface SentWrite {
-  /** The injection point before it. */
-  readonly point: string
-  /** Its sink, if the definition does not name that. */
-  readonly unnamedSink?: string
-  /** Its sink, if the verdict depends on a role that the definition does not state. */
-  readonly sinkWithoutRole?: string
-}

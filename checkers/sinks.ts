@@ -89,3 +89,13 @@ export interface SinkCoverage {
   readonly compared: readonly string[]
   readonly uncompared: readonly { readonly column: string; readonly reason: UncomparedReason }[]
 }
+
+/** A kind of write that a run of a service has sent. */
+export interface SentWrite {
+  /** The injection point before it. */
+  readonly point: string
+  /** Its sink, if the definition does not name that. */
+  readonly unnamedSink?: string
+  /** Its sink, if the verdict depends on a role that the definition does not state. */
+  readonly sinkWithoutRole?: string
+}

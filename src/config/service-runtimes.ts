@@ -34,7 +34,7 @@ export const RUNTIME_CAPABILITIES: readonly RuntimeCapability[] = [
     id: 'virtual-time',
     feature: 'time',
     runtime: 'entry',
-    text: 'virtual time: a trial takes about a second',
+    text: 'virtual time: a trial takes one to ten processor seconds',
     instead: 'real time: an experiment takes seconds',
     fields: {
       'limits.waitMs': 'the times of a real process depend on the load of the machine; leave it out',

@@ -12,7 +12,7 @@ import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { Risk } from '../../plan/conditions/condition-results.ts'
 import { requiringLine, type ResponseProbe } from '../sweep/response-probes.ts'
 import { without } from '../../base/without.ts'
-import { countsAs, type NewRun, type RunList } from './run-list.ts'
+import { countsAs, type RunEntry, type RunList } from './run-list.ts'
 import { unstatedOf } from './unstated.ts'
 
 /** Each experiment runs with the conditions that have passed the earlier ones. */
@@ -24,7 +24,7 @@ export interface ProbeRun {
   readonly draw: number
 }
 
-export interface ProbeVerdict extends Pick<NewRun, 'unstated' | 'reasonCode' | 'command'> {
+export interface ProbeVerdict extends Pick<RunEntry, 'unstated' | 'reasonCode' | 'command'> {
   /** The most severe anomaly comes first. */
   readonly anomalies: readonly string[]
   /** Why a run without anomalies has not passed. */
@@ -38,8 +38,8 @@ export interface ProbeVerdict extends Pick<NewRun, 'unstated' | 'reasonCode' | '
   readonly writesBatches?: boolean
 }
 
-/** A run as it is planned. `unstated` is as in `NewRun`. */
-type PlannedProbe = ProbeRun & Pick<NewRun, 'kind' | 'unstated'>
+/** A run as it is planned. `unstated` is as in `RunEntry`. */
+type PlannedProbe = ProbeRun & Pick<RunEntry, 'kind' | 'unstated'>
 
 export const plannedResponse = (probe: ResponseProbe): PlannedProbe => ({
   kind: 'error-path',
@@ -48,7 +48,7 @@ export const plannedResponse = (probe: ResponseProbe): PlannedProbe => ({
   unstated: [requiringLine([probe])],
 })
 
-export function finishedRun(run: PlannedProbe, verdict: ProbeVerdict): NewRun {
+export function finishedRun(run: PlannedProbe, verdict: ProbeVerdict): RunEntry {
   const { anomalies, reason, reasonCode, command, isMissed, isInjected } = verdict
   const common = { ...run, unstated: [...(run.unstated ?? []), ...(verdict.unstated ?? [])] }
   if (anomalies.length > 0) return { ...common, result: 'invalid' }

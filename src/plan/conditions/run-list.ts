@@ -3,8 +3,6 @@
  * that the definition does not state, and how the run has ended. `countsAs` decides from these two facts what it means
  * for the campaign.
  */
-import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
-import type { Verdict } from '../../../checkers/contract.ts'
 import type { ResolvedConditions } from '../../config/conditions.ts'
 import type { TrialChoice } from '../generate-options.ts'
 import type { Risk } from './condition-results.ts'
@@ -26,7 +24,7 @@ export const RUN_KINDS = ['conditions', 'variant', 'error-path', 'combination', 
  * - `not-run`: a limit or an option left no room for the run.
  * - `not-sent`: the input is only sent if the definition states it.
  */
-export type RunResult = Verdict | 'missed' | 'dropped' | 'not-run' | 'not-sent'
+export type RunResult = 'valid' | 'invalid' | 'unknown' | 'missed' | 'dropped' | 'not-run' | 'not-sent'
 
 export interface ListedRun {
   readonly kind: (typeof RUN_KINDS)[number]
@@ -39,7 +37,7 @@ export interface ListedRun {
   /** As in `ProbeRun`. */
   readonly draw?: number
   readonly reason?: string | undefined
-  readonly reasonCode?: ReasonCode | undefined
+  readonly reasonCode?: string | undefined
   /** The shell command that repeats a run without a verdict. */
   readonly command?: string | undefined
 }
@@ -54,7 +52,7 @@ export function countsAs({ result, unstated }: Pick<ListedRun, 'result' | 'unsta
 }
 
 /** Its `unstated` has only the lines that do not follow from the conditions and the variant of `choice`. */
-export type NewRun = Omit<ListedRun, 'unstated'> & { readonly unstated?: readonly string[] | undefined }
+export type RunEntry = Omit<ListedRun, 'unstated'> & { readonly unstated?: readonly string[] | undefined }
 
 /** The runs of one simulated trial, or of one sweep of real processes. */
 export class RunList {
@@ -67,11 +65,11 @@ export class RunList {
     this.stated = stated
   }
 
-  entryOf(run: NewRun): ListedRun {
+  entryOf(run: RunEntry): ListedRun {
     return { ...run, unstated: [...new Set([...unstatedOf(this.stated, run.choice), ...(run.unstated ?? [])])] }
   }
 
-  add(run: NewRun): CountsAs {
+  add(run: RunEntry): CountsAs {
     const entry = this.entryOf(run)
     this.entries.push(entry)
     return countsAs(entry)

@@ -239,14 +239,13 @@ export class ProcessSubject implements Subject<Experiment> {
   }
 
   private conditionsFor(baseline: ProcessBaseline): SweepConditions {
-    const { scheduler, variants } = this
+    const { scheduler, variants, runner } = this
     // Whoever names a variant gets only the conditions that they name too.
     const options = { ...this.options, ...(variants.named && { conditions: this.options.conditions ?? {} }) }
-    const { feeds, instances } = this.runner
-    const definition = { ...this.service.definition, feeds }
+    const definition = { ...this.service.definition, feeds: runner.feeds }
     const facts = this.service.factsOf(definition)
     const faults = options.rounds === 0 ? [] : options.faults
-    return new SweepConditions({ definition, facts, baseline, faults, instances }, options, {
+    return new SweepConditions({ definition, facts, baseline, faults, instances: runner.instances }, options, {
       scheduler,
       list: variants.list,
       start: this.runner.start,

@@ -13,7 +13,7 @@ import { isSameExperiment } from '../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../plan/sweep/fault-catalogue.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import type { ServiceFacts } from '../../config/conditions.ts'
-import type { SentWrite } from '../../../checkers/contract.ts'
+import type { SentWrite } from '../../../checkers/sinks.ts'
 import { requiringLine, responseProbes } from '../../plan/sweep/response-probes.ts'
 
 /** Calls whose paths have data each count as another write, so a trial needs a limit. */

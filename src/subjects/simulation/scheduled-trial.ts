@@ -21,9 +21,10 @@ import { sweptFaults } from '../../plan/sweep/sweep-turns.ts'
 import { byBrokenKinds, type FoundRisk } from '../../plan/conditions/broken-kinds.ts'
 import { withSharedInput, sharesInput } from './shared-input.ts'
 import { viewsOf } from '../../plan/conditions/list-views.ts'
-import { countsAs, type ListedRun, type NewRun, RunList } from '../../plan/conditions/run-list.ts'
+import { countsAs, type ListedRun, type RunEntry, RunList } from '../../plan/conditions/run-list.ts'
 import { ProbeSchedule } from './probe-schedule.ts'
 import { originOf } from '../../replay/seed-origin.ts'
+import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 const DID_NOT_END = coded('trial-error', 'a run did not end, or exhausted its thread')
 
@@ -149,7 +150,7 @@ class ProbingTrial {
   }
 
   /** A thread that hangs cannot report, so the campaign is told beforehand what the trial then ends with. */
-  private prepareForHang(next: NewRun): void {
+  private prepareForHang(next: RunEntry): void {
     const { list } = this.trial
     const entries = [...list.entries, list.entryOf({ ...next, ...DID_NOT_END })]
     this.running.host.onProbe?.(withList(this.withVerdict(this.summary, entries), this.trial, {}, entries))
@@ -161,6 +162,6 @@ class ProbingTrial {
     if (open === undefined || summary.verdict !== 'valid') return summary
     const { choice, reason = 'a run had a violation that could not be reported', reasonCode = 'trial-error' } = open
     const origin = originOf({ seed: this.runs.seedOf(open), choice }, this.options, this.trial.workload)
-    return { ...summary, verdict: 'unknown', reason: masked(reason), reasonCode, origin }
+    return { ...summary, verdict: 'unknown', ...coded(reasonCode as ReasonCode, masked(reason)), origin }
   }
 }
