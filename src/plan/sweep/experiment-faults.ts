@@ -26,7 +26,7 @@ const ISOLATIONS = { most: 8, withinUs: msToUs(120_000) }
 /** After these shares of that time, the client library may have given up while the user's code still retries. */
 const SHORTER_ISOLATIONS = [1 / 2, 1 / 3, 1 / 4, 1 / 6]
 /** Each step is longer than a usual lease. Steps back come first: a lease from the future would block all clients. */
-const CLOCK_STEPS_MS = [-60_000, 60_000].flatMap(ms => Array<number>(6).fill(ms))
+const CLOCK_STEPS_MS = [...Array<number>(14).fill(-60_000), ...Array<number>(6).fill(60_000)]
 const WRONG_CLOCK_US = msToUs(3_000)
 
 /** The times that depend on the timeouts of the clients and brokers. */
