@@ -31,10 +31,19 @@ export function writesWithoutId({ steps }: Pick<RunObservation, 'steps'>, writes
   return writes.filter(({ ids }) => ![...ids].some(id => sent.has(id)))
 }
 
+/** A service that has fallen behind, as after a crash, works on a step when the run has stopped waiting for it. */
+function workingTimes({ steps, intervals }: Pick<RunObservation, 'steps' | 'intervals'>) {
+  const byId = new Map(steps.map(step => [step.id, step]))
+  return intervals.map(({ id, from, until }) => {
+    const { deliveries = [], committedAt = until } = byId.get(id) ?? {}
+    return { id, from, until: deliveries.some(time => time > until) ? Math.max(until, committedAt) : until }
+  })
+}
+
 /** @param writes those of the run that matter to the caller, in the order of their times */
 export function stepWrites(run: Pick<RunObservation, 'steps' | 'intervals'>, writes: readonly SinkWrite[]): StepWrites {
   const unnamed = writesWithoutId(run, writes)
-  const [named, during] = [writesById(writes), new Map(byStep(run.intervals, unnamed))]
+  const [named, during] = [writesById(writes), new Map(byStep(workingTimes(run), unnamed))]
   const of: StepWrites['of'] = ({ id }) => [...(named.get(id) ?? []), ...(during.get(id) ?? [])]
   const inProgress = new Set(
     run.steps.flatMap(({ id, deliveries: [from = 0], committedAt = Infinity }) =>

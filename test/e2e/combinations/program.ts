@@ -156,6 +156,13 @@ async function writerOf(topic, partition) {
   return writer
 }
 
+// kafkajs does not retry this request while the coordinator completes the previous transaction.
+const sendOffsets = (transaction, topics) =>
+  transaction.sendOffsets({ consumerGroupId: 'plans', topics }).catch(error => {
+    if (error.type !== 'CONCURRENT_TRANSACTIONS') throw error
+    return sleep(20).then(() => sendOffsets(transaction, topics))
+  })
+
 function exit(error) {
   log(error)
   process.exit(1)
@@ -170,8 +177,7 @@ function publish({ mistake }: Service): string {
     'for (const event of events.filter(({ offset }) => Number(offset) >= writer.next))',
     "  await transaction.send({ topic: 'plan-changes', messages: [messageOf(changeOf(event))] })",
     'const position = { partition, offset: String(next) }',
-    !isOutside &&
-      "await transaction.sendOffsets({ consumerGroupId: 'plans', topics: [{ topic, partitions: [position] }] })",
+    !isOutside && 'await sendOffsets(transaction, [{ topic, partitions: [position] }])',
     'await transaction.commit()',
     isOutside && `${MARK}await consumer.commitOffsets([{ topic, ...position }])`,
     'writer.next = next',

@@ -1,6 +1,7 @@
 /** A write by a timer does not belong to the step during which it happens, and a timer excuses no dropped step. */
 import { describe, expect, it } from 'vitest'
-import { type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
+import { stepWrites } from '../../../src/service/observation/step-writes.ts'
+import { runModel, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
 const TWELVE = upTo(12)
 const isView = (n: number): boolean => n % 3 === 2
@@ -53,8 +54,22 @@ describe.each([
   })
 
   it("a step whose only write is to the timer's table is checked", async () => {
-    const handle: Handler = (record, world) => (isView(record.n) ? world.add('workers', 'views', 1) : ignoresViews(record, world))
-    expect(await verdictOf(modelOf(handle), TWELVE)).toMatchObject({ outcome: 'valid', counts: { steps: { 'without-id': 4 } } })
+    const handle: Handler = (record, world) =>
+      isView(record.n) ? world.add('workers', 'views', 1) : ignoresViews(record, world)
+    expect(await verdictOf(modelOf(handle), TWELVE)).toMatchObject({
+      outcome: 'valid',
+      counts: { steps: { 'without-id': 4 } },
+    })
     expect(await outcomeOf(modelOf(handle), [...upTo(11), [11, 'drop']])).toBe('wrong-state')
   })
+})
+
+it.each([
+  ['a step that the service got late', 20, 1],
+  ['no step that it got in time and committed late', 5, 0],
+])('a write after the wait for a step belongs to %s', (_, deliveredAt, count) => {
+  const { steps, writes } = runModel({ handle: (_record, world) => beat(world) }, [0]).trial
+  const step = { ...steps[0]!, deliveries: [deliveredAt], committedAt: 30 }
+  const run = { steps: [step], intervals: [{ id: step.id, from: 0, until: 10 }] }
+  expect(stepWrites(run, [{ ...writes[0]!, time: 25 }]).of(step)).toHaveLength(count)
 })
