@@ -130,11 +130,13 @@ export class ConditionSchedule {
     // The experiments of the sweep have the cheap conditions.
     const costly = withinBounds.filter(({ conditions }) => !CHEAP.some(name => name in conditions))
     const ofBounds = trialsOf(costly).map(choice => async (): Promise<TrialChoice | undefined> => choice)
-    // The first experiments already have the mixed input, so a field that it does not share comes before it.
-    const racing = inTurns([variants.filter(sharesEntities), await this.mixed()])
+    const race = (name: string) => () => this.ofVariant(name, async () => [])
+    const racing = [...(await this.mixed()), ...variants.filter(sharesEntities)]
+    // The mixed input shares only one field. A lost update by a second one should show in the first trials too.
+    const second = racing.slice(1, 2).filter(name => name.startsWith('shared:'))
     const early = inTurns([
-      racing.map(name => () => this.ofVariant(name, async () => [])),
-      variants.map(name => () => this.ofVariant(name, () => this.redelivery(name))),
+      racing.filter(name => !second.includes(name)).map(race),
+      [...second.map(race), ...variants.map(name => () => this.ofVariant(name, () => this.redelivery(name)))],
       ofBounds,
     ])
     const next = early[earlier - Math.ceil(earlier / STAYS_RANDOM_EVERY)]

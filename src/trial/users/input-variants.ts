@@ -156,7 +156,9 @@ export async function chooseUpdates(
     } else if (isKeyed) chosen.updates.push(name)
     else {
       const ofSharing = await why(mixedName([shared]), true)
-      if (ofSharing !== undefined && ofSharing !== NOT_APPLICABLE.eventId) chosen.unstatedUpdates.push(name)
+      // An upsert that compares versions also keeps only the first of equal records, but its field is no event id.
+      const isEventId = ofSharing === NOT_APPLICABLE.eventId && !isUpsert
+      if (ofSharing !== undefined && !isEventId) chosen.unstatedUpdates.push(name)
     }
   }
   return chosen
