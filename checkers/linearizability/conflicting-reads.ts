@@ -9,6 +9,7 @@ import type { KeyHistory } from './partition.ts'
 import { search } from './search.ts'
 import { searchProblem } from './search-problem.ts'
 import type { LinearizabilityLimits, SearchResult } from './search-result.ts'
+import type { ShippedModel } from './shipped-model.ts'
 import type { Transitions } from './transitions.ts'
 
 /** Maximum steps of all searches for one result. */
@@ -25,11 +26,12 @@ export function conflictingReads(
   impossible: number,
   limits: LinearizabilityLimits,
 ): readonly number[] {
-  const { returns } = partition.table
-  const returnedAt = returns[impossible]!
-  const reads = partition.rows.filter(
-    row => returns[row]! < returnedAt && !transitions.changing[transitions.classes[row]!]!,
-  )
+  const { table } = partition
+  const { revealingReads } = table.model as ShippedModel
+  const returnedAt = table.returns[impossible]!
+  const isRead = (row: number): boolean =>
+    !transitions.changing[transitions.classes[row]!]! || revealingReads?.includes(table.callOf(row).f) === true
+  const reads = partition.rows.filter(row => table.returns[row]! < returnedAt && isRead(row))
   const needed: number[] = []
   let budget = Math.min(limits.budget, CONFLICT_BUDGET)
 

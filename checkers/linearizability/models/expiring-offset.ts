@@ -3,15 +3,17 @@
  * are old enough to have expired by then. An offset that has expired does not return.
  */
 import type { Json } from '../../../src/history/operation.ts'
-import { type Model, sameValue } from '../model.ts'
+import { sameValue } from '../model.ts'
+import type { ShippedModel } from '../shipped-model.ts'
 import { committedOffset } from './committed-offset.ts'
 
 export const LAPSE = 'lapse'
 
-export const expiringOffset: Model<Json> = {
+export const expiringOffset: ShippedModel<Json> = {
   name: 'expiring-offset',
   describes: 'one committed offset that may expire: commit, fetch, lapse',
   functions: [...committedOffset.functions, LAPSE],
+  revealingReads: [LAPSE],
   init: null,
   step: (state, call, output) =>
     call.f === LAPSE

@@ -31,6 +31,11 @@ describe('a counterexample of the search', () => {
     ])
   })
 
+  it('names the fetch that took an offset for expired, if a later fetch finds it', () => {
+    const steps = [...alone(0, 'commit', 1), ...alone(1, 'lapse', [1]), ...fetches(1)]
+    expect(check(steps).counterexamples).toMatchObject([{ impossible: { index: 4 }, against: [{ index: 2 }] }])
+  })
+
   it('names no read if the writes contradict the result', () => {
     expect(check([...alone(0, 'commit', 1), ...alone(0, 'commit', 2), ...fetches(2, 1)]).counterexamples).toMatchObject(
       [{ impossible: { index: 6 }, against: [] }],
