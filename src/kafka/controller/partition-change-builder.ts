@@ -64,6 +64,11 @@ export interface PartitionRules {
   readonly elrOfReplicasOnly?: boolean
   /** With `--fix last-leader-outlives-replica`: the last known leader is a replica. */
   readonly lastLeaderOfReplicasOnly?: boolean
+  /**
+   * With `--fix elr-cleared-without-leader`, which keeps an ELR when min ISR is lowered: an election clears the ELR if
+   * the new leader can commit without it.
+   */
+  readonly clearsElrAtElection?: boolean
 }
 
 export interface PartitionChange {
@@ -115,12 +120,13 @@ export function buildPartitionChange(
       ? target.directory.id
       : (directoryOf(partition, replica) ?? rules.defaultDirectory(replica)),
   )
+  const keepsElr = rules.elrEnabled && (rules.clearsElrAtElection !== true || isr.length < rules.minIsr)
   const change = {
     topicId,
     partitionId,
     isr: isrChanges ? isr : null,
     leader,
-    eligibleLeaderReplicas: changed(partition.elr, rules.elrEnabled ? elr : NONE),
+    eligibleLeaderReplicas: changed(partition.elr, keepsElr ? elr : NONE),
     lastKnownElr: nextLastKnownLeader(partition, leader, replicas, rules),
     replicas: replicas.length > 0 ? changed(partition.replicas, replicas) : null,
     directories: replicas.length > 0 ? changed(partition.directories, directories) : null,

@@ -43,6 +43,7 @@ export function changePartition(
     minIsr: state.minIsr(context.server, topic),
     elrEnabled: state.elrEnabled,
     mayElectInactiveLastKnown: context.defects.has('KAFKA-19522'),
+    clearsElrAtElection: context.fixes.has('elr-cleared-without-leader'),
     elrOfReplicasOnly: context.fixes.has('elr-outlives-replica'),
     lastLeaderOfReplicasOnly: context.fixes.has('last-leader-outlives-replica'),
   }

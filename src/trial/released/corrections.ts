@@ -29,6 +29,11 @@ const hasFault =
   ({ faults }: Plan): boolean =>
     faults.some(({ action }) => action.kind === kind)
 
+const hasFix =
+  (fix: Plan['mends'][number]) =>
+  ({ mends, lateFixes = [] }: Plan): boolean =>
+    mends.includes(fix) || lateFixes.some(({ id }) => id === fix)
+
 function isTransactional(client: ClientSpec): boolean {
   const config = client.kind === 'app' ? client.producer : client.config
   return 'transactionalId' in config && typeof config.transactionalId === 'string'
@@ -209,7 +214,18 @@ const CORRECTIONS: Corrections = {
     },
 
     {
+      anomaly: 'nonlinearizable',
+      concerns: ({ workload, cluster }) =>
+        workload === 'offsets' && cluster.server.offsetsRetentionMs < DEFAULT_SERVER_CONFIG.offsetsRetentionMs,
+      rule: 'a known issue that made an offset seem expired also explains a later fetch that finds it',
+    },
+    {
       anomaly: 'two-owners',
+      // The cleaner leaves the active segment alone, so the offsets topic must roll within the trial.
+      concerns: ({ cluster: { metadata, server } }) =>
+        metadata !== 'zookeeper' &&
+        (server.logRollMs < DEFAULT_SERVER_CONFIG.logRollMs ||
+          server.offsetsTopicSegmentBytes !== DEFAULT_SERVER_CONFIG.offsetsTopicSegmentBytes),
       rule: 'a coordinator may load two owners after the compacted offsets topic has lost committed records',
     },
     ...['aborted-read', 'poll-skip', 'int-poll-skip'].map(anomaly => ({
@@ -218,9 +234,12 @@ const CORRECTIONS: Corrections = {
       rule: 'a known issue can explain the read of an aborted record that a read_uncommitted consumer had got earlier',
     })),
     {
+      concerns: hasFix('elr-cleared-without-leader'),
+      rule: 'the fix of elr-cleared-without-leader clears the ELR as soon as a new leader can commit without it',
+    },
+    {
       anomaly: 'too-many-deliveries',
-      concerns: ({ mends, lateFixes = [] }) =>
-        [...mends, ...lateFixes.map(({ id }) => id)].includes('lost-deliveries-count'),
+      concerns: hasFix('lost-deliveries-count'),
       rule: 'the fix of lost-deliveries-count gives up the delivery limit for records that no member has released',
     },
   ],

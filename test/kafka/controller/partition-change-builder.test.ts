@@ -329,3 +329,13 @@ describe('a replica that a reassignment removes while the ISR is below min.insyn
     expect(complete(true)).toMatchObject({ elr: [], removedInElr: [] })
   })
 })
+
+it.each([
+  [1, []],
+  [2, [3]],
+])('the fix of elr-cleared-without-leader leaves, after an election with min ISR %i, the ELR %j', (minIsr, elr) => {
+  const rules = { defaultDirectory: () => ZERO_UUID, isAcceptableLeader: () => true, minIsr, elrEnabled: true }
+  const leaderless = partition({ leader: -1, isr: [], elr: [2, 3] })
+  const change = buildPartitionChange(TOPIC, 0, leaderless, { ...rules, clearsElrAtElection: true }, {})
+  expect(change?.record.data).toMatchObject({ leader: 2, eligibleLeaderReplicas: elr })
+})
