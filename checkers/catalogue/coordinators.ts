@@ -114,8 +114,8 @@ export const GROUP_STATE_ANOMALIES = defineAnomalies([
     ],
     falseAlarm:
       'A fenced member that continues until it gets an error. This check covers only the assignments by the ' +
-      'coordinator. If an unclean election loses records of a group after compaction has removed their earlier ' +
-      'values, replicas differ for good, and a coordinator may load two owners. That is reported as allowed.',
+      'coordinator. If an unclean election loses the assignment of a member after compaction has removed the ' +
+      'earlier one, replicas differ for good, and a coordinator may load two owners. That is allowed.',
     link: COORDINATOR,
   },
   {

@@ -175,14 +175,15 @@ export class SingleOwner extends InvariantMonitor {
     const others = [...owners.byMember.values()]
     const own = { memberId, partitions: owned, moment: this.cluster.moment(text) }
     if (owned.length > 0) owners.byMember.set(memberId, own)
-    const loss = this.loadedAt.get(node) === time ? this.losses.of(groupId) : undefined
     for (const [index, partition] of owned.entries()) {
       // A partition that the member keeps was checked when it got it.
       const rivals = owned.indexOf(partition) < index ? [own] : held.includes(partition) ? [] : others
       const owner = rivals.find(other => other.partitions.includes(partition))
-      if (owner !== undefined && this.isNew(undefined, node, `${groupId} ${partition} ${loss === undefined}`)) {
+      if (owner === undefined) continue
+      const members = [owner.memberId, memberId]
+      const loss = this.loadedAt.get(node) === time ? this.losses.ofAssignments(groupId, members) : undefined
+      if (this.isNew(undefined, node, `${groupId} ${partition} ${loss === undefined}`)) {
         const name = this.nameOf(partition)
-        const members = [owner.memberId, memberId]
         this.report('two-owners', undefined, node, time, {
           title: `Group ${groupId} assigns ${name} to ${memberId}, although ${owner.memberId} still owns it.`,
           evidence: {

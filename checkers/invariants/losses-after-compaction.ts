@@ -41,8 +41,22 @@ export class LossesAfterCompaction {
     this.losses.push({ records, step: this.cluster.moment(text) })
   }
 
-  /** The first such loss of a record of the group. The key of each of its records contains its id. */
-  of(groupId: string): ObservedStep | undefined {
-    return this.losses.find(({ records }) => records.some(({ key }) => key.includes(groupId)))?.step
+  /** The latest such loss of the current assignment of one of these members. No other record makes an owner. */
+  ofAssignments(groupId: string, memberIds: readonly string[]): ObservedStep | undefined {
+    const keys = memberIds.map(memberId => assignmentKey(groupId, memberId))
+    return this.losses.findLast(({ records }) => records.some(({ key }) => keys.includes(key)))?.step
   }
+}
+
+/** The record type of ConsumerGroupCurrentMemberAssignmentKey. */
+const CURRENT_ASSIGNMENT = 8
+
+/** The key as the cleaner reports it, with one character for each byte. */
+function assignmentKey(groupId: string, memberId: string): string {
+  const int16 = (value: number): number[] => [value >> 8, value & 0xff]
+  const strings = [groupId, memberId].map(id => new TextEncoder().encode(id))
+  return String.fromCharCode(
+    ...int16(CURRENT_ASSIGNMENT),
+    ...strings.flatMap(bytes => [...int16(bytes.length), ...bytes]),
+  )
 }
