@@ -100,7 +100,7 @@ export function checkLiveness(input: LivenessInput, guarantees: GuaranteeSet): C
     // No running replica may be elected, so the partition cannot have a leader.
     if (electable.length === 0) continue
     const key = `${topic}-${partition}`
-    const state = `${key}: leader ${leader ?? 'none'}, ISR [${isr.join(' ')}], running replicas [${replicas.join(' ')}].`
+    const state = `${key}: leader ${leader ?? 'none'}, ISR [${isr.join(' ')}], expected ISR [${replicas.join(' ')}].`
     const absent = replicasOutsideIsr(unrecovered)
     if (leader === null) miss(`${key} has no leader.`, { isr, replicas }, state, key)
     else miss(`${absent.join(', ')} is not back in the ISR of ${key}.`, { leader, isr, replicas }, state, key)

@@ -48,6 +48,8 @@ export interface PlanBasis {
   readonly cluster: ClusterConfig
   /** The name of a built-in workload, on which scenarios depend. Empty for a user's workload, as names may clash. */
   readonly workload: string
+  /** Whether the clients run a user's workload or service. */
+  readonly hasUserCode: boolean
   /** The parameters from which the workload generates its topics, clients and operations. */
   readonly shape: WorkloadShape
   /** The topics, clients and operations that the workload has generated. */
@@ -105,6 +107,7 @@ export function drawBasis(
   return {
     seed,
     workload: workload.userCode === undefined ? workload.name : '',
+    hasUserCode: workload.userCode !== undefined,
     options,
     pinned,
     given,

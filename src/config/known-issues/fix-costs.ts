@@ -17,11 +17,11 @@ interface FixCost {
 const NOTHING: FixCost = {}
 const FAILS_DIRECTORY: FixCost = { givesUp: 'the availability of a log directory after a failed write to an index' }
 const WAITS_FOR_REPLICATION: FixCost = {
-  givesUp: 'that a new coordinator acts before the log that it has loaded is replicated',
+  givesUp: 'the availability of a new coordinator until its log is replicated',
 }
 
 const FIX_COSTS: Readonly<Record<KnownIssueId, FixCost>> = {
-  'KAFKA-14359': { givesUp: 'that a producer which the leader has forgotten can continue in its epoch' },
+  'KAFKA-14359': { givesUp: 'writes of a forgotten producer, until it starts again at sequence 0' },
   'KAFKA-14034': { givesUp: 'the retry of a batch that may be in the log: its send fails with an unknown outcome' },
   'expired-producer-repeats': { givesUp: 'the expiry of producer ids' },
   'deposed-coordinator-answers': {
@@ -37,6 +37,7 @@ const FIX_COSTS: Readonly<Record<KnownIssueId, FixCost>> = {
   'deposed-leader-delivers': { givesUp: 'deliveries while the share coordinator cannot commit a write' },
   'lost-deliveries-count': {
     givesUp: 'the delivery limit, for records whose lock expires or whose member leaves',
+    // A release at the limit is still final, so a delivery after it remains the violation `redelivered-record`.
     allows: ['too-many-deliveries'],
   },
   'KAFKA-20742': { givesUp: 'share.auto.offset.reset for added partitions, which are read from offset 0' },
@@ -48,12 +49,12 @@ const FIX_COSTS: Readonly<Record<KnownIssueId, FixCost>> = {
   'coordinator-reads-stale-watermark': WAITS_FOR_REPLICATION,
   'KAFKA-17754': { givesUp: 'the configured transaction.version, which becomes 2' },
   'transaction-timeout-by-wall-clock': {
-    givesUp: 'that the timeout of a transaction keeps running when its coordinator changes',
+    givesUp: 'the start time of a transaction: its timeout starts again with each coordinator',
   },
   'verified-before-replication': WAITS_FOR_REPLICATION,
   'half-loaded-coordinator': { givesUp: 'the availability of a coordinator that cannot read all of its log' },
   'markers-before-replication': WAITS_FOR_REPLICATION,
-  'last-replica-standing': { givesUp: 'that a broker stays in the ISR after an unclean restart' },
+  'last-replica-standing': { givesUp: 'the ISR membership of a broker after an unclean restart' },
   'removed-replica-stays-in-isr': { givesUp: 'commits while the ISR contains a broker that is no longer a replica' },
   'KAFKA-5494-snapshot': NOTHING,
   'producer-state-behind-log-start': NOTHING,

@@ -15,11 +15,10 @@ const RECORD_BYTES = 100
  * workloads only copy their input, so the planned sends also limit their traffic. Nothing limits that of a user's code.
  */
 export function bytesByClient(
-  { workload }: Pick<PlanBasis, 'workload'>,
+  { hasUserCode }: Pick<PlanBasis, 'hasUserCode'>,
   operations: readonly PlanOperation[],
 ): readonly number[] | undefined {
-  const isUsers = workload === ''
-  if (isUsers) return undefined
+  if (hasUserCode) return undefined
   const bytes = new Map<string, number>()
   for (const one of operations) bytes.set(one.client, (bytes.get(one.client) ?? 0) + bytesOf(one))
   return [...bytes.values()]

@@ -8,6 +8,9 @@ import { groupsChecker } from '../../../checkers/groups/groups-checker.ts'
 import { shareGroupChecker } from '../../../checkers/groups/share-group-checker.ts'
 import { transactionalIdsChecker } from '../../../checkers/collections/transactional-ids-checker.ts'
 import type { Checker } from '../../../checkers/contract.ts'
+import { guaranteesFor, withAllowedByFixes } from '../../../checkers/guarantees.ts'
+import { anomaliesAllowedBy } from '../../../src/config/known-issues/fix-costs.ts'
+import { STRICT } from '../history-fixture.ts'
 import { type CollectionCase, h, checkWith } from './recorded-history.ts'
 import { LONG } from '../../long.ts'
 
@@ -600,4 +603,14 @@ describe('one violation among many', () => {
     expect(checkWith(groupsChecker, group(2_000)).verdict).toBe('valid')
     expect(checkWith(groupsChecker, group(1_998)).counts).toEqual({ 'commit-regression': 1 })
   })
+})
+
+it('the fix of lost-deliveries-count lifts the delivery limit only for records that no member has released', () => {
+  const guarantees = withAllowedByFixes(guaranteesFor(STRICT), anomaliesAllowedBy(['lost-deliveries-count']))
+  const violations = (...between: string[]): string[] =>
+    checkWith(shareGroupChecker, h(acquire('a', '[[0,7,3]]'), ...between, acquire('b', '[[0,7,4]]')), { guarantees })
+      .findings.filter(({ status }) => status === 'bad')
+      .map(({ anomaly }) => anomaly)
+  expect(violations()).toEqual([])
+  expect(violations(acknowledge('a', '[[0,"release",3]]'))).toEqual(['redelivered-record'])
 })

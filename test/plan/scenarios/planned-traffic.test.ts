@@ -14,8 +14,8 @@ const SEND = { id: 0, at: 9, client: 'client-1', f: 'send', topic: 'log', partit
 
 it("knows the bytes of built-in workloads, but not those of a user's code beside planned sends", () => {
   const operations: PlanOperation[] = [SEND, { id: 1, at: 0, client: 'client-2', f: 'write', topic: 'log', value: 1 }]
-  expect(bytesByClient({ workload: 'register-log-reads' }, operations)).toEqual([120, 100])
-  expect(bytesByClient({ workload: '' }, operations)).toBeUndefined()
+  expect(bytesByClient({ hasUserCode: false }, operations)).toEqual([120, 100])
+  expect(bytesByClient({ hasUserCode: true }, operations)).toBeUndefined()
 })
 
 it('expects a write from a generated operation', () => {
