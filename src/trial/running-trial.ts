@@ -169,7 +169,8 @@ export class RunningTrial {
       this.recorder.fault(phase, id, recorded)
       const hosts = this.nemesis?.injected.hostsOf(id) ?? []
       const hitsOnlyClients = hosts.length > 0 && hosts.every(host => this.world.clients.includes(host))
-      this.simulation.observe({ kind: 'fault', phase, id, fault, text, ...(hitsOnlyClients && { hitsOnlyClients }) })
+      const targets = { ...(hosts.length > 0 && { hosts }), ...(hitsOnlyClients && { hitsOnlyClients }) }
+      this.simulation.observe({ kind: 'fault', phase, id, fault, text, ...targets })
     }
   }
 

@@ -9,7 +9,7 @@ import { US_PER_MS } from '../../../src/base/time.ts'
 import { ErrorCode, errorName } from '../../../src/kafka/protocol/errors.ts'
 import { errorIn } from './exchange-rules.ts'
 import { faultsView } from './faults.ts'
-import { quorumView } from './quorum-rules.ts'
+import { quorumView } from './quorum-view.ts'
 import type { Rule } from './rule-monitor.ts'
 import type { Setting, Watch } from './watch.ts'
 

@@ -10,7 +10,7 @@ import { controllerView } from './controller-view.ts'
 import { isEarly, timeSince } from './faults.ts'
 import { groupViews } from './group-views.ts'
 import { producedBatches } from './producer-rules.ts'
-import { quorumView } from './quorum-rules.ts'
+import { quorumView } from './quorum-view.ts'
 import { replicaIdOf, type ReplicaView, replicaViews } from './replica-views.ts'
 import type { Rule } from './rule-monitor.ts'
 import { onTransition } from './transaction-rules.ts'
@@ -48,7 +48,7 @@ const election: Rule = {
         role !== 'prospective' ||
         previous?.role !== 'follower' ||
         contact.endedEpoch >= epoch ||
-        !quorum.othersNeeded
+        quorum.voterCount(node) === 1
       )
         return
       if (isEarly(watch, node, heardAt, watch.setting.server.quorumFetchTimeoutMs))
@@ -67,15 +67,18 @@ const resignation: Rule = {
   watch(watch, broke) {
     const quorum = watch.view(quorumView)
     const fetches = watch.perProcess(() => new Map<string, Micros>())
-    watch.responded('QuorumFetch', ({ client, server, arrivedAt, request, response }) => {
+    watch.responded('QuorumFetch', ({ server, arrivedAt, request, response }) => {
       const data = response.responses[0]?.partitions[0]
       const isCounted = data?.errorCode === NONE && data.divergingEpoch.epoch < 0 && data.snapshotId.epoch < 0
-      if (isCounted && request.topics[0]!.partitions[0]!.fetchOffset > 0 && quorum.of(client).isVoter)
-        fetches(server).set(client, arrivedAt)
+      const sender = quorum.senderOf(server, request)
+      if (!isCounted || sender === undefined || !quorum.isVoter(server, sender)) return
+      if (request.topics[0]!.partitions[0]!.fetchOffset > 0) fetches(server).set(sender, arrivedAt)
     })
     watch.on('mark', ({ name }, node) => {
-      if (name !== 'raft-check-quorum-resign' || quorum.othersNeeded === undefined || hasWiped) return
-      const ofMajority = [...fetches(node).values()].sort((a, b) => b - a)[quorum.othersNeeded - 1] ?? -1
+      if (name !== 'raft-check-quorum-resign') return
+      // Fetches from before a change of the voters were counted towards another majority.
+      const times = [...fetches(node).values()].filter(time => time > quorum.of(node).votersSince)
+      const ofMajority = times.sort((a, b) => b - a)[quorum.othersNeeded(node) - 1] ?? -1
       const heardAt = Math.max(ofMajority, quorum.of(node).since)
       if (isEarly(watch, node, heardAt, 1.5 * watch.setting.server.quorumFetchTimeoutMs))
         broke(
@@ -84,9 +87,6 @@ const resignation: Rule = {
             `wait for ${1.5 * watch.setting.server.quorumFetchTimeoutMs} ms`,
         )
     })
-    // A node with a new disk is another voter.
-    let hasWiped = false
-    watch.on('process-started', ({ wiped }) => (hasWiped ||= wiped))
   },
 }
 
@@ -107,8 +107,8 @@ const fencing: Rule = {
 const partitionChange: Rule = {
   id: 'partition-change',
   says:
-    'A broker in good standing leaves an ISR only at the wish of the leader or by a reassignment, and loses its ' +
-    'leadership only to the preferred replica',
+    'A broker in good standing leaves an ISR only at the wish of the leader, by a reassignment or with its log ' +
+    'directory, and loses its leadership only to the preferred replica',
   watch(watch, broke) {
     const [controllers, alterations] = [watch.view(controllerView), watch.pending('AlterPartition')]
     const direct = (['AlterPartitionReassignments', 'ElectLeaders', 'AssignReplicasToDirs'] as const).map(api =>
@@ -116,12 +116,11 @@ const partitionChange: Rule = {
     )
     watch.on('partition-registered', (now, node) => {
       const { before } = controllers.of(node).partitions.get(`${now.topicId} ${now.partition}`)!
-      // A replica in a failed directory is offline on a broker in good standing.
-      if (before === undefined || (watch.setting.server.logDirs ?? 1) > 1) return
+      if (before === undefined) return
       if (now.replicas.join() !== before.replicas.join() || now.recovering) return
       const deposed = now.leader !== before.leader && now.leader !== now.replicas[0] ? [before.leader] : []
-      const brokerId = [...deposed, ...before.isr.filter(id => !now.isr.includes(id))].find(id =>
-        controllers.isInGoodStanding(node, id),
+      const brokerId = [...deposed, ...before.isr.filter(id => !now.isr.includes(id))].find(
+        id => controllers.isInGoodStanding(node, id) && now.offline?.includes(id) !== true,
       )
       if (brokerId === undefined || direct.some(pending => pending(node).length > 0)) return
       if (!alterations(node).some(({ request }) => request.topics.some(({ topicId }) => topicId === now.topicId)))
@@ -146,7 +145,7 @@ const partitionEpoch: Rule = {
     )
     watch.on('partition-registered', (now, node) => {
       const { before } = controllers.of(node).partitions.get(`${now.topicId} ${now.partition}`)!
-      if (before?.partitionEpoch !== now.partitionEpoch - 1 || (watch.setting.server.logDirs ?? 1) > 1) return
+      if (before?.partitionEpoch !== now.partitionEpoch - 1) return
       const isSame =
         stateOf(now) === stateOf(before) &&
         now.recovering === before.recovering &&

@@ -1,7 +1,7 @@
 /** What the active controller promises about brokers and partitions (KIP-497, KIP-631, KIP-966). */
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { controllerView, type Registered } from './controller-view.ts'
-import { quorumView } from './quorum-rules.ts'
+import { quorumView } from './quorum-view.ts'
 import type { Rule } from './rule-monitor.ts'
 
 const { NONE } = ErrorCode
@@ -105,15 +105,15 @@ const respondsWhenCommitted: Rule = {
   },
 }
 
-/** Undefined if there is none. `hasAllDirectories`: no replica can be offline on an active broker. */
-function flawOf(now: Registered, before: Registered | undefined, hasAllDirectories: boolean): string | undefined {
-  const { leader, isr, elr, replicas, inactive } = now
+/** Undefined if there is none. */
+function flawOf(now: Registered, before: Registered | undefined): string | undefined {
+  const { leader, isr, elr, replicas, inactive, offline = [] } = now
   if (leader >= 0 && !isr.includes(leader)) return 'the leader is not in the ISR'
   if (isr.some(id => !replicas.includes(id))) return 'a member of the ISR is no replica'
   if (isr.some(id => elr.includes(id))) return 'a replica is in both the ISR and the ELR'
   if (before === undefined) return undefined
   if (leader !== before.leader && now.leaderEpoch <= before.leaderEpoch) return 'the new leader has no new epoch'
-  if (leader < 0 && before.leader >= 0 && hasAllDirectories && isr.length > 1 && isr.some(id => !inactive.includes(id)))
+  if (leader < 0 && before.leader >= 0 && isr.length > 1 && isr.some(id => ![...inactive, ...offline].includes(id)))
     return 'an active member of the ISR could lead'
   // A reassignment may add a replica to the ISR and elect it in one step.
   if (leader < 0 || leader === before.leader || replicas.length !== before.replicas.length) return undefined
@@ -127,11 +127,9 @@ const registersSoundStates: Rule = {
   says: 'Leader, epoch, ISR, ELR and replicas of a partition fit each other, and a fenced broker leads nothing',
   watch(watch, broke) {
     const controllers = watch.view(controllerView)
-    let hasAllDirectories = (watch.setting.server.logDirs ?? 1) === 1
-    watch.on('process-started', ({ wiped }) => (hasAllDirectories &&= !wiped))
     watch.on('partition-registered', (now, node) => {
       const { before } = controllers.of(node).partitions.get(`${now.topicId} ${now.partition}`)!
-      const flaw = flawOf(now, before, hasAllDirectories)
+      const flaw = flawOf(now, before)
       if (flaw !== undefined) broke(node, `registers ${stateOf(now)}, although ${flaw}`, namesOf(now))
     })
     watch.on('topic-deleted', ({ topicId }, node) => {

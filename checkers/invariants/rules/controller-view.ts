@@ -3,7 +3,7 @@ import type { Micros } from '../../../src/base/time.ts'
 import type { ObservationOf } from '../../../src/sim-api/observation.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { isEarly } from './faults.ts'
-import { entry, type Watch } from './watch.ts'
+import { type Asked, entry, type Watch } from './watch.ts'
 
 export type Registered = ObservationOf<'partition-registered'>
 
@@ -14,6 +14,8 @@ interface BrokerView {
   /** The arrival of the latest heartbeat that found the broker unfenced and left it so; -1: none. */
   heardAt: Micros
   fencedAt: Micros
+  /** The latest heartbeat that it has accepted. Each one repeats the log directories that have failed before. */
+  accepted?: Asked<'BrokerHeartbeat'>['request']
 }
 
 interface Reign {
@@ -56,13 +58,13 @@ export function controllerView(watch: Watch): ControllerView {
   )
   watch.on('broker-fenced', ({ brokerId }, node) => (broker(node, brokerId).fencedAt = watch.now))
   const leaving = new Map<number, number>()
-  watch.arrived('BrokerHeartbeat', ({ request: { brokerId, brokerEpoch, wantShutDown, offlineLogDirs } }) => {
-    if (wantShutDown || offlineLogDirs.length > 0)
-      leaving.set(brokerId, Math.max(brokerEpoch, leaving.get(brokerId) ?? -1))
+  watch.arrived('BrokerHeartbeat', ({ request: { brokerId, brokerEpoch, wantShutDown } }) => {
+    if (wantShutDown) leaving.set(brokerId, Math.max(brokerEpoch, leaving.get(brokerId) ?? -1))
   })
   watch.responded('BrokerHeartbeat', ({ server, arrivedAt, request, response }) => {
     if (response.errorCode !== ErrorCode.NONE || arrivedAt <= of(server).since) return
     const known = broker(server, request.brokerId)
+    known.accepted = request
     const isStaying = !response.isFenced && request.brokerEpoch > (leaving.get(request.brokerId) ?? -1)
     known.heardAt = isStaying && arrivedAt > known.fencedAt ? Math.max(known.heardAt, arrivedAt) : -1
   })
@@ -71,13 +73,17 @@ export function controllerView(watch: Watch): ControllerView {
     of,
     broker,
     isInGoodStanding(host, brokerId) {
-      const { heardAt, fencedAt } = broker(host, brokerId)
+      const { heardAt, fencedAt, accepted } = broker(host, brokerId)
       if (heardAt < 0 || (heardAt <= fencedAt && fencedAt < watch.now)) return false
       if (!isEarly(watch, host, heardAt, watch.setting.server.brokerSessionTimeoutMs)) return false
       const asks = heartbeats(host).some(
         ({ request }) =>
           request.brokerId === brokerId &&
-          (request.wantFence || request.wantShutDown || request.offlineLogDirs.length > 0),
+          (request.wantFence ||
+            request.wantShutDown ||
+            request.offlineLogDirs.some(
+              id => accepted?.brokerEpoch !== request.brokerEpoch || !accepted.offlineLogDirs.includes(id),
+            )),
       )
       // A forwarded request of an administrator may do anything.
       return !asks && envelopes(host).length === 0

@@ -38,7 +38,7 @@ export interface ObservedFaults {
 }
 
 /** More than a preemption lasts at each of the few pause points between a timer and its effect. */
-const PREEMPTIONS_US = 300 * US_PER_MS
+export const PREEMPTIONS_US = 300 * US_PER_MS
 
 export function faultsView(watch: Watch): ObservedFaults {
   const holding = new Set<number>()

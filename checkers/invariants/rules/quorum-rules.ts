@@ -2,65 +2,10 @@
  * What a member of the metadata quorum promises (KIP-595, KIP-996). It handles one event at a time and responds within
  * it, so its state at a response is the state in which it has decided.
  */
-import type { Micros } from '../../../src/base/time.ts'
-import type { RaftRole } from '../../../src/sim-api/observation.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { faultsView } from './faults.ts'
-import { replicaIdOf } from './replica-views.ts'
+import { quorumView } from './quorum-view.ts'
 import type { Rule } from './rule-monitor.ts'
-import type { Watch } from './watch.ts'
-
-interface MemberView {
-  /** Undefined before the first role of the process. */
-  role: RaftRole | undefined
-  epoch: number
-  leaderId: number
-  votedFor: number
-  isVoter: boolean
-  since: Micros
-  previous: Pick<MemberView, 'role' | 'votedFor' | 'since'> | undefined
-  end: number
-  /** Of the last record; -1: not known. */
-  lastEpoch: number
-  highWatermark: number
-}
-
-export interface QuorumView {
-  readonly of: (host: string) => MemberView
-  /** How many other voters a majority needs. Undefined once the voters have changed. */
-  othersNeeded: number | undefined
-}
-
-export function quorumView(watch: Watch): QuorumView {
-  const of = watch.perProcess<MemberView>(() => ({
-    role: undefined,
-    epoch: -1,
-    leaderId: -1,
-    votedFor: -1,
-    isVoter: false,
-    since: 0,
-    previous: undefined,
-    end: 0,
-    lastEpoch: -1,
-    highWatermark: 0,
-  }))
-  const view: QuorumView = { of, othersNeeded: Math.floor(watch.setting.voters / 2) }
-  watch.on('raft-voters', () => (view.othersNeeded = undefined))
-  watch.on('raft-role', ({ role, epoch, leaderId, votedFor, isVoter }, node) => {
-    const member = of(node)
-    const previous = { role: member.role, votedFor: member.votedFor, since: member.since }
-    Object.assign(member, { role, epoch, leaderId, votedFor, isVoter, since: watch.now, previous })
-  })
-  watch.on('raft-append', ({ lastOffset, epoch }, node) => {
-    const member = of(node)
-    member.end = lastOffset + 1
-    member.lastEpoch = epoch
-  })
-  for (const kind of ['raft-truncate', 'raft-recovered', 'raft-snapshot-loaded', 'raft-epochs-lost'] as const)
-    watch.on(kind, ({ endOffset }, node) => Object.assign(of(node), { end: endOffset, lastEpoch: -1 }))
-  watch.on('raft-high-watermark', ({ offset }, node) => (of(node).highWatermark = offset))
-  return view
-}
 
 const votesByRules: Rule = {
   id: 'votes-by-rules',
@@ -108,17 +53,17 @@ const needsMajority: Rule = {
       if (role === (asked.preVote ? 'prospective' : 'candidate')) granted(client).add(server)
     })
     watch.on('raft-role', ({ role, epoch }, node) => {
-      const votes = granted(node).size
+      const votes = [...granted(node)].filter(voter => quorum.hasVoterOn(node, voter)).length
       granted(node).clear()
       const before = quorum.of(node).previous?.role
       // A candidate that restarts is a candidate again.
       if (role !== 'leader' && (role !== 'candidate' || before === undefined)) return
-      if (before !== (role === 'leader' ? 'candidate' : 'prospective') || votes < (quorum.othersNeeded ?? 0))
+      if (before !== (role === 'leader' ? 'candidate' : 'prospective') || votes < quorum.othersNeeded(node))
         broke(
           node,
           `turns from ${before} to ${role} of quorum epoch ${epoch}, although ` +
-            (votes < (quorum.othersNeeded ?? 0)
-              ? `it has ${votes} votes of others and needs ${quorum.othersNeeded}`
+            (votes < quorum.othersNeeded(node)
+              ? `it has ${votes} votes of others and needs ${quorum.othersNeeded(node)}`
               : `it must first be ${role === 'leader' ? 'candidate' : 'prospective'}`),
         )
     })
@@ -130,15 +75,15 @@ const commitsByMajority: Rule = {
   says: 'The quorum leader commits only what a majority has fetched, and only with a record of its own epoch',
   watch(watch, broke) {
     const quorum = watch.view(quorumView)
-    const reigns = watch.perProcess(() => ({ start: 0, fetched: new Map<number, number>() }))
-    const brokers = new Set(watch.cluster.brokerSpecs.filter(({ roles }) => roles?.length === 1).map(one => one.nodeId))
+    const reigns = watch.perProcess(() => ({ start: 0, fetched: new Map<string, number>() }))
     watch.on('raft-role', ({ role }, node) => {
       if (role === 'leader') reigns(node).start = quorum.of(node).end
       else if (role !== 'candidate') reigns(node).fetched.clear()
     })
     watch.arrived('QuorumFetch', ({ server, request }) => {
-      const id = replicaIdOf(request)
-      if (brokers.has(id)) return
+      // The fetches of an observer count from when it becomes a voter.
+      const id = quorum.senderOf(server, request)
+      if (id === undefined) return
       const { fetched } = reigns(server)
       fetched.set(id, Math.max(fetched.get(id) ?? 0, request.topics[0]?.partitions[0]?.fetchOffset ?? 0))
     })
@@ -146,14 +91,14 @@ const commitsByMajority: Rule = {
       if (!asLeader) return
       const { start, fetched } = reigns(node)
       let others = 0
-      for (const end of fetched.values()) if (end >= offset) others++
-      if (offset <= start || others < (quorum.othersNeeded ?? 0))
+      for (const [id, end] of fetched) if (end >= offset && quorum.isVoter(node, id)) others++
+      if (offset <= start || others < quorum.othersNeeded(node))
         broke(
           node,
           `advances the high watermark of the metadata log to ${offset}, although ` +
             (offset <= start
               ? `that commits no record of its own epoch ${epoch}, which starts at offset ${start}`
-              : `${others} other voters have fetched that far and a majority needs ${quorum.othersNeeded}`),
+              : `${others} other voters have fetched that far and a majority needs ${quorum.othersNeeded(node)}`),
         )
     })
   },

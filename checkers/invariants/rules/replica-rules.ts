@@ -346,9 +346,10 @@ const reloadsLog: Rule = {
     watch.on('log-loaded', (event, node) => {
       const id = `${event.topicId} ${event.partition}`
       const before = of(node).get(id)
+      // A running broker has moved the log to another directory, where its next process must find it.
+      if (before === replicas.of(node, event)) return
       of(node).delete(id)
-      // With several directories, a copy that was on its way may replace the log.
-      if (before === undefined || faults.mayHaveHarmedFiles || (watch.setting.server.logDirs ?? 1) > 1) return
+      if (before === undefined || faults.mayHaveHarmedFiles) return
       if (before.endsWithBatch && event.endOffset < before.end)
         broke(
           node,

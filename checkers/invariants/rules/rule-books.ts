@@ -8,6 +8,12 @@ import { DUTY_RULES } from './duty-rules.ts'
 import { EXCHANGE_RULES } from './exchange-rules.ts'
 import { FOLLOWER_RULES } from './follower-rules.ts'
 import { GROUP_RULES } from './group-rules.ts'
+import {
+  controllerFollowsQuorum,
+  coordinatorFollowsLeader,
+  holdsRecordLock,
+  keepsShareSession,
+} from './held-state-rules.ts'
 import { PRODUCER_RULES } from './producer-rules.ts'
 import { QUORUM_RULES } from './quorum-rules.ts'
 import { REPLICA_RULES } from './replica-rules.ts'
@@ -22,7 +28,7 @@ const BOOKS: readonly RuleBook[] = [
     name: 'replica-rules',
     describes: 'a broker acknowledges, serves and reloads only what its replica has, in its role and epoch',
     anomaly: 'replica-breaks-rule',
-    rules: [...REPLICA_RULES, ...FOLLOWER_RULES],
+    rules: [...REPLICA_RULES, ...FOLLOWER_RULES, coordinatorFollowsLeader],
   },
   {
     name: 'quorum-rules',
@@ -34,7 +40,7 @@ const BOOKS: readonly RuleBook[] = [
     name: 'controller-rules',
     describes: 'the controller refuses outdated requests, and confirms only sound and committed states',
     anomaly: 'controller-breaks-rule',
-    rules: CONTROLLER_RULES,
+    rules: [...CONTROLLER_RULES, controllerFollowsQuorum],
   },
   {
     name: 'group-rules',
@@ -53,7 +59,7 @@ const BOOKS: readonly RuleBook[] = [
     name: 'share-rules',
     describes: 'share-partitions count deliveries, and confirm only acknowledgements that are stored',
     anomaly: 'share-breaks-rule',
-    rules: SHARE_RULES,
+    rules: [...SHARE_RULES, keepsShareSession, holdsRecordLock],
   },
   {
     name: 'producer-rules',
@@ -82,7 +88,7 @@ const BOOKS: readonly RuleBook[] = [
   },
   {
     name: 'timeouts',
-    describes: 'a broker, voter or member that stays silent is given up, and checkpoints are written',
+    describes: 'a broker, voter, member or transaction that stays silent is given up, and checkpoints are written',
     anomaly: 'missed-timeout',
     rules: TIMEOUT_RULES,
   },

@@ -15,10 +15,10 @@ const [ACKNOWLEDGED, ARCHIVED] = [2, 4]
 
 type Records = ObservationOf<'share-records'>
 
-const keyOf = (groupId: string | null, topicId: string, partition: number): string =>
+export const sharePartitionKey = (groupId: string | null, topicId: string, partition: number): string =>
   `${groupId} ${topicId} ${partition}`
 const evidenceOf = ({ groupId, topic, partition }: Records) => ({ groupId, topic, partition })
-const offsetsOf = ({ firstOffset, lastOffset }: { firstOffset: number; lastOffset: number }): number[] =>
+export const offsetsOf = ({ firstOffset, lastOffset }: { firstOffset: number; lastOffset: number }): number[] =>
   Array.from({ length: lastOffset - firstOffset + 1 }, (_, index) => firstOffset + index)
 
 export interface SentAcknowledgement {
@@ -37,7 +37,7 @@ export function acknowledgementsOf({ request }: Asked<'ShareFetch' | 'ShareAckno
       for (const batch of acknowledgementBatches)
         for (const [index, offset] of offsetsOf(batch).entries()) {
           const type = batch.acknowledgeTypes[index] ?? batch.acknowledgeTypes[0] ?? -1
-          all.push({ key: keyOf(request.groupId, topicId, partition), topicId, partition, offset, type })
+          all.push({ key: sharePartitionKey(request.groupId, topicId, partition), topicId, partition, offset, type })
         }
   return all
 }
@@ -53,7 +53,7 @@ function onShareRecord(
   watch.on('share-records', (event, node) => {
     const acquired = entry(
       hosts(node),
-      `${keyOf(event.groupId, event.topicId, event.partition)} ${event.leaderEpoch}`,
+      `${sharePartitionKey(event.groupId, event.topicId, event.partition)} ${event.leaderEpoch}`,
       () => new Map(),
     )
     if (event.change === 'initialized' || event.change === 'start') return acquired.clear()
@@ -110,13 +110,13 @@ const acknowledgesAsAsked: Rule = {
             ({ deliveryState }) => deliveryState === ACKNOWLEDGED || deliveryState === ARCHIVED,
           ))
             for (const offset of offsetsOf(batch))
-              stored(client).add(`${keyOf(request.groupId, topicId, partition)} ${offset}`)
+              stored(client).add(`${sharePartitionKey(request.groupId, topicId, partition)} ${offset}`)
         }
     })
     onShareRecord(watch, (event, offset, _acquired, node) => {
       const { change, groupId, topicId, partition, memberId } = event
       if (change !== 'acknowledged' && change !== 'archived') return
-      const record = `${keyOf(groupId, topicId, partition)} ${offset}`
+      const record = `${sharePartitionKey(groupId, topicId, partition)} ${offset}`
       if (!stored(node).has(record))
         broke(
           node,
@@ -141,7 +141,11 @@ const confirmsAcknowledged: Rule = {
     watch.on('log-start', ({ topicId }) => trimmed.add(topicId))
     watch.on('share-records', (event, node) => {
       const { change, deliveryCount } = event
-      const decided = entry(hosts(node), keyOf(event.groupId, event.topicId, event.partition), () => new Map())
+      const decided = entry(
+        hosts(node),
+        sharePartitionKey(event.groupId, event.topicId, event.partition),
+        () => new Map(),
+      )
       if (change === 'initialized' || change === 'start') return decided.clear()
       for (const offset of offsetsOf(event))
         if (change === 'acquired') entry(decided, offset, () => -1)
@@ -203,7 +207,7 @@ const fencesOldLeaders: Rule = {
               )
             const { since, read } = hosts(server)
             if (leaderEpoch < 0 || arrivedAt <= since || resets.some(pending => pending(server).length > 0)) continue
-            const key = keyOf(groupId, topicId, partition)
+            const key = sharePartitionKey(groupId, topicId, partition)
             const known = read.get(key)
             if (known !== undefined && known.at < arrivedAt && leaderEpoch < known.epoch)
               broke(

@@ -1,14 +1,16 @@
 /**
  * Every timeout takes effect. A silent peer usually returns when the faults heal, so a timer that never fires leaves no
  * trace at the end of a trial. These rules look when the peer returns: by then it must have been given up.
+ * `server-timeouts.ts` names the rule for each setting.
  */
+import { partitionForId } from '../../../src/base/java-hash.ts'
 import type { Micros } from '../../../src/base/time.ts'
 import { shareSettings } from '../../../src/config/share.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { controllerView } from './controller-view.ts'
 import { faultsView, timeSince } from './faults.ts'
 import { groupViews, HEARTBEATS } from './group-views.ts'
-import { quorumView } from './quorum-rules.ts'
+import { quorumView } from './quorum-view.ts'
 import { type ReplicaView, replicaViews } from './replica-views.ts'
 import type { Rule } from './rule-monitor.ts'
 import { entry } from './watch.ts'
@@ -56,11 +58,11 @@ const quorumLeader: Rule = {
     const check = (host: string, role: string, timeouts: number): void => {
       const member = quorum.of(host)
       if (member.role !== role) return
-      const since = Math.max(heard(host).at, member.since)
+      const since = Math.max(heard(host).at, member.votersSince)
       heard(host).at = watch.now
       if (
         member.isVoter &&
-        quorum.othersNeeded &&
+        quorum.voterCount(host) > 1 &&
         faults.isOverdue(host, since, timeouts * watch.setting.server.quorumFetchTimeoutMs)
       )
         broke(
@@ -128,7 +130,7 @@ const watermarkCheckpoint: Rule = {
   says: 'A broker writes its high watermarks to a checkpoint at the configured interval',
   watch(watch, broke) {
     const [replicas, faults] = [watch.view(replicaViews), watch.view(faultsView)]
-    const { logDirs = 1, replicaHighWatermarkCheckpointIntervalMs: intervalMs } = watch.setting.server
+    const { replicaHighWatermarkCheckpointIntervalMs: intervalMs } = watch.setting.server
     /** By host, then by topic id and partition: the replicas that a process has led, and what its checkpoint has. */
     const led = new Map<string, Map<string, ReplicaView>>()
     const due = new Map<string, Map<string, number>>()
@@ -146,7 +148,9 @@ const watermarkCheckpoint: Rule = {
     watch.on('machine-crash-loss', (_event, node) => due.delete(node))
     watch.on('log-loaded', ({ topic, topicId, partition, highWatermark, endOffset }, node) => {
       const offset = Math.min(endOffset, due.get(node)?.get(`${topicId} ${partition}`) ?? 0)
-      if (highWatermark < offset && logDirs === 1 && !faults.mayHaveHarmedFiles)
+      // A later load is a move to another directory, which does not read the checkpoint.
+      due.get(node)?.delete(`${topicId} ${partition}`)
+      if (highWatermark < offset && !faults.mayHaveHarmedFiles)
         broke(
           node,
           `loads ${topic}-${partition} with the high watermark ${highWatermark}, although it had reached ` +
@@ -160,4 +164,71 @@ const watermarkCheckpoint: Rule = {
   },
 }
 
-export const TIMEOUT_RULES: readonly Rule[] = [brokerSession, quorumLeader, memberSession, watermarkCheckpoint]
+const electionTimeout: Rule = {
+  id: 'election-timeout',
+  says: 'A voter gives up an election that it has not won within the election timeout',
+  watch(watch, broke) {
+    const [quorum, faults] = [watch.view(quorumView), watch.view(faultsView)]
+    // Each election gets a random timeout between the setting and twice as much.
+    const longestMs = 2 * watch.setting.server.quorumElectionTimeoutMs
+    watch.on('raft-role', (_event, node) => {
+      const { role, since } = quorum.of(node).previous!
+      if ((role === 'prospective' || role === 'candidate') && faults.isOverdue(node, since, longestMs))
+        broke(node, `was ${role} for ${timeSince(watch, since)}, although an election lasts at most ${longestMs} ms`)
+    })
+  },
+}
+
+const transactionTimeout: Rule = {
+  id: 'transaction-timeout',
+  says: 'A coordinator aborts an open transaction whose producer sends nothing for transaction.timeout.ms',
+  watch(watch, broke) {
+    const faults = watch.view(faultsView)
+    const { server: settings, hasSteadyClock } = watch.setting
+    /** By transactional id: the longest timeout that a producer has asked for. */
+    const timeoutsMs = new Map<string | null, number>()
+    /** By id with an open transaction: its latest request or write. A pending write postpones the abort. */
+    const activeAt = watch.perProcess(() => new Map<string | null, Micros>())
+    watch.on('transaction-state', ({ transactionalId, state }, node) => {
+      if (state === 'Ongoing') activeAt(node).set(transactionalId, watch.now)
+      else activeAt(node).delete(transactionalId)
+    })
+    watch.on('transaction-timed-out', ({ transactionalId }, node) => activeAt(node).delete(transactionalId))
+    for (const kind of ['coordinator-unloaded', 'became-leader', 'coordinator-loaded'] as const)
+      watch.on(kind, ({ topic, partition }, node) => {
+        if (topic !== '__transaction_state') return
+        for (const id of activeAt(node).keys())
+          if (partitionForId(id!, settings.transactionStateLogNumPartitions) === partition) activeAt(node).delete(id)
+      })
+    const check = (node: string, transactionalId: string | null): void => {
+      const since = activeAt(node).get(transactionalId)
+      if (since === undefined) return
+      activeAt(node).set(transactionalId, watch.now)
+      const timeoutMs = timeoutsMs.get(transactionalId) ?? Infinity
+      if (!faults.isOverdue(node, since, timeoutMs + settings.transactionAbortTimedOutTransactionCleanupIntervalMs))
+        return
+      // The transaction may have got its start time from the clock of an earlier coordinator.
+      if (!watch.cluster.brokerSpecs.every(({ host }) => hasSteadyClock(host))) return
+      const kept = `has kept the transaction of ${transactionalId} open for ${timeSince(watch, since)}`
+      broke(node, `${kept} without a request, although transaction.timeout.ms is ${timeoutMs}`, { transactionalId })
+    }
+    watch.arrived('InitProducerId', ({ request: { transactionalId, transactionTimeoutMs } }) =>
+      timeoutsMs.set(transactionalId, Math.max(transactionTimeoutMs, timeoutsMs.get(transactionalId) ?? 0)),
+    )
+    for (const api of ['InitProducerId', 'AddOffsetsToTxn', 'EndTxn'] as const)
+      watch.at('read', api, ({ server, request }) => check(server, request.transactionalId))
+    watch.at('read', 'AddPartitionsToTxn', ({ server, request }) => {
+      check(server, request.v3AndBelowTransactionalId)
+      for (const { transactionalId } of request.transactions) check(server, transactionalId)
+    })
+  },
+}
+
+export const TIMEOUT_RULES: readonly Rule[] = [
+  brokerSession,
+  quorumLeader,
+  memberSession,
+  watermarkCheckpoint,
+  electionTimeout,
+  transactionTimeout,
+]

@@ -300,4 +300,14 @@ export const CLUSTER_DEFECTS = {
       'with the same key removes the marker. A broker that reads the log again then has a transaction that never ' +
       'ends, or that continues into the next transaction of its producer.',
   },
+  'KAFKA-16530': {
+    only: 'kraft',
+    area: 'raft',
+    depth: 2,
+    oracle: 'W',
+    fixedIn: '3.8.0',
+    mechanism:
+      'A quorum leader that has been removed from the voters still counts itself for the high watermark, so it ' +
+      'commits records that no majority of the voters has. It was fixed before a release could change its voters.',
+  },
 } as const satisfies DefectDetailsById

@@ -73,6 +73,7 @@ export const DEFECT_IDS = [
   'zab-without-fsync',
   'zab-without-stored-epoch',
   'lost-watch',
+  'KAFKA-16530',
 ] as const
 export type DefectId = (typeof DEFECT_IDS)[number]
 

@@ -73,6 +73,7 @@ function observePartition(
   partition: PartitionImage,
   image: MetadataImage,
 ): void {
+  const offline = partition.replicas.filter((id, at) => !image.hasOnlineDirectory(id, partition.directories[at]))
   env.observe({
     kind: 'partition-registered',
     topicId: topic.id,
@@ -88,5 +89,6 @@ function observePartition(
     recovering: partition.leaderRecoveryState === 'RECOVERING',
     metadataOffset: image.offset,
     inactive: [...new Set([partition.leader, ...partition.isr])].filter(id => id >= 0 && !image.isActive(id)),
+    ...(offline.length > 0 && { offline }),
   })
 }

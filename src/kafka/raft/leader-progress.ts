@@ -167,7 +167,9 @@ export class LeaderProgress {
   }
 
   private updateHighWatermark(): boolean {
-    const ends = [...this.voters.values()].map(({ endOffset }) => endOffset).sort((a, b) => b - a)
+    const ends = [...this.voters.values()].map(({ endOffset }) => endOffset)
+    if (this.defects.has('KAFKA-16530') && !this.isSelfVoter) ends.push(this.ownEnd)
+    ends.sort((a, b) => b - a)
     const candidate = ends[Math.floor(ends.length / 2)]!
     const mayPublish = this.defects.has('KAFKA-12619') ? candidate >= this.epochStart : candidate > this.epochStart
     if (!mayPublish || (this.highWatermark !== undefined && candidate <= this.highWatermark)) return false

@@ -228,6 +228,7 @@ export class Quorum {
       leaderId: this.leaderId,
       votedFor: votedFor?.id ?? -1,
       isVoter: this.isVoter,
+      ...(this.log.voters.hasRecord && { voters: this.voters.names }),
     })
     // A resigned leader is stored as the leader of its epoch: after a restart it must resign again, not lead or follow.
     const leaderId =

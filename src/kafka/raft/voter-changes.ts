@@ -252,8 +252,8 @@ export class VoterChanges {
       kind: 'raft-voters',
       offset,
       epoch,
-      voters: named(voters),
-      previous: named(previous),
+      voters: voters.names,
+      previous: previous.names,
       previousOffset,
       highWatermark: log.highWatermark,
     })
@@ -268,10 +268,6 @@ export class VoterChanges {
 function namesVoter(request: RpcRequest, { voterDirectoryId }: { readonly voterDirectoryId: string }): boolean {
   if (voterDirectoryId === ZERO_UUID) refuse(request, ErrorCode.INVALID_REQUEST, 'the voter has no directory id')
   return voterDirectoryId !== ZERO_UUID
-}
-
-function named({ voters }: VoterSet): string[] {
-  return voters.map(({ id, directoryId }) => `${id}-${directoryId}`)
 }
 
 function refuse(request: RpcRequest, errorCode: number, errorMessage: string): undefined {

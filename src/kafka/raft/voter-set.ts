@@ -61,6 +61,11 @@ export class VoterSet {
     return this.voters.length
   }
 
+  /** As observations name the voters. */
+  get names(): string[] {
+    return this.voters.map(({ id, directoryId }) => `${id}-${directoryId}`)
+  }
+
   find(id: number): Voter | undefined {
     return this.voters.find(voter => voter.id === id)
   }

@@ -49,6 +49,8 @@ export type ControllerObservation =
       readonly metadataOffset: number
       /** The leader and ISR members that are fenced or shutting down. */
       readonly inactive: readonly number[]
+      /** The replicas whose log directory is not among those that their broker has registered. Absent: none. */
+      readonly offline?: readonly number[]
     })
   /** The active controller elected a leader (-1: none). `reason` is the election rule; `kept`: the leader stays. */
   | (Replica & {

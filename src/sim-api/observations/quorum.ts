@@ -11,6 +11,8 @@ export type QuorumObservation =
       readonly leaderId: number
       readonly votedFor: number
       readonly isVoter: boolean
+      /** The latest voters in its log, as in `raft-voters`. Absent in a static quorum. */
+      readonly voters?: readonly string[]
     }
   | {
       readonly kind: 'raft-append'

@@ -19,6 +19,8 @@ export type SimulationObservation =
     }
   | {
       readonly kind: 'fault'
+      /** Absent if the fault names none. */
+      readonly hosts?: readonly string[]
       readonly phase: 'start' | 'stop'
       readonly id: number
       readonly fault: string

@@ -7,11 +7,11 @@ import { fetched, fetchOf, ORDERS, produced, produceOf, type RuleCase, TOPIC_ID,
 
 const batchAt = (baseOffset: number): Uint8Array =>
   buildBatch({ baseOffset, records: [{ timestamp: 0, key: null, value: null }] })
-const inTopic = (partition: object): object => ({
+export const inTopic = (partition: object): object => ({
   topics: [{ topicId: TOPIC_ID, name: 'orders', partitions: [partition] }],
 })
 
-const register = (wire: Wire, fields: Partial<ObservationOf<'partition-registered'>> = {}): Wire =>
+export const register = (wire: Wire, fields: Partial<ObservationOf<'partition-registered'>> = {}): Wire =>
   wire.see('partition-registered', {
     ...ORDERS,
     leader: 2,
@@ -25,12 +25,12 @@ const register = (wire: Wire, fields: Partial<ObservationOf<'partition-registere
     metadataOffset: 0,
     ...fields,
   })
-const active = (wire: Wire): Wire => wire.see('controller-active', { epoch: 1 })
+export const active = (wire: Wire): Wire => wire.see('controller-active', { epoch: 1 })
 const beat = (wire: Wire, brokerId = 2, brokerEpoch = 7): Wire =>
   wire.exchange('BrokerHeartbeat', { brokerId, brokerEpoch }, { isFenced: false })
 const raftAppend = (wire: Wire, lastOffset: number, node = wire.server): Wire =>
   wire.see('raft-append', { baseOffset: lastOffset, lastOffset, epoch: 2, asLeader: false }, node)
-const win = (wire: Wire, hasVote = true): Wire => {
+export const win = (wire: Wire, hasVote = true): Wire => {
   wire.role('candidate', 3)
   ;[wire.client, wire.server] = [wire.server, wire.client]
   wire.role('unattached', 3, wire.server, 1)

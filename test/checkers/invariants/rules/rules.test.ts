@@ -1,20 +1,22 @@
 /** Tests every rule with messages that break it and with a near miss, and which trials the rules watch. */
 import { describe, expect, it } from 'vitest'
 import { RULE_BOOKS } from '../../../../checkers/invariants/rules/rule-books.ts'
+import { SERVER_TIMEOUTS } from '../../../../checkers/invariants/rules/server-timeouts.ts'
 import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
 import { readPlanFile } from '../../../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../../workloads/produce-consume.ts'
 import { CLIENT_CASES } from './cases-clients.ts'
+import { FURTHER_CASES, HELD_STATE_CASES } from './cases-held-state.ts'
 import { SERVER_CASES } from './cases-servers.ts'
 import { Wire } from './wire-fixture.ts'
 
-const CASES = { ...SERVER_CASES, ...CLIENT_CASES }
+const CASES = { ...SERVER_CASES, ...CLIENT_CASES, ...HELD_STATE_CASES }
 const RULES = RULE_BOOKS.flatMap(({ name, anomaly, rules }) => rules.map(({ id }) => [id, name, anomaly] as const))
 
-function findingsOf(rule: string, isBad: boolean, client = 'node-2'): object[] {
+function findingsOf(rule: string, isBad: boolean, { client = 'node-2', run = CASES[rule]! } = {}): object[] {
   const wire = Object.assign(new Wire(), { client })
-  CASES[rule]!(wire, isBad)
+  run(wire, isBad)
   return wire.findings.filter(({ evidence }) => (evidence as { rule: string }).rule === rule)
 }
 
@@ -24,6 +26,16 @@ describe('the rules', () => {
   it.each(RULES)('%s fires, and not for a near miss', (rule, checker, anomaly) => {
     expect(findingsOf(rule, true)).toMatchObject([{ checker, anomaly, status: 'bad' }])
     expect(findingsOf(rule, false)).toEqual([])
+  })
+
+  it.each(FURTHER_CASES)('%s fires when %s, and not for a near miss', (rule, _situation, run) => {
+    expect(findingsOf(rule, true, { run })).toMatchObject([{ status: 'bad' }])
+    expect(findingsOf(rule, false, { run })).toEqual([])
+  })
+
+  it('include those that the table of timeouts names', () => {
+    const named = Object.values(SERVER_TIMEOUTS).flatMap(check => ('rule' in check ? check.rule : []))
+    expect(RULES.map(([id]) => id)).toEqual(expect.arrayContaining(named))
   })
 
   it.each([
@@ -40,7 +52,7 @@ describe('the rules', () => {
   })
 
   it('leave the requests of the stray client alone', () => {
-    expect(findingsOf('continues-fetch-session', true, 'stray')).toEqual([])
+    expect(findingsOf('continues-fetch-session', true, { client: 'stray' })).toEqual([])
   })
 })
 

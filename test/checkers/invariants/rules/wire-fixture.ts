@@ -38,7 +38,7 @@ export class Wire {
         uncleanElections: () => false,
         servers: [1, 2, 3].map(nodeId => ({ nodeId, host: `node-${nodeId}` })),
         setting: {
-          server: { ...DEFAULT_SERVER_CONFIG, rackAwareReplicaSelector: true },
+          server: { ...DEFAULT_SERVER_CONFIG, rackAwareReplicaSelector: true, logDirs: 2 },
           voters: 3,
           maxStepUs: 1_000,
           buggify: [],

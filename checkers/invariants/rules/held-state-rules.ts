@@ -1,0 +1,182 @@
+/**
+ * The state that a node holds for a role, a session or a lock ends only for a cause that the node has seen, and does
+ * end when its basis is gone. Clients recover from both mistakes, so they seldom show at the end of a trial.
+ *
+ *   state                          ends only for a cause            does end
+ *   role in the quorum             election, resignation            quorum-leader, election-timeout
+ *   role of the active controller  controller-follows-quorum        controller-follows-quorum
+ *   session of a broker            fencing, keeps-sessions          broker-session
+ *   membership in an ISR           isr-shrink, partition-change     drops-lagging-follower
+ *   partition of a coordinator     coordinator-follows-leader       coordinator-follows-leader
+ *   membership in a group          member-removal                   member-session
+ *   open transaction               transaction-abort                transaction-timeout
+ *   lock of a record               holds-record-lock                holds-record-lock
+ *   share session                  keeps-share-session              no rule: its locks expire
+ *   fetch session                  no rule: a cache may evict it    no rule: it blocks nothing
+ */
+import type { Micros } from '../../../src/base/time.ts'
+import { shareSettings } from '../../../src/config/share.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
+import type { ObservationOf } from '../../../src/sim-api/observation.ts'
+import { faultsView, isEarly, PREEMPTIONS_US, timeSince } from './faults.ts'
+import { quorumView } from './quorum-view.ts'
+import { replicaViews } from './replica-views.ts'
+import type { Rule } from './rule-monitor.ts'
+import { acknowledgementsOf, offsetsOf, SHARE_REQUESTS, sharePartitionKey } from './share-rules.ts'
+import { entry, type Watch } from './watch.ts'
+
+export const controllerFollowsQuorum: Rule = {
+  id: 'controller-follows-quorum',
+  says: 'A controller is not active after its epoch of the quorum, and does not stay inactive while it leads',
+  watch(watch, broke) {
+    const [quorum, faults] = [watch.view(quorumView), watch.view(faultsView)]
+    const claims = watch.perProcess(() => ({ isActive: false, epoch: -1, since: 0 }))
+    for (const kind of ['controller-active', 'controller-inactive'] as const)
+      watch.on(kind, ({ epoch }, node) =>
+        Object.assign(claims(node), { isActive: kind === 'controller-active', epoch, since: watch.now }),
+      )
+    watch.on('raft-high-watermark', (_event, node) => check(node))
+    watch.arrived('BrokerHeartbeat', ({ server }) => check(server))
+    function check(node: string): void {
+      const [claim, { role, epoch, since }] = [claims(node), quorum.of(node)]
+      const isWrong = claim.isActive ? epoch > claim.epoch : role === 'leader' && epoch === claim.epoch
+      if (!isWrong || !faults.isOverdue(node, Math.max(claim.since, since), 0)) return
+      const state = `${claim.isActive ? 'still' : 'no longer'} the active controller of epoch ${claim.epoch}`
+      broke(node, `is ${state}, although it has been ${role} in epoch ${epoch} for ${timeSince(watch, since)}`)
+    }
+  },
+}
+
+export const coordinatorFollowsLeader: Rule = {
+  id: 'coordinator-follows-leader',
+  says: 'A coordinator keeps the state of a partition while its broker leads it, and unloads it as a follower',
+  watch(watch, broke) {
+    const replicas = watch.view(replicaViews)
+    const leaderEpochs = new Map<string, number>()
+    watch.on('partition-registered', ({ topic, partition, leaderEpoch }) => {
+      const key = `${topic}-${partition}`
+      leaderEpochs.set(key, Math.max(leaderEpoch, leaderEpochs.get(key) ?? -1))
+    })
+    const loaded = watch.perProcess(() => new Map<string, ObservationOf<'coordinator-loaded'>>())
+    watch.on('coordinator-loaded', (event, node) => loaded(node).set(`${event.topic}-${event.partition}`, event))
+    watch.on('coordinator-unloaded', ({ topic, partition, coordinatorEpoch }, node) => {
+      loaded(node).delete(`${topic}-${partition}`)
+      const view = replicas.find(node, topic, '', partition)
+      // A replica that a shutdown has closed takes no new role, although its broker applies the later epoch.
+      if ((leaderEpochs.get(`${topic}-${partition}`) ?? -1) > coordinatorEpoch) return
+      if (view?.isLeader === true && view.leaderEpoch === coordinatorEpoch)
+        broke(node, `unloads ${view.key}, although it still leads it in epoch ${coordinatorEpoch}`, view.names)
+    })
+    // A broker tells its coordinators last, after its replicas have taken their roles.
+    watch.on('broker-metadata-applied', (_event, node) => {
+      for (const { topic, partition, coordinatorEpoch } of loaded(node).values()) {
+        const view = replicas.find(node, topic, '', partition)
+        if (view?.isLeader === false && view.leaderEpoch > coordinatorEpoch)
+          broke(node, `still coordinates ${view.key}, although it follows in epoch ${view.leaderEpoch}`, view.names)
+      }
+    })
+  },
+}
+
+/** The epoch of a request that closes its share session. */
+const FINAL_EPOCH = -1
+
+/** Whether a broker may have had a cause to end the share session of a member at some time since `since`. */
+function shareSessionEnds(watch: Watch): (host: string, memberId: string | null, since: Micros) => boolean {
+  const hosts = watch.perProcess(() => ({ disconnectedAt: -Infinity, closedAt: new Map<string | null, Micros>() }))
+  const open = SHARE_REQUESTS.map(api => watch.pending(api))
+  watch.on(
+    'mark',
+    ({ name }, node) => name === 'share-session-disconnected' && (hosts(node).disconnectedAt = watch.now),
+  )
+  for (const api of SHARE_REQUESTS)
+    watch.responded(api, ({ server, request }) => {
+      if (request.shareSessionEpoch === FINAL_EPOCH) hosts(server).closedAt.set(request.memberId, watch.now)
+    })
+  return (host, memberId, since) =>
+    hosts(host).disconnectedAt + PREEMPTIONS_US >= since ||
+    (hosts(host).closedAt.get(memberId) ?? -1) >= since ||
+    open.some(pending =>
+      pending(host).some(({ request }) => request.memberId === memberId && request.shareSessionEpoch === FINAL_EPOCH),
+    )
+}
+
+export const keepsShareSession: Rule = {
+  id: 'keeps-share-session',
+  says: 'A broker keeps a share session until its member closes it or disconnects',
+  watch(watch, broke) {
+    const mayHaveEnded = watch.view(shareSessionEnds)
+    const served = watch.perProcess(() => new Map<string | null, { arrivedAt: Micros; respondedAt: Micros }>())
+    for (const api of SHARE_REQUESTS)
+      watch.responded(api, ({ server, arrivedAt, request: { groupId, memberId }, response: { errorCode } }) => {
+        const last = served(server).get(memberId)
+        if (errorCode === ErrorCode.NONE) served(server).set(memberId, { arrivedAt, respondedAt: watch.now })
+        if (errorCode !== ErrorCode.SHARE_SESSION_NOT_FOUND || last === undefined) return
+        if (last.respondedAt < arrivedAt && !mayHaveEnded(server, memberId, last.arrivedAt))
+          broke(server, `has lost the share session of ${memberId}, which has neither closed it nor disconnected`, {
+            groupId,
+          })
+      })
+  },
+}
+
+interface RecordLock {
+  readonly memberId: string
+  readonly since: Micros
+  /** The broker has dropped its state during an earlier lock of the record, whose end may still be reported. */
+  readonly isAmbiguous: boolean
+  /** Whether the lock should have expired before its first acknowledgement arrived. Absent: none has arrived. */
+  wasOverdue?: boolean
+}
+
+export const holdsRecordLock: Rule = {
+  id: 'holds-record-lock',
+  says:
+    'A member of a share group holds a record until it acknowledges it, its session ends or the lock expires, ' +
+    'and no longer',
+  watch(watch, broke) {
+    const [faults, mayHaveEnded] = [watch.view(faultsView), watch.view(shareSessionEnds)]
+    const { groupShareRecordLockDurationMs: lockMs } = shareSettings(watch.setting.server)
+    const hosts = watch.perProcess(() => new Map<string, Map<number, RecordLock>>())
+    const open = SHARE_REQUESTS.map(api => watch.pending(api))
+    for (const api of SHARE_REQUESTS)
+      watch.arrived(api, exchange => {
+        const { server, request } = exchange
+        for (const { key, offset } of acknowledgementsOf(exchange)) {
+          const lock = hosts(server).get(key)?.get(offset)
+          if (lock?.memberId === request.memberId) lock.wasOverdue ??= faults.isOverdue(server, lock.since, lockMs)
+        }
+      })
+    watch.on('share-records', (event, node) => {
+      const { change, groupId, topicId, topic, partition, memberId } = event
+      if (change === 'initialized' || change === 'start') return
+      const key = sharePartitionKey(groupId, topicId, partition)
+      const locks = entry(hosts(node), key, () => new Map())
+      if (change === 'acquired') {
+        // The acknowledgement of an earlier delivery to this member may be waiting, and then applies to this one.
+        const requests = open.flatMap(pending => pending(node).filter(({ request }) => request.memberId === memberId))
+        const waiting = requests.flatMap(acknowledgementsOf).filter(one => one.key === key)
+        for (const offset of offsetsOf(event)) {
+          const lock = { memberId, since: watch.now, isAmbiguous: locks.has(offset) }
+          locks.set(offset, waiting.some(one => one.offset === offset) ? { ...lock, wasOverdue: false } : lock)
+        }
+        return
+      }
+      for (const offset of offsetsOf(event)) {
+        const lock = locks.get(offset)
+        if (lock?.memberId !== memberId || lock.isAmbiguous) continue
+        locks.delete(offset)
+        const { since, wasOverdue } = lock
+        const isLate = change === 'acknowledged' && wasOverdue === true
+        const isUncaused =
+          wasOverdue === undefined && isEarly(watch, node, since, lockMs) && !mayHaveEnded(node, memberId, since)
+        if (!isLate && !isUncaused) continue
+        const what = isLate
+          ? `lets ${memberId} acknowledge offset ${offset}`
+          : `takes offset ${offset} from ${memberId}`
+        const evidence = { groupId, topic, partition }
+        broke(node, `${what} after ${timeSince(watch, since)}, although its lock lasts ${lockMs} ms`, evidence)
+      }
+    })
+  },
+}

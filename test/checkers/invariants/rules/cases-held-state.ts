@@ -1,0 +1,125 @@
+/** Cases for the rules about roles, sessions and locks, and for rules after a change of voters or log directories. */
+import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
+import type { ObservationOf } from '../../../../src/sim-api/observation.ts'
+import { active, inTopic, register, win } from './cases-servers.ts'
+import { fetchOf, ORDERS, type RuleCase, type Wire } from './wire-fixture.ts'
+
+const MEMBER = { groupId: 'g', memberId: 'm' }
+const COORDINATED = { ...ORDERS, coordinatorEpoch: 3 }
+const RECORD = { firstOffset: 4, lastOffset: 4 }
+const [DISK, NEW_DISK] = ['b2xkb2xkb2xkb2xkb2xkbw', 'bmV3bmV3bmV3bmV3bmV3bg']
+
+const share = (wire: Wire, change: ObservationOf<'share-records'>['change']): Wire =>
+  wire.see('share-records', { ...ORDERS, ...MEMBER, ...RECORD, change })
+const votersOf = (...ids: number[]): string[] => ids.map(id => `${id}-${DISK}`)
+const commitAfterFetch = (wire: Wire, voters: string[], replicaDirectoryId = DISK): Wire =>
+  win(wire)
+    .see('raft-voters', { voters })
+    .exchange('QuorumFetch', fetchOf(2, { fetchOffset: 4, replicaDirectoryId }))
+    .see('raft-high-watermark', { offset: 4, epoch: 3, asLeader: true })
+
+export const HELD_STATE_CASES: Record<string, RuleCase> = {
+  'controller-follows-quorum': (wire, isBad) =>
+    active(wire)
+      .role('follower', 2)
+      .wait(isBad ? 1_000 : 100)
+      .exchange('BrokerHeartbeat', {}),
+  'coordinator-follows-leader': (wire, isBad) => {
+    wire
+      .lead()
+      .see('coordinator-loaded', COORDINATED)
+      .see('became-follower', { ...ORDERS, leaderEpoch: 4 })
+    if (!isBad) wire.see('coordinator-unloaded', COORDINATED)
+    wire.see('broker-metadata-applied')
+  },
+  'keeps-share-session': (wire, isBad) =>
+    wire
+      .exchange('ShareFetch', { ...MEMBER, shareSessionEpoch: isBad ? 1 : -1 })
+      .exchange('ShareFetch', { ...MEMBER, shareSessionEpoch: 2 }, { errorCode: ErrorCode.SHARE_SESSION_NOT_FOUND }),
+  'holds-record-lock': (wire, isBad) => share(share(wire, 'acquired').wait(isBad ? 29_000 : 30_000), 'released'),
+  'election-timeout': (wire, isBad) =>
+    wire
+      .role('candidate', 3)
+      .wait(isBad ? 5_000 : 2_000)
+      .role('prospective', 3),
+  'transaction-timeout': (wire, isBad) => {
+    const id = { transactionalId: 't' }
+    wire.ask('InitProducerId', { ...id, transactionTimeoutMs: 1_000 })
+    wire.see('transaction-state', { ...id, coordinatorEpoch: 1, state: 'Ongoing', partitions: [] }).wait(30_000)
+    if (!isBad) wire.see('transaction-timed-out', id)
+    wire.ask('EndTxn', id)
+  },
+}
+
+export const FURTHER_CASES: readonly (readonly [rule: string, situation: string, run: RuleCase])[] = [
+  [
+    'commits-by-majority',
+    'a removed leader counts itself',
+    (wire, isBad) => commitAfterFetch(wire, isBad ? votersOf(2, 3) : votersOf(1, 2)),
+  ],
+  [
+    'commits-by-majority',
+    'a leader counts a removed voter',
+    (wire, isBad) => commitAfterFetch(wire, votersOf(1, isBad ? 3 : 2)),
+  ],
+  [
+    'commits-by-majority',
+    'a leader counts a voter with a new disk',
+    (wire, isBad) => commitAfterFetch(wire, votersOf(1, 2, 3), isBad ? NEW_DISK : DISK),
+  ],
+  [
+    'needs-majority',
+    'a candidate ignores an added voter',
+    (wire, isBad) =>
+      wire
+        .see('raft-voters', { voters: votersOf(1) })
+        .role('candidate', 3)
+        .see('raft-role', { role: 'leader', epoch: 3, voters: isBad ? votersOf(1, 2) : votersOf(1) }),
+  ],
+  [
+    'resignation',
+    'a leader resigns early after a change of voters',
+    (wire, isBad) =>
+      win(wire)
+        .see('raft-voters', { voters: votersOf(1, 2) })
+        .wait(isBad ? 2_900 : 3_000)
+        .see('mark', { name: 'raft-check-quorum-resign' }),
+  ],
+  [
+    'partition-change',
+    'a replica leaves the ISR because another log directory has failed',
+    (wire, isBad) => {
+      const heartbeat = { brokerId: 3, brokerEpoch: 7, offlineLogDirs: [DISK] }
+      register(active(wire))
+        .exchange('BrokerHeartbeat', heartbeat, { isFenced: false })
+        .ask('BrokerHeartbeat', heartbeat)
+      register(wire, { isr: [2], offline: isBad ? [] : [3] })
+    },
+  ],
+  [
+    'controller-follows-quorum',
+    'a controller gives up without resigning',
+    (wire, isBad) =>
+      wire
+        .role(isBad ? 'leader' : 'resigned', 1)
+        .see('controller-inactive', { epoch: 1 })
+        .wait(1_000)
+        .exchange('BrokerHeartbeat', {}),
+  ],
+  [
+    'coordinator-follows-leader',
+    'a leader unloads its state',
+    (wire, isBad) => wire.lead({ leaderEpoch: isBad ? 3 : 4 }).see('coordinator-unloaded', COORDINATED),
+  ],
+  [
+    'holds-record-lock',
+    'a lock never expires',
+    (wire, isBad) => {
+      const accepted = inTopic({ acknowledgementBatches: [{ ...RECORD, acknowledgeTypes: [1] }] })
+      share(wire, 'acquired')
+        .wait(isBad ? 70_000 : 20_000)
+        .ask('ShareAcknowledge', { ...MEMBER, ...accepted })
+      share(wire.wait(70_000), 'acknowledged')
+    },
+  ],
+]
