@@ -3,25 +3,28 @@
  * coordinator that lags behind. `issue`: the switch (`--fix`) that corrects the behaviour.
  */
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import { isUnawareOfSuccessor } from './deposed-leaders.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
 import { GroupPreconditions } from './group-preconditions.ts'
 import { joinDetectors, onlyIf } from './join-detectors.ts'
+import type { ClusterObservations } from './observed-cluster.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 import { groupKey } from './subjects.ts'
 
-export function groupMechanisms(registrations: PartitionRegistrations): Detectors {
+export function groupMechanisms(cluster: ClusterObservations): Detectors {
+  const { registrations } = cluster
   const known = new GroupPreconditions(registrations)
   return joinDetectors(
     known.detectors,
-    staticMembers(known, registrations),
+    staticMembers(known, cluster),
     commitsAndAssignments(known, registrations),
-    laggingCoordinators(known, registrations),
+    laggingCoordinators(known, cluster),
   )
 }
 
-function staticMembers(known: GroupPreconditions, registrations: PartitionRegistrations): Detectors {
+function staticMembers(known: GroupPreconditions, cluster: ClusterObservations): Detectors {
   return {
-    'stranger-fenced': event => unrecordedJoin(event, known, registrations),
+    'stranger-fenced': (event, node) => unrecordedJoin(event, node, known, cluster),
     'static-member-reverted': onlyIf(
       (event, node) => known.hasRebalancedSinceJoin(event, node),
       event => ({
@@ -79,11 +82,11 @@ function commitsAndAssignments(known: GroupPreconditions, registrations: Partiti
   }
 }
 
-function laggingCoordinators(known: GroupPreconditions, registrations: PartitionRegistrations): Detectors {
+function laggingCoordinators(known: GroupPreconditions, cluster: ClusterObservations): Detectors {
   return {
-    'coordinator-read': event => {
-      const leaderEpoch = registrations.leaderEpochOf(event)
-      if (event.coordinatorEpoch >= leaderEpoch) return undefined
+    'coordinator-read': (event, node) => {
+      if (!isUnawareOfSuccessor(cluster, event, event.coordinatorEpoch, node)) return undefined
+      const leaderEpoch = cluster.registrations.leaderEpochOf(event)
       return {
         issue: event.isHeartbeat === true ? 'deposed-coordinator-keeps-members' : 'deposed-coordinator-answers',
         keys: [keyOf(event)],
@@ -132,11 +135,12 @@ function offsetsByName(registrations: PartitionRegistrations): NonNullable<Detec
 
 function unrecordedJoin(
   event: ObservationOf<'stranger-fenced'>,
+  node: string,
   known: GroupPreconditions,
-  registrations: PartitionRegistrations,
+  cluster: ClusterObservations,
 ): Detection | undefined {
   const { groupId, memberId, partition, coordinatorEpoch } = event
-  const isDeposed = coordinatorEpoch < registrations.leaderEpochOf({ topic: '__consumer_offsets', partition })
+  const isDeposed = isUnawareOfSuccessor(cluster, { topic: '__consumer_offsets', partition }, coordinatorEpoch, node)
   if (!isDeposed && !known.hasJoinedElsewhere(event)) return undefined
   const admission = isDeposed ? 'the next coordinator' : 'another coordinator that wrote no record of it'
   return {

@@ -35,6 +35,8 @@ export class GroupPreconditions {
   /** By broker and partition of an internal topic. */
   private readonly highWatermarks = new Map<string, number>()
   private readonly loadedOffsets = new Map<string, number>()
+  /** By partition of an internal topic: the highest high watermark of any leader. */
+  private readonly committedEnds = new Map<string, number>()
 
   readonly detectors: Detectors = {
     'coordinator-request': event => this.requests.add(event),
@@ -50,8 +52,10 @@ export class GroupPreconditions {
     'member-assigned': (event, node) => this.followAssignment(event, node),
     'became-leader': (event, node) => void this.highWatermarks.set(`${node} ${keyOf(event)}`, event.highWatermark),
     'high-watermark': (event, node) => {
-      if (event.asLeader && event.topic.startsWith('__'))
-        this.highWatermarks.set(`${node} ${keyOf(event)}`, event.offset)
+      if (!event.asLeader || !event.topic.startsWith('__')) return
+      const key = keyOf(event)
+      this.highWatermarks.set(`${node} ${key}`, event.offset)
+      this.committedEnds.set(key, Math.max(event.offset, this.committedEnds.get(key) ?? 0))
     },
     'coordinator-loaded': (event, node) => {
       this.loadedOffsets.set(`${node} ${keyOf(event)}`, event.lastOffset)
@@ -107,10 +111,17 @@ export class GroupPreconditions {
     return partitions.map(keyOf).filter(key => this.withdrawn.has(`${memberId} ${key}`))
   }
 
-  /** coordinator-reads-stale-watermark: the high watermark has not passed the records that the coordinator loaded. */
+  /**
+   * coordinator-reads-stale-watermark: the high watermark hides a record that the coordinator has loaded, and that an
+   * earlier leader had committed.
+   */
   isBehindLoadedRecords(event: ObservationOf<'coordinator-read-stale'>, node: string): boolean {
     const replica = `${node} ${keyOf(event)}`
-    return (this.highWatermarks.get(replica) ?? 0) <= (this.loadedOffsets.get(replica) ?? -1)
+    const firstHidden = this.highWatermarks.get(replica) ?? 0
+    return (
+      firstHidden <= (this.loadedOffsets.get(replica) ?? -1) &&
+      firstHidden < (this.committedEnds.get(keyOf(event)) ?? 0)
+    )
   }
 
   private followState(event: ObservationOf<'group-state'>, node: string, time: number): void {

@@ -2,15 +2,16 @@
  * Detects known issues of Kafka that affect what consumers and members of share groups read. `issue`: the switch
  * (`--fix`) that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
  */
+import { isUnawareOfSuccessor } from './deposed-leaders.ts'
 import { type Detectors, keyOf } from './detector.ts'
-import type { PartitionRegistrations } from './partition-registrations.ts'
+import type { ClusterObservations } from './observed-cluster.ts'
 import { ReaderPreconditions } from './reader-preconditions.ts'
 
-export function readerMechanisms(registrations: PartitionRegistrations): Detectors {
+export function readerMechanisms(cluster: ClusterObservations): Detectors {
   const run = new ReaderPreconditions()
   return {
     ...run.detectors,
-    ...shareGroupMechanisms(run, registrations),
+    ...shareGroupMechanisms(run, cluster),
     'client-epoch-ignored': event => {
       if (!run.hasDiverged(event)) return undefined
       return {
@@ -32,9 +33,9 @@ export function readerMechanisms(registrations: PartitionRegistrations): Detecto
           'search later segments,',
       }
     },
-    'read-beyond-end': event => {
-      const leaderEpoch = registrations.leaderEpochOf(event)
-      if (event.leaderEpoch >= leaderEpoch) return undefined
+    'read-beyond-end': (event, node) => {
+      const leaderEpoch = cluster.registrations.leaderEpochOf(event)
+      if (!isUnawareOfSuccessor(cluster, event, event.leaderEpoch, node)) return undefined
       // A position that no leader has ever reached is rightly refused.
       if (event.offset < 0 ? event.epoch > leaderEpoch : !run.wasAppended(event, event.offset - 1)) return undefined
       const what = event.offset < 0 ? `epoch ${event.epoch} is unknown` : `offset ${event.offset} is out of range`
@@ -50,13 +51,13 @@ export function readerMechanisms(registrations: PartitionRegistrations): Detecto
   }
 }
 
-function shareGroupMechanisms(run: ReaderPreconditions, registrations: PartitionRegistrations): Detectors {
+function shareGroupMechanisms(run: ReaderPreconditions, cluster: ClusterObservations): Detectors {
   return {
-    'share-records': event => {
+    'share-records': (event, node) => {
       run.followShare(event)
       if (event.change !== 'acquired') return undefined
-      const leaderEpoch = registrations.leaderEpochOf(event)
-      if (event.leaderEpoch >= leaderEpoch) return undefined
+      const leaderEpoch = cluster.registrations.leaderEpochOf(event)
+      if (!isUnawareOfSuccessor(cluster, event, event.leaderEpoch, node)) return undefined
       return {
         issue: 'deposed-leader-delivers',
         offsets: [event.firstOffset, event.lastOffset],

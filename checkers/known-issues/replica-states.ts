@@ -14,6 +14,8 @@ interface ReplicaState {
   partitionEpoch: number
   /** The ISR that the leader has proposed, until it learns a result. */
   proposed: readonly number[] | undefined
+  /** The latest epoch in which it follows, once its coordinators have been told too. Not known with ZooKeeper. */
+  resignedIn?: number
   /** When the log was last replaced by another log from a disk. */
   replacedAt: number
   isLoaded: boolean
@@ -36,6 +38,8 @@ export class ReplicaStates {
     'broker-metadata-applied': ({ brokerId, offset }, node) => {
       this.hosts.set(brokerId, node)
       this.metadataOffsets.set(node, offset)
+      for (const state of this.states.get(node)?.values() ?? [])
+        if (state.role === 'follower') state.resignedIn = state.leaderEpoch
     },
     // The broker applies a snapshot as a whole, including what it has applied before.
     'raft-snapshot-loaded': (_event, node) => void this.metadataOffsets.delete(node),
@@ -73,6 +77,11 @@ export class ReplicaStates {
   /** The last metadata record that the broker has applied completely; -1: none, as always with ZooKeeper. */
   metadataOffsetOf(node: string): number {
     return this.metadataOffsets.get(node) ?? -1
+  }
+
+  /** Whether the broker has completely applied metadata that ends its leadership of this epoch. */
+  hasResigned(where: InPartition, epoch: number, node: string): boolean {
+    return (this.of(where, node).resignedIn ?? -1) > epoch
   }
 
   /** Empty for a broker that has never run. */

@@ -12,6 +12,14 @@ export function watermarkMechanisms(cluster: ClusterObservations): Detectors {
   const checkedWith = new Map<string, number>()
   /** By host and partition: the leader's ISR, and those who have left it since the log reached `end`. */
   const isrs = new Map<string, { isr: readonly number[]; left: readonly number[]; end: number }>()
+  /** By partition and host: the latest leader epoch in which the replica has followed or has been in the ISR. */
+  const activeIn = new Map<string, number>()
+  /** By host and partition: the first epoch that the broker has led since it last followed. */
+  const ledSince = new Map<string, number>()
+  const noteActive = (event: InPartition & { readonly leaderEpoch: number }, host: string): void => {
+    const replica = `${keyOf(event)} ${host}`
+    activeIn.set(replica, Math.max(event.leaderEpoch, activeIn.get(replica) ?? -1))
+  }
   const check = (event: InPartition, node: string): void => {
     if (!minIsr.isEmpty) checkedWith.set(`${node} ${keyOf(event)}`, replicas.metadataOffsetOf(node))
   }
@@ -21,17 +29,28 @@ export function watermarkMechanisms(cluster: ClusterObservations): Detectors {
     const members = [...(before?.isr ?? []), ...(before?.end === end ? before.left : [])]
     const left = event.kind === 'became-leader' ? [] : members.filter(id => !event.isr.includes(id))
     isrs.set(`${node} ${keyOf(event)}`, { isr: event.isr, left, end })
+    for (const id of event.isr) noteActive(event, replicas.hostOf(id))
   }
   /** A leader also waits for a follower that is catching up outside the ISR, and does not check again if that stops. */
   const hasWaitedForOutsider = (event: ObservationOf<'watermark-left-behind'>, node: string): boolean => {
     const known = isrs.get(`${node} ${keyOf(event)}`)
     if (known === undefined) return false
     const left = known.end === logs.logOf(event, node).end ? known.left : []
-    return registrations.replicasOf(event).some(id => !known.isr.includes(id) && !left.includes(id))
+    // A replica that was away during the whole leadership has never counted.
+    const mayHaveCounted = (id: number): boolean =>
+      (activeIn.get(`${keyOf(event)} ${replicas.hostOf(id)}`) ?? -1) >= (ledSince.get(`${node} ${keyOf(event)}`) ?? 0)
+    return registrations
+      .replicasOf(event)
+      .some(id => !known.isr.includes(id) && !left.includes(id) && mayHaveCounted(id))
   }
   return {
     'isr-committed': follow,
+    'became-follower': (event, node) => {
+      noteActive(event, node)
+      ledSince.delete(`${node} ${keyOf(event)}`)
+    },
     'became-leader': (event, node) => {
+      if (!ledSince.has(`${node} ${keyOf(event)}`)) ledSince.set(`${node} ${keyOf(event)}`, event.leaderEpoch)
       check(event, node)
       follow(event, node)
     },

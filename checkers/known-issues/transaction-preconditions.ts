@@ -26,8 +26,8 @@ export class TransactionPreconditions {
   private readonly leaderEpochs = new Map<number, number>()
   /** The wall clock minus true time when the transaction log got its first record. */
   private firstClockOffsetMs: number | undefined
-  private hasClockFault = false
-  private mayHaveHarmedFiles = false
+  private readonly clockFaults: ObservationOf<'fault'>[] = []
+  private readonly fileFaults: ObservationOf<'fault'>[] = []
 
   readonly detectors: Detectors = {
     'coordinator-request': event => this.requests.add(event),
@@ -52,9 +52,10 @@ export class TransactionPreconditions {
     'log-append': ({ topic, batch }, _node, time) => {
       if (topic === TRANSACTION_TOPIC) this.firstClockOffsetMs ??= batch.maxTimestamp - usToMs(time)
     },
-    fault: ({ fault, phase, hitsOnlyClients }) => {
-      this.hasClockFault ||= phase === 'start' && hitsOnlyClients !== true && fault.startsWith('clock-')
-      this.mayHaveHarmedFiles ||= !KEEPS_FILES.has(fault)
+    fault: event => {
+      if (event.phase !== 'start' || event.hitsOnlyClients === true) return
+      if (event.fault.startsWith('clock-')) this.clockFaults.push(event)
+      if (!KEEPS_FILES.has(event.fault)) this.fileFaults.push(event)
     },
   }
 
@@ -88,18 +89,22 @@ export class TransactionPreconditions {
     return isRetry && state.state === 'Empty' && state.producerEpoch > request.epoch
   }
 
-  /** half-loaded-coordinator: the broker has lost the partition, or a fault may have made its log unreadable. */
+  /** half-loaded-coordinator: the broker has lost the partition, or a fault on it may have made its log unreadable. */
   hasLostLog({ partition, coordinatorEpoch }: ObservationOf<'coordinator-half-loaded'>, node: string): boolean {
     const leads = this.led.get(`${node} ${keyOf({ topic: TRANSACTION_TOPIC, partition })}`) === coordinatorEpoch
-    return !leads || (this.leaderEpochs.get(partition) ?? 0) > coordinatorEpoch || this.mayHaveHarmedFiles
+    return (
+      !leads ||
+      (this.leaderEpochs.get(partition) ?? 0) > coordinatorEpoch ||
+      this.fileFaults.some(({ hosts }) => hosts?.includes(node) ?? true)
+    )
   }
 
   /**
-   * transaction-timeout-by-wall-clock: a fault has changed a server's clock, or the coordinator's clock has moved
-   * against true time, as when a trial skips time.
+   * transaction-timeout-by-wall-clock: a fault has changed the clock of a present or past coordinator, or the
+   * coordinator's clock has moved against true time, as when a trial skips time.
    */
   hasWrongClock(wallClock: number | undefined, time: number): boolean {
-    if (this.hasClockFault) return true
+    if (this.clockFaults.some(({ hosts }) => hosts?.some(host => this.loadedAt.has(host)) ?? true)) return true
     if (wallClock === undefined || this.firstClockOffsetMs === undefined) return false
     return Math.abs(wallClock - usToMs(time) - this.firstClockOffsetMs) > ROUNDING_MS
   }

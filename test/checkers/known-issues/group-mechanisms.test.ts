@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Observation } from '../../../src/sim-api/observation.ts'
 import { groupState, LATE_COMMIT, overtaken, seeing } from './coordinator-events.ts'
-import { ledIn, Recorded } from './recorded-mechanisms.ts'
+import { committed, ledIn, Recorded } from './recorded-mechanisms.ts'
 
 describe('a coordinator that answers from memory', () => {
   const INTERNAL = { topicId: 'id', topic: '__consumer_offsets', partition: 1 } as const
@@ -25,7 +25,8 @@ describe('a coordinator that answers from memory', () => {
     ['coordinator-reads-stale-watermark', { kind: 'coordinator-read-stale', ...INTERNAL, loadedOffset: 4 } as const],
   ])('%s explains the offset of a partition, but only for the groups of that coordinator', (issue, event) => {
     const loaded = { kind: 'coordinator-loaded', ...INTERNAL, coordinatorEpoch: 1, lastOffset: 4 } as const
-    const recorded = seeing([ledIn(0, INTERNAL), ledIn(1, INTERNAL), loaded, event])
+    const before = new Recorded().see(committed(INTERNAL, 5), 'broker-2')
+    const recorded = seeing([ledIn(0, INTERNAL), ledIn(1, INTERNAL), loaded, event], before)
     const regression = (group: string) => recorded.issues({ anomaly: 'commit-regression', evidence: { group } })
     // Of two partitions, the second one holds 'a' and the first one 'b'.
     expect([regression('a'), regression('b')]).toEqual([[issue], []])

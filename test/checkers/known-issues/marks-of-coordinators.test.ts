@@ -12,7 +12,7 @@ import {
   seeing,
   transactionState,
 } from './coordinator-events.ts'
-import { batch, elected, ledIn, PRODUCER, WHERE } from './recorded-mechanisms.ts'
+import { batch, committed, elected, ledIn, PRODUCER, WHERE } from './recorded-mechanisms.ts'
 
 type Events = readonly Observation[]
 
@@ -187,6 +187,21 @@ const halfLoaded: Observation = {
 verifies('half-loaded-coordinator', halfLoaded, [...leads, ledIn(2, TRANSACTIONS)], leads)
 verifies('half-loaded-coordinator', halfLoaded, [...leads, fault('bad-sector')], [...leads, fault('partition')])
 
+const faultOn = (host: string, kind: string) => ({ ...fault(kind), hosts: [host] }) as Observation
+verifies(
+  'half-loaded-coordinator',
+  halfLoaded,
+  [...leads, faultOn('broker-1', 'bad-sector')],
+  [...leads, faultOn('broker-2', 'bad-sector')],
+)
+const coordinates: Observation = { kind: 'coordinator-loaded', ...TRANSACTIONS, coordinatorEpoch: 1, lastOffset: 2 }
+verifies(
+  'transaction-timeout-by-wall-clock',
+  { kind: 'transaction-begins-in-future', transactionalId: 'x', aheadMs: 9, wallClock: 0, partitions: [] },
+  [coordinates, faultOn('broker-1', 'clock-step')],
+  [coordinates, faultOn('broker-2', 'clock-step')],
+)
+
 const firstRecord = (maxTimestamp: number): Observation => ({
   kind: 'log-append',
   ...TRANSACTIONS,
@@ -296,6 +311,7 @@ const watermark = (offset: number): Observation => ({
 verifies(
   'coordinator-reads-stale-watermark',
   { kind: 'coordinator-read-stale', ...OFFSETS, loadedOffset: 4 },
-  [...takesOver, watermark(4)],
-  [...takesOver, watermark(5)],
+  [committed(OFFSETS, 5), ...takesOver, watermark(4)],
+  [committed(OFFSETS, 5), ...takesOver, watermark(5)],
+  [committed(OFFSETS, 4), ...takesOver, watermark(4)],
 )

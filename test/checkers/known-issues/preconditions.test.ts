@@ -128,6 +128,20 @@ const CASES: readonly (readonly [KnownIssueId, claim: Observed, real: Run, ...ot
     [ledIn(0), leads(0), appends(0), shrinks],
   ],
   [
+    'watermark-waits-for-write',
+    { kind: 'watermark-left-behind', ...WHERE, offset: 0 },
+    [ledIn(1), applied(1), onBroker2(applied(1, 2), follows), leads(1, [1]), appends(0)],
+    [ledIn(2), applied(1), onBroker2(applied(1, 2), follows), leads(2, [1]), appends(0)],
+  ],
+  [
+    'deposed-coordinator-answers',
+    { kind: 'coordinator-read', ...WHERE, coordinatorEpoch: 0 },
+    [applied(1), registration({ leaderEpoch: 1, leader: 2 }), follows],
+    [applied(1), registration({ leaderEpoch: 1, leader: 2 }), follows, applied(2)],
+    [applied(1), registration({ leaderEpoch: 1, leader: 1 })],
+    [applied(1), registration({ leaderEpoch: 1, leader: -1 })],
+  ],
+  [
     'min-isr-applied-late',
     committed(WHERE, 1),
     [withElr, minIsr('2'), applied(9)],
