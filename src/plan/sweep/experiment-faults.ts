@@ -25,9 +25,11 @@ const ISOLATION_MS = 60_000
 const ISOLATIONS = { most: 8, withinUs: msToUs(120_000) }
 /** After these shares of that time, the client library may have given up while the user's code still retries. */
 const SHORTER_ISOLATIONS = [1 / 2, 1 / 3, 1 / 4, 1 / 6]
-/** Each step is longer than a usual lease. Steps back come first: a lease from the future would block all clients. */
-const CLOCK_STEPS_MS = [...Array<number>(14).fill(-60_000), ...Array<number>(6).fill(60_000)]
-const WRONG_CLOCK_US = msToUs(3_000)
+/** Longer than a usual lease. */
+const CLOCK_STEP_MS = 60_000
+const WRONG_CLOCK_US = msToUs(10_000)
+/** A clock is set ahead only after this many writes, because a lease from the future blocks all other clients. */
+const WRITES_BEFORE_AHEAD = 30
 
 /** The times that depend on the timeouts of the clients and brokers. */
 export interface FaultTimes {
@@ -204,11 +206,21 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
     )
   },
 
-  'skew-clock': aim =>
-    repeated(
-      aim,
-      CLOCK_STEPS_MS.map(stepMs => [{ kind: 'clock-step', target: SENDER, stepMs, durationUs: WRONG_CLOCK_US }]),
-    ),
+  // A client whose clock stays behind would never get a lease. So its clock steps back and returns, as in Jepsen's
+  // strobe, at about the pace of its operations.
+  'skew-clock'(aim) {
+    const step = { target: SENDER, stepMs: -CLOCK_STEP_MS, durationUs: WRONG_CLOCK_US }
+    const strobe = (periodMs: Millis): FaultAction => ({ ...step, kind: 'clock-strobe', periodUs: msToUs(periodMs) })
+    const later = (nth: number) => ({ ...atPoint({ ...without(aim, ['input']), nth }), since: 0 })
+    const further: Chain = [
+      { when: { ...later(1), onOthers: true }, action: strobe(130) },
+      { when: later(WRITES_BEFORE_AHEAD), action: { ...step, kind: 'clock-step', stepMs: CLOCK_STEP_MS } },
+    ]
+    return [
+      { when: atPoint(aim), action: strobe(30) },
+      ...(aim.isOnce ? [] : further.map(one => ({ ...one, isRepetition: true }))),
+    ]
+  },
 }
 
 /**

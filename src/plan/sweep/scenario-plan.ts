@@ -98,8 +98,7 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   const hasLasting = [isMixed, isUpdates].some(is => is(plan.variant ?? ''))
   const settlingUs = hasLasting && scenario.length > 0 ? SETTLING_US + expiryUs(scenario, around) : 0
   const isLast = (one: PlanOperation): boolean => one === last || (settlingUs > 0 && one.at === last?.at)
-  // Requests are spread over the outage. If all failed at its start, their retries would never be reordered.
-  const isSpread = (one: PlanOperation): boolean => settlingUs > 0 && first!.fault === 'refuse' && one.f === 'request'
+  const isSpread = (one: PlanOperation): boolean => one.f === 'request' && spreadsRequests(first, settlingUs > 0)
   const spreadUs = input.some(isSpread) ? lastingUs : 0
   const spread = (one: PlanOperation): PlanOperation =>
     isSpread(one) ? { ...one, at: one.at + Math.floor((spreadUs * one.at) / lateUs) } : one
@@ -125,6 +124,13 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   // A pause begins after the first input and outlasts a session, so it has not ended by this time.
   return withEntitiesEnding(timed, overwriting, input[0]!.at + msToUs(around.sessionMs))
 }
+
+/**
+ * Whether requests are spread over the fault. If all failed at the start of an outage, their retries would never be
+ * reordered. With a wrong clock, operations need pauses in which a lease can change hands.
+ */
+const spreadsRequests = (aimed: AimedFault | undefined, hasLastingEntities: boolean): boolean =>
+  aimed?.fault === 'skew-clock' || (hasLastingEntities && aimed?.fault === 'refuse')
 
 /** Aims a scenario at the first occurrence of its point. Returns undefined unless the seed has chosen a later one. */
 export function atFirstOccurrence([first, ...rest]: Experiment, { faults: [fault] }: Plan): Experiment | undefined {
@@ -170,6 +176,6 @@ const startsWith = (fault: Fault, other: Fault | undefined): boolean =>
 
 /** Clients go on working with a wrong clock, so its repeated steps overlap. */
 const lengthOf = ({ when, action, isRepetition }: Fault): Micros =>
-  isRepetition && action.kind === 'clock-step'
+  isRepetition && 'stepMs' in action
     ? 0
     : ('after' in when ? when.after : 0) + ('durationUs' in action ? action.durationUs : 0)
