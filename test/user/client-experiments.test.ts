@@ -34,7 +34,7 @@ async function run(scenario: string, operations: number) {
 }
 
 it.each([
-  [() => Date.now(), ['isolate after Produce log', 'skew-clock after Produce log']],
+  [() => Date.now(), ['isolate after Produce log', 'skew-clock before Produce log', 'skew-clock after Produce log']],
   [() => performance.now(), ['isolate after Produce log']],
 ])('steps only a wall clock that is read (%#)', async (now, expected) => {
   const { points } = await surveyPoints(writer(now, 2))

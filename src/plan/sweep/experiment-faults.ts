@@ -27,9 +27,8 @@ const ISOLATIONS = { most: 8, withinUs: msToUs(120_000) }
 const SHORTER_ISOLATIONS = [1 / 2, 1 / 3, 1 / 4, 1 / 6]
 /** Longer than a usual lease. */
 const CLOCK_STEP_MS = 60_000
+const STROBE_US = msToUs(30)
 const WRONG_CLOCK_US = msToUs(10_000)
-/** A clock is set ahead only after this many writes, because a lease from the future blocks all other clients. */
-const WRITES_BEFORE_AHEAD = 30
 
 /** The times that depend on the timeouts of the clients and brokers. */
 export interface FaultTimes {
@@ -210,15 +209,14 @@ const CHAINS: Readonly<Record<ExperimentFault, (aim: Aim) => Chain>> = {
   // strobe, at about the pace of its operations.
   'skew-clock'(aim) {
     const step = { target: SENDER, stepMs: -CLOCK_STEP_MS, durationUs: WRONG_CLOCK_US }
-    const strobe = (periodMs: Millis): FaultAction => ({ ...step, kind: 'clock-strobe', periodUs: msToUs(periodMs) })
-    const later = (nth: number) => ({ ...atPoint({ ...without(aim, ['input']), nth }), since: 0 })
-    const further: Chain = [
-      { when: { ...later(1), onOthers: true }, action: strobe(130) },
-      { when: later(WRITES_BEFORE_AHEAD), action: { ...step, kind: 'clock-step', stepMs: CLOCK_STEP_MS } },
-    ]
+    const strobe = { ...step, kind: 'clock-strobe', periodUs: STROBE_US } as const
+    if (aim.isOnce) return [{ when: atPoint(aim), action: strobe }]
+    // Each clock has its own period, so that they differ. A lease from the future blocks all others, so that comes last.
+    const strobes = aim.instances.map((host, at) => ({ ...strobe, target: { host }, periodUs: STROBE_US * (at + 1) }))
+    const ahead = { ...step, kind: 'clock-step', stepMs: CLOCK_STEP_MS } as const
     return [
-      { when: atPoint(aim), action: strobe(30) },
-      ...(aim.isOnce ? [] : further.map(one => ({ ...one, isRepetition: true }))),
+      ...strobes.map(action => ({ when: atPoint(aim), action })),
+      { when: { ...atPoint(aim), after: WRONG_CLOCK_US }, action: ahead, isRepetition: true },
     ]
   },
 }

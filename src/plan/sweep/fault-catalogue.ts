@@ -54,10 +54,9 @@ const hasOwnHandler = (point: InjectionPoint): boolean => isFirstOfItsKind(point
 const isAt = ({ name, program }: InjectionPoint, phase: string, apis: readonly string[]): boolean =>
   apis.some(api => name === inProgram(`${phase} ${api}`, program))
 
-/** A write or a commit of a client has just taken effect. SQLite sends no response, so it has only the point before. */
+/** The point is at a write or a commit with which an operation of a client takes effect. */
 const isClientEffect = (point: InjectionPoint): boolean =>
   point.ofClient !== undefined &&
-  (isAfter(point) || point.protocol === 'sqlite') &&
   isFirstOfItsKind(point) &&
   point.inTransaction === undefined &&
   (point.kind === 'write' || point.kind === 'commit')
@@ -133,7 +132,8 @@ export const FAULT_CATALOGUE: Readonly<Record<ExperimentFault, FaultEntry>> = {
     family: 'partition',
     isLasting: true,
     // Commits come first, because a write within a transaction is aborted when its client gives up.
-    ofRecord: all => all.filter(one => isClientEffect(one) && canIsolate(one) && one.acks !== 0).reverse(),
+    ofRecord: all =>
+      all.filter(one => isClientEffect(one) && isAfter(one) && canIsolate(one) && one.acks !== 0).reverse(),
   },
   'skew-clock': {
     family: 'clock',

@@ -46,6 +46,8 @@ export interface ScenarioSetting extends SurveyedPoints {
 
 type Run = Extract<PlanOperation, { readonly f: 'run' }>
 
+const isRun = ({ f }: PlanOperation): boolean => f === 'run'
+
 const pointNamed = (
   point: string,
   points: SurveyedPoints['points'],
@@ -69,7 +71,7 @@ export function withScenario(calm: Plan, scenario: Experiment, setting: Scenario
   const around: FaultSetting = {
     ...setting,
     ...SERVICE_TIMES,
-    instances: plan.operations.filter(isInstance).map(({ client }) => client),
+    instances: plan.operations.filter(isService ? isInstance : isRun).map(({ client }) => client),
     pointNames: [...new Set(points.flatMap(({ name }) => [name, name.split(' for ')[0]!]))],
     sessionMs: sessionMs ?? DEFAULT_SESSION_MS,
     replicaLagMs: plan.cluster.server.replicaLagTimeMaxMs,
