@@ -2,6 +2,8 @@
  * Describes what a service did with one test record of `trial init`, and ranks that outcome. The search (search.ts)
  * uses the rank to choose between record shapes. A "place" is a sink: a table, a topic or an HTTP endpoint.
  */
+import { sinkName } from '../../base/sink-name.ts'
+import { tableOf } from '../../service/row-writes.ts'
 import type { SideEffect } from '../../service/side-effects.ts'
 import { isMissingTable } from '../learners/error-codes.ts'
 import type { Demand } from './demands.ts'
@@ -89,12 +91,12 @@ export const writesWithoutId = (outcome: Outcome | undefined): boolean =>
  * Returns whether the service has all its results without a seeded row, because it creates that row itself. With the
  * row, a record that should create it would only test the path of an update.
  */
-export function createsSeededRow(withRow: Outcome, { sideEffects, error, writes }: Outcome): boolean {
+export function createsSeededRow(table: string, withRow: Outcome, { sideEffects, error, writes }: Outcome): boolean {
   return (
     error === undefined &&
     writes >= withRow.writes &&
     !sideEffects.some(({ text }) => FAILED_VALUE.test(text)) &&
-    withRow.sideEffects.some(({ seeded }) => sideEffects.some(({ place }) => place === seeded?.sink))
+    sideEffects.some(({ place }) => tableOf(place) === tableOf(sinkName('table', table.replaceAll('"', ''))))
   )
 }
 

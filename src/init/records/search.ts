@@ -36,6 +36,7 @@ import {
   without,
 } from './shape.ts'
 import { isOfRecord } from './record-plan.ts'
+import { seededRows } from './rows.ts'
 import { outcomeShows, plainTexts, PROBE_HEADER, spareFields } from './spare-fields.ts'
 import type { Idea } from './watcher.ts'
 
@@ -282,9 +283,9 @@ export class Search {
 
   private *withoutCreatedRows(first: Tried): Experiments<Tried> {
     let best = first
-    for (const [, path] of fieldsOf(first.shape, 'rows')) {
+    for (const { table, path } of seededRows(first.shape, undefined)) {
       const other = yield* this.attempt(without(best.shape, [path]))
-      if (this.rank(other) >= WORKING_RANK && createsSeededRow(best.outcome, other.outcome)) best = other
+      if (this.rank(other) >= WORKING_RANK && createsSeededRow(table, best.outcome, other.outcome)) best = other
     }
     return best
   }

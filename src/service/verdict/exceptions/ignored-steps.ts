@@ -49,7 +49,8 @@ async function filteredBesideTimers(steps: readonly CheckedStep[], references: T
   const others = references.selection.effective.filter(step => !contents.has(contentOfStep(step)))
   const control = await references.serial('patient', commitOrder(others, references.trial.writes))
   if (hasFailed(control)) return []
-  return filteredSteps(suspects, references, sinks, await withoutUnrelatedWrites(control, references, sinks))
+  const reduce = await withoutUnrelatedWrites(await references.quick(), control, references, sinks)
+  return filteredSteps(suspects, references, sinks, reduce)
 }
 
 /**

@@ -33,7 +33,8 @@ export async function stepsWithoutId(
   // A timer writes between the steps, or during only some of them. Only then is a run without input worth its cost.
   const mayBePeriodic =
     steps.flatMap(byTime.of).length < unnamed.length || (unnamed.length > 0 && open.some(one => !byTime.of(one)[0]))
-  const reduce = mayBePeriodic ? await withoutUnrelatedWrites(await references.idle(run), references, sinks) : undefined
+  const idle = mayBePeriodic ? await references.idle(run) : undefined
+  const reduce = idle && (await withoutUnrelatedWrites(run, idle, references, sinks))
   const written = stepWrites(run, resultsIn(reduce?.(run) ?? run))
   const handled = [...groupBy(steps, ({ source }) => source)].flatMap(([source, own]) => {
     // An update may find no row, but not for all records of a feed.
@@ -46,10 +47,16 @@ export async function stepsWithoutId(
 /**
  * Returns a function that removes from a run the writes that some steps have certainly not made: those without an id to
  * a sink that is also written, and ends the same, without these steps. Polls that change nothing are removed too.
+ * @param quick a reference run with all steps
  * @param control a reference run without these steps
  */
-export async function withoutUnrelatedWrites(control: RunObservation, references: TrialReferences, sinks: Sinks) {
-  const [quick, baseline] = [await references.quick(), await references.runs.baseline()]
+export async function withoutUnrelatedWrites(
+  quick: RunObservation,
+  control: RunObservation,
+  references: TrialReferences,
+  sinks: Sinks,
+) {
+  const baseline = await references.runs.baseline()
   const written = [...new Set(control.writes.map(({ sink }) => sinks.endpointOf(sink)))]
   const isAmong = (names: readonly string[], sink: string) => names.some(one => isSameSink(one, sinks.endpointOf(sink)))
   const comparer = new SinkComparer(sinks, quick, baseline)
