@@ -19,6 +19,7 @@ import {
 } from './outcome.ts'
 import {
   ABSENT,
+  carriesId,
   type Change,
   changed,
   constant,
@@ -392,9 +393,5 @@ export class Search {
     return base - [...outcome.reads].filter(path => shape.get(path) === ABSENT).length
   }
 }
-
-/** A feed is refused unless some field of its records contains the id. */
-const carriesId = (shape: Shape): boolean =>
-  [...shape].some(([path, { is }]) => (is === 'id' || is === 'text') && !isBelow(path, 'rows'))
 
 const keyOf = (changes: Change | readonly Change[]): string => JSON.stringify(changes)

@@ -94,3 +94,7 @@ export function shownPath(path: Path): string {
 
 export const without = (shape: Shape, paths: readonly Path[]): Shape =>
   new Map([...shape].filter(([path]) => !paths.some(gone => path === gone || isBelow(path, gone))))
+
+/** A feed is refused unless some field of its records contains the id. */
+export const carriesId = (shape: Shape): boolean =>
+  [...shape].some(([path, { is }]) => (is === 'id' || is === 'text') && !isBelow(path, 'rows'))

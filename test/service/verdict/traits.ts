@@ -32,7 +32,7 @@ export type Trait = keyof typeof TRAITS
 export type Traits = { readonly [Name in Trait]: (typeof TRAITS)[Name][number] }
 
 export const NAMES = Object.keys(TRAITS) as Trait[]
-export const PLAIN = Object.fromEntries(NAMES.map(name => [name, TRAITS[name][0]])) as Traits
+const PLAIN = Object.fromEntries(NAMES.map(name => [name, TRAITS[name][0]])) as Traits
 
 export const hasOutbox = ({ output }: Traits): boolean => output.startsWith('outbox')
 export const mayRepeatOutput = (traits: Traits): boolean => hasOutbox(traits) || traits.output === 'direct'
@@ -51,7 +51,7 @@ export function conflictIn(traits: Traits): string | undefined {
 }
 
 /** For each mistake, the traits under which it does harm. */
-export const MISTAKES = {
+const MISTAKES = {
   'no-guard': ({ history, output }) => history !== 'none' || output === 'outbox-marked',
   'guard-outside': ({ guard }) => guard !== 'version',
   'guard-in-cache': ({ cache }) => cache === 'redis',
