@@ -81,6 +81,15 @@ it.each([
 })
 
 it.each([
+  [true, [UPDATES]],
+  [false, []],
+])('suggests updates by a field whose repeats change nothing only for an upsert (%s)', async (isUpsert, expected) => {
+  const whyNot = async (name: string) => (name === UPDATES ? undefined : NOT_APPLICABLE.eventId)
+  const chosen = await chooseUpdates(accounts(), [{ ...CANDIDATE, isKeyed: false, isUpsert }], whyNot)
+  expect(chosen.unstatedUpdates).toEqual(expected)
+})
+
+it.each([
   [{}, 'valid', 'valid'],
   [{}, 'invalid', 'invalid'],
   [STATED, 'valid', 'unknown'],
