@@ -2,7 +2,8 @@
  * Provides the reference runs of one trial: runs without faults that get the trial's steps (input records and
  * requests). It selects the steps to send, and makes each run only when it is first needed.
  */
-import { commitOrder, idsOf, plannedOrder } from '../baseline/commit-order.ts'
+import { isSameSink } from '../../base/sink-name.ts'
+import { areWritesAttributed, commitOrder, idsOf, plannedOrder } from '../baseline/commit-order.ts'
 import type { ReferencePace, ReferenceRuns, ReferenceStep } from '../baseline/reference-runs.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
@@ -57,16 +58,29 @@ export function selectSteps(
 const MAX_SINGLE_CHOICES = 4
 
 /**
- * Returns further selections to try: with all optional steps, with none, and with the opposite guess for one.
- * @param isAttributed true if every write names its step, so that a step without a write has had no effect
+ * Returns further selections to try: with the optional steps whose transactions have written one of the differing
+ * sinks, with all optional steps, with none, and with the opposite guess for one.
  */
-export function otherSelections({ optional, effective, possible }: StepSelection, isAttributed: boolean) {
+export function otherSelections(
+  { optional, effective, possible }: StepSelection,
+  trial: RunObservation,
+  differing: readonly string[],
+) {
+  // If every write names its step, a step without a write has had no effect.
+  const isAttributed = areWritesAttributed(trial)
+  const bySink = differing.flatMap(sink => {
+    const writers = new Set(
+      trial.writes.flatMap(one => (one.hasChanged && isSameSink(one.sink, sink) ? idsOf(one) : [])),
+    )
+    const steps = effective.filter(({ id }) => !optional.has(id) || writers.has(id))
+    return steps.some(({ id }) => optional.has(id)) ? [steps] : []
+  })
   const included = new Set(effective)
   const open = possible.filter(step => optional.has(step.id) && (included.has(step) || !isAttributed))
   const singles = open
     .slice(0, MAX_SINGLE_CHOICES)
     .map(one => possible.filter(step => included.has(step) !== (step === one)))
-  const all = [possible, possible.filter(({ id }) => !optional.has(id)), ...singles]
+  const all = [...bySink, possible, possible.filter(({ id }) => !optional.has(id)), ...singles]
   return all.filter(({ length }) => length !== effective.length)
 }
 

@@ -144,9 +144,9 @@ class StateComparison {
   }
 
   /** The writes need not show whether a step that was dead-lettered, or got no response, has taken effect. */
-  private async tryOtherSteps(): Promise<void> {
+  private async tryOtherSteps(suspects: Suspects): Promise<void> {
     const { selection, trial } = this.references
-    for (const steps of otherSelections(selection, areWritesAttributed(trial)))
+    for (const steps of otherSelections(selection, trial, [...suspects.keys()]))
       if (this.suspects().size > 0)
         this.withOtherSteps.add(await this.references.quick(commitOrder(steps, trial.writes)))
   }
