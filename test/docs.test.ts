@@ -4,6 +4,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -121,8 +122,10 @@ describe('the README and the manual', () => {
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
     mkdirSync(join(folder, 'node_modules'))
     symlinkSync(ROOT, join(folder, 'node_modules/kafka-trial'))
-    for (const name of ['@types', 'vitest', 'fast-check'])
+    for (const name of ['@types', 'vitest', 'fast-check', 'kafkajs'])
       symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name))
+    // This page shows files of an example, which import its class.
+    cpSync(join(ROOT, 'examples/wallet'), join(folder, 'docs-start-property-suite-md'), { recursive: true })
     const files = [...PAGES].flatMap(([path, page]) =>
       codeBlocks(page)
         .filter(({ language, code }) => language === 'ts' && /^import .* from 'kafka-trial/m.test(code))
@@ -199,6 +202,8 @@ describe('the README and the manual', () => {
     for (const [page, name] of [
       ['docs/kafka/your-own-workload.md', 'billing.config.ts'],
       ['docs/guides/ci.md', 'kafka-trial.yml'],
+      ['docs/start/property-suite.md', 'wallet/client.ts'],
+      ['docs/start/property-suite.md', 'wallet/wallet.test.ts'],
       ['docs/guides/properties.md', 'refunds/refunds.test.ts'],
     ] as const)
       expect(PAGES.get(page)).toContain(`\n${readFileSync(join(ROOT, 'examples', name), 'utf8')}\`\`\`\n`)
