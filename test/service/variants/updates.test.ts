@@ -85,7 +85,8 @@ it.each([
   [false, []],
 ])('suggests updates by a field whose repeats change nothing only for an upsert (%s)', async (isUpsert, expected) => {
   const whyNot = async (name: string) => (name === UPDATES ? undefined : NOT_APPLICABLE.eventId)
-  const chosen = await chooseUpdates(accounts(), [{ ...CANDIDATE, isKeyed: false, isUpsert }], whyNot)
+  const workload = { ...accounts(), variants: { workload: () => accounts() } }
+  const chosen = await chooseUpdates(workload, [{ ...CANDIDATE, isKeyed: false, isUpsert }], whyNot)
   expect(chosen.unstatedUpdates).toEqual(expected)
 })
 
