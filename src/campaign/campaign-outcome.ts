@@ -98,8 +98,9 @@ export interface UnknownTrial {
   readonly command?: string
   readonly origin?: SeedOrigin | undefined
   readonly token?: string | undefined
-  /** False if the trial hung, or ended with an error. */
-  readonly hasResult?: boolean
+  /** The event digest, which is empty if the trial has no result, and the number of events. */
+  readonly digest?: string
+  readonly events?: number
   /** The path of the HTML report, which the first trial of each workload and reason gets. */
   readonly report?: string | undefined
   /** False: `--unknown` accepts it. */

@@ -76,7 +76,13 @@ export class CampaignTally {
       this.known.push({ seed, workload, anomaly, mend, link, ...replayed })
     if (verdict === 'unknown') {
       const isFailing = this.isUnknownFailing || crash !== undefined
-      const repeated = { origin: trial.origin, token: trial.token, hasResult: trial.digest !== '', ...replayed }
+      const repeated = {
+        origin: trial.origin,
+        token: trial.token,
+        digest: trial.digest,
+        events: trial.events,
+        ...replayed,
+      }
       this.unknownTrials.push({ seed, workload, reason, reasonCode, isFailing, ...repeated })
     }
     if (failure !== undefined && trial.countsFrom !== undefined) this.duplicates.add(failure)

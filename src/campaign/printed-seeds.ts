@@ -8,12 +8,17 @@ import type { CampaignRequest } from './campaign-request.ts'
 import type { TrialRecord } from './trial-record.ts'
 import { supports } from '../config/service-runtimes.ts'
 import type { Switches } from '../config/switches.ts'
+import { hasSweep } from '../subjects/simulation/sweep-trials.ts'
 
 export function withOrigin(trial: TrialRecord, request: CampaignRequest): TrialRecord {
   const workload = request.workloads.find(({ name }) => name === trial.workload)
   if (workload === undefined || !supports(workload, 'deterministic') || request.kafka !== undefined) return trial
-  const origin = (trial.failure ?? trial.clusterBug)?.origin ?? trial.origin ?? originOf(trial, request, workload)
-  const command = seedCommand(origin, homeOf(workload, request.configFile))
+  const found = trial.failure ?? trial.clusterBug
+  // The record of a trial without a result does not say which experiment it was.
+  const isDerivable = found === undefined && (trial.digest !== '' || !hasSweep(request, workload))
+  const origin = found?.origin ?? trial.origin ?? (isDerivable ? originOf(trial, request, workload) : undefined)
+  if (origin === undefined) return trial
+  const command = seedCommand(origin, homeOf(workload, request.configFile), trial.isUntested)
   return { ...trial, origin, ...(command !== undefined && { command }) }
 }
 
@@ -37,18 +42,20 @@ export function seedLogger(
       const found = trial.failure ?? trial.clusterBug
       const hasPassed = verdict === 'valid' && found === undefined && nondeterminism === undefined
       if (hasPassed && known.length === 0 && notes.length === 0 && !logsAll) return
-      log.add({
-        seed,
-        workload,
-        build,
-        hasPassed,
-        origin,
-        isolate: switches?.isolate || undefined,
-        token: found?.token ?? undefined,
-        run: found?.report ? basename(dirname(found.report)) : undefined,
-        config: configFile && relative(out, configFile),
-        command: trial.command ?? found?.command,
-      })
+      // The plan of a probe has a seed of its own.
+      for (const name of new Set([seed, origin?.seed ?? seed]))
+        log.add({
+          seed: name,
+          workload,
+          build,
+          hasPassed,
+          origin,
+          isolate: switches?.isolate || undefined,
+          token: found?.token ?? undefined,
+          run: found?.report ? basename(dirname(found.report)) : undefined,
+          config: configFile && relative(out, configFile),
+          command: trial.command ?? found?.command,
+        })
     },
   }
 }

@@ -13,22 +13,29 @@ import { buildId } from '../trial/build-id.ts'
 import type { CampaignOutcome, UnknownTrial } from './campaign-outcome.ts'
 import type { CampaignRequest } from './campaign-request.ts'
 
+/** The run for a report comes after the campaign's time limit. This many events take about 15 processor seconds. */
+const MAX_EVENTS = 300_000
+
+/** A trial that has hung or has ended its worker would do the same to this thread. */
+const canBeRepeated = ({ origin, digest, events = 0, reasonCode }: UnknownTrial): boolean =>
+  origin !== undefined && digest !== '' && reasonCode !== 'trial-error' && events <= MAX_EVENTS
+
 /** @returns the trials, of which those with a report have its path */
 export async function withUnknownReports(
-  { unknownTrials: trials, failures }: Pick<CampaignOutcome, 'unknownTrials' | 'failures'>,
+  { unknownTrials: trials, failures, clusterBugs }: Pick<CampaignOutcome, 'unknownTrials' | 'failures' | 'clusterBugs'>,
   request: CampaignRequest,
   output: CampaignOutput,
 ): Promise<readonly UnknownTrial[]> {
   if (!request.writesReports || request.unknown === 'ignore') return trials
   const reasons = new Set<string>()
   const reports = new Map<UnknownTrial, string>()
-  // A trial that has hung or has ended its worker would do the same to this thread.
-  for (const trial of trials.filter(({ hasResult, origin }) => hasResult && origin !== undefined)) {
+  const keepsLatest = failures.length + clusterBugs.length > 0 || request.unknown !== 'fail'
+  for (const trial of trials.filter(canBeRepeated)) {
     const reason = `${trial.workload} (${trial.reasonCode ?? 'unknown'})`
     if (reasons.has(reason)) continue
     reasons.add(reason)
     try {
-      reports.set(trial, await writeReport(trial, request, failures.length > 0))
+      reports.set(trial, await writeReport(trial, request, keepsLatest))
       output.note(`report of an unknown trial of ${reason}: ${reports.get(trial)}`)
     } catch (error) {
       output.warn(`warning: the unknown trial of ${reason} has no report: ${reasonOf(error)}`)
@@ -43,6 +50,7 @@ async function writeReport(trial: UnknownTrial, request: CampaignRequest, keepsL
   const reproduction = await reproductionOfSeed(found, request.workloads, () => {})
   const home = homeOf(reproduction.workload, request.configFile)
   const run = await replayUnknown(reproduction, { home }, coded(reasonCode, reason))
+  if (run.result.digests.events !== trial.digest) throw new Error('a second run of its plan went differently')
   const prepared = prepareReport(run, request.out, { trace: request.keepsTraces, keepsLatest })
   prepared.write()
   return prepared.report

@@ -9,6 +9,7 @@ import { shortened } from '../plan/token/token.ts'
 import { isSeedOrigin, type SeedOrigin } from './seed-origin.ts'
 
 const FORMAT = '1'
+const HEAD_BYTES = 4
 const MAX_BYTES = 1_000_000
 /** The compression refers to these common words. They are part of format 1, so a change needs a new format. */
 const DICTIONARY = Buffer.from(
@@ -20,12 +21,22 @@ const DICTIONARY = Buffer.from(
     '",{"scenario":[{"fault":"kill","point":"before OffsetCommit"}]},{"isService":true}]",{},{}]',
 )
 
-export function portableSeedOf({ seed, workload, options, buildBits = 0, ...others }: SeedOrigin): string {
+export function portableSeedOf({
+  seed,
+  workload,
+  options,
+  buildBits = 0,
+  planBits = 0,
+  ...others
+}: SeedOrigin): string {
   // The seed of a plan in a corpus may be any text.
   const prefix = /^[\da-z]{1,16}/.exec(seed)?.[0] ?? 'seed'
   const fields = [workload, options, { ...others, ...(seed !== prefix && { seed }) }]
   const packed = deflateRawSync(JSON.stringify(fields), { dictionary: DICTIONARY, level: 9 })
-  return `${prefix}_s${FORMAT}${encodeLetters(Buffer.from([buildBits >> 8, buildBits & 0xff, ...packed]), prefix)}`
+  const head = Buffer.alloc(HEAD_BYTES)
+  head.writeUInt16BE(buildBits & 0xffff)
+  head.writeUInt16BE(planBits & 0xffff, 2)
+  return `${prefix}_s${FORMAT}${encodeLetters(Buffer.concat([head, packed]), prefix)}`
 }
 
 /** For a record that may lack an origin, as those of real processes do. */
@@ -38,9 +49,16 @@ export function originIn(text: string): SeedOrigin | undefined {
   if (format !== FORMAT || !hasValidChecksum(letters, seed)) return undefined
   try {
     const bytes = Buffer.from(decodeLetters(letters))
-    const json = inflateRawSync(bytes.subarray(2), { dictionary: DICTIONARY, maxOutputLength: MAX_BYTES })
+    const json = inflateRawSync(bytes.subarray(HEAD_BYTES), { dictionary: DICTIONARY, maxOutputLength: MAX_BYTES })
     const [workload, options, others] = JSON.parse(json.toString()) as [string, SeedOrigin['options'], object]
-    const origin = { seed, workload, options, ...others, buildBits: bytes.readUInt16BE() }
+    const origin = {
+      seed,
+      workload,
+      options,
+      ...others,
+      buildBits: bytes.readUInt16BE(),
+      planBits: bytes.readUInt16BE(2),
+    }
     return isSeedOrigin(origin) ? origin : undefined
   } catch {
     return undefined

@@ -16,7 +16,7 @@ import { unfiredFaults } from '../trial/pins/unfired-faults.ts'
 import { isOfFirstVersion } from '../trial/released/releases.ts'
 import { unshrunk } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
-import { unfiredText, wasInjected } from '../trial/users/scenario-trial.ts'
+import { isWeak, unfiredText, wasInjected } from '../trial/users/scenario-trial.ts'
 import { compareRun, type Likeness } from './compare-run.ts'
 import { describeRun, type ReportRequest, type TracedRun, traceRun } from './failure-report.ts'
 import type { Home } from './reproduce-lines.ts'
@@ -75,7 +75,7 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
   const run = withToken(await traceRun(asked, workload, points && [points]), asked, workload)
   const { result } = run
   const likeness = fixes.length > 0 ? 'same' : await compareRun(reproduction, result)
-  const untested = passes(run) ? whyUntested(reproduction, result) : undefined
+  const untested = passes(run) ? await whyUntested(reproduction, result) : undefined
   if (untested) return { run: describeRun(asked, workload, asUnknown(result, untested), run.trace), likeness }
   if (!isPin(reproduction) || !passes(run) || likeness === 'unsteady') return { run, likeness }
   const kept = pinnedBy(reproduction, result)
@@ -98,13 +98,15 @@ export async function replayPin(reproduction: Reproduction, request: ReplayReque
 }
 
 /** The trial of a seed does not pass without the fault or the conditions that the seed asks for. */
-function whyUntested(
+async function whyUntested(
   { plan, workload, origin, isGenerated }: Reproduction,
   result: TrialResult,
-): UnknownReason | undefined {
+): Promise<UnknownReason | undefined> {
   if (isGenerated !== true || origin === undefined) return undefined
   const { scenario } = origin.options
-  if (scenario && !wasInjected(plan, result)) return coded('fault-not-fired', unfiredText(scenario))
+  if (origin.lacksFaults) return coded('fault-not-fired', 'the chosen faults fitted no injection point')
+  const lacksSample = scenario?.[0]?.sample !== undefined && (await isWeak(scenario, plan, workload))
+  if (scenario && (lacksSample || !wasInjected(plan, result))) return coded('fault-not-fired', unfiredText(scenario))
   return origin.requiresConditions && coded('condition-not-met', whyNotAsNamed(plan, workload, result))
 }
 

@@ -87,9 +87,18 @@ export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'comma
   return { command: bySeed ?? trialCommand('replay', argument, ...configFlags(home)), vitest: testOf(run, name) }
 }
 
-/** The command that replays a seed on any machine; undefined if only a test defines the workload. */
-export const seedCommand = (origin: SeedOrigin, home: Home): string | undefined =>
-  home === 'test' ? undefined : trialCommand('replay', ...seedArguments(origin), ...configFlags(home))
+/**
+ * The command that replays a seed on any machine; undefined if only a test defines the workload.
+ * @param isUntested the trial lacked a fault or condition that the user required, which no flag of a replay can say
+ */
+export function seedCommand(origin: SeedOrigin, home: Home, isUntested = false): string | undefined {
+  if (home === 'test') return undefined
+  return trialCommand(
+    'replay',
+    ...(isUntested ? [portableSeedOf(origin)] : seedArguments(origin)),
+    ...configFlags(home),
+  )
+}
 
 /**
  * For a run on real servers, which only another such run can repeat, and no test can pin.

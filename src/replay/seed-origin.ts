@@ -20,6 +20,7 @@ import { boundsOf } from '../trial/follow/follow-violation.ts'
 import { checkPlan } from '../trial/check-plan.ts'
 import { buildId } from '../trial/build-id.ts'
 import { buildBitsOf } from '../trial/released/releases.ts'
+import { mixString } from '../base/random.ts'
 
 export interface SeedOrigin {
   readonly seed: string
@@ -38,6 +39,10 @@ export interface SeedOrigin {
   readonly requiresConditions?: true
   /** Names the build that generated the trial, as in a token. Absent in the files of older versions. */
   readonly buildBits?: number
+  /** A hash of the generated plan. Absent or 0 if it is not known. */
+  readonly planBits?: number
+  /** The faults that the user had chosen fitted no injection point, so the plan has none of them. */
+  readonly lacksFaults?: true
 }
 
 export const isSeedOrigin = isShaped({
@@ -96,11 +101,19 @@ export function originOf(
   }
 }
 
-/** The plan as the campaign ran it, before shrinking. */
-export async function planOfOrigin(origin: SeedOrigin, workload: Workload): Promise<Plan> {
+/** Leaves out the fields that have no effect on the run. */
+export const planBitsOf = ({ seed: _seed, swarm: _swarm, ...plan }: Plan): number =>
+  mixString(1, JSON.stringify(plan)) & 0xffff || 1
+
+/**
+ * The plan as the campaign ran it, before shrinking.
+ * @param onOtherPlan is called if the seed now generates a different plan
+ */
+export async function planOfOrigin(origin: SeedOrigin, workload: Workload, onOtherPlan?: () => void): Promise<Plan> {
   const { seed, descent, checkers, isFollowed } = origin
   const options = { ...defaultsOf(workload), ...origin.options }
   const plan = descent ? variedPlan(seed, descent, options, workload) : await planOfSeed(seed, options, workload)
+  if (origin.planBits && origin.planBits !== planBitsOf(plan)) onOtherPlan?.()
   if (isFollowed !== true) return plan
   const checkOptions = { shrinkBudget: 0, followWithin: boundsOf(options), failOnClusterBug: true }
   return (await checkPlan(plan, workload, { ...checkOptions, ...(checkers && { checkers }) })).failure?.plan ?? plan

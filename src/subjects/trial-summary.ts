@@ -98,7 +98,7 @@ export interface TrialSummary extends CampaignJob {
   /** Why the verdict is `unknown`. */
   readonly reason?: string
   readonly reasonCode?: ReasonCode | undefined
-  /** These two repeat an unknown trial that has a result. */
+  /** These two repeat an unknown trial. Only one with a result has a token. */
   readonly origin?: SeedOrigin
   readonly token?: string | undefined
   readonly failure?: ShrunkFailure

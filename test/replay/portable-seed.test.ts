@@ -1,6 +1,8 @@
 /** A portable seed holds the whole origin of its trial, and repeats that trial in a folder that has no reports. */
 import { readFileSync } from 'node:fs'
-import { afterAll, expect, it } from 'vitest'
+import { promisify } from 'node:util'
+import { gzip } from 'node:zlib'
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { isPortableSeed, isToken } from '../../src/base/token-form.ts'
 import { baseSeedOf } from '../../src/campaign/request/campaign-settings.ts'
 import { defineWorkload, type ScriptContext } from '../../src/index.ts'
@@ -8,11 +10,13 @@ import { originIn, portableSeedOf, readPortableSeed } from '../../src/replay/por
 import type { SeedOrigin } from '../../src/replay/seed-origin.ts'
 import { replayToken, runTrials } from '../../src/vitest/index.ts'
 import { emptyFolder, filesIn, removeFolders } from '../cli/run-cli.ts'
-import { LONG } from '../long.ts'
+import { LONG, variants } from '../long.ts'
+import { releasedProject, runAll } from '../released/project.ts'
+import type { TrialRecord } from '../../src/campaign/trial-record.ts'
 
 afterAll(removeFolders)
 
-const RANDOM: SeedOrigin = { seed: 't5a4zrnlkp', workload: 'billing', options: {}, buildBits: 0x22d8 }
+const RANDOM: SeedOrigin = { seed: 't5a4zrnlkp', workload: 'billing', options: {}, buildBits: 0x22d8, planBits: 7 }
 const EXPERIMENT: SeedOrigin = {
   ...RANDOM,
   isService: true,
@@ -37,7 +41,7 @@ it.each([
 })
 
 it('a seed of format 1 keeps its meaning', () => {
-  expect(originIn('t5a4zrnlkp_s11cwxLLSHG99iQREiCrddNyuyBouz6o5cbqEvl4yASEL7kZ2WDcfNi73wjjoy')).toEqual(EXPERIMENT)
+  expect(originIn('t5a4zrnlkp_s1Rl5bGx42JgThRZOvtyAbaGwfoWPsnXwcT6qA3oQfQaCEASuoJJ7xsNFkO0QSCQ')).toEqual(EXPERIMENT)
 })
 
 it('a seed that is cut off or has a changed letter is refused', () => {
@@ -50,6 +54,7 @@ it('a seed that is cut off or has a changed letter is refused', () => {
 
 it('it is refused as a base seed, unlike a text that only resembles it', () => {
   expect(() => baseSeedOf(portableSeedOf(RANDOM))).toThrow(expect.objectContaining({ code: 'usage' }))
+  expect(() => baseSeedOf(portableSeedOf(RANDOM).slice(0, -3))).toThrow(expect.objectContaining({ code: 'usage' }))
   expect(baseSeedOf('nightly_s1')).toBe('nightly_s1')
 })
 
@@ -101,4 +106,52 @@ it('unknown trials print seeds and a token that repeat them, and share one repor
   expect(reports.map(file => JSON.parse(readFileSync(`${out}/${file}`, 'utf8')))).toMatchObject([
     { verdict: { badge: 'UNKNOWN' }, reproduce: { portableSeed: names[0], token: names[2] } },
   ])
+})
+
+const writing = (client: typeof writer, partitions = 1, isValid = true) =>
+  defineWorkload({
+    name: 'writing',
+    writes: [{ name: 'words', partitions }],
+    topics: [],
+    clients: { client },
+    check: () => isValid,
+  })
+
+it('the seed of an experiment that ends with an error has its fault', LONG, async () => {
+  const workload = writing(async context => {
+    if (context.incarnation > 0) await promisify(gzip)('is compressed in a real thread')
+    for (let count = 0; count < 10; count++) await writer(context)
+  })
+  const [seed] = seedsIn(await messageOf(runTrials({ workload, faults: ['kill'], seeds: 1, out: emptyFolder() })))
+  expect(readPortableSeed(seed!).options.scenario).toMatchObject([{ fault: 'kill' }])
+})
+
+it('a seed warns if a changed definition gives it another plan', LONG, async () => {
+  const failing = runTrials({ workload: writing(writer, 1, false), ...SMALL, faults: [], out: emptyFolder() })
+  const [seed] = seedsIn(await messageOf(failing))
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  for (const partitions of [1, 2]) {
+    await replayToken(seed!, { workloads: [writing(writer, partitions)], expect: 'valid', out: emptyFolder() })
+    expect(warn).toHaveBeenCalledTimes(partitions - 1)
+  }
+})
+
+variants.each([
+  ['an experiment', '--faults kill'],
+  ['a random trial', '--faults crash --fault-rate high --conditions none'],
+])('%s of a service repeats its digest in another folder', async (kind, faults) => {
+  const [cwd, copy] = [releasedProject('c31f6158'), releasedProject('c31f6158')]
+  const flags = '--seed a --jobs 1 -x 1 --no-risks --shrink-budget 2 --no-report --reporter jsonl'
+  const [campaign] = await runAll(cwd, `run entities ${faults} ${flags}`)
+  const trials = campaign!.stdout
+    .trim()
+    .split('\n')
+    .map(line => JSON.parse(line) as TrialRecord)
+  const { digest, failure } = trials.find(one => one.failure?.isRepeated === false)!
+  const [seed] = seedsIn(failure!.text)
+  expect('scenario' in readPortableSeed(seed!).options).toBe(kind === 'an experiment')
+  const [replay] = await runAll(copy, `replay ${seed} --no-report --verbose`)
+  expect(replay).toMatchObject({ code: 1, stdout: expect.stringContaining(digest) })
+  expect(replay!.stderr).not.toContain(seed!.split('_')[0])
 })

@@ -16,7 +16,8 @@ it.each(['--import', '--require'])('after %s kafka-trial/register, a kept Date s
   expect(outputOf(KEEPS_DATE, flag, 'kafka-trial/register')).toEqual([true, true])
 })
 
-it('promise hooks are enabled only while a trial runs', LONG, () => {
+// This is a short test, because only those run on Node 20, which has one more hook to disable.
+it('promise hooks are enabled only while a trial runs', () => {
   // A promise gets an asynchronous id only while a hook is enabled.
   const code = `
     import { defineWorkload } from 'kafka-trial'

@@ -30,7 +30,12 @@ async function replayStored(job: ReplayJob): Promise<ReplaySummary> {
   const beside = job.switches.failOnClusterBug ? undefined : besideClusterBugs(result)
   const summary = { seed, workload: job.workload, ...summaryOf(result, performance.now() - started), ...beside }
   if (summary.verdict !== 'invalid' || finding === undefined) return { ...summary, hasMissedFaults }
-  const failure = { ...unshrunk({ plan, result, finding, workload }), token: run.token, ...(origin && { origin }) }
+  // A run with moved faults has no origin, since its seed would give the plan that now passes.
+  const failure = {
+    ...unshrunk({ plan, result, finding, workload }),
+    token: run.token,
+    ...(run.origin && { origin: run.origin }),
+  }
   const { causes } = run.model.verdict
   const reported = {
     ...withoutReport(failure, workload, run.home),

@@ -26,6 +26,7 @@ import { unpack } from './packing.ts'
 import { isCodeCounts } from '../../base/code-counts.ts'
 import { VALUE_EXCEPTIONS } from '../../../checkers/exceptions.ts'
 import { RUN_KINDS } from '../../plan/conditions/run-list.ts'
+import { isSeedOrigin } from '../../replay/seed-origin.ts'
 
 export const isCounts = check('an object of numbers', value => isFields(value) && Object.values(value).every(isNumber))
 const isOutcomes = (one: unknown): boolean => isFields(one) && [one['ok'], one['fail'], one['info']].every(isCount)
@@ -161,6 +162,8 @@ const TRIAL = {
   ),
   conditions: isOptional(isShaped({ ...CONDITIONS, runs: isListOf(isShaped({ ...INPUT, isValid: isFlag })) })),
   choice: isOptional(isChoice),
+  origin: isOptional(isSeedOrigin),
+  token: isOptional(isToken),
   countsFrom: isOptional(isCount),
   cause: isOptional(isText),
   followUps: isOptional(isCount),

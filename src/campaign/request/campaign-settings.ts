@@ -20,7 +20,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { checkNamedConditions, checkScenario, hasOnlySweeps } from './command-settings.ts'
 import { type GenerateFlags, generateOptionsOf } from './generate-settings.ts'
 import { type Switches, switchesFrom } from '../../config/switches.ts'
-import { originIn } from '../../replay/portable-seed.ts'
+import { isPortableSeed } from '../../base/token-form.ts'
 
 /** Names and values are written as on the command line. */
 export interface CampaignSettings extends GenerateFlags, Switches {
@@ -134,7 +134,8 @@ export function baseSeedOf(seed: string | undefined): string {
   if (seed === undefined) return randomBytes(6).toString('hex')
   if (seed === '@git') return currentCommit()
   if (seed === '') throw new TrialError('usage', '--seed takes a text', 'for example --seed 42')
-  if (originIn(seed) !== undefined)
+  // A user's own seed, such as `nightly_s1`, may have the same form, but lacks the long code.
+  if (isPortableSeed(seed) && seed.split('_')[1]!.length > 16)
     throw new TrialError(
       'usage',
       `${seed} is the seed of one trial, and as a base seed it would give other trials`,

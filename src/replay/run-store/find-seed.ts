@@ -84,7 +84,7 @@ export async function reproductionOfSeed(
   if (origin === undefined)
     throw new TrialError(
       'input',
-      `seed ${seed} of ${name} ran on real processes, and no recording of it is kept`,
+      `seed ${seed} of ${name} ran on real processes or ended before it had a plan, and no recording is kept`,
       'repeat its `trial run` with the same --seed',
     )
   if (build !== buildId()) warn(`another version printed seed ${seed}, which may generate another trial now`)
@@ -92,7 +92,9 @@ export async function reproductionOfSeed(
   return {
     ...known,
     name: seed,
-    plan: await planOfOrigin(origin, workload),
+    plan: await planOfOrigin(origin, workload, () =>
+      warn(`warning: seed ${seed} now generates another trial than when it was printed; its token keeps the old plan`),
+    ),
     workload,
     isGenerated: true,
     ...(origin.anomaly !== undefined && { isReported: anomaly => anomaly === origin.anomaly }),

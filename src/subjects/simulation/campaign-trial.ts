@@ -81,13 +81,21 @@ async function runJob(
   running: Running,
 ): Promise<TrialSummary> {
   const started = performance.now()
+  let begun: Pick<TrialSummary, 'origin'> = {}
+  const host: TrialHost = {
+    ...running.host,
+    onOrigin(origin) {
+      begun = { origin }
+      running.host.onOrigin?.(origin)
+    },
+  }
   try {
-    if (options.kafka === undefined) return await runScheduled(job, options, workload, running)
+    if (options.kafka === undefined) return await runScheduled(job, options, workload, { ...running, host })
     const trial = await (await import('./kafka-trial.ts')).runKafkaTrial(job, workload, options, running.host)
     if (trial === undefined) return { ...withoutResult(job, performance.now() - started), isAbandoned: true }
     return { ...job, ...summaryOf(trial.result, performance.now() - started), ...trial.more }
   } catch (error) {
-    return { ...withoutResult(job, performance.now() - started), ...reasonOf(error) }
+    return { ...withoutResult(job, performance.now() - started), ...begun, ...reasonOf(error) }
   }
 }
 

@@ -2,7 +2,7 @@
 import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { SeededFailure } from '../../replay/run-store/report-failure.ts'
-import { originOf, type SeedOrigin } from '../../replay/seed-origin.ts'
+import { originOf, planBitsOf, type SeedOrigin } from '../../replay/seed-origin.ts'
 import { without } from '../../base/without.ts'
 import { partsOf } from '../../plan/conditions/needed-conditions.ts'
 import type { TrialChoice } from '../../plan/generate-options.ts'
@@ -47,6 +47,8 @@ export interface TrialHost {
   readonly onShrunk?: (summary: TrialSummary) => void
   /** Called before each run of a probe, with the result of the trial in case that run hangs. */
   readonly onProbe?: (summary: TrialSummary) => void
+  /** Called before a plan is generated, so that a trial that throws or hangs still has its seed. */
+  readonly onOrigin?: (origin: SeedOrigin) => void
   /** True stops shrinking. */
   readonly isInterrupted?: () => boolean
   /** Called as long as virtual time advances, so that an executor can tell a trial that hangs. */
@@ -76,6 +78,7 @@ export class SimulatedTrial {
   private readonly running: Running
   private readonly started = performance.now()
   private scheduled!: Scheduled
+  private generated: Plan | undefined
   /** What the campaign needs to know of a failure before it is shrunk. */
   private beforeShrinking: Pick<TrialSummary, 'cause' | 'countsFrom'> = {}
   private isRepeated = false
@@ -91,7 +94,9 @@ export class SimulatedTrial {
     const { job, options, workload } = this
     const { checkOptions, host } = this.running
     this.scheduled = scheduled
-    const plan = await this.plan()
+    this.generated = undefined
+    host.onOrigin?.(this.origin)
+    const plan = (this.generated = await this.plan())
     const checked = await checkPlan(plan, workload, {
       ...(this.turn && { select: worstOf }),
       ...checkOptions,
@@ -136,14 +141,22 @@ export class SimulatedTrial {
     return this.scheduled.turn
   }
 
+  private get lacksFaults(): boolean {
+    return this.turn?.sweepTurns === 0 && !hasRandomTrials(this.options.generate)
+  }
+
   private get origin(): SeedOrigin {
-    const origin = originOf({ ...this.job, ...this.turn, ...this.scheduled }, this.options, this.workload)
-    return this.options.generate.conditions ? { ...origin, requiresConditions: true } : origin
+    return {
+      ...originOf({ ...this.job, ...this.turn, ...this.scheduled }, this.options, this.workload),
+      ...(this.options.generate.conditions && { requiresConditions: true }),
+      ...(this.generated && { planBits: planBitsOf(this.generated) }),
+    }
   }
 
   /** A token cannot say which fault or condition the user has asked for, so an untested trial has only its seed. */
   private repeatingUnknown(plan: Plan, { digests }: TrialResult, untested: UnknownReason | undefined) {
-    return { origin: this.origin, token: untested ? undefined : tokenOf(plan, digests, undefined) }
+    const origin: SeedOrigin = { ...this.origin, ...(untested && this.lacksFaults && { lacksFaults: true }) }
+    return { origin, token: untested ? undefined : tokenOf(plan, digests, undefined) }
   }
 
   private get progress(): Pick<CheckPlanOptions, 'progress'> {
@@ -193,9 +206,8 @@ export class SimulatedTrial {
   private async whyUntested(plan: Plan, result: TrialResult): Promise<UnknownReason | undefined> {
     const { generate } = this.options
     const { scenario } = generate
-    const hasNoFault = this.turn?.sweepTurns === 0 && !hasRandomTrials(generate)
     const lacksSample = scenario?.[0]?.sample !== undefined && (await isWeak(scenario, plan, this.workload))
-    if (!hasNoFault && !lacksSample && (scenario === undefined || wasInjected(plan, result)))
+    if (!this.lacksFaults && !lacksSample && (scenario === undefined || wasInjected(plan, result)))
       return generate.conditions && coded('condition-not-met', whyNotAsNamed(plan, this.workload, result))
     const names = recordPointNames(await surveyPoints(this.workload)).join(', ') || 'none'
     const what = scenario ? unfiredText(scenario) : 'the chosen faults fit no injection point'

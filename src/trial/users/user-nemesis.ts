@@ -11,7 +11,7 @@ import type {
   NemesisFault,
 } from '../../../workloads/user/nemesis-context.ts'
 import { noteRealResource } from '../../../workloads/user/globals/real-resources.ts'
-import { VirtualGlobals } from '../../../workloads/user/globals/virtual-globals.ts'
+import { keepContextsAfterTrials, VirtualGlobals } from '../../../workloads/user/globals/virtual-globals.ts'
 import { checkTime } from '../../../workloads/user/scripts/check-arguments.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import type { DrivenTrial } from '../../backend/backend.ts'
@@ -178,7 +178,9 @@ export class UserNemesis {
       timer: (delay, callback) => this.timer(delay / US_PER_MS, () => void (this.isDone || callback())),
       draw: index => draw32(plan.rootKey, 'nemesis-globals', index),
       fail: error => void this.fail(error),
-      creates: type => noteRealResource(outside, 'the nemesis', type),
+      creates: type => {
+        if (noteRealResource(outside, 'the nemesis', type)) keepContextsAfterTrials()
+      },
     })
   }
 

@@ -8,6 +8,7 @@ import type { CampaignJob, TrialSummary } from '../../trial-summary.ts'
 import { createTrialRunner } from '../campaign-trial.ts'
 import type { TrialHost } from '../simulated-trial.ts'
 import { reportFileUses, WATCHED_THREADS } from './file-uses.ts'
+import type { SeedOrigin } from '../../../replay/seed-origin.ts'
 
 export type ToWorker =
   /** Shared, since a busy thread reads no messages: `interrupted` becomes 1, `progress` rises with virtual time. */
@@ -29,6 +30,8 @@ export type FromWorker =
   | { readonly shrunk: TrialSummary }
   /** The result of the trial if its probe hangs. */
   | { readonly beforeProbe: TrialSummary }
+  /** The origin of the plan that runs next. */
+  | { readonly origin: SeedOrigin }
   | { readonly result: TrialSummary }
 
 let run: ((job: CampaignJob) => Promise<TrialSummary>) | undefined
@@ -46,6 +49,7 @@ const host: TrialHost = {
     }),
   onExecution: executions => send({ executions }),
   onShrunk: shrunk => send({ shrunk }),
+  onOrigin: origin => send({ origin }),
   onProbe: beforeProbe => send({ beforeProbe }),
 }
 

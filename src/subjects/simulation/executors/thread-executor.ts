@@ -94,6 +94,7 @@ class WorkerLoop {
   private failed: TrialSummary | undefined
   /** The result of the current job, while its probe runs. */
   private beforeProbe: TrialSummary | undefined
+  private begun: Pick<TrialSummary, 'origin'> = {}
   private progress = new Progress()
   private watchdog: NodeJS.Timeout | undefined
   private interruptedAt: number | undefined
@@ -122,6 +123,7 @@ class WorkerLoop {
     if (message === 'ready') return this.sendNextJob()
     if ('executions' in message) host.onShrinking(this.job!, message.executions)
     else if ('beforeProbe' in message) this.beforeProbe = message.beforeProbe
+    else if ('origin' in message) this.begun = message
     else if ('shrunk' in message) {
       this.failed = message.shrunk
       host.onShrunk?.(message.shrunk)
@@ -190,6 +192,7 @@ class WorkerLoop {
   private begin(job: CampaignJob | undefined): void {
     this.progress.begin()
     this.job = job
+    this.begun = {}
     if (this.job === undefined) {
       this.leave()
       this.resolve()
@@ -200,7 +203,9 @@ class WorkerLoop {
 
   private giveUp(why: UnknownReason, crash?: string): void {
     this.leave()
-    this.loop.host.onResult(this.beforeProbe ?? this.failed ?? { ...lostTrial(this.job!, why.reason, crash), ...why })
+    this.loop.host.onResult(
+      this.beforeProbe ?? this.failed ?? { ...lostTrial(this.job!, why.reason, crash), ...this.begun, ...why },
+    )
     this.failed = undefined
     void this.discard().then(() => this.launch(), this.reject)
   }
