@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import type { SinkDefinition } from '../../../src/service/definition/definition.ts'
 import { keyValue, REGISTER } from '../api/services.ts'
-import { type Handler, outcomeOf, upTo, verdictOf } from './model-service.ts'
+import { type Handler, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 import { EPOCH_MS } from '../../../src/base/time.ts'
 
 const SIX = upTo(6)
@@ -69,6 +69,45 @@ it.each([true, false])('treats copies alike whether they hold an id (%s) or not'
     outcome: 'handled-twice',
     evidence: { accept: "'topic out': { delivery: 'at-least-once' }" },
   })
+})
+
+it('finds a loss behind the copies of a record that differs only in its generated id', async () => {
+  const handle: Handler = ({ id, n, fault }, world) => {
+    if (world.claim('inbox', id)) world.memory[n] = world.random()
+    if (fault !== 'no send') world.send('out', { event: world.memory[n] })
+  }
+  expect(await outcomeOf(atLeastOnce(handle), [...REPEATED, 2, 6])).toBe('valid')
+  expect(await outcomeOf(atLeastOnce(handle), [...REPEATED, 2, [6, 'no send']])).toBe('never-handled')
+})
+
+it('accepts copies beside two events that happen to have the same time', async () => {
+  const handle: Handler = ({ id, n, fault }, world) => {
+    if (world.claim('inbox', id)) world.memory[n] = fault === 'same time' ? world.memory[n - 1]! : world.now
+    world.send('out', { at: EPOCH_MS * 1_000 + world.memory[n]! })
+  }
+  expect(await outcomeOf(atLeastOnce(handle), [...REPEATED, [6, 'same time']])).toBe('valid')
+})
+
+it('finds the loss of one of two equal records beside a copy without an id', async () => {
+  const handle: Handler = ({ id, n, fault }, world) => {
+    for (const kind of fault === 'loss' ? ['on', 'off'] : ['on', 'off', 'on']) world.send('out', { id, kind })
+    world.send('out', { n })
+  }
+  expect(await outcomeOf(atLeastOnce(handle), REPEATED)).toBe('valid')
+  expect(await outcomeOf(atLeastOnce(handle), [...REPEATED, [6, 'loss']])).toBe('never-handled')
+})
+
+it('does not take an item that is twice in one record for a copy', async () => {
+  const flush = (world: World): void => {
+    if (world.memory.length > 0) world.send('out', { items: world.memory.splice(0).map(id => ({ id, cents: 5 })) })
+  }
+  const handle: Handler = ({ id, fault }, world) => {
+    world.memory.push(id)
+    if (fault !== 'batch') flush(world)
+  }
+  const model = { ...atLeastOnce(handle), end: flush }
+  expect(await outcomeOf(model, [0, [1, 'batch'], 2])).toBe('valid')
+  expect(await outcomeOf(model, [0, [1, 'batch'], [1, 'batch'], 2])).toBe('handled-twice')
 })
 
 it.each([

@@ -19,7 +19,7 @@ export interface RowDifference {
   readonly equals: Rows
   /** Set if a record's row has different keys in the two runs: the rows that hold these keys in the other run. */
   readonly rivals?: Rows
-  /** Set for a repeated row: all actual rows that equal it in the compared columns. */
+  /** Set for a repeated record: all actual records that equal it in the compared columns. */
   readonly repeat?: RepeatedRecords
   /** The columns that tell this row from the others. */
   readonly key: readonly string[]
@@ -83,7 +83,9 @@ export function rowDifferences(expected: Rows, actual: Rows): readonly RowDiffer
   const repetition = (row: StateRow): RowDifference => {
     const [usual, all] = [originals.get(signatureOf(row))!, sources.get(signatureOf(row))!]
     const repeat = { effects: all.map(({ source }) => source), expected: usual.length }
-    return { ...difference('repeated', usual[0], row), repeat }
+    // The items of one batch share its fields, and no delivery repeats an item within a record.
+    const areSeparate = new Set(all.map(({ source }) => source.fields)).size === all.length
+    return { ...difference('repeated', usual[0], row), ...(areSeparate && { repeat }) }
   }
   return [
     ...missing.map(row => difference('missing', row, undefined)),

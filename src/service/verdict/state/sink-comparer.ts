@@ -15,7 +15,8 @@ import {
 } from '../../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
-import { type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
+import { contentOf, type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
+import type { SideEffect } from '../../side-effects.ts'
 import { type RowDifference, rowDifferences } from './row-differences.ts'
 import { ClockTimes } from '../../baseline/clock-times.ts'
 import { textDifferences } from './text-differences.ts'
@@ -128,7 +129,10 @@ export class SinkComparer {
     if (known !== undefined) return known[2]
     const ofRows = rowDifferences(this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink))
     const found = [
-      ...(ofRows.length > 0 ? ofRows : this.missingCopies(sink, expected, actual)),
+      ...ofRows,
+      // The sink may accept the repeats, so they must not hide a loss.
+      ...(ofRows.every(({ kind }) => kind === 'repeated') ? this.missingCopies(sink, expected, actual) : []),
+      ...this.lossesBehindCopies(sink, ofRows),
       ...this.timed(sink, expected, actual).flatMap(pair => timeDifferences(model, pair)),
       ...this.changedTexts(sink, expected, actual),
     ]
@@ -186,6 +190,23 @@ export class SinkComparer {
         this.rowsOf(run, sink).flatMap(row => [row, ...(row.copies ?? [])]),
       )
     return rowDifferences(allIn(expected), allIn(actual)).filter(({ kind }) => kind === 'missing')
+  }
+
+  /**
+   * Records that differ only in a generated id are compared by their number, so copies of one could make up for the
+   * loss of another. A time does not identify a record, because two events may have the same one.
+   */
+  private lossesBehindCopies(sink: string, differences: readonly RowDifference[]): readonly RowDifference[] {
+    const { delivery, ignore } = this.sinks.of(sink)
+    if (delivery !== 'at-least-once') return []
+    const skipped = [...ignore, ...(this.modelOf(sink).times ?? [])]
+    const countDistinct = (records: readonly SideEffect[]) => new Set(records.map(one => contentOf(one, skipped))).size
+    const repeated = new Map(differences.filter(({ repeat }) => repeat).map(one => [one.expected, one]))
+    return [...repeated.values()].flatMap(({ expected, equals, key, repeat }): RowDifference | [] => {
+      const haveOwnIds = countDistinct(equals.map(({ source }) => source)) === equals.length
+      const isShort = haveOwnIds && countDistinct(repeat!.effects) < equals.length
+      return isShort ? { kind: 'missing', expected, actual: undefined, equals, key } : []
+    })
   }
 
   /** Whether the database or the service generates the keys of a table, as the new rows of the baseline show. */
