@@ -50,14 +50,16 @@ export function stepWrites(run: Pick<RunObservation, 'steps' | 'intervals'>, wri
       (during.get(id) ?? []).filter(({ time }) => from <= time && time <= committedAt),
     ),
   )
-  const ofTimers = new Set(unnamed.flatMap(write => (inProgress.has(write) ? [] : write.sink)))
+  // A service may create a row when it starts, which does not show a timer.
+  const afterStart = unnamed.filter(({ time }) => time > (run.intervals[0]?.from ?? 0))
+  const ofTimers = new Set(afterStart.flatMap(write => (inProgress.has(write) ? [] : write.sink)))
   const isOfHandler = ({ sink }: SinkWrite): boolean => !ofTimers.has(sink)
   // A handler may also write after its commit, or to the sink of a timer. Then each of the equal steps has a write.
   for (const equal of groupBy(ofTimers.size === 0 ? [] : run.steps, contentOfStep).values())
     if (equal.some(step => of(step).length === 0))
       for (const { id } of equal) during.set(id, during.get(id)?.filter(isOfHandler) ?? [])
   const owned = new Set([...during.values()].flat())
-  return { of, deferred: unnamed.filter(write => !owned.has(write) && write.time > (run.intervals[0]?.from ?? 0)) }
+  return { of, deferred: afterStart.filter(write => !owned.has(write)) }
 }
 
 /** Returns the steps that may have sent a record or a call that has no id. */

@@ -64,6 +64,15 @@ describe.each([
   })
 })
 
+it('a write at the start of the service does not show a timer', async () => {
+  const handle: Handler = (record, world) => {
+    ignoresViews(record, world)
+    if (isView(record.n) && record.n !== 8) world.add('totals', 'views', 1)
+  }
+  const model: Model = { ...filtered(handle), start: world => world.add('totals', 'views', 0) }
+  expect(await outcomeOf(model, TWELVE)).toBe('never-handled')
+})
+
 it.each([
   ['a step that the service got late', 20, 1],
   ['no step that it got in time and committed late', 5, 0],
