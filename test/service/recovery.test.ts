@@ -91,6 +91,14 @@ describe('a simulated service', () => {
     expect(outcome, reason).toMatchObject(expected)
   })
 
+  it('has a verdict if an outage hits all requests of a route that then recovers', LONG, async () => {
+    const { outcome, reason } = await tried(
+      { ...SERVER, instances: 1, requests: [{ path: '/orders' }, { path: '/returns' }, { path: '/refunds' }] },
+      { OPEN_MS: '100000' },
+    )
+    expect(outcome, reason).toMatchObject({ verdict: 'valid', continued: 1 })
+  })
+
   it('fails if it makes dead letters for ever', LONG, async () => {
     const { outcome } = await tried(CONSUMER, FOR_EVER)
     expect(outcome).toEqual({ verdict: 'invalid', anomalies: ['no-progress'], continued: 3 })

@@ -108,8 +108,7 @@ function checkService(
   const order = checkOrder(definition, { history, outside }, run, baseline)
   const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
   const observed = observedBy(definition, verdict, order, [...limits.notes, ...verdict.warnings])
-  const checksRecovery = !isFaultFree && !verdict.warnings.some(({ kind }) => kind === 'recovery')
-  const mayAllFail = checksRecovery ? routesThatMayFail(definition, run, baseline) : []
+  const mayAllFail = isFaultFree ? [] : routesThatMayFail(run, baseline, outside)
   const refused = coded(
     'requests-failed',
     whyNoneAccepted(definition, outside, mayAllFail) ?? whyStepsRefused(outside, !isFaultFree),

@@ -127,12 +127,13 @@ async function checkRefusals(
   const recurring = recurringRefusals(ofTrial, ofBaseline)
   const isSettled = verdict.findings.length > 0 || verdict.unknown !== undefined || recurring.length === 0
   if (isSettled) return verdict
-  return checkRecurring(trial, recurring).catch((error: unknown) => {
+  const ofRecurring = await checkRecurring(trial, recurring).catch((error: unknown): RecoveryVerdict => {
     if (!(error instanceof ExceededLimit)) throw error
     // These runs could only show a risk, so they must not leave the trial unknown.
     const text = `the service refused some steps again and again, and its recovery was not checked: ${error.message}`
     return { findings: [], warnings: [{ kind: 'recovery', amount: recurring.length, text }] }
   })
+  return { ...ofRecurring, recovered: verdict.recovered ?? [] }
 }
 
 interface RefusingTrial {
@@ -181,11 +182,13 @@ async function checkLasting(trial: RefusingTrial, refusals: readonly Attempt[]):
     ({ id }) => all.some(one => one.id === id && !one.isAccepted) || dead.some(({ ids }) => ids.has(id)),
   )
   if (!isRepeated || attempts.length === 0) return recoveryUnknown('the trial could not be continued with new steps')
-  if (neverAccepted(attempts).length === 0) return NO_OBJECTION
+  const recovered = [...new Set(attempts.flatMap(({ kind, isAccepted }) => (isAccepted ? kind : [])))]
+  if (neverAccepted(attempts).length === 0) return { ...NO_OBJECTION, recovered }
 
   const reference = await withoutFaults(attempts)
   if (reference.length === 0) return recoveryUnknown('the run without faults did not get to the new steps')
-  return { ...recoveryVerdict({ refusals, attempts, reference, final, recoveryMs }), traffic: TRAFFIC.in(run.outside) }
+  const verdict = recoveryVerdict({ refusals, attempts, reference, final, recoveryMs })
+  return { ...verdict, recovered, traffic: TRAFFIC.in(run.outside) }
 }
 
 async function checkRecurring(trial: RefusingTrial, refusals: readonly Attempt[]): Promise<RecoveryVerdict> {

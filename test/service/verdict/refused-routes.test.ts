@@ -2,16 +2,19 @@
 import { expect, it } from 'vitest'
 import { LOAD_BALANCER } from '../../../src/service/requests/load-balancer.ts'
 import { SENT_REQUESTS } from '../../../src/service/requests/sent-requests.ts'
-import { routesThatMayFail, whyNoneAccepted } from '../../../src/service/verdict/accounting/refused-steps.ts'
-import { type Delivery, type Model, outcomeOf, requestOf, verdictOf } from './model-service.ts'
+import { NO_OBJECTION, RECOVERY_VERDICT } from '../../../src/service/verdict/progress/recovery.ts'
+import { type Delivery, type Model, outcomeOf, requestOf } from './model-service.ts'
+import { wholeVerdict } from './whole-verdict.ts'
 
-it.each<[string, number, Partial<Model>, boolean]>([
-  ['an outage beside other input', 503, {}, true],
-  ['a rejected request', 400, {}, false],
-  ['no other input that is checked', 503, { feeds: [{ name: 'orders', checked: false }] }, false],
-  ['a route without results in the baseline', 503, { handle() {} }, false],
-  ['a service that need not recover', 503, { allowed: ['no-progress'] }, false],
-])('%s (%i)', async (_, status, changes, hasVerdict) => {
+const UNCHECKED = { feeds: [{ name: 'orders', checked: false }] }
+
+it.each<[string, number, string | undefined, Partial<Model>, string]>([
+  ['an outage beside other input', 503, 'POST /', {}, 'valid'],
+  ['no check of recovery, as with real processes', 503, undefined, {}, 'requests-failed'],
+  ['only another route has recovered', 503, 'PUT /', {}, 'requests-failed'],
+  ['a rejected request', 400, 'POST /', {}, 'requests-failed'],
+  ['no other input that is checked', 503, 'POST /', UNCHECKED, 'requests-failed'],
+])('%s (%i)', async (_, status, recovered, changes, expected) => {
   const model: Model = {
     handle: ({ id }, world) => world.put('plans', { id }),
     requests: [{ path: '/', body: id => ({ id }) }],
@@ -20,12 +23,12 @@ it.each<[string, number, Partial<Model>, boolean]>([
     step: n => n === 1 && requestOf(n, status),
     ...changes,
   }
-  const { baseline, compared } = await verdictOf(model, [0, [1, 'drop']])
   const outside = new Map()
   SENT_REQUESTS.of(outside).set(1, requestOf(1, status).request!)
   LOAD_BALANCER.of(outside).ports.set('model', new Set([8080]))
-  const mayAllFail = routesThatMayFail(compared.definition, compared.run, baseline)
-  expect(whyNoneAccepted(compared.definition, outside, mayAllFail) === undefined).toBe(hasVerdict)
+  if (recovered !== undefined) RECOVERY_VERDICT.set(outside, { ...NO_OBJECTION, recovered: [recovered] })
+  const { verdict, reasonCode } = await wholeVerdict({ model, deliveries: [0, [1, 'drop']] }, '', outside)
+  expect(reasonCode ?? verdict).toBe(expected)
 })
 
 it('compares a total with a run of those failed requests that have committed', async () => {

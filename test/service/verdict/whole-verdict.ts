@@ -27,9 +27,12 @@ export interface ModelTrial {
 }
 
 /** @param entry the file from which the attribution looks for the installed client library */
-export async function wholeVerdict({ model, deliveries, variant, aborted }: ModelTrial, entry = '') {
+export async function wholeVerdict(
+  { model, deliveries, variant, aborted }: ModelTrial,
+  entry = '',
+  outside: Outside = new Map(),
+) {
   const { definition, trial, runs } = runModel(model, deliveries)
-  const outside: Outside = new Map()
   const traffic = ServiceTraffic.of(
     outside,
     () => [],

@@ -7,6 +7,7 @@ import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { shortened } from '../../../base/shortened.ts'
 import type { ServiceBaseline } from '../../baseline/baseline.ts'
 import type { RunObservation } from '../../observation/observation.ts'
+import { RECOVERY_VERDICT } from '../progress/recovery.ts'
 
 const MAX_SHOWN = 300
 /** Faults may well hit all requests of a route that has fewer requests than this. */
@@ -36,16 +37,13 @@ export function whyStepsRefused(outside: ReadonlyOutside, hadFaults: boolean): s
 }
 
 /**
- * One outage may hit all requests of a route that works in the baseline. The trial then still checks its other input,
- * and the check of recovery demands that the route accepts requests again.
+ * One outage may hit all requests of a route. The trial then still checks its other input, but only a request that is
+ * accepted after the faults shows that the route is not broken. Real processes get no such request.
  */
-export function routesThatMayFail(
-  { allowed }: ResolvedService,
-  { steps }: RunObservation,
-  { usedBy }: ServiceBaseline,
-) {
+export function routesThatMayFail({ steps }: RunObservation, { usedBy }: ServiceBaseline, outside: ReadonlyOutside) {
+  const { recovered = [] } = RECOVERY_VERDICT.in(outside)
   const hasOtherInput = steps.some(({ isAcknowledged, checks }) => isAcknowledged && checks === 'all')
-  return hasOtherInput && !allowed.includes('no-progress') ? Object.keys(usedBy) : []
+  return hasOtherInput ? recovered.filter(route => route in usedBy) : []
 }
 
 /**

@@ -53,6 +53,8 @@ export interface RecoveryVerdict {
   readonly unknown?: UnknownReason
   readonly warnings: readonly Note[]
   readonly damage?: readonly Damage[]
+  /** The kinds of steps, such as routes, that the service has accepted when the trial was continued. */
+  readonly recovered?: readonly string[]
 }
 
 export const NO_OBJECTION: RecoveryVerdict = { findings: [], warnings: [] }
