@@ -1,15 +1,17 @@
 /** Names the parts of a campaign that a user's `check` or an arbitrary switches off, so that a pass can list them. */
 import type { ServiceFacts } from '../../config/conditions.ts'
 import { hasOnlyCalls } from '../definition/resolve-service.ts'
-import type { ResolvedService } from '../definition/resolved-service.ts'
-import { evaluate } from '../../../workloads/user/input/record-parts.ts'
+import type { FedTopicDefinition } from '../feeds/definition.ts'
+import { partOf, textOfKey } from '../feeds/fed-records.ts'
+import { loadedSamplesOf } from '../feeds/samples/sampled-input.ts'
+import { hasSingleRecords, type InputDefinition } from '../input/generate-entity.ts'
 import { hasDates, hasOldDates } from '../feeds/old-dates.ts'
 import { hasVariants } from '../feeds/variant-options.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { Template } from './template.ts'
 
 export function switchedOff(
-  definition: ResolvedService,
+  { definition, schemas }: InputDefinition,
   skipsRisks: boolean,
 ): ReturnType<NonNullable<ServiceFacts['switchedOff']>> {
   const { check, defaultCheck, feeds, variants, resolvedConditions } = definition
@@ -17,7 +19,10 @@ export function switchedOff(
   const templates = hasVariants(definition) && variants !== false ? Template.allOf(definition) : []
   const fixed = templates.filter(template => template.kinds.some(id => template.fieldsOf(id).size === 0))
   const keepsDates = !hasOldDates(definition) && !resolvedConditions.off.includes('recordAge')
-  const dated = keepsDates ? feeds.filter(feed => hasDates(evaluate(feed.value, FIRST_ID, 'k0'))) : []
+  const valueOf = (feed: FedTopicDefinition) =>
+    partOf(feed, 'value', FIRST_ID, textOfKey(schemas, feed.name, partOf(feed, 'key', FIRST_ID, 'k1')))
+  const withRecords = feeds.filter(feed => hasSingleRecords(definition, feed) || loadedSamplesOf(feed) !== undefined)
+  const dated = keepsDates ? withRecords.filter(feed => hasDates(valueOf(feed))) : []
   const lines = resolvedConditions.unstatedForVariants.join(', ')
   const isSkipped = skipsRisks && check !== undefined && templates.length > 0 && lines !== ''
   const whySkipped = `beside a \`check\` they give only risks. Leave out --no-risks, or add \`${lines}\``

@@ -54,3 +54,9 @@ it.each<[Partial<ServiceOptions>, boolean, readonly string[]]>([
 ])('names what a definition switches off (%#)', (more, skipsRisks, names) => {
   expect(mirror(more).facts!.switchedOff!(skipsRisks).map(({ name }) => name)).toEqual(names)
 })
+
+it('looks for dates in a value that depends on the key of its feed', () => {
+  const value = (id: number, key: string | null) => ({ id, shop: JSON.parse(key!).shop, at: EPOCH_MS })
+  const feeds = [{ name: 'products', key: (id: number) => ({ shop: id % 2 }), value }]
+  expect(mirror({ feeds, check: () => true }).facts!.switchedOff!(false)).toHaveLength(1)
+})
