@@ -5,6 +5,7 @@
 import { type ReadRecord, sendIdOf } from '../../../workloads/clients/records.ts'
 import { type InputOperation, isInputOperation, isModuleOperation } from '../../config/input.ts'
 import type { PlanOperation } from '../../config/workload.ts'
+import { brokenIn } from '../feeds/broken-records.ts'
 import type { SeededDefinition } from '../feeds/seeds.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { isTarget, sourceOf } from './input-steps.ts'
@@ -24,6 +25,7 @@ export const idsOrEntities = (text: string, own: readonly number[], isKnown: (en
 export class InputRecords implements RecordOffsets {
   readonly hasApi: boolean
   readonly hasOperations: boolean
+  readonly hasBroken: boolean
   /** Tells whether the injection points of a record trigger no fault. */
   readonly isSpared: (id: number) => boolean
   private readonly hasEntityNumbers: boolean
@@ -35,6 +37,7 @@ export class InputRecords implements RecordOffsets {
 
   constructor(definition: SeededDefinition, operations: readonly PlanOperation[]) {
     this.hasOperations = operations.some(isModuleOperation)
+    this.hasBroken = brokenIn(operations).size > 0
     this.hasApi = definition.api !== undefined || this.hasOperations
     this.hasEntityNumbers =
       definition.isSpared !== undefined || (definition.entities ?? []).some(one => sampleStepsOf(one).length > 0)

@@ -147,7 +147,8 @@ export class ProcessPoints {
     if (places.length === 0) return
     // The requests with which a process leaves its group are no part of its work.
     if (!stop.isSettled) POINT_SURVEY.in(outside)?.add({ ...message, name }, places, env.now())
-    if (!stop.isSettled && isWrite) noteWrite(SENT_WRITES.of(outside), name, message)
+    // Broken records are sent last, so the service may only read them after the fault phase.
+    if (isWrite && (!stop.isSettled || this.records.hasBroken)) noteWrite(SENT_WRITES.of(outside), name, message)
     if (!isOfStart(message) && (message.ids.length > 0 ? message.ids : this.current).every(this.records.isSpared))
       return
     const released = releasedName === undefined ? name : `${phase} ${releasedName}`

@@ -7,6 +7,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { createTrialRunner } from '../../../src/subjects/simulation/campaign-trial.ts'
+import { ProbeRuns } from '../../../src/subjects/simulation/probe-runs.ts'
 import { LONG } from '../../long.ts'
 import { reportOf } from '../../reports/planted-mistakes.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
@@ -51,6 +52,18 @@ it.each([
   expect(failure?.finding.anomaly).toBe('never-handled')
   expect(choice?.scenario?.at(-1)).toEqual({ fault: 'kill', point: `before Produce ${topic}` })
   expect((await reportOf(failure!.plan, faulty)).causes).toMatchObject([{ code: 'write-not-awaited' }])
+})
+
+it('finds a lost dead letter of a slow service, which reads the broken records after the faults', LONG, async () => {
+  const generate = { ...DEFAULT_GENERATE_OPTIONS, workload: 'retrier' }
+  const options = { generate, shrinkBudget: 0, verifyEvery: 0 }
+  const runs = new ProbeRuns('a', options, retrier('unawaited dead'), { checkOptions: options })
+  const choice = { scenario: [], conditions: { brokenRecords: 1, latency: 1_000 } }
+  const { result } = await runs.simulate({ choice, draw: 0 })
+  const point = 'before Produce dead'
+  expect(result.results.flatMap(({ sentWrites = [] }) => sentWrites)).toContainEqual({ point })
+  const { anomalies } = await runs.run({ choice: { ...choice, scenario: [{ fault: 'refuse', point }] }, draw: 0 })
+  expect(anomalies).toEqual(['never-handled'])
 })
 
 it('reports only a risk if the definition does not name the sink', LONG, async () => {
