@@ -123,9 +123,6 @@ function inVirtualTime({ restarts }: ServiceFacts, { points, faults, possible, b
     // Restarts are tested much more cheaply with the smaller backlog that is combined with `latency`.
     if ('backlog' in conditions && !('latency' in conditions))
       return { conditions, experiments: [[]], ifBatching: { backlog: BEYOND_BATCH_LIMITS } }
-    // A restart must meet the conditions that shape a batch. Combined probes bring faults to the others.
-    if (![...CHEAP, ...SLOW].some(name => name in conditions) && Object.keys(conditions).length > 0)
-      return { conditions, experiments: [[]] }
     // Only a deploy exposes a graceful shutdown that drops the rest of its batch.
     return { conditions, experiments: [...experiments, ...('fullBatches' in conditions ? first('deploy') : [])] }
   }
