@@ -174,6 +174,8 @@ export interface CheckResult {
   readonly writesBatches?: true
   /** Only of simulated services, in runs with aimed faults or broken records. */
   readonly sentWrites?: readonly SentWrite[]
+  /** Only of services: the verdict depends on the role of this sink, which the definition does not state. */
+  readonly sinkWithoutRole?: string
   /** With the verdict `unknown`: its reason does not depend on faults, so further trials would show nothing. */
   readonly isHopeless?: true
   /** With the verdict `unknown`: the service works in this trial, but a single instance does not finish its input. */

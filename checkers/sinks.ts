@@ -96,6 +96,4 @@ export interface SentWrite {
   readonly point: string
   /** Its sink, if the definition does not name that. */
   readonly unnamedSink?: string
-  /** Its sink, if the verdict depends on a role that the definition does not state. */
-  readonly sinkWithoutRole?: string
 }

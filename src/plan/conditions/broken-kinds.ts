@@ -4,6 +4,7 @@ import { type BrokenKind, valueOfKind } from '../../config/feeding.ts'
 import { isSingleSend } from '../../config/input.ts'
 import type { Risk } from './condition-results.ts'
 import type { ProbeRun, ProbeVerdict } from './risk-search.ts'
+import { conditionLines } from './unstated.ts'
 
 export type FoundRisk = ProbeRun & Pick<Risk, 'anomaly' | 'require' | 'brokenKinds'>
 
@@ -25,13 +26,14 @@ export async function byBrokenKinds(
   for (const kind of new Set(sends.flatMap(input.brokenKinds))) {
     const run = { choice: { ...choice, conditions: { ...choice.conditions, brokenRecords: valueOfKind(kind) } }, draw }
     const [anomaly] = (await execute(run)).anomalies
-    if (anomaly !== undefined) failed.set(kind, { ...run, anomaly })
+    if (anomaly !== undefined) failed.set(kind, { ...risk, ...run, anomaly })
   }
   if (failed.size === 0) return [risk]
   const legal = hasLegalTombstones(input) ? failed.get('tombstone') : undefined
   const others = [...failed.keys()].filter(kind => failed.get(kind) !== legal)
+  const forTombstones = risk.require?.replace(conditionLines({ brokenRecords: 1 })[0]!, STATED_TOMBSTONES)
   return [
-    ...(legal ? [{ ...legal, brokenKinds: ['tombstone'] as const, require: STATED_TOMBSTONES }] : []),
+    ...(legal ? [{ ...legal, brokenKinds: ['tombstone'] as const, require: forTombstones ?? STATED_TOMBSTONES }] : []),
     ...(others.length > 0 ? [{ ...failed.get(others[0]!)!, brokenKinds: others }] : []),
   ]
 }

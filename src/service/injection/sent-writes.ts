@@ -21,14 +21,12 @@ export function sentWrites(
   definition: ResolvedService,
   outside: ReadonlyOutside,
   hide: HideSecrets,
-  withoutRole: readonly string[] = [],
 ): Pick<CheckResult, 'sentWrites'> {
   const sinks = new Sinks(definition)
   const topics = [...definition.feeds, ...definition.writes].map(({ name }) => sinkName('topic', name))
   const all = [...SENT_WRITES.in(outside)].map(([point, sink]) => ({
     point: withoutSecrets(point, hide),
     ...(sinks.of(sink).entry === undefined && !topics.includes(sink) && { unnamedSink: hostOf(sink) }),
-    ...(withoutRole.includes(sink) && { sinkWithoutRole: sink }),
   }))
   return all.length === 0 ? {} : { sentWrites: all }
 }

@@ -64,7 +64,8 @@ import { LOST_DEAD_LETTERS } from './ids/lost-dead-letters.ts'
  */
 export function serviceVerdict(...given: Parameters<typeof checkService>): CheckResult {
   const [definition, , , outside] = given
-  const result = { ...checkService(...given), ...metConditions(outside) }
+  const [sinkWithoutRole] = COMPARISON.in(outside)?.baseline.topicsWithoutRole ?? []
+  const result = { ...checkService(...given), ...metConditions(outside), ...(sinkWithoutRole && { sinkWithoutRole }) }
   const { unsupported } = SERVICE_ACTIVITY.in(outside)
   const isRejected = hasNoVerdictOnLarge(definition, result, outside)
   const why =

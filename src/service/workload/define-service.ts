@@ -249,7 +249,7 @@ function checksFor(
         : {
             ...serviceVerdict(definition, history, context, outside, { entries }),
             ...references.codeCounts(outside, folder),
-            ...sentWrites(definition, outside, hide, COMPARISON.in(outside)?.baseline.topicsWithoutRole),
+            ...sentWrites(definition, outside, hide),
           },
   }
 }

@@ -8,8 +8,7 @@ import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 
 export function unexplainedIn(result: TrialResult) {
   if (result.verdict !== 'unknown' || whyUnknown(result)?.reasonCode !== 'sink-role-needed') return undefined
-  const { sentWrites = [], sideEffects } = result.results.find(one => one.sentWrites) ?? {}
-  const sink = sentWrites.find(one => one.sinkWithoutRole)?.sinkWithoutRole
+  const { sinkWithoutRole: sink, sideEffects } = result.results.find(one => one.sinkWithoutRole) ?? {}
   if (sink === undefined) return undefined
   const line = `sinks: { '${sink}': { role: 'bookkeeping' } } (or 'dead-letter', if a record there is safe)`
   const unexplained = sideEffects?.steps?.unexcused ?? 0

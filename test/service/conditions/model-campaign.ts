@@ -3,6 +3,7 @@
  * model with its real verdict takes the place of each simulation.
  */
 import { vi } from 'vitest'
+import { without } from '../../../src/base/without.ts'
 import { DEFAULT_GENERATE_OPTIONS, type TrialChoice } from '../../../src/plan/generate-options.ts'
 import { pointOfName } from '../../../src/plan/sweep/scenario.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
@@ -50,18 +51,18 @@ function withoutBaselines(defined: Workload): Workload {
 
 async function resultOf(model: Model, fault: string): Promise<TrialResult> {
   const deliveries = [0, [1, fault], 2] as const
-  const [checked, { compared, baseline }] = [
-    await wholeVerdict({ model, deliveries }),
-    await verdictOf(model, deliveries),
-  ]
+  const [checked, { compared }] = [await wholeVerdict({ model, deliveries }), await verdictOf(model, deliveries)]
   const topics = compared.run.writes.map(({ sink }) => sink).filter(sink => sink.startsWith('topic'))
   const outside = SENT_WRITES.given(new Map(topics.map(sink => [sink.replace('topic', 'before Produce'), sink])))
-  const results = [
-    { ...checked, ...sentWrites(compared.definition, outside, name => name, baseline.topicsWithoutRole) },
-  ]
+  const results = [{ ...checked, ...sentWrites(compared.definition, outside, name => name) }]
   const digests = { events: '0'.repeat(16), history: '0'.repeat(16), eventCount: 0 }
   return { ...checked, results, digests, history: [], faults: [], marks: {}, virtualUs: 0 } as unknown as TrialResult
 }
+
+const withoutWrites = (result: TrialResult): TrialResult => ({
+  ...result,
+  results: result.results.map(one => without(one, ['sentWrites'])),
+})
 
 export async function modelCampaign({ outcome, alerts, definition }: ModelCampaign, baseSeed = 'a') {
   const sinks = { 'topic dlq': { role: 'dead-letter' }, ...definition?.sinks } as const
@@ -79,7 +80,8 @@ export async function modelCampaign({ outcome, alerts, definition }: ModelCampai
     const { check } = inVariant(workload, choice.variant).serviceDefinition as ServiceOptions
     const key = `${fault} ${check === undefined}`
     if (!results.has(key)) results.set(key, resultOf({ handle, sinks, strict: true, ...(check && { check }) }, fault))
-    return results.get(key)!
+    // As in the simulation, a run without faults does not follow its injection points.
+    return choice.scenario?.length ? results.get(key)! : results.get(key)!.then(withoutWrites)
   }
   const generate = { ...DEFAULT_GENERATE_OPTIONS, workload: 'model' }
   const plan = { ...generatePlan('a', generate, workload), faults: [] }

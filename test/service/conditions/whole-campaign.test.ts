@@ -37,6 +37,21 @@ it('reports a risk if only the role of a topic could explain the records on an e
   expect(conditions!.risks[0]).toMatchObject({ unexplained: 1, require: expect.stringContaining("'topic alerts'") })
 })
 
+it.each(['idleTime', 'brokenRecords'] as const)('also reports that risk under %s without faults', LONG, async name => {
+  const { conditions } = await modelCampaign({
+    outcome: run => run.scenario?.length === 0 && name in (run.conditions ?? {}) && 'lost',
+    alerts: true,
+  })
+  expect(conditions!.risks[0]).toMatchObject({ unexplained: 1, require: expect.stringContaining("'topic alerts'") })
+})
+
+it.each(['repeatedEvents', 'brokenRecords'] as const)('finds a loss that needs %s and a kill', LONG, async name => {
+  const { conditions } = await modelCampaign({
+    outcome: run => has(run, 'kill') && name in (run.conditions ?? {}) && 'lost',
+  })
+  expect(conditions!.risks.map(risk => Object.keys(risk.conditions))).toEqual([[name]])
+})
+
 it.each([
   ['variant', {}, 'failure'],
   ['variant', { check }, 'risk'],
