@@ -131,7 +131,9 @@ describe('shards', LONG, () => {
     await Promise.all([shard(1), shard(2)])
     expect(await trial(cwd, 'merge', '1.jsonl', '2.jsonl')).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(/^result .*\nPASS +fine +2 +\d+ .*\nfaults .*\n2 trials: 2 valid\n$/),
+      stdout: expect.stringMatching(
+        /^result .*\nPASS +fine +2 +\d+ .*\nfaults .*\nPASS fine\n.* beat: 2 ok, .*\n2 trials: 2 valid\n$/,
+      ),
     })
     // What PowerShell's `>` makes of a file.
     writeFileSync(join(cwd, '2-utf16.jsonl'), `\ufeff${readFileSync(join(cwd, '2.jsonl'), 'utf8')}`, 'utf16le')

@@ -53,6 +53,8 @@ describe.skipIf(process.platform !== 'linux')('an isolated process', LONG, () =>
     const outcome = await run(`http.createServer((_, response) => response.end()).listen(8080)
       for (const url of ${JSON.stringify(urls)}) await get(url)
       await get('http://localhost:8080')
+      // kafkajs sets a negative timeout, of which newer versions of Node warn.
+      process.removeAllListeners('warning')
       const admin = new (require('kafkajs').Kafka)({ brokers: ['bus.test:7777'] }).admin()
       console.log((await admin.listTopics()).includes('orders'))`)
     expect(outcome).toEqual({ lines: ['201', '201', '201', '200', 'true'], urls, refused: [] })
