@@ -57,6 +57,12 @@ describe('a probe', () => {
     expect(search.risks.map(({ choice }) => choice.conditions)).toEqual(expected)
   })
 
+  it('keeps the risk of a sink without a role if its control run shows it too', async () => {
+    const search = new RiskSearch(listOf(), async () => ({ anomalies: ['never-handled'], unstated: ['sinks'] }))
+    await search.probe({ conditions: { rewind: 1 }, experiments: [KILL] })
+    expect(search.risks).toEqual([{ choice: { scenario: KILL }, draw: 0, anomaly: 'never-handled', require: 'sinks' }])
+  })
+
   it('has a failure if the violation persists at the bound', async () => {
     expect(await searched({ latency: 1_000 }, one => one.latency > 120, { latency: 130 })).toMatchObject({
       risks: [],

@@ -183,7 +183,12 @@ export class RiskSearch {
     ]
     for (const [draw, scenario] of controls) {
       if (own().length === 0) break
-      for (const anomaly of (await this.run(this.control, draw, scenario)).anomalies) this.unrelated.add(anomaly)
+      const { anomalies: ofControl, unstated = [] } = await this.run(this.control, draw, scenario)
+      const shared = own().find(anomaly => ofControl.includes(anomaly))
+      // A control run that needs the role of a sink is no failure, so nothing else would report it.
+      if (shared !== undefined && unstated.length > 0)
+        this.addRisk({ ...this.choiceOf(this.control), scenario }, shared, unstated, draw)
+      for (const anomaly of ofControl) this.unrelated.add(anomaly)
     }
     return own()
   }
@@ -211,11 +216,11 @@ export class RiskSearch {
     return needed
   }
 
-  private addRisk(choice: TrialChoice, anomaly: string, unstated: readonly string[] = []): void {
+  private addRisk(choice: TrialChoice, anomaly: string, unstated: readonly string[] = [], draw = 0): void {
     const { variant, conditions = {} } = choice
     const others = [...unstatedOf(this.list.stated, { variant }), ...unstated]
     const lines = [...unstatedOf(this.list.stated, { conditions }), ...others]
-    this.risks.push({ choice, draw: 0, anomaly, ...(others.length > 0 && { require: lines.join(' and ') }) })
+    this.risks.push({ choice, draw, anomaly, ...(others.length > 0 && { require: lines.join(' and ') }) })
     this.list.add({ kind: 'conditions', choice, unstated, result: 'invalid' })
   }
 

@@ -27,6 +27,12 @@ import { originOf } from '../../replay/seed-origin.ts'
 import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 
 const DID_NOT_END = coded('trial-error', 'a run did not end, or exhausted its thread')
+const AFTER_HANG: RunEntry = {
+  kind: 'combination',
+  choice: {},
+  name: 'further probes and error paths',
+  result: 'not-run',
+}
 
 export async function runScheduled(
   job: CampaignJob,
@@ -128,7 +134,7 @@ class ProbingTrial {
     const { list, workload } = this.trial
     const search = new RiskSearch(list, this.execute)
     const remaining = { kind: 'combination', choice: {}, name: 'further probes', result: 'not-run' } as const
-    this.prepareForHang(remaining)
+    this.prepareForHang()
     await new ProbeSchedule(this.trial)
       .run(search)
       .catch((error: unknown) => list.add({ ...remaining, ...reasonOfError(error) }))
@@ -150,9 +156,9 @@ class ProbingTrial {
   }
 
   /** A thread that hangs cannot report, so the campaign is told beforehand what the trial then ends with. */
-  private prepareForHang(next: RunEntry): void {
+  private prepareForHang(...next: RunEntry[]): void {
     const { list } = this.trial
-    const entries = [...list.entries, list.entryOf({ ...next, ...DID_NOT_END })]
+    const entries = [...list.entries, ...[...next, AFTER_HANG].map(one => list.entryOf({ ...one, ...DID_NOT_END }))]
     this.running.host.onProbe?.(withList(this.withVerdict(this.summary, entries), this.trial, {}, entries))
   }
 

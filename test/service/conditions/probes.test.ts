@@ -13,6 +13,7 @@ import { LONG } from '../../long.ts'
 import { stockroom } from '../variants/stockroom.ts'
 import { RunList } from '../../../src/plan/conditions/run-list.ts'
 import { ProbeSchedule } from '../../../src/subjects/simulation/probe-schedule.ts'
+import type { TrialSummary } from '../../../src/subjects/trial-summary.ts'
 
 const OPTIONS = { generate: DEFAULT_GENERATE_OPTIONS, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
 const ALL_OFF = Object.fromEntries(CATALOGUE.map(({ name }) => [name, false]))
@@ -95,14 +96,15 @@ it('stays unknown if only the trial at the bound has tested anything', LONG, asy
 })
 
 it('fails a valid trial whose probe finds a violation within the bounds', LONG, async () => {
-  const verdicts: string[] = []
+  const ifHanging: TrialSummary[] = []
   const run = await createTrialRunner(OPTIONS, [bounded], {
     onFailure: async () => false,
     onExecution() {},
-    onProbe: ({ verdict }) => verdicts.push(verdict),
+    onProbe: summary => ifHanging.push(summary),
   })
   const { firstTierEnd } = (await sweepTurnOf(jobAt(0), OPTIONS, bounded, {}))!
   const { verdict, failure, conditions } = await run(jobAt(RANDOM_EVERY * Math.ceil(firstTierEnd / RANDOM_EVERY)))
-  expect([verdicts[0], verdict]).toEqual(['valid', 'invalid'])
+  for (const one of ifHanging) expect(one.conditions?.gaps?.map(({ result }) => result)).toContain('not-run')
+  expect([ifHanging[0]?.verdict, verdict]).toEqual(['valid', 'invalid'])
   expect([failure?.plan.conditions, conditions?.risks]).toEqual([{ backlog: 40 }, []])
 })
