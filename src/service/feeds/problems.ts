@@ -27,7 +27,7 @@ import {
   NESTED_ARBITRARY,
   samplePart,
 } from '../../../workloads/user/input/record-parts.ts'
-import { toJson } from '../../../workloads/user/input/stored-data.ts'
+import { refuseLostContent, toJson } from '../../../workloads/user/input/stored-data.ts'
 import { isArbitrary } from '../../base/shrinkable.ts'
 import { followsIds, usesDefaultCheck, checksState } from '../definition/resolve-service.ts'
 import { hasSingleRecords, type InputDefinition } from '../input/generate-entity.ts'
@@ -128,6 +128,8 @@ export function checkRecords(
     checkedCall(feed, field, refuse, make => samplePart(make, id, key))
   const encoded = (part: Part, data: unknown): Uint8Array | null => {
     try {
+      // The encoder of a schema may understand values that JSON does not.
+      if (feed[part === 'key' ? 'keySchema' : 'schema'] === undefined) refuseLostContent({ [part]: data })
       return encodePart(schemas, name, part, data as RecordData)
     } catch (error) {
       if (error instanceof TrialError) throw error

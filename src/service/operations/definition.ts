@@ -74,6 +74,8 @@ export function checkOperationOptions(definition: ServiceDefinition, refuse: Ref
     )
   if (hasOnlyOperations(definition) && definition.records !== undefined)
     refuse('has `records`, but no feeds', 'the number of generated operations is set with `operations`')
+  if (hasOnlyOperations(definition) && Object.keys(definition.limits ?? {}).length > 0)
+    refuse('has `limits`, which are not measured for generated operations', 'remove them, or add `feeds`')
   checkOperations(definition, refuse)
   const [unused] = checkCheckers(checkers, [...feeds, ...writes], refuse)
   if (unused !== undefined) refuse(`has an option without an effect: ${unused}`, 'remove it')

@@ -90,5 +90,11 @@ it.each([
   { scales: true },
   { records: [1, 2] },
   { sinks: {} },
+  { limits: { crashes: 0 } },
   inMode('no-function'),
 ])('refuses a wrong definition (%#)', more => expect(run(more as never)).rejects.toMatchObject({ code: 'config' }))
+
+it('refuses a feed function whose Set would be sent as {}', () => {
+  const feeds = [{ name: 'orders', partitions: 1, value: (id: number) => ({ id, tags: new Set(['a']) }) }]
+  expect(() => defineService({ name: 'tags', entry: '../programs/operations.mjs', feeds })).toThrow('`value.tags`')
+})
