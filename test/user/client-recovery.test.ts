@@ -9,6 +9,7 @@ import { runTrial } from '../../src/trial/run-plan.ts'
 import { whyUnknown } from '../../src/trial/trial-result.ts'
 import { notesOf } from '../../src/trial/users/notes.ts'
 import { LONG } from '../long.ts'
+import { checkPlan } from '../../src/trial/check-plan.ts'
 
 type Behaviour = (context: ScriptContext) => Promise<void>
 
@@ -28,8 +29,15 @@ async function run(afterCrash: Behaviour, more: Partial<GeneratorDefinition> = {
     ...more,
   })
   const options = { ...DEFAULT_GENERATE_OPTIONS, families: ['crash'] as const, chaosMs: 500, brokers: 1 }
-  const result = await runTrial(change(generatePlan('a', options, workload)), workload)
-  return { ...result, warnings: notesOf(result.results).map(({ kind }) => kind), code: whyUnknown(result)?.reasonCode }
+  const plan = change(generatePlan('a', options, workload))
+  const result = await runTrial(plan, workload)
+  return {
+    ...result,
+    plan,
+    workload,
+    warnings: notesOf(result.results).map(({ kind }) => kind),
+    code: whyUnknown(result)?.reasonCode,
+  }
 }
 
 const closed = () => Promise.reject(new Error('closed'))
@@ -51,6 +59,13 @@ it('reports clients that get only errors, and writes no value twice meanwhile', 
   const values = history.filter(({ f, type }) => f === 'add' && type === 'invoke').map(({ value }) => value)
   expect(values.length).toBeGreaterThan(6)
   expect(new Set(values).size).toBe(values.length)
+})
+
+it('shrinks the operations of clients that do not recover', LONG, async () => {
+  const { plan, workload } = await run(closed)
+  const { failure } = await checkPlan(plan, workload, { shrinkBudget: 15 })
+  expect(failure?.finding.anomaly).toBe('no-progress')
+  expect(failure!.plan.operations.length).toBeLessThan(plan.operations.length)
 })
 
 it('reports one client that waits for ever', LONG, async () => {

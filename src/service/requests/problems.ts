@@ -8,7 +8,7 @@ import { isCount, type Refuse } from '../../../workloads/user/scripts/definition
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import type { ServiceDefinition } from '../definition/definition.ts'
 import { isText, textOfBytes } from '../feeds/encoded-ids.ts'
-import { toJson } from '../../../workloads/user/input/stored-data.ts'
+import { refuseLostContent, toJson } from '../../../workloads/user/input/stored-data.ts'
 import { FIRST_ID, idsIn } from '../side-effects.ts'
 import { ADD_DATABASE, takesSeeds } from '../definition/stores.ts'
 import { checkFields } from '../definition/unknown-fields.ts'
@@ -99,6 +99,7 @@ function checkPart(request: RequestDefinition, part: keyof typeof PARTS, place: 
   const attempt = (): readonly [unknown, string] => {
     try {
       const result = (part === 'body' ? samplePart : evaluate)(given, FIRST_ID, null)
+      if (part === 'body' && !containsArbitrary(result)) refuseLostContent({ body: result })
       return [result, containsArbitrary(result) ? '' : toJson(result, bytes => Buffer.from(bytes).toString('hex'))]
     } catch (error) {
       const at = thrownAt(error)

@@ -134,7 +134,7 @@ function checkService(
     ...LOST_DEAD_LETTERS.in(outside),
   ]
   // The user's check is skipped for an unfinished run, because a result that it misses may still have come.
-  const ofUser = verdict.isAllSkipped || unfinished !== undefined ? [] : userVerdict(outside).findings
+  const ofUser = (verdict.isAllSkipped && !definition.generator) || unfinished ? [] : userVerdict(outside).findings
   const findings = [...builtIn, ...ofUser]
   const options: CheckFindingsOptions = {
     name,

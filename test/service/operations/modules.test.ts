@@ -11,6 +11,8 @@ import { firstBad } from '../../../src/trial/trial-result.ts'
 import { notesOf } from '../../../src/trial/users/notes.ts'
 import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 import { LONG } from '../../long.ts'
+import { generatePlan } from '../../../src/plan/generate-plan.ts'
+import { isInstance, withOneInstance } from '../../../src/plan/service/one-instance.ts'
 
 async function run(more: Partial<ServiceOptions>, faults: Plan['faults'] | string = []) {
   const workload = defineService({
@@ -81,7 +83,48 @@ it('keeps the default check of feeds, except for the state that operations write
   expect(firstBad(await run(writingTo('copies'), 'kill before OffsetCommit'))?.anomaly).toBe('handled-twice')
 })
 
+it('reports a failed check even if the service may skip all of its feed', LONG, async () => {
+  const workload = defineService({
+    name: 'skipping',
+    entry: '../programs/operations-and-feed.mjs',
+    generator: fc.constant({ f: 'generate' }),
+    env: { TARGET: 'tickets', NEW_GROUPS: 'true' },
+    feeds: [{ name: 'orders', partitions: 1 }],
+    writes: ['copies', 'tickets'].map(name => ({ name, partitions: 1 })),
+    instances: 1,
+    allowed: ['skipped-by-new-group'],
+    check: () => false,
+  })
+  // All records arrive while the instance is down.
+  const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, families: [], chaosMs: 20_000 }, workload)
+  const operations = plan.operations.map(one => (one.f === 'send' ? { ...one, at: 13_000_000 } : one))
+  const host = operations.find(isInstance)!.client
+  const action = { kind: 'crash', machine: false, target: { host }, durationUs: 4_000_000 } as const
+  const result = await runTrial(
+    { ...plan, operations, faults: [{ id: 0, when: { at: 12_000_000 }, action }] },
+    workload,
+  )
+  expect(new Set(result.findings.map(({ anomaly }) => anomaly))).toEqual(
+    new Set(['check-failed', 'skipped-by-new-group']),
+  )
+})
+
 it.each([
+  ['read', 2],
+  ['write', 1],
+])('if the first instance writes and the second does %s, an experiment at startup keeps %i', (other, instances) => {
+  const workload = defineService({
+    name: 'roles',
+    entry: '../programs/operations.mjs',
+    generator: (_, { index }) => fc.constant({ f: index === 0 ? 'write' : other }),
+    check: () => true,
+  })
+  const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, families: [] }, workload)
+  expect(withOneInstance(plan).operations.filter(isInstance)).toHaveLength(instances)
+})
+
+it.each([
+  { requests: [{ method: 'POST', path: '/tags', body: (id: number) => ({ id, tags: new Set(['a']) }) }] },
   { checkers: undefined },
   { checkers: ['linearisable'] },
   { generator: undefined },

@@ -1,11 +1,13 @@
 /** Copies orders to a topic, and performs operations that write to the topic `TARGET`. */
 import { Kafka, logLevel } from 'kafkajs'
 
-export default async function open({ brokers }) {
+export default async function open({ brokers, incarnation }) {
+  const { NEW_GROUPS } = process.env
   const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING })
-  const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId: 'copier' })]
+  const groupId = NEW_GROUPS ? `copier-${incarnation}` : 'copier'
+  const [producer, consumer] = [kafka.producer(), kafka.consumer({ groupId })]
   await producer.connect()
-  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await consumer.subscribe({ topic: 'orders', fromBeginning: !NEW_GROUPS })
   await consumer.run({
     eachMessage: ({ message: { value } }) => producer.send({ topic: 'copies', messages: [{ value }] }),
   })
