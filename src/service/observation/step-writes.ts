@@ -4,8 +4,10 @@
  *
  * For example, a service ignores the equal records 3 and 7, and its heartbeat updates a table during record 7. That
  * write is not the work of record 7: record 3 has none, and the table is also written while no step is in progress.
+ * Times alone do not prove this, so the verdict confirms it with a run without those records (control-runs.ts).
  */
 import { groupBy } from '../../base/group-by.ts'
+import type { Micros } from '../../base/time.ts'
 import type { SinkWrite } from '../operation-log.ts'
 import type { SideEffect } from '../side-effects.ts'
 import { entityStepsIn, numbersOf } from './entity-effects.ts'
@@ -40,15 +42,20 @@ function workingTimes({ steps, intervals }: Pick<RunObservation, 'steps' | 'inte
   })
 }
 
+/** Groups the writes without an id by the step during which they happened, whether or not it has made them. */
+export const unnamedWritesDuring = (run: Pick<RunObservation, 'steps' | 'intervals'>, writes: readonly SinkWrite[]) =>
+  byStep(workingTimes(run), writesWithoutId(run, writes))
+
+export const isInProgress = ({ deliveries: [from = 0], committedAt = Infinity }: ObservedStep, time: Micros): boolean =>
+  from <= time && time <= committedAt
+
 /** @param writes those of the run that matter to the caller, in the order of their times */
 export function stepWrites(run: Pick<RunObservation, 'steps' | 'intervals'>, writes: readonly SinkWrite[]): StepWrites {
   const unnamed = writesWithoutId(run, writes)
-  const [named, during] = [writesById(writes), new Map(byStep(workingTimes(run), unnamed))]
+  const [named, during] = [writesById(writes), new Map(unnamedWritesDuring(run, writes))]
   const of: StepWrites['of'] = ({ id }) => [...(named.get(id) ?? []), ...(during.get(id) ?? [])]
   const inProgress = new Set(
-    run.steps.flatMap(({ id, deliveries: [from = 0], committedAt = Infinity }) =>
-      (during.get(id) ?? []).filter(({ time }) => from <= time && time <= committedAt),
-    ),
+    run.steps.flatMap(step => (during.get(step.id) ?? []).filter(({ time }) => isInProgress(step, time))),
   )
   // A service may create a row when it starts, which does not show a timer.
   const afterStart = unnamed.filter(({ time }) => time > (run.intervals[0]?.from ?? 0))

@@ -18,6 +18,8 @@ export interface IdExceptions {
   readonly withoutId?: readonly number[]
   /** Steps that have no side effect, and have none in a reference run either. */
   readonly ignored?: ByStep<'filtered' | 'overtaking' | EntityException>
+  /** Steps of `withoutId` and `ignored` for which a run without them could not show whether they have an effect. */
+  readonly unconfirmed?: readonly number[]
   /** For each step with the exception `overtaking`, the earlier step that it has overtaken. */
   readonly overtaken?: ByStep<number>
   /** The required sinks that a step reaches if the trial waits longer. An empty list stands for all of them. */
@@ -43,6 +45,8 @@ export interface StateResult {
    */
   readonly begun?: readonly number[]
   readonly copies?: readonly UnnamedCopies[]
+  /** The at-least-once topics in which `amount` records cannot be told from copies of other records. */
+  readonly indistinguishable?: readonly { readonly sink: string; readonly amount: number }[]
   readonly shiftedTimes?: readonly ShiftedTime[]
   readonly mismatches?: readonly Mismatch[]
   /** `never-handled` in `allowed` has accepted a difference, for which no harmless explanation was then sought. */

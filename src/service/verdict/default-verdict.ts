@@ -107,7 +107,7 @@ export function defaultVerdict(
       ...(whole && { state: whole.coverage.map(one => ({ ...one, sink: withoutCredentials(one.sink) })) }),
     },
     warnings: isDefault
-      ? [...sinkWarnings(checked, state), ...late.warnings, ...shortfallWarnings(shortfalls, sinks)]
+      ? [...sinkWarnings(checked, comparison), ...late.warnings, ...shortfallWarnings(shortfalls, sinks)]
       : ownCheckWarnings(checked),
   }
 }

@@ -12,7 +12,8 @@ const SINGLE_RECORD = 9
 /** Returns `valid`, `invalid`, or the code of the reason for an unknown verdict. */
 async function verdictOn(service: Service, run: Run, changes = {}) {
   const { model, deliveries } = planTrial(service, run)
-  const { findings, unchecked, incomplete } = await verdictOf({ ...model, ...changes }, deliveries)
+  const { findings, unchecked, incomplete, exceptions } = await verdictOf({ ...model, ...changes }, deliveries)
+  expect(exceptions.unconfirmed).toBeUndefined()
   return unchecked?.reasonCode ?? (findings.length > 0 ? 'invalid' : (incomplete?.reasonCode ?? 'valid'))
 }
 

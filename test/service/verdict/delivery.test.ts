@@ -78,6 +78,30 @@ it('finds a loss behind the copies of a record that differs only in its generate
   }
   expect(await outcomeOf(atLeastOnce(handle), [...REPEATED, 2, 6])).toBe('valid')
   expect(await outcomeOf(atLeastOnce(handle), [...REPEATED, 2, [6, 'no send']])).toBe('never-handled')
+  expect(await outcomeOf(atLeastOnce(handle), [0, 1, 2, 2, [3, 'no send']])).toBe('never-handled')
+  expect((await verdictOf(atLeastOnce(handle), REPEATED)).warnings).toEqual([])
+})
+
+const UNCHECKED_LOSS = { outcome: 'valid', warnings: [{ kind: 'sink', sink: 'topic out' }] }
+
+it.each([1, 2])('warns that %i copies may hide a loss among equal records', async copies => {
+  const handle: Handler = ({ id, fault }, world) => {
+    world.claim('inbox', id)
+    if (fault !== 'no send') world.send('out', { cents: 1 })
+  }
+  expect(await verdictOf(atLeastOnce(handle), [...SIX, ...upTo(copies), [6, 'no send']])).toMatchObject(UNCHECKED_LOSS)
+})
+
+it.each([
+  ['the id of a batch', 'batch', Infinity],
+  ['a small random number', 'same number', 10_000],
+])('does not take %s for the id of an event', async (_, shared, range) => {
+  const handle: Handler = ({ id, fault }, world) => {
+    world.claim('inbox', id)
+    if (fault !== shared || world.memory.length === 0) world.memory[0] = world.random() % range
+    world.send('out', { tag: world.memory[0] })
+  }
+  expect(await verdictOf(atLeastOnce(handle), [...SIX, [6, shared]])).toMatchObject(UNCHECKED_LOSS)
 })
 
 it('accepts copies beside two events that happen to have the same time', async () => {

@@ -82,3 +82,70 @@ it.each([
   const run = { steps: [step], intervals: [{ id: step.id, from: 0, until: 10 }] }
   expect(stepWrites(run, [{ ...writes[0]!, time: 25 }]).of(step)).toHaveLength(count)
 })
+
+describe("a filtered type of record that is counted in a timer's table", () => {
+  const counts = (isCounted: (n: number, world: World) => boolean): Model => ({
+    ...filtered((record, world) => {
+      ignoresViews(record, world)
+      if (isView(record.n) && isCounted(record.n, world)) world.add('totals', 'views', 1)
+    }),
+    end: world => world.put('totals', { key: 'beat' }),
+  })
+
+  it.each([
+    ['its id', counts(n => n !== 8)],
+    ['the number of earlier records', counts((n, world) => world.memory.push(n) !== 3)],
+  ])('is lost if one is dropped because of %s', async (_, model) => {
+    const { findings } = await verdictOf(model, TWELVE)
+    expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: idOf(8) } }])
+  })
+
+  it('gets a warning if the table cannot be compared', async () => {
+    const end = (world: World) => upTo(1 + (world.random() % 50)).forEach(key => world.put('totals', { key }))
+    const verdict = await verdictOf({ ...counts(n => n !== 8), end }, TWELVE)
+    expect(verdict).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 4 }] })
+  })
+
+  it('is not lost if the timer writes the count', async () => {
+    const flush = (world: World) => world.put('totals', { key: 'seen', total: world.memory.length })
+    const model = filtered((record, world) => {
+      ignoresViews(record, world)
+      if (world.memory.push(record.n) % 5 === 1) flush(world)
+    })
+    expect(await outcomeOf({ ...model, end: flush }, TWELVE)).toBe('valid')
+  })
+})
+
+describe('a second feed beside a relay that sends no ids', () => {
+  const relay = (world: World): void => world.memory.splice(0).forEach(n => world.send('out', { n }))
+  const withRefunds = (refund: Handler, period = 5): Model => ({
+    strict: true,
+    feeds: [{ name: 'orders' }, { name: 'refunds' }],
+    handle(record, world) {
+      if (record.n % 2 === 1) return refund(record, world)
+      world.put('plans', { key: record.id })
+      world.memory.push(record.n)
+    },
+    timer: (world, count) => void ((count + 1) % period === 0 && relay(world)),
+    end: relay,
+    onIdle() {},
+  })
+
+  it.each([2, 5, 100])('is lost if it is ignored, and the relay runs every %i steps', async period => {
+    const model = withRefunds(() => {}, period)
+    expect(await outcomeOf(model, TWELVE)).toBe('never-handled')
+  })
+
+  it.each<[string, Handler, boolean]>([
+    ['the relay sends its results', ({ n }, world) => void world.memory.push(n), true],
+    ['its handler writes a total', (_, world) => world.add('totals', 'refunds', 1), false],
+  ])('is valid if %s', async (_, refund, needsControl) => {
+    const { outcome, warnings, paces } = await verdictOf(withRefunds(refund), TWELVE)
+    expect([outcome, warnings, paces.includes('patient')]).toEqual(['valid', [], needsControl])
+  })
+
+  it('gets a warning if it changes only a value that is not compared', async () => {
+    const model = { ...withRefunds(({ n }, world) => void (n > 5 && beat(world))), start: beat }
+    expect(await verdictOf(model, TWELVE)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 6 }] })
+  })
+})

@@ -7,7 +7,7 @@ import { groupBy } from '../../../base/group-by.ts'
 import { sinkName } from '../../../base/sink-name.ts'
 import { hostOf, isOwnTopic } from '../../definition/sinks.ts'
 import type { Absence } from './absences.ts'
-import type { StateResult } from '../comparison.ts'
+import type { ServiceComparison, StateResult } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 import { acceptingLine, differenceText } from '../state/state-findings.ts'
 import { count } from '../../../base/words.ts'
@@ -78,10 +78,34 @@ export function ownCheckWarnings({ definition, run, steps }: CheckedRun): readon
   return [{ kind: 'sink', amount: lost.length, text }]
 }
 
-export function sinkWarnings(checked: CheckedRun, state: StateResult | undefined): readonly Note[] {
+export function sinkWarnings(checked: CheckedRun, comparison: ServiceComparison): readonly Note[] {
+  const { state } = comparison
   return checked.sinks.areDeclared
-    ? [...unmatchedEntries(checked), ...uncheckedReaders(checked), ...timeWarnings(checked, state)]
+    ? [
+        ...unmatchedEntries(checked),
+        ...uncheckedReaders(checked),
+        ...timeWarnings(checked, state),
+        ...uncheckedLosses(checked, comparison),
+      ]
     : withoutSinks(checked, state)
+}
+
+function uncheckedLosses({ steps }: CheckedRun, { exceptions, state }: ServiceComparison): readonly Note[] {
+  const unconfirmed = steps.filter(({ id }) => exceptions.unconfirmed?.includes(id))
+  const ofSources = [...groupBy(unconfirmed, ({ source }) => source)].map(([source, own]): Note => {
+    const text =
+      `The trial could not check whether the service drops input of ${source} even without faults, because a timer ` +
+      "may have made the writes. Put the id of the input into its result, or give the timer's sink the role " +
+      "'bookkeeping' if it holds no results."
+    return { kind: 'sink', sink: own[0]!.request ? source : sinkName('topic', source), amount: own.length, text }
+  })
+  const ofTopics = (state?.indistinguishable ?? []).map(({ sink, amount }): Note => {
+    const text =
+      `${sink} was not fully checked for losses: some of its records cannot be told apart, so a copy of one can hide ` +
+      'the loss of another. Put the id of the input into each record.'
+    return { kind: 'sink', sink, amount, text }
+  })
+  return [...ofSources, ...ofTopics]
 }
 
 function timeWarnings({ sinks }: CheckedRun, state: StateResult | undefined): readonly Note[] {

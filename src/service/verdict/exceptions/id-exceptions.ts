@@ -29,6 +29,7 @@ import { stepsWithoutId } from './steps-without-id.ts'
 import { ordersFor } from '../../baseline/commit-order.ts'
 import { isOnlyMentioned } from './guessed-dead-letters.ts'
 import { withoutRefused } from './large-records.ts'
+import { confirmExceptions } from './control-runs.ts'
 import { findIgnoredSteps } from './ignored-steps.ts'
 
 export async function findExceptions(
@@ -63,6 +64,7 @@ export async function findExceptions(
     exceptions = await withBatchedResults(exceptions, references, baseline, sinks)
   const checked = () => checkIds(trial, { baseline, exceptions }, sinks)
   exceptions = { ...exceptions, ...(await findIgnoredSteps(checked(), references, sinks)) }
+  exceptions = await confirmExceptions(exceptions, references, baseline, sinks)
   const left = checked().filter(isLacking)
   // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
   const longer = left.length === 0 ? undefined : await references.longer()

@@ -316,8 +316,12 @@ class StateComparison {
     const copies = unknown === undefined ? unnamedCopies(comparer, this.sinks, references, trial) : []
     const shiftedTimes = written.flatMap(sink => this.shiftedTimesIn(sink))
     const mismatches = findMismatches(comparer, this.sinks, [this.baseline, reference], trial)
+    const indistinguishable = written
+      .map(sink => ({ sink, amount: comparer.countIndistinguishable(sink, reference) }))
+      .filter(({ amount }) => amount > 0)
     return {
       differences,
+      ...(indistinguishable.length > 0 && { indistinguishable }),
       ...(this.hasFindings && { isPartial: true }),
       ...(excused.size > 0 && { excused: Object.fromEntries(excused) }),
       ...(copies.length > 0 && { copies }),

@@ -15,8 +15,8 @@ import {
 } from '../../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
-import { contentOf, type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
-import type { SideEffect } from '../../side-effects.ts'
+import { type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
+import { countEqualRecords, hasGeneratedIds, lossesBehindCopies } from './equal-records.ts'
 import { type RowDifference, rowDifferences } from './row-differences.ts'
 import { ClockTimes } from '../../baseline/clock-times.ts'
 import { textDifferences } from './text-differences.ts'
@@ -35,6 +35,7 @@ export class SinkComparer {
    * For each sink that stores offsets or partitions, the pairs of runs that have the records at different positions.
    */
   private readonly moved = new Map<string, readonly RowsPair[]>()
+  private readonly atOnce = new Map<string, readonly StateRow[]>()
   private readonly excluded = new Map<string, UncomparedReason>()
   /** By sink, the columns with a date that has followed the trial's clock. */
   private readonly dates = new Map<string, readonly string[]>()
@@ -70,6 +71,12 @@ export class SinkComparer {
 
   learnBatches(sink: string, serial: RunObservation, atOnce: RunObservation): void {
     this.batched.set(sink, [[this.rowsOf(serial, sink), this.rowsOf(atOnce, sink)]])
+    this.models.delete(sink)
+  }
+
+  /** The id of a batch looks like the id of an event until a run gets all steps together. */
+  learnBatchIds(sink: string, atOnce: RunObservation): void {
+    this.atOnce.set(sink, this.rowsOf(atOnce, sink))
     this.models.delete(sink)
   }
 
@@ -132,7 +139,7 @@ export class SinkComparer {
       ...ofRows,
       // The sink may accept the repeats, so they must not hide a loss.
       ...(ofRows.every(({ kind }) => kind === 'repeated') ? this.missingCopies(sink, expected, actual) : []),
-      ...this.lossesBehindCopies(sink, ofRows),
+      ...this.hiddenLosses(sink, expected, actual),
       ...this.timed(sink, expected, actual).flatMap(pair => timeDifferences(model, pair)),
       ...this.changedTexts(sink, expected, actual),
     ]
@@ -145,6 +152,12 @@ export class SinkComparer {
     return this.timed(sink, expected, actual).flatMap(pair =>
       timeDifferences(this.modelOf(sink), pair, (a, b) => pair.clock.needNoBackoff(a, b) || !pair.clock.areClose(a, b)),
     )
+  }
+
+  /** Counts the records whose loss an accepted copy of another record would hide. */
+  countIndistinguishable(sink: string, reference: RunObservation): number {
+    if (this.sinks.of(sink).delivery !== 'at-least-once' || this.hasEventIds(sink, reference)) return 0
+    return countEqualRecords(this.comparedRowsOf(reference, sink))
   }
 
   coverageOf(sink: string, runs: readonly RunObservation[]): SinkCoverage {
@@ -192,21 +205,18 @@ export class SinkComparer {
     return rowDifferences(allIn(expected), allIn(actual)).filter(({ kind }) => kind === 'missing')
   }
 
-  /**
-   * Records that differ only in a generated id are compared by their number, so copies of one could make up for the
-   * loss of another. A time does not identify a record, because two events may have the same one.
-   */
-  private lossesBehindCopies(sink: string, differences: readonly RowDifference[]): readonly RowDifference[] {
+  private hiddenLosses(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
     const { delivery, ignore } = this.sinks.of(sink)
-    if (delivery !== 'at-least-once') return []
-    const skipped = [...ignore, ...(this.modelOf(sink).times ?? [])]
-    const countDistinct = (records: readonly SideEffect[]) => new Set(records.map(one => contentOf(one, skipped))).size
-    const repeated = new Map(differences.filter(({ repeat }) => repeat).map(one => [one.expected, one]))
-    return [...repeated.values()].flatMap(({ expected, equals, key, repeat }): RowDifference | [] => {
-      const haveOwnIds = countDistinct(equals.map(({ source }) => source)) === equals.length
-      const isShort = haveOwnIds && countDistinct(repeat!.effects) < equals.length
-      return isShort ? { kind: 'missing', expected, actual: undefined, equals, key } : []
-    })
+    const { method, times = [] } = this.modelOf(sink)
+    // The items of a batch share the generated values of their record.
+    if (delivery !== 'at-least-once' || method === 'items') return []
+    const rows = [this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink)] as const
+    return lossesBehindCopies(...rows, [...ignore, ...times], this.hasEventIds(sink, expected))
+  }
+
+  private hasEventIds(sink: string, reference: RunObservation): boolean {
+    const runs = [...this.pairsOf(sink).flat(), this.rowsOf(reference, sink), this.atOnce.get(sink) ?? []]
+    return hasGeneratedIds(this.modelOf(sink), runs, reference.clocks !== undefined)
   }
 
   /** Whether the database or the service generates the keys of a table, as the new rows of the baseline show. */
