@@ -47,7 +47,14 @@ import { workloadInput, workloadPayload } from './input/workload-records.ts'
 import { isError } from '../../src/base/kinds.ts'
 import { coded, reasonIn, unknownResult, withReason } from '../../checkers/verdict.ts'
 import type { ReasonCode } from '../../checkers/catalogue/reason-codes.ts'
-import { clientNames, type GeneratedClients, generatedClients, type GeneratorDefinition, hasGenerator, type Invocation } from './operations/definition.ts'
+import {
+  clientNames,
+  type GeneratedClients,
+  generatedClients,
+  type GeneratorDefinition,
+  hasGenerator,
+  type Invocation,
+} from './operations/definition.ts'
 import { drawOperations } from './operations/generate.ts'
 import { clientScript } from './operations/client-script.ts'
 import { OPERATION_PROGRESS } from './operations/progress.ts'
@@ -215,7 +222,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     check(history, context, outside) {
       const notes = [UNUSED_FACTOR.in(outside) ?? [], recoveryVerdict(outside).notes].flat()
       const result = userResult(definition, context, outside)
-return { ...result, ...recordedStats(history, outside), ...(notes.length > 0 && { notes }) }
+      return { ...result, ...recordedStats(history, outside), ...(notes.length > 0 && { notes }) }
     },
   }
 }
@@ -230,7 +237,8 @@ function withAllClients(options: object): WorkloadDefinition {
 
 function generatedClientsOf(definition: WorkloadDefinition): GeneratedClients | undefined {
   if (!hasGenerator(definition)) return undefined
-  const hostOf = (name: string) => clientHost(feedersOf(definition).length + Object.keys(definition.clients).indexOf(name))
+  const hostOf = (name: string) =>
+    clientHost(feedersOf(definition).length + Object.keys(definition.clients).indexOf(name))
   const hosts = new Map(clientNames(definition).map(name => [name, hostOf(name)]))
   return generatedClients(definition, `workload '${definition.name}'`, hosts)
 }
@@ -283,7 +291,13 @@ function draw(definition: WorkloadDefinition, shape: WorkloadShape): Arbitrary<W
     spec: consumerSpec(shape, clientHost(feeders.length + index)),
   }))
   const generated = generatedClientsOf(definition)
-  const starts = scripts.map(({ script, spec }): OperationDraft => ({ at: 0, client: spec.host, f: 'run', script, ...(generated?.hosts.has(script) && { recovers: true }) }))
+  const starts = scripts.map(({ script, spec }): OperationDraft => ({
+    at: 0,
+    client: spec.host,
+    f: 'run',
+    script,
+    ...(generated?.hosts.has(script) && { recovers: true }),
+  }))
   let input = drawSends(shape, feeders, fed, definition.records ?? [20, 120])
   if (generated !== undefined) input = fc.tuple(input, drawOperations(generated, shape)).map(all => all.flat())
   return input.map(sends => ({

@@ -15,7 +15,10 @@ import { loadData, refuseLostContent, showData, storeData } from '../input/store
 /** About the time that an operation takes without faults. */
 const NEAR_US = msToUs(10)
 
-export function drawOperations({ operations: range, hosts }: GeneratedClients, shape: WorkloadShape): Arbitrary<readonly OperationDraft[]> {
+export function drawOperations(
+  { operations: range, hosts }: GeneratedClients,
+  shape: WorkloadShape,
+): Arbitrary<readonly OperationDraft[]> {
   const drawn = fc.record({
     route: fc.constantFrom(...hosts.keys()),
     at: fc.nat(shape.chaosUs),
