@@ -18,6 +18,9 @@ const MAX_INTEGERS = 64 << 20
 /** Larger tables are released before the next search, smaller tables are cleared. */
 const KEPT_SLOTS = 1 << 12
 
+/** A long list of vectors makes each step slow, so its comparisons must count towards the limit of steps. */
+const VECTORS_PER_STEP = 64
+
 export class Configurations {
   private words = 0
   private kinds = 0
@@ -33,6 +36,7 @@ export class Configurations {
    */
   private vectors = new Int32Array(64)
   private vectorsUsed = 0
+  private extraSteps = 0
   size = 0
 
   constructor(words = 1, kinds = 0) {
@@ -87,6 +91,13 @@ export class Configurations {
     return existing !== 0 && (this.kinds === 0 || this.dominated((existing - 1) * this.stride + 2 + this.words, counts))
   }
 
+  /** The work on long lists since the last call, in steps. */
+  takeExtraSteps(): number {
+    const steps = this.extraSteps
+    this.extraSteps = 0
+    return steps
+  }
+
   /** The slot of the configuration's entry, or the free slot for a new entry. */
   private slotOf(position: number, state: number, bits: Int32Array): number {
     const { words, stride, entries } = this
@@ -108,7 +119,8 @@ export class Configurations {
 
   private dominated(head: number, counts: Int32Array): boolean {
     const { kinds, vectors } = this
-    for (let at = this.entries[head]!; at !== 0; at = vectors[at - 1]!) {
+    for (let at = this.entries[head]!, compared = 1; at !== 0; at = vectors[at - 1]!, compared++) {
+      if (compared % VECTORS_PER_STEP === 0) this.extraSteps++
       let k = 0
       while (k < kinds && vectors[at + k]! <= counts[k]!) k++
       if (k === kinds) return true

@@ -9,11 +9,11 @@
  * - Of equal open operations the first to return is placed first: they can change places.
  * - Operations of unknown outcome are tried last, and only if they change the state. If the state is one value, such an
  *   operation is placed only directly before an operation that needs this value (needed-writes.ts), and nothing is
- *   tried if the target needs a value that no open operation leaves.
+ *   tried if the target needs a value that no open operation leaves. For counters, see needed-additions.ts.
  * - A configuration is not entered twice, nor is a dominated configuration (configurations.ts).
  */
 import { LongestPart } from './longest-part.ts'
-import { NeededWrites } from './needed-writes.ts'
+import { type NeededOperations, neededOperations } from './needed-operations.ts'
 import type { SearchProblem } from './search-problem.ts'
 import type { LinearizabilityLimits, PassResult } from './search-result.ts'
 import type { SearchSpace } from './search-space.ts'
@@ -40,8 +40,7 @@ export class DepthFirstSearch {
   private readonly bits: Int32Array
   /** By kind: the number of placed operations of unknown outcome. */
   private readonly counts: Int32Array
-  /** Undefined if the state is not one value: then any operation of unknown outcome may be needed. */
-  private readonly needed: NeededWrites | undefined
+  private readonly needed: NeededOperations | undefined
   /** The furthest position without an excess. */
   private readonly best: LongestPart
   /** The cursor when nothing is left to try. */
@@ -75,7 +74,7 @@ export class DepthFirstSearch {
     this.optionalLimit = counting ? problem.optionalCount : 8 * this.count + problem.optionalCount
     this.bits = new Int32Array(problem.words)
     this.counts = new Int32Array(problem.optional.length)
-    if (transitions.isOneValue) this.needed = new NeededWrites(problem, transitions, kind => this.mayBeThere(kind))
+    this.needed = neededOperations(problem, transitions, (kind, skipped) => this.mayBeThere(kind, skipped))
     this.best = new LongestPart(this.space)
     this.lastCursor = this.count + 2 * problem.optional.length
     this.space.begin(this.count, this.count + this.optionalLimit + 1)
@@ -93,6 +92,7 @@ export class DepthFirstSearch {
       if (this.target === this.count) return 'valid'
       this.noteProgress()
       this.cursor = this.isWorthwhile() ? AT_TARGET : this.lastCursor
+      this.steps += this.space.configurations.takeExtraSteps()
       this.branch = 0
       while (!this.placeRequired() && !this.placeOptional()) if (!this.goBack()) return 'invalid'
       if (this.steps >= budget) return 'budget'
@@ -243,13 +243,12 @@ export class DepthFirstSearch {
     return false
   }
 
-  private findNeeded(needed: NeededWrites): void {
+  private findNeeded(needed: NeededOperations): void {
     const { calls, returns, classes, byReturn } = this.problem
     const { next } = this.space
     const limit = returns[byReturn[this.target]!]!
-    needed.clear()
-    for (let x = next[this.count]!; calls[x]! < limit; x = next[x]!)
-      needed.addLeadingTo(this.transitions.needs[classes[x]!]!)
+    needed.begin(this.state)
+    for (let x = next[this.count]!; calls[x]! < limit; x = next[x]!) needed.addOpen(classes[x]!)
   }
 
   /**
@@ -339,16 +338,16 @@ export class DepthFirstSearch {
   }
 
   /** True if an unplaced operation of this kind was called before the target returns. */
-  private isThere(kind: number): boolean {
+  private isThere(kind: number, skipped = 0): boolean {
     const { returns, byReturn, optional } = this.problem
     const { calls } = optional[kind]!
-    const used = this.counts[kind]!
+    const used = this.counts[kind]! + skipped
     return used < calls.length && calls[used]! < returns[byReturn[this.target]!]!
   }
 
   /** Like `isThere` with counts. Without counts, one call permits any number of placements, up to `optionalLimit`. */
-  private mayBeThere(kind: number): boolean {
-    if (this.counting) return this.isThere(kind)
+  private mayBeThere(kind: number, skipped = 0): boolean {
+    if (this.counting) return this.isThere(kind, skipped)
     const { returns, byReturn, optional } = this.problem
     if (optional[kind]!.calls[0]! >= returns[byReturn[this.target]!]!) return false
     this.isCut ||= this.optionalPlaced === this.optionalLimit

@@ -5,6 +5,7 @@
 import type { Json } from '../../src/history/operation.ts'
 import type { Model } from './model.ts'
 import { canonicalText } from './model.ts'
+import { amountIn, counter } from './models/counter.ts'
 import type { OperationTable } from './operation-table.ts'
 import type { KeyHistory } from './partition.ts'
 import { SearchSpace } from './search-space.ts'
@@ -25,6 +26,8 @@ export class Transitions {
   /** By class, for models with one value as state: the state that it needs, and the state that it leaves, or -1. */
   readonly needs: number[] = []
   readonly leaves: number[] = []
+  /** By class, for a counter: what it adds, or the sum that it reads. Otherwise NaN. */
+  readonly amounts: number[] = []
   /** By row of the table, after `classify`. */
   readonly classes: Int32Array
   /** By row: its number in the current search problem. */
@@ -109,6 +112,8 @@ export class Transitions {
     const { needs, leaves } = effect === undefined ? {} : effect(call, this.table.outputOf(row))
     this.needs.push(needs === undefined ? -1 : this.stateOf(needs))
     this.leaves.push(leaves === undefined ? -1 : this.stateOf(leaves))
+    // In a user's changed copy of the counter, additions need not commute.
+    this.amounts.push(this.model === counter ? amountIn(call, this.table.outputOf(row)) : NaN)
     this.changing.push(this.model.changes === undefined || this.model.changes(call))
   }
 

@@ -3,6 +3,7 @@
  * Whole numbers of any size; fractions are not allowed, because their sums depend on rounding.
  */
 import { PlainEncoding } from '../encoding.ts'
+import type { Call, Output } from '../model.ts'
 import { counterMonitor } from '../monitors/counter-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import { type Amount, amountOf, negated, plus } from '../../amount.ts'
@@ -28,6 +29,10 @@ export const counter: ShippedModel<Amount> = {
   encoding: () => new PlainEncoding(FUNCTIONS, ['add', 'increment', 'decrement'], ['read']),
   monitor: (partition, until) => counterMonitor(partition, until, deltaOf),
 }
+
+/** What an operation adds, or the sum that it has read. NaN if that is no whole number. */
+export const amountIn = ({ f, value }: Call, output: Output): number =>
+  Number(f === 'read' ? amountOf(output ?? 0) : deltaOf(f, value))
 
 function deltaOf(f: string, value: Json): Amount | undefined {
   const size = value === null && f !== 'add' ? 1 : amountOf(value)

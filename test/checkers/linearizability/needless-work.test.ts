@@ -4,6 +4,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { Random } from '../../../bench/checkers/simulated-clients.ts'
 import { checkLinearizability } from '../../../checkers/linearizability/check-linearizability.ts'
 import { casRegister } from '../../../checkers/linearizability/models/cas-register.ts'
+import { counter } from '../../../checkers/linearizability/models/counter.ts'
 import { register } from '../../../checkers/linearizability/models/register.ts'
 import type { Json } from '../../../src/history/operation.ts'
 import { firstImpossible, intervalsOf, isLinearizable } from './brute-force.ts'
@@ -101,5 +102,42 @@ describe.each(['search', 'monitor'] as const)('a counterexample of the %s', engi
     isLate = true
     expect(result.counterexamples[0]!.against).not.toEqual([])
     expect(result.counterexamples).toEqual(checkLinearizability(history, options).counterexamples)
+  })
+})
+
+describe('timed-out additions', () => {
+  const amounts = Array.from({ length: 40 }, (_, i) => 2 + 2 * ((i * 37) % 50))
+  const total = (some: readonly number[]): number => some.reduce((sum, one) => sum + one, 0)
+  const verdictAfter = (...sums: readonly number[]) =>
+    checkLinearizability(
+      historyOf(...amounts.flatMap(amount => timedOut(amount, 'add', amount)), ...sums.flatMap(read)),
+      { model: counter, budget: 2_000 },
+    ).verdict
+
+  it('are decided in few steps', () => {
+    expect(verdictAfter(total(amounts.filter((_, i) => i % 3 === 1)), total(amounts))).toBe('valid')
+    expect([verdictAfter(total(amounts) + 2), verdictAfter(501)]).toEqual(['invalid', 'invalid'])
+  })
+
+  it.each([1, 100_003])('give the verdict of the search over all subsets, in multiples of %i', unit => {
+    const verdicts = new Set<string>()
+    for (let seed = 0; seed < 200; seed++) {
+      const random = new Random(seed)
+      const value = (): number => (random.below(8) - 3) * unit
+      const added = value()
+      const history = historyOf(
+        ...[1, 2, 3].flatMap(process => timedOut(process, 'add', value())),
+        [4, 'invoke', 'add', added],
+        ...read(value()),
+        [6, 'invoke', 'read', null],
+        [4, 'ok', 'add', added],
+        ...timedOut(5, 'add', value()),
+        [6, 'ok', 'read', value()],
+      )
+      const { verdict } = checkLinearizability(history, { model: counter, engine: 'search' })
+      expect(verdict).toBe(checkLinearizability(history, { model: { ...counter }, engine: 'search' }).verdict)
+      verdicts.add(verdict)
+    }
+    expect(verdicts).toEqual(new Set(['valid', 'invalid']))
   })
 })
