@@ -83,6 +83,9 @@ describe('a campaign', () => {
   })
 
   it('tells what a worker cannot be set up for', LONG, async () => {
+    // The first thread has yet to load its code when the second one fails.
+    await campaign({ trials: 2 })
+    await pool.discard(0)
     await expect(campaign({ configFile: '/does/not/exist.ts' })).rejects.toThrow(/does not exist/)
     expect((await campaign({ trials: 1 })).totals.trials).toBe(1)
   })

@@ -75,8 +75,14 @@ export function threadExecutor(threads: number, kept?: WorkerPool): Executor {
       )
     signal?.addEventListener('abort', interrupt)
     if (signal?.aborted === true) interrupt()
+    const loops = Array.from({ length: threads }, (_, place) => runAt(place))
     try {
-      await Promise.all(Array.from({ length: threads }, (_, place) => runAt(place)))
+      await Promise.all(loops)
+    } catch (error) {
+      // The next campaign of a kept pool must not get a thread that still works for this one, or is about to fail.
+      interrupt()
+      await Promise.allSettled(loops)
+      throw error
     } finally {
       signal?.removeEventListener('abort', interrupt)
       if (kept === undefined) await pool.close()
