@@ -10,6 +10,7 @@ import type { TrialSummary } from './trial-summary.ts'
 import { addCodeCounts, type CodeCounts } from '../base/code-counts.ts'
 import { type DamageRisk, worstDamage } from '../trial/users/damage-risks.ts'
 import { addStats, type OperationStats } from '../history/operation-stats.ts'
+import { seedOf } from '../replay/portable-seed.ts'
 
 /** The sums over all trials of a campaign, which `runTrials` returns. */
 export interface CampaignTotals {
@@ -92,7 +93,8 @@ export function addWithoutMarks(totals: CampaignTotals, summary: CountedTrial): 
     totals.conditions = addConditionTotals(totals.conditions, conditionTotalsOf(summary.conditions))
   if (summary.damage !== undefined) totals.damage = worstDamage(totals.damage, summary.damage)
   if (summary.code !== undefined) totals.code = addCodeCounts(totals.code, summary.code)
-  if (summary.notes !== undefined) totals.notes = addNotes(totals.notes, summary.notes, summary.seed)
+  if (summary.notes !== undefined)
+    totals.notes = addNotes(totals.notes, summary.notes, summary.seed, summary.origin && seedOf(summary))
 }
 
 /** True if no trial of a service has failed, and no record has had a side effect in any. */

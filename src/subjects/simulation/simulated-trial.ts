@@ -125,6 +125,7 @@ export class SimulatedTrial {
       ...job,
       ...summary,
       ...(Object.keys(scheduled.choice).length > 0 && { choice: scheduled.choice }),
+      ...(summary.notes?.some(note => !note.isOfBaseline) && { origin: this.origin }),
       ...this.allowedDamage(plan, result),
       ...followingOf(checked),
       ...failed,

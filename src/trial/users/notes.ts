@@ -9,6 +9,8 @@ export interface CampaignNote extends Note {
   readonly trials: number
   /** The seed of the trial with this note; absent for the baseline. */
   readonly seed?: string
+  /** That seed in the form that replays in any folder. Trials of real processes have none. */
+  readonly portableSeed?: string
 }
 
 /** A warning limits what the verdict means, so it is shown wherever the verdict is. */
@@ -31,9 +33,14 @@ const LIMITS: Partial<Record<Note['kind'], string>> = { wait: 'waitMs', crash: '
 export const notesOf = (results: readonly CheckResult[]): readonly Note[] => results.flatMap(({ notes = [] }) => notes)
 
 /** The sum does not depend on the order in which trials end. */
-export function addNotes(sum: readonly CampaignNote[] = [], notes: readonly Note[], seed: string): CampaignNote[] {
+export function addNotes(
+  sum: readonly CampaignNote[] = [],
+  notes: readonly Note[],
+  seed: string,
+  portableSeed?: string,
+): CampaignNote[] {
   const added = mergeTrialNotes(notes).map(note =>
-    note.isOfBaseline ? { ...note, trials: 0 } : { ...note, trials: 1, seed },
+    note.isOfBaseline ? { ...note, trials: 0 } : { ...note, trials: 1, seed, ...(portableSeed && { portableSeed }) },
   )
   return mergeNotes([...sum, ...added])
 }
@@ -76,7 +83,8 @@ export const warningTexts = (notes: readonly Note[] = []): string[] =>
 export const warningsOn = (service: string, notes: readonly Note[] | undefined): string[] =>
   warningTexts(notes).map(text => `warning: ${service}: ${text}`)
 
-function noteText({ kind, text, amount, isOfBaseline, trials, seed }: Note & Partial<CampaignNote>): string {
+function noteText(note: Note & Partial<CampaignNote>): string {
+  const { kind, text, amount, isOfBaseline, trials, portableSeed: seed = note.seed } = note
   // These texts may end with a line to copy, so nothing follows them.
   const inTrials = seed === undefined ? '' : `in ${count(trials!, 'trial')} (seed ${seed})`
   if (kind === 'dead-letter') return `${`${count(amount, 'record')} excused ${inTrials}`.trim()}: ${text}`
