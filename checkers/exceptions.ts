@@ -114,8 +114,8 @@ export const STEP_EXCEPTIONS = {
     evidence: 'The steps of an entity are requests or lie in several partitions, and the writes have no ids.',
     limit:
       'The row of the entity is that of a reference run in another order, or has the values of a step that can ' +
-      'be last. A step with an id may lack its result only if it also does so without faults when a later step ' +
-      'overtakes it. It must then have written nothing. ' +
+      'be last. A service may ignore version 1 after version 2, if that step has an id and is also ignored in ' +
+      'this order without faults. It must then have written nothing. ' +
       'No row is missing or surplus in every order, and no value that the entities compete for is given out too often.',
     beyond: 'unknown, or `wrong-state` if the value does not depend on the order',
   },

@@ -127,7 +127,7 @@ export const REASON_CODES = {
     'Remove an item from its list of retries once it has succeeded.',
   ],
   'unaccounted-record': [
-    'A record is missing or differs, and neither a finding nor an [exception](../reference/exceptions.md) ' +
+    'A record is missing or differs, and neither a finding nor an [exception](../reference/passing.md#exceptions) ' +
       'explains that.',
     "Look for its id in the report and in the service's output. Add `strict: true` or `--check-state`, so that " +
       'the state comparison decides. If some generated values are meant to reach fewer sinks, write a ' +

@@ -6,20 +6,30 @@ import { anchorOf, ROOT } from './markdown.ts'
 const ENTRIES = { 'kafka-trial': 'src/index.ts', 'kafka-trial/vitest': 'src/vitest/index.ts' }
 /** What these contain may change with any release, so the reference names them without their members. */
 const OPAQUE = ['Workload']
+/** Several exported types extend each of these, so their members are listed once, in a section of their own. */
+const SHARED_BASES = ['CommonClientConfig']
 /** Users get these from the context of a client, and never construct them. */
 const isHandedOut = ({ name }: Declared): boolean => name.startsWith('Async')
 
 export const publicExports = (): Declared[] => Object.values(ENTRIES).flatMap(file => exportsOf(join(ROOT, file)))
 
 export function apiReference(): string {
-  const exported = new Set(publicExports().map(({ name }) => name))
+  const exported = new Set([...publicExports().map(({ name }) => name), ...SHARED_BASES])
   return Object.entries(ENTRIES)
     .flatMap(([entry, file]) => {
       const all = exportsOf(join(ROOT, file))
       const links = all.map(({ name }) => `[\`${name}\`](#${anchorOf(name)})`)
-      return [`## ${entry}`, links.join(' · '), ...all.flatMap(one => section(one, exported))]
+      const sections = [...all, ...sharedBasesOf(all)].flatMap(one => section(one, exported))
+      return [`## ${entry}`, links.join(' · '), ...sections]
     })
     .join('\n\n')
+}
+
+function sharedBasesOf(all: readonly Declared[]): Declared[] {
+  return SHARED_BASES.flatMap(name => {
+    const subtype = all.find(({ signature }) => signature.includes(` extends ${name}`))
+    return (subtype && findDeclared(subtype.file, name)) ?? []
+  })
 }
 
 function section(declared: Declared, exported: ReadonlySet<string>): string[] {

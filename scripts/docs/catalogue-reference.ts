@@ -90,11 +90,10 @@ export const CATALOGUES: Readonly<Record<string, () => string>> = {
     ),
   causes: () =>
     table(
-      ['code', 'named when', 'usual fix'],
-      Object.entries<Mistake>(MISTAKES).map(([name, { evidence, fix = '' }]) => [
+      ['code', 'named when'],
+      Object.entries<Mistake>(MISTAKES).map(([name, { evidence }]) => [
         `[${code(name)}](${posix.relative('docs/reference', entryOf(name as CauseCode))})`,
         evidence,
-        fix,
       ]),
     ),
   anomalies: () =>

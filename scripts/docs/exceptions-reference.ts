@@ -5,7 +5,7 @@ import { markdownTable } from '../../src/cli/table.ts'
 
 function section(heading: string, exceptions: Readonly<Record<string, VerdictException>>): string {
   const rows = Object.entries(exceptions).map(([code, one]) => [`\`${code}\``, one.evidence, one.limit, one.beyond])
-  return [`## ${heading}`, '', ...markdownTable(['exception', 'evidence', 'limit', 'beyond the limit'], rows)].join(
+  return [`### ${heading}`, '', ...markdownTable(['exception', 'evidence', 'limit', 'beyond the limit'], rows)].join(
     '\n',
   )
 }

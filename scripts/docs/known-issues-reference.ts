@@ -2,7 +2,7 @@
 import { SCENES } from '../../test/real-kafka/index.ts'
 import { markdownTable } from '../../src/cli/table.ts'
 import { KNOWN_ISSUES, type KnownIssue } from '../../src/config/known-issues/known-issues.ts'
-import { describeEvidence, resultOn, TRIED_RELEASES } from '../../src/config/known-issues/evidence.ts'
+import { resultOn, TRIED_RELEASES } from '../../src/config/known-issues/evidence.ts'
 import { describeFixCost } from '../../src/config/known-issues/fix-costs.ts'
 import { byNeeds, kindOfIssue, needsOfIssue } from '../../src/config/known-issues/issue-needs.ts'
 import type { KindOfNeeds } from '../../src/config/needs.ts'
@@ -51,6 +51,7 @@ function knownIssue(issue: KnownIssue): string {
   const inZooKeeperMode = only === 'kraft' ? 'Does not occur.' : issue.inZooKeeperMode
   const { hostname, pathname } = new URL(link)
   const name = /github|issues/.test(hostname) ? pathname.split('/').at(-1)! : hostname
+  const reproducer = SCENES.find(one => one.id === id)
   const byTest = test === undefined ? 'none is stored' : code(`npx vitest run ${test}`)
   return [
     `### ${id}`,
@@ -62,7 +63,7 @@ function knownIssue(issue: KnownIssue): string {
     ...(inZooKeeperMode === undefined ? [] : [`- **ZooKeeper mode:** ${inZooKeeperMode}`]),
     ...describeFixCost(id).map(cost => `- **Fix:** ${cost}`),
     `- **Source:** ${[cite(name, link), ...methods.map(code)].join(', ')}`,
-    `- **Real Kafka:** ${describeEvidence(id, SCENES)}`,
+    `- **Real Kafka:** ${reproducer ? `${reproducer.does} Control: ${reproducer.control}` : 'not tried.'}`,
     `- **Upstream:** ${describeUpstream(issue.upstream, cite)}`,
     `- **Reproduction:** ${plans === undefined ? byTest : code(`npx trial corpus run ${plans.join(' ')}`)}`,
   ].join('\n')
