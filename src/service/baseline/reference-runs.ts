@@ -35,6 +35,8 @@ export interface ReferenceRuns {
   repeatedBaseline(): Promise<RunObservation>
   /** Sends these steps of the trial without faults. Without any steps, the run shows the idle service. */
   serial(steps: readonly ReferenceStep[], pace: ReferencePace, move?: InputMove): Promise<RunObservation>
+  /** Repeats the baseline or a `patient` run with some of its steps. The times are on the clock of that run. */
+  control(whole: RunObservation, steps: readonly ReferenceStep[], endsAt: Micros): Promise<RunObservation>
   /** The idle service, for at least this time. Absent if a run as long as the trial costs no more. */
   idle?(durationUs: Micros): Promise<RunObservation>
   /** Returns an order of these steps for which an `as-trial` run exists already. */

@@ -42,9 +42,30 @@ function workingTimes({ steps, intervals }: Pick<RunObservation, 'steps' | 'inte
   })
 }
 
+/**
+ * A record that was fetched in time may wait in the client while an earlier one is slow. The service then works on it
+ * between the previous commit and its own. A commit by a timer shows no such wait, and covers several steps.
+ */
+function timesAfterWaiting({ steps, intervals }: Pick<RunObservation, 'steps' | 'intervals'>) {
+  const commitOf = new Map(steps.map(({ id, committedAt }) => [id, committedAt]))
+  const commits = steps.flatMap(({ committedAt }) => committedAt ?? []).sort((a, b) => a - b)
+  const commitsEachStep = new Set(commits).size === commits.length
+  const times = intervals.flatMap(({ id, from, until }) => {
+    const own = commitOf.get(id) ?? until
+    const previous = own > until ? (commits.findLast(time => time < own) ?? 0) : 0
+    return previous > (commitsEachStep ? from : until) ? { id, from: previous, until: own } : []
+  })
+  return times.sort((a, b) => a.from - b.from)
+}
+
 /** Groups the writes without an id by the step during which they happened, whether or not it has made them. */
-export const unnamedWritesDuring = (run: Pick<RunObservation, 'steps' | 'intervals'>, writes: readonly SinkWrite[]) =>
-  byStep(workingTimes(run), writesWithoutId(run, writes))
+export function unnamedWritesDuring(run: Pick<RunObservation, 'steps' | 'intervals'>, writes: readonly SinkWrite[]) {
+  const unnamed = writesWithoutId(run, writes)
+  const during = new Map(byStep(workingTimes(run), unnamed))
+  for (const [id, later] of byStep(timesAfterWaiting(run), unnamed))
+    during.set(id, [...new Set([...during.get(id)!, ...later])])
+  return during
+}
 
 export const isInProgress = ({ deliveries: [from = 0], committedAt = Infinity }: ObservedStep, time: Micros): boolean =>
   from <= time && time <= committedAt
@@ -52,7 +73,7 @@ export const isInProgress = ({ deliveries: [from = 0], committedAt = Infinity }:
 /** @param writes those of the run that matter to the caller, in the order of their times */
 export function stepWrites(run: Pick<RunObservation, 'steps' | 'intervals'>, writes: readonly SinkWrite[]): StepWrites {
   const unnamed = writesWithoutId(run, writes)
-  const [named, during] = [writesById(writes), new Map(unnamedWritesDuring(run, writes))]
+  const [named, during] = [writesById(writes), unnamedWritesDuring(run, writes)]
   const of: StepWrites['of'] = ({ id }) => [...(named.get(id) ?? []), ...(during.get(id) ?? [])]
   const inProgress = new Set(
     run.steps.flatMap(step => (during.get(step.id) ?? []).filter(({ time }) => isInProgress(step, time))),

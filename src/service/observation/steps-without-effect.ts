@@ -5,10 +5,12 @@ import { locateSteps } from './locate-steps.ts'
 import { byStep, type ObservedStep, type RunObservation } from './observation.ts'
 import { contentOfStep, stepWrites } from './step-writes.ts'
 
+export const resultChanges = ({ writes }: RunObservation, sinks: Sinks) =>
+  writes.filter(({ sink, hasChanged }) => hasChanged && sinks.of(sink).role === 'result')
+
 /** @param run has sent one step at a time */
 export function stepsWithoutEffect(run: RunObservation, sinks: Sinks): readonly ObservedStep[] {
-  const changes = run.writes.filter(({ sink, hasChanged }) => hasChanged && sinks.of(sink).role === 'result')
-  const written = stepWrites(run, changes)
+  const written = stepWrites(run, resultChanges(run, sinks))
   const checked = locateSteps(run, sinks).filter(({ checks }) => checks === 'all')
   return [...groupBy(checked, ({ source }) => source).values()].flatMap(steps => {
     // If the service keeps no id of a feed and writes by a timer, any of its steps may have had an effect.

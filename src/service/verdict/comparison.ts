@@ -45,7 +45,7 @@ export interface StateResult {
    */
   readonly begun?: readonly number[]
   readonly copies?: readonly UnnamedCopies[]
-  /** The at-least-once topics in which `amount` records cannot be told from copies of other records. */
+  /** The sinks in which `amount` records or updates cannot be told from repeats of others. */
   readonly indistinguishable?: readonly { readonly sink: string; readonly amount: number }[]
   readonly shiftedTimes?: readonly ShiftedTime[]
   readonly mismatches?: readonly Mismatch[]

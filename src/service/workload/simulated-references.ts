@@ -109,6 +109,15 @@ export class SimulatedReferences {
     const { definition, shared, recent, operations } = this
     const observed = async (run: Promise<FinishedRun>) => observeRun(definition, await run)
     const serial = (input: 'baseline' | 'trial', changes: Partial<SerialInput>) => this.serial(runs, input, changes)
+    const cached: typeof serial = async (input, changes) => {
+      const key = JSON.stringify([input === 'trial' && runs.inputKey(), changes])
+      const run = recent.get(key) ?? (await serial(input, changes))
+      recent.delete(key)
+      recent.set(key, run)
+      while (recent.size > MIN_RECENT_RUNS && sizeOf(recent) > MAX_RECENT_STEPS)
+        recent.delete(recent.keys().next().value!)
+      return run
+    }
     const baseline = () => this.baseline(runs)
     return {
       baseline,
@@ -122,15 +131,9 @@ export class SimulatedReferences {
       async serial(order, pace, move) {
         if (order.length === 0 && pace === 'patient') return (shared.idle ??= await serial('baseline', { steps: [] }))
         const steps = pace === 'as-trial' ? order : order.map(step => ({ ...step, at: 0 }))
-        const changes = { steps, move, ...settingsOf(pace, await baseline(), trial) }
-        const key = JSON.stringify([runs.inputKey(), changes])
-        const run = recent.get(key) ?? (await serial('trial', changes))
-        recent.delete(key)
-        recent.set(key, run)
-        while (recent.size > MIN_RECENT_RUNS && sizeOf(recent) > MAX_RECENT_STEPS)
-          recent.delete(recent.keys().next().value!)
-        return run
+        return cached('trial', { steps, move, ...settingsOf(pace, await baseline(), trial) })
       },
+      control: (whole, steps, endsAt) => cached(whole === shared.baseline ? 'baseline' : 'trial', { steps, endsAt }),
       longer: () => observed(runs.again(WAITS_LONG.given(true))),
       concurrentBaseline: async () => (shared.concurrent ??= await observed(runs.baseline(operations))),
       withoutFaults: () => observed(runs.withoutFaults()),

@@ -187,6 +187,12 @@ export class ProcessReferences {
         const how = pace === 'at-once' ? { stepUs: undefined, followsRows: false } : { move }
         return observe(order.length > 0 && pace !== 'as-trial' ? withoutPauses(order, how) : asTrial(order, trial))
       },
+      control: async (whole, order, endsAt) => {
+        const [first, from] = [await baseline(), endsAt === 0 ? 0 : (whole.intervals[0]?.from ?? 0)]
+        const steps = order.map(step => ({ ...step, at: step.at - from }))
+        const input = serialInput(steps, { endsAt: endsAt - from })
+        return (await this.once(whole === first.observation ? first.source : source, input)).observation
+      },
       idle: endsAt => observe(serialInput([], { endsAt })),
       timedOrder: order =>
         this.cache

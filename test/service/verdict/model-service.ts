@@ -220,6 +220,20 @@ function observe(model: Model, all: readonly Timed[], variant: number, hasWaited
   }
 }
 
+/** The timer also runs in place of the steps that are left out. */
+function controlRun(model: Model, { intervals, endedAt }: RunObservation, steps: readonly ReferenceStep[]) {
+  const isSent = ({ id }: { readonly id: number }): boolean => steps.some(step => step.id === id)
+  const all = intervals.map(({ id, from }) => ({
+    id,
+    n: id - FIRST_ID,
+    at: from,
+    fault: isSent({ id }) ? undefined : 'drop',
+  }))
+  const end = (world: World) => model.end?.(Object.assign(world, { now: Math.max(world.now, endedAt) }), true)
+  const run = observe({ ...model, end }, all, 2)
+  return { ...run, steps: run.steps.filter(isSent), intervals: run.intervals.filter(isSent) }
+}
+
 export const requestOf = (n: number, status: number | undefined): Partial<ObservedStep> => ({
   isAcknowledged: status === 200,
   request: {
@@ -293,6 +307,10 @@ export function runModel(model: Model, deliveries: readonly Delivery[], hasSinks
         ...serial(steps, pace === 'as-trial' ? 3 : 2, pace === 'at-once' ? 'batch' : undefined),
         ...model.reference,
       }
+    },
+    async control(whole, steps, endsAt) {
+      paces.push(whole === baseline ? 'control of the baseline' : 'control')
+      return endsAt === 0 ? serial(steps, 2) : controlRun(model, whole, steps)
     },
     ...(model.onIdle && {
       async idle(durationUs: number) {

@@ -6,6 +6,8 @@ import { runModel, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, t
 const TWELVE = upTo(12)
 const isView = (n: number): boolean => n % 3 === 2
 const beat = (world: World): void => world.put('workers', { key: 'plans', seen: world.random() })
+/** Only a run with twelve steps lasts long enough for the second value. */
+const uptime = (world: World): void => world.put('uptime', { key: 'plans', hours: Number(world.now > 1_200) })
 const ignoresViews: Handler = ({ id, n }, world) => void (isView(n) || world.put('plans', { key: id }))
 
 const filtered = (handle: Handler): Model => ({
@@ -83,6 +85,24 @@ it.each([
   expect(stepWrites(run, [{ ...writes[0]!, time: 25 }]).of(step)).toHaveLength(count)
 })
 
+it.each([
+  ['a step that has waited for a slow one', [40, 50, 60], [0, 1, 0]],
+  ['a batch that has waited for a slow step', [40, 50, 50], [0, 1, 1]],
+  ['a step that has waited for a part of its time', [19, 50, 60], [0, 1, 0]],
+  ['none of the steps that a timer commits together', [12, 50, 50], [0, 0, 0]],
+])('a write between two commits belongs to %s', (_, commits, counts) => {
+  const { trial } = runModel({ handle: (_record, world) => beat(world) }, upTo(3))
+  const steps = trial.steps.map((step, n) => ({
+    ...step,
+    sample: n,
+    deliveries: [10 * n + 1],
+    committedAt: commits[n],
+  }))
+  const intervals = steps.map(({ id }, n) => ({ id, from: 10 * n, until: 10 * n + 10 }))
+  const written = stepWrites({ steps, intervals }, [{ ...trial.writes[0]!, time: 45 }])
+  expect(steps.map(step => written.of(step).length)).toEqual(counts)
+})
+
 describe("a filtered type of record that is counted in a timer's table", () => {
   const counts = (isCounted: (n: number, world: World) => boolean): Model => ({
     ...filtered((record, world) => {
@@ -136,16 +156,70 @@ describe('a second feed beside a relay that sends no ids', () => {
     expect(await outcomeOf(model, TWELVE)).toBe('never-handled')
   })
 
-  it.each<[string, Handler, boolean]>([
-    ['the relay sends its results', ({ n }, world) => void world.memory.push(n), true],
-    ['its handler writes a total', (_, world) => world.add('totals', 'refunds', 1), false],
-  ])('is valid if %s', async (_, refund, needsControl) => {
-    const { outcome, warnings, paces } = await verdictOf(withRefunds(refund), TWELVE)
-    expect([outcome, warnings, paces.includes('patient')]).toEqual(['valid', [], needsControl])
+  it('is lost if it is ignored, and the relay writes before each of its commits', async () => {
+    const model = withRefunds((_, world) => relay(world), 100)
+    expect(await outcomeOf(model, TWELVE)).toBe('never-handled')
+  })
+
+  it("is lost if it is ignored, and a timer's value depends on the length of the run", async () => {
+    const end = (world: World): void => {
+      relay(world)
+      uptime(world)
+    }
+    expect(await outcomeOf({ ...withRefunds(() => {}), end }, TWELVE)).toBe('never-handled')
+  })
+
+  it.each<[string, Handler]>([
+    ['the relay sends its results', ({ n }, world) => void world.memory.push(n)],
+    ['its handler writes a total', (_, world) => world.add('totals', 'refunds', 1)],
+    ['each of its records changes a value that is not compared', (_, world) => beat(world)],
+  ])('is valid, and needs no control run for each trial, if %s', async (_, refund) => {
+    const { outcome, warnings, paces } = await verdictOf({ ...withRefunds(refund), start: beat }, TWELVE)
+    expect([outcome, warnings, paces.includes('control')]).toEqual(['valid', [], false])
+  })
+
+  it('is valid if the other feed would create its rows too', async () => {
+    const handle: Handler = ({ id, n }, world) => {
+      world.claim('customers', ((n + 1) >> 1) % 6)
+      if (n % 2 === 0) world.put('plans', { key: id })
+    }
+    expect(await verdictOf({ ...withRefunds(handle), handle }, TWELVE)).toMatchObject({
+      outcome: 'valid',
+      warnings: [],
+    })
   })
 
   it('gets a warning if it changes only a value that is not compared', async () => {
     const model = { ...withRefunds(({ n }, world) => void (n > 5 && beat(world))), start: beat }
     expect(await verdictOf(model, TWELVE)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 6 }] })
+  })
+})
+
+it("the only feed is lost if it is ignored, and a timer's value depends on the length of the run", async () => {
+  expect(await outcomeOf({ strict: true, handle() {}, end: uptime }, TWELVE)).toBe('never-handled')
+})
+
+describe("a filtered type of record that changes only an uncompared column of a timer's table", () => {
+  const touches = (isWritten: (n: number, world: World) => boolean): Model =>
+    betweenSteps((record, world) => {
+      ignoresViews(record, world)
+      if (isView(record.n) && isWritten(record.n, world)) beat(world)
+    })
+
+  it('is lost if one is dropped', async () => {
+    const model = touches(n => n !== 8)
+    expect((await verdictOf(model, TWELVE)).findings).toMatchObject([
+      { anomaly: 'never-handled', evidence: { id: idOf(8) } },
+    ])
+  })
+
+  it('does not count as ignored', async () => {
+    const { outcome, warnings, counts } = await verdictOf({ ...touches(() => true), end: beat }, TWELVE)
+    expect([outcome, warnings, counts.steps]).toEqual(['valid', [], { checked: 8, 'without-id': 4 }])
+  })
+
+  it('gets a warning if the service writes after every second one', async () => {
+    const model = touches((n, world) => world.memory.push(n) % 2 === 0)
+    expect(await verdictOf(model, TWELVE)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 4 }] })
   })
 })

@@ -29,7 +29,7 @@ import { stepsWithoutId } from './steps-without-id.ts'
 import { ordersFor } from '../../baseline/commit-order.ts'
 import { isOnlyMentioned } from './guessed-dead-letters.ts'
 import { withoutRefused } from './large-records.ts'
-import { confirmExceptions } from './control-runs.ts'
+import { confirmExceptions } from './confirm-exceptions.ts'
 import { findIgnoredSteps } from './ignored-steps.ts'
 
 export async function findExceptions(

@@ -317,7 +317,7 @@ class StateComparison {
     const shiftedTimes = written.flatMap(sink => this.shiftedTimesIn(sink))
     const mismatches = findMismatches(comparer, this.sinks, [this.baseline, reference], trial)
     const indistinguishable = written
-      .map(sink => ({ sink, amount: comparer.countIndistinguishable(sink, reference) }))
+      .map(sink => ({ sink, amount: comparer.countIndistinguishable(sink, reference, trial) }))
       .filter(({ amount }) => amount > 0)
     return {
       differences,

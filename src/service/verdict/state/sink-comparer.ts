@@ -14,9 +14,17 @@ import {
   whyUncompared,
 } from '../../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
+import { entityStepsIn } from '../../observation/entity-effects.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
-import { countEqualRecords, hasGeneratedIds, lossesBehindCopies } from './equal-records.ts'
+import {
+  countEqualRecords,
+  generatedIds,
+  isAscending,
+  lossesBehindCopies,
+  rowsOfReplacedSteps,
+  stepsReplacedByRepeats,
+} from './equal-records.ts'
 import { type RowDifference, rowDifferences } from './row-differences.ts'
 import { ClockTimes } from '../../baseline/clock-times.ts'
 import { textDifferences } from './text-differences.ts'
@@ -134,12 +142,13 @@ export class SinkComparer {
     const earlier = this.compared.get(model) ?? []
     const known = earlier.find(([a, b]) => a === expected && b === actual)
     if (known !== undefined) return known[2]
-    const ofRows = rowDifferences(this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink))
+    const rows: RowsPair = [this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink)]
+    const ofRows = rowDifferences(...rows)
     const found = [
       ...ofRows,
       // The sink may accept the repeats, so they must not hide a loss.
       ...(ofRows.every(({ kind }) => kind === 'repeated') ? this.missingCopies(sink, expected, actual) : []),
-      ...this.hiddenLosses(sink, expected, actual),
+      ...this.hiddenLosses(sink, expected, actual, rows),
       ...this.timed(sink, expected, actual).flatMap(pair => timeDifferences(model, pair)),
       ...this.changedTexts(sink, expected, actual),
     ]
@@ -154,10 +163,15 @@ export class SinkComparer {
     )
   }
 
-  /** Counts the records whose loss an accepted copy of another record would hide. */
-  countIndistinguishable(sink: string, reference: RunObservation): number {
-    if (this.sinks.of(sink).delivery !== 'at-least-once' || this.hasEventIds(sink, reference)) return 0
-    return countEqualRecords(this.comparedRowsOf(reference, sink))
+  /** Counts the records whose loss an accepted copy would hide, or the updates that a repeat may have replaced. */
+  countIndistinguishable(sink: string, reference: RunObservation, trial: RunObservation): number {
+    const rows = this.comparedRowsOf(reference, sink)
+    if (this.isUpdated(sink) && rows.some(({ ids }) => ids.length === 0))
+      return stepsReplacedByRepeats(sink, reference, trial).length
+    if (this.sinks.of(sink).delivery !== 'at-least-once' || this.eventIds(sink, reference).length > 0) return 0
+    // An input variant sends one sample several times for an entity. That says nothing about the service's records.
+    const variedIn = entityStepsIn(reference.steps.filter(({ isVaried }) => isVaried))
+    return countEqualRecords(rows.filter(({ source }) => variedIn(source).length === 0))
   }
 
   coverageOf(sink: string, runs: readonly RunObservation[]): SinkCoverage {
@@ -205,18 +219,30 @@ export class SinkComparer {
     return rowDifferences(allIn(expected), allIn(actual)).filter(({ kind }) => kind === 'missing')
   }
 
-  private hiddenLosses(sink: string, expected: RunObservation, actual: RunObservation): readonly RowDifference[] {
+  /** @param rows the compared rows of the two runs */
+  private hiddenLosses(sink: string, expected: RunObservation, actual: RunObservation, rows: RowsPair) {
     const { delivery, ignore } = this.sinks.of(sink)
     const { method, times = [] } = this.modelOf(sink)
     // The items of a batch share the generated values of their record.
-    if (delivery !== 'at-least-once' || method === 'items') return []
-    const rows = [this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink)] as const
-    return lossesBehindCopies(...rows, [...ignore, ...times], this.hasEventIds(sink, expected))
+    if (method === 'items') return []
+    if (delivery === 'at-least-once')
+      return lossesBehindCopies(...rows, [...ignore, ...times], this.eventIds(sink, expected).length > 0)
+    if (this.isUpdated(sink) || countEqualRecords(rows[0]) === 0) return []
+    const all = this.rowsOf(expected, sink)
+    const ids = this.eventIds(sink, expected).filter(column => !isAscending(all, column))
+    const others = columnsOf(all).filter(column => !ids.includes(column))
+    const byIds = ids.length === 0 ? [] : lossesBehindCopies(...rows, others, true)
+    if (byIds.length > 0 || rowDifferences(...rows).length > 0) return byIds
+    return rowsOfReplacedSteps(stepsReplacedByRepeats(sink, expected, actual), rows[0], expected)
   }
 
-  private hasEventIds(sink: string, reference: RunObservation): boolean {
+  private eventIds(sink: string, reference: RunObservation): readonly string[] {
     const runs = [...this.pairsOf(sink).flat(), this.rowsOf(reference, sink), this.atOnce.get(sink) ?? []]
-    return hasGeneratedIds(this.modelOf(sink), runs, reference.clocks !== undefined)
+    return generatedIds(this.modelOf(sink), runs, reference.clocks !== undefined)
+  }
+
+  private isUpdated(sink: string): boolean {
+    return (this.runs.baseline.rowHistory?.changes.get(sink)?.updates.size ?? 0) > 0
   }
 
   /** Whether the database or the service generates the keys of a table, as the new rows of the baseline show. */
