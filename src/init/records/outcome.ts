@@ -88,15 +88,23 @@ export const writesWithoutId = (outcome: Outcome | undefined): boolean =>
   outcome?.sideEffects.length === 0 && outcome.writes > 0 && outcome.error === undefined
 
 /**
- * Returns whether the service has all its results without a seeded row, because it creates that row itself. With the
- * row, a record that should create it would only test the path of an update.
+ * Returns whether the service has all its results without a seeded row: it writes to the same sinks, or creates that
+ * row itself. With the row, a record that should create it would only test the path of an update.
  */
-export function createsSeededRow(table: string, withRow: Outcome, { sideEffects, error, writes }: Outcome): boolean {
+export function needsNoRow(topic: string, table: string, withRow: Outcome, outcome: Outcome): boolean {
+  const { sideEffects, error, writes } = outcome
+  const sinksOf = (one: Outcome): string => regularPlaces(topic, one).toSorted().join()
+  // A service may reply in the same sink that the row is missing.
+  const takesOtherPath = [...outcome.coverage].some(one => typeof one === 'number' && !withRow.coverage.has(one))
+  const isCreated = sideEffects.some(
+    ({ place }) => tableOf(place) === tableOf(sinkName('table', table.replaceAll('"', ''))),
+  )
   return (
+    rankOf(topic, outcome) >= WORKING_RANK &&
     error === undefined &&
     writes >= withRow.writes &&
     !sideEffects.some(({ text }) => FAILED_VALUE.test(text)) &&
-    sideEffects.some(({ place }) => tableOf(place) === tableOf(sinkName('table', table.replaceAll('"', ''))))
+    (isCreated || (sinksOf(outcome) === sinksOf(withRow) && !takesOtherPath))
   )
 }
 

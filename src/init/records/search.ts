@@ -7,10 +7,10 @@ import { masked } from '../../base/secrets/secrets.ts'
 import { guess, isIdentity, meeting, merged, otherForms } from './demands.ts'
 import type { Hints } from './hints.ts'
 import {
-  createsSeededRow,
   type Experiment,
   hasEffect,
   isRejected,
+  needsNoRow,
   type Outcome,
   rankOf,
   regularPlaces,
@@ -90,7 +90,7 @@ const START: readonly Change[] = [
 
 export class Search {
   private readonly options: SearchOptions
-  private readonly tried = new Set<string>()
+  private readonly tried = new Map<string, Outcome>()
   /** Fields that the service's code has asked for, or a validator or a database has demanded. */
   private readonly wanted = new Set<Path>()
   /** Fields whose type or content is known. */
@@ -123,7 +123,7 @@ export class Search {
       if (this.works(patient) || patient.outcome.error !== undefined) best = patient
       this.patienceMs = patient.outcome.delayMs * 2 + 1000
     }
-    const steady = this.works(best) ? yield* this.finished(yield* this.withoutCreatedRows(best)) : undefined
+    const steady = this.works(best) ? yield* this.finished(yield* this.withoutSpareRows(best)) : undefined
     // The records that did not work may be in a buffer. If this one flushes them, the probe starts the search again.
     if (steady === undefined && this.works(best)) yield { shape: best.shape, patienceMs: LATE_WORK_MS }
     const { shape, outcome } = steady ?? best
@@ -143,8 +143,8 @@ export class Search {
 
   private *attempt(shape: Shape): Experiments<Tried> {
     this.experiments++
-    this.tried.add(keyOf([...shape]))
     const outcome = yield { shape, patienceMs: this.patienceMs }
+    if (!this.tried.has(keyOf([...shape]))) this.tried.set(keyOf([...shape]), outcome)
     for (const path of outcome.reads) this.wanted.add(path)
     for (const { path, type, options = [] } of outcome.demands) if (type || options.length > 0) this.settled.add(path)
     for (const { path, field, options = [] } of [...outcome.ideas, ...(outcome.demands as readonly Idea[])])
@@ -282,11 +282,13 @@ export class Search {
       for (const { path, forms } of leaves) if (index < forms.length) yield [[path, forms[index]!]]
   }
 
-  private *withoutCreatedRows(first: Tried): Experiments<Tried> {
+  private *withoutSpareRows(first: Tried): Experiments<Tried> {
     let best = first
-    for (const { table, path } of seededRows(first.shape, undefined)) {
-      const other = yield* this.attempt(without(best.shape, [path]))
-      if (this.rank(other) >= WORKING_RANK && createsSeededRow(table, best.outcome, other.outcome)) best = other
+    for (const { table, path, isShared } of seededRows(first.shape, undefined).toReversed()) {
+      const shape = without(best.shape, [path])
+      // A shared row stays in the database, so only an earlier attempt shows the service without it.
+      const outcome = isShared ? this.tried.get(keyOf([...shape])) : (yield* this.attempt(shape)).outcome
+      if (outcome && needsNoRow(this.options.topic, table, best.outcome, outcome)) best = { shape, outcome }
     }
     return best
   }

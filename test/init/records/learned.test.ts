@@ -12,12 +12,13 @@ const trial = sharedProcess()
 
 const POST = "fetch('http://post.test/labels', { method: 'POST', body: JSON.stringify(data) })"
 
-it('learns types from PostgreSQL, and seeds the rows that are looked for or referred to', LONG, async () => {
+it('learns types from PostgreSQL, and seeds only the rows that a result needs', LONG, async () => {
   const cwd = installed({
     'schema.sql': `CREATE TYPE speed AS ENUM ('slow', 'fast');
       CREATE TABLE senders (id uuid PRIMARY KEY, email text NOT NULL UNIQUE);
       CREATE TABLE parcels (bin integer, sender uuid REFERENCES senders, speed speed, floor smallint CHECK (floor >= 20));
       CREATE TABLE loans (id text PRIMARY KEY, status text NOT NULL DEFAULT 'new', returned boolean DEFAULT false);
+      CREATE TABLE rebates (bin integer PRIMARY KEY);
       CREATE TABLE seen (id text PRIMARY KEY);`,
     'main.js': program({
       topics: "['parcels', 'returns']",
@@ -25,6 +26,8 @@ it('learns types from PostgreSQL, and seeds the rows that are looked for or refe
       handler: `if (topic === 'parcels') {
           if ((await pool.query('SELECT 1 FROM seen WHERE id = $1', [record.eventId])).rowCount > 0) return
           const values = [record.binId, record.from, record.pace, record.level]
+          const { rows: [rebate] } = await pool.query('SELECT * FROM rebates WHERE bin = $1', [record.binId])
+          if (rebate) { ${'if (values.length > 0) Math.max(values.length, String(rebate.bin).length);'.repeat(12)} }
           return pool.query('INSERT INTO parcels (bin, sender, speed, floor) VALUES ($1, $2, $3, $4)', values)
         }
         const { rows: [loan] } = await pool.query('SELECT * FROM loans WHERE id = $1', [record.loanId])
