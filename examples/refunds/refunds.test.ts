@@ -33,4 +33,4 @@ const refunds = defineService({
   },
 })
 
-test('orders hold what was paid', { timeout: 600_000 }, () => runTrials({ workload: refunds, seeds: 200 }))
+test('orders hold what was paid', { timeout: 600_000 }, () => runTrials({ workload: refunds }))

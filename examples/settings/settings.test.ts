@@ -19,4 +19,4 @@ const settings = defineService({
   },
 })
 
-test('reads are never stale', { timeout: 600_000 }, () => runTrials({ workload: settings, seeds: 20 }))
+test('reads are never stale', { timeout: 600_000 }, () => runTrials({ workload: settings }))

@@ -47,7 +47,7 @@ it('finds the mistake that needs three steps and a fault, and passes after the f
   expect(plan.faults).toHaveLength(1)
 
   replace('main.ts', 'await refund(id, order, cents)', 'await pool.query(APPLY_ONCE, [id, order, -cents])')
-  replace('refunds.test.ts', 'seeds: 200', `seeds: 2, regressions: [${JSON.stringify(pin)}]`)
+  replace('refunds.test.ts', 'workload: refunds', `workload: refunds, seeds: 2, regressions: [${JSON.stringify(pin)}]`)
   const fixed = vitest()
   expect(fixed.status, fixed.stderr).toBe(0)
 })
