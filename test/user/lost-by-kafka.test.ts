@@ -86,36 +86,6 @@ describe("a finding of a user's check", () => {
   })
 })
 
-describe('a finding of a built-in checker', () => {
-  /** Writes 1, 2 and so on, each with a record to that partition, and reads `result` after the loss in partition 0. */
-  async function verdictOf(f: 'write' | 'add', partitions: readonly number[], result: number | number[] | null) {
-    async function client(context: ScriptContext): Promise<void> {
-      const producer = context.producer()
-      for (const [at, partition] of partitions.entries()) {
-        const write = context.record(f, at + 1)
-        await producer.send({ topic: 'orders', partition, value: String(at) })
-        write.ok(at + 1)
-      }
-      await context.sleep(3_000)
-      context.record('read', null).ok(result)
-    }
-    const checkers = [f === 'add' ? { name: 'set' } : { name: 'linearizable', model: 'register' }]
-    const writes = [{ name: 'orders', partitions: 2 }]
-    return (await run(defineWorkload({ name: 'mine', topics: [], writes, clients: { client }, checkers }), LOSS))
-      .verdict
-  }
-
-  it('is permitted if Kafka has lost the record of each write that the read has missed', LONG, async () => {
-    expect([await verdictOf('write', [1, 0], 1), await verdictOf('add', [1, 0], [1])]).toEqual(['valid', 'valid'])
-  })
-
-  it('is unknown if Kafka has kept one of them, or if nobody has written the value', LONG, async () => {
-    expect(await verdictOf('write', [1, 0], null)).toBe('unknown')
-    expect(await verdictOf('write', [0, 0], 7)).toBe('unknown')
-    expect(await verdictOf('add', [1, 0], [])).toBe('unknown')
-  })
-})
-
 describe('the default check of services', () => {
   const copier = (moods: string): Workload =>
     defineService({

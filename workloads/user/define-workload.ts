@@ -59,8 +59,6 @@ import { drawOperations } from './operations/generate.ts'
 import { clientScript } from './operations/client-script.ts'
 import { OPERATION_PROGRESS } from './operations/progress.ts'
 import { compareRecovery, recoveryVerdict } from './operations/recovery.ts'
-import { breachesOfMissedWrites } from './scripts/missed-writes.ts'
-import type { History } from '../../src/history/operation.ts'
 
 /** The argument of `defineWorkload`. */
 export interface WorkloadDefinition {
@@ -223,7 +221,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     ...(hasGenerator(definition) && { compare: compareRecovery }),
     check(history, context, outside) {
       const notes = [UNUSED_FACTOR.in(outside) ?? [], recoveryVerdict(outside).notes].flat()
-      const result = userResult(definition, history, context, outside)
+      const result = userResult(definition, context, outside)
       return { ...result, ...recordedStats(history, outside), ...(notes.length > 0 && { notes }) }
     },
   }
@@ -345,12 +343,7 @@ function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
   }
 }
 
-function userResult(
-  definition: WorkloadDefinition,
-  history: History,
-  context: CheckContext,
-  outside: ReadonlyOutside,
-): CheckResult {
+function userResult(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
   const { name: checker, requires = ['read-stays'], allowed = [] } = definition
   const unknown = (code: ReasonCode, reason: string) => unknownResult(checker, coded(code, reason))
   if (!context.drained)
@@ -373,9 +366,8 @@ function userResult(
   const { findings: ofUser, isOfLog, ...ofCheckers } = userVerdict(outside)
   const recovery = recoveryVerdict(outside)
   const findings = [...ofUser, ...recovery.findings]
-  const breachesOf = breachesOfMissedWrites(history, activity.acknowledged)
   const result = checkFindings(
-    { name: checker, findings, requires, allowed, written: activity.writtenTopics, breachesOf },
+    { name: checker, findings, requires, allowed, written: activity.writtenTopics },
     context,
     outside,
   )

@@ -11,7 +11,6 @@ import { checkRecord } from './check-arguments.ts'
 import { KafkaError, TransactionError } from './kafka-errors.ts'
 import type { ScriptActivity } from './script-activity.ts'
 import type { MethodCall, UserCalls } from './user-calls.ts'
-import { partitionName } from '../../../src/base/partition-name.ts'
 
 /** The argument of a producer's `send`. */
 export interface RecordToSend {
@@ -62,7 +61,6 @@ export class AsyncProducer {
   ): Promise<{ readonly topic: string; readonly partition: number; readonly offset: number }> {
     const { topic, partition, key = null, value, headers = {} } = record
     this.writes(topic)
-    const during = [...this.calls.openOperations]
     const call: MethodCall<SendResult> = {
       name: 'send',
       given: () => `${topic}${partition === undefined ? '' : `-${partition}`}, ${recordText(key, value)}`,
@@ -86,7 +84,6 @@ export class AsyncProducer {
       this.calls.env.observe({ kind: 'client-call-failed', call: 'send', topic, error, definite })
       throw new KafkaError(error, definite)
     }
-    this.activity.acknowledged.push({ key: partitionName(topic, result.partition), offset: result.offset, during })
     return { topic: result.topic, partition: result.partition, offset: result.offset }
   }
 

@@ -15,7 +15,6 @@ import type { OffsetToCommit } from '../../../src/kafka/client/group/group-metad
 import type { LogEnd } from '../../contract.ts'
 import { OutsideKey } from '../../outside.ts'
 import { isRegExp } from '../../../src/base/kinds.ts'
-import type { AcknowledgedRecord } from './missed-writes.ts'
 
 /** The activity that all scripts of a trial share. */
 export const SCRIPT_ACTIVITY = new OutsideKey('script-activity', () => new ScriptActivity())
@@ -137,7 +136,6 @@ export class ReaderActivity {
 }
 
 export class ScriptActivity {
-  readonly acknowledged: AcknowledgedRecord[] = []
   private readonly readers = new Map<string, Readers>()
   /** By machine: topics that its producers have sent to. */
   private readonly written = new Map<string, Set<string>>()

@@ -40,8 +40,6 @@ interface BegunCall {
 export class UserCalls {
   readonly env: Env
   readonly edge: Edge
-  /** The invocations of the operations of the history that this process has not completed. */
-  readonly openOperations = new Set<number>()
   /** Paths of files begin at this folder. */
   private readonly folder: string
   private count = 0
@@ -110,10 +108,8 @@ export class UserCalls {
 
   /** Observes the invocation of an operation of the history, and later its completion. */
   operation(open: OpenOperation, invocation: number, f: string): OpenOperation {
+    if (!this.env.isTraced) return open
     const observe = (type: OperationType): OpenOperation => {
-      if (type === 'invoke') this.openOperations.add(invocation)
-      else this.openOperations.delete(invocation)
-      if (!this.env.isTraced) return open
       const source = this.currentLine() ?? (type === 'invoke' ? null : this.operationLine)
       this.env.observe({ kind: 'operation-recorded', invocation, type, f, source })
       return open
