@@ -92,7 +92,7 @@ export class DepthFirstSearch {
       if (this.target === this.count) return 'valid'
       this.noteProgress()
       this.cursor = this.isWorthwhile() ? AT_TARGET : this.lastCursor
-      this.steps += this.space.configurations.takeExtraSteps()
+      this.steps += Math.min(this.space.configurations.takeExtraSteps(), Math.max(0, budget - this.steps - 1))
       this.branch = 0
       while (!this.placeRequired() && !this.placeOptional()) if (!this.goBack()) return 'invalid'
       if (this.steps >= budget) return 'budget'

@@ -8,8 +8,8 @@ import type { NeededOperations } from './needed-operations.ts'
 import type { SearchProblem } from './search-problem.ts'
 import type { Transitions } from './transitions.ts'
 
-/** Each possible sum takes one bit. Of a wider range, only the bounds are used. */
-const MAX_RANGE = 1 << 16
+/** Each addition shifts one bit for each possible sum. If that is more work than this, only the bounds are used. */
+const MAX_SHIFTED_BITS = 1 << 19
 
 export class NeededAdditions implements NeededOperations {
   private readonly transitions: Transitions
@@ -59,7 +59,8 @@ export class NeededAdditions implements NeededOperations {
       else this.highest += amount * counts[kind]!
     }
     this.sums = undefined
-    if (this.highest - this.lowest > MAX_RANGE) return
+    const additions = counts.reduce((sum, count) => sum + count, 0)
+    if ((this.highest - this.lowest) * additions > MAX_SHIFTED_BITS) return
     // The lowest sum has all negative amounts, and leaving one of them out adds its absolute value.
     let sums = 1n
     for (const [kind, amount] of this.amounts.entries())
