@@ -65,10 +65,12 @@ class Progress {
 
 /** `kept`: threads to use and to keep running; absent: the executor starts threads and ends them. */
 export function threadExecutor(threads: number, kept?: WorkerPool): Executor {
-  return async (options, host, signal) => {
+  return async (options, given, signal) => {
     const pool = kept ?? new WorkerPool()
     const interrupted = new Int32Array(new SharedArrayBuffer(4))
     const interrupt = (): void => void Atomics.store(interrupted, 0, 1)
+    let hasFailed = false
+    const host = { ...given, nextJob: () => (hasFailed ? Promise.resolve(undefined) : given.nextJob()) }
     const runAt = (place: number): Promise<void> =>
       new Promise((resolve, reject) =>
         new WorkerLoop({ pool, place, options, host, interrupted }, resolve, reject).launch(),
@@ -80,6 +82,7 @@ export function threadExecutor(threads: number, kept?: WorkerPool): Executor {
       await Promise.all(loops)
     } catch (error) {
       // The next campaign of a kept pool must not get a thread that still works for this one, or is about to fail.
+      hasFailed = true
       interrupt()
       await Promise.allSettled(loops)
       throw error
