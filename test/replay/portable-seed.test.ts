@@ -1,4 +1,5 @@
 /** A portable seed holds the whole origin of its trial, and repeats that trial in a folder that has no reports. */
+import { generateKeySync } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
@@ -124,6 +125,14 @@ it('the seed of an experiment that ends with an error has its fault', LONG, asyn
   })
   const [seed] = seedsIn(await messageOf(runTrials({ workload, faults: ['kill'], seeds: 1, out: emptyFolder() })))
   expect(readPortableSeed(seed!).options.scenario).toMatchObject([{ fault: 'kill' }])
+})
+
+it('a warning about a valid trial has a portable seed', LONG, async () => {
+  const workload = writing(context => (generateKeySync('hmac', { length: 64 }), writer(context)))
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  await runTrials({ workload, ...SMALL, faults: [], seeds: 1, out: emptyFolder() })
+  expect(seedsIn(warn.mock.calls.join()).map(originIn)).toMatchObject([{ workload: 'writing' }])
 })
 
 it('a seed warns if a changed definition gives it another plan', LONG, async () => {

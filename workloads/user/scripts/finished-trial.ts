@@ -265,7 +265,8 @@ function whyUnknown({ anomaly, title, records }: Finding, { text }: Breach): str
   const doubt = records === undefined ? 'the finding names no `records`' : 'these are not the records of the finding'
   return (
     `${anomaly} may be caused by Kafka or by your code (${title}): ` +
-    `${text}, which these settings permit, but ${doubt}`
+    `${text}, which these settings permit, but ${doubt}. ` +
+    "If your cluster has no such settings, run with `configuration: 'safe'` or `--configuration safe`"
   )
 }
 
