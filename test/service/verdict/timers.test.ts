@@ -1,6 +1,7 @@
 /** A write by a timer does not belong to the step during which it happens, and a timer excuses no dropped step. */
 import { describe, expect, it } from 'vitest'
 import { stepWrites } from '../../../src/service/observation/step-writes.ts'
+import { compareRun } from '../../../src/service/verdict/compare-run.ts'
 import { runModel, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
 const TWELVE = upTo(12)
@@ -161,6 +162,11 @@ describe('a second feed beside a relay that sends no ids', () => {
     expect(await outcomeOf(model, TWELVE)).toBe('never-handled')
   })
 
+  it('is lost if it is ignored, and the relay sends only after the end of the run without it', async () => {
+    const end = (world: World) => relay(Object.assign(world, { now: world.now + world.memory.length * 500_000 }))
+    expect(await outcomeOf({ ...withRefunds((_, world) => relay(world), 100), end }, TWELVE)).toBe('never-handled')
+  })
+
   it("is lost if it is ignored, and a timer's value depends on the length of the run", async () => {
     const end = (world: World): void => {
       relay(world)
@@ -222,4 +228,10 @@ describe("a filtered type of record that changes only an uncompared column of a 
     const model = touches((n, world) => world.memory.push(n) % 2 === 0)
     expect(await verdictOf(model, TWELVE)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 4 }] })
   })
+})
+
+it('an ignored type of record needs no reference run in the order of the trial', async () => {
+  const { definition, trial, runs, paces } = runModel(filtered(ignoresViews), [1, 0, 3, 2, 5, 4])
+  const { exceptions } = (await compareRun(definition, trial, { ...runs, plannedIds: upTo(6).map(idOf) }))!
+  expect([exceptions.ignored?.[idOf(2)], paces]).toEqual(['filtered', ['quick']])
 })

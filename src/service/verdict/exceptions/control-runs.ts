@@ -9,6 +9,7 @@ import type { ReferenceRuns } from '../../baseline/reference-runs.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
 import { resultChanges } from '../../observation/steps-without-effect.ts'
+import { isStored } from '../../side-effects.ts'
 import { SinkComparer } from '../state/sink-comparer.ts'
 import { hasFailed } from '../trial-references.ts'
 
@@ -56,8 +57,10 @@ export class ControlRuns {
     const leftOut = [...absent, ...steps]
     const [run, control] = [await this.without(absent), await this.without(leftOut)]
     if (hasFailed(run) || hasFailed(control)) return { state: 'unknown', extraWrites: 0 }
-    const extraWrites = this.countChanges(run, 0) - this.countChanges(control, JITTER_US)
-    return { state: await this.compare(run, control, leftOut), extraWrites }
+    const state = await this.compare(run, control, leftOut)
+    // If both runs have sent the same, a late record is from a relay, and not one more heartbeat.
+    const graceUs = (sink: string): Micros => (state === 'same' && !isStored(sink) ? Infinity : JITTER_US)
+    return { state, extraWrites: this.countChanges(run, () => 0) - this.countChanges(control, graceUs) }
   }
 
   private async compare(run: RunObservation, control: RunObservation, leftOut: Steps): Promise<Effect['state']> {
@@ -79,12 +82,12 @@ export class ControlRuns {
   }
 
   /** Counts from the first step of the whole run to its end. A real process may have started earlier or later. */
-  private countChanges(run: RunObservation, graceUs: Micros): number {
+  private countChanges(run: RunObservation, graceUs: (sink: string) => Micros): number {
     const { intervals, endedAt } = this.whole
     const [first] = run.intervals
     const shift = first === undefined ? 0 : first.from - intervals.find(({ id }) => id === first.id)!.from
     return this.changesIn(run)
-      .filter(({ time }) => time - shift >= (intervals[0]?.from ?? 0) && time - shift <= endedAt + graceUs)
+      .filter(({ sink, time }) => time - shift >= (intervals[0]?.from ?? 0) && time - shift <= endedAt + graceUs(sink))
       .reduce((sum, { recordCount = 1 }) => sum + recordCount, 0)
   }
 

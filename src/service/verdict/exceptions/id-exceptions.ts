@@ -19,6 +19,8 @@ import type { Sinks } from '../../definition/sinks.ts'
 import { locateSteps } from '../../observation/locate-steps.ts'
 import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
 import { stateOf } from '../../observation/rows.ts'
+import { contentOfStep } from '../../observation/step-writes.ts'
+import { filteredContents } from '../../observation/steps-without-effect.ts'
 import { isStored } from '../../side-effects.ts'
 import { findCachedTopics, withCachedTopics } from './cached-topics.ts'
 import { type CheckedStep, checkIds, isLacking } from '../ids/check-ids.ts'
@@ -229,7 +231,12 @@ async function explainedSerially(
   if (lacking.length === 0) return {}
   if (references.shared === undefined && references.runs.plannedIds !== undefined) {
     const exceptions = await explainedBy('shared', lacking, references, baseline, sinks)
-    if (!checkIds(references.trial, { baseline, exceptions }, sinks).some(isLacking)) return exceptions
+    const left = checkIds(references.trial, { baseline, exceptions }, sinks).filter(isLacking)
+    if (left.length === 0) return exceptions
+    // A step that the baseline ignores gets its exception later, whatever the order is.
+    const filtered = filteredContents(await references.runs.baseline(), sinks)
+    if (left.every(step => step.mayBeFiltered && !step.hasResult && filtered.get(contentOfStep(step))))
+      return exceptions
   }
   return explainedBy('own', lacking, references, baseline, sinks)
 }
