@@ -353,7 +353,7 @@ export interface AllowedDamage {
   /** The value of `ordered` that makes it a failure. It keeps what is named already. If absent, the condition does. */
   readonly ordered?: readonly string[]
   /** The code of its cause, if the damage itself proves one. */
-  readonly cause?: 'output-without-key' | 'commits-stopped'
+  readonly cause?: 'output-without-key' | 'commits-stopped' | 'seeks-back'
   readonly amount: number
   /** A sentence without its full stop. */
   readonly text: string

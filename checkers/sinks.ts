@@ -41,6 +41,8 @@ export type StateEvidence = Partial<RowWriter> & {
   readonly isFromInput?: true
   /** The repeated records of a topic are equal, so at-least-once delivery would accept them. */
   readonly areCopies?: true
+  /** The fields in which the repeated records of a topic differ. */
+  readonly differsIn?: readonly string[]
   readonly writers: readonly RowWriter[]
   /** The row, with `- ` before each expected value and `+ ` before each actual one. */
   readonly diff: readonly string[]

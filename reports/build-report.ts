@@ -73,6 +73,8 @@ export interface ReportInput {
   readonly executions: number
   /** Whether shrinking ran out of budget, so that the plan may not be minimal. */
   readonly cutShort: boolean
+  /** As in `ShrunkFailure`. */
+  readonly needsConditions?: boolean | undefined
   /** What the shrunk plan still contains. */
   readonly remaining: readonly RemainingElement[]
   /** Descriptions of the faults that shrinking removed. */
@@ -95,7 +97,10 @@ export function buildReport(input: ReportInput): ReportModel {
     schema: REPORT_SCHEMA,
     workload: plan.workload,
     seed: plan.seed,
-    verdict: { ...verdictSection(input), ...(input.isValid !== true && failureConditions(plan)) },
+    verdict: {
+      ...verdictSection(input),
+      ...(input.isValid !== true && failureConditions(plan, input.needsConditions)),
+    },
     reproduce: {
       token: input.token ?? null,
       build: input.build,

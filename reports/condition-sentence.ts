@@ -9,8 +9,9 @@ import { describeConditions } from '../src/plan/conditions/describe-conditions.t
 import type { Plan } from '../src/plan/plan.ts'
 import type { FailureConditions } from './report-model.ts'
 
-export function failureConditions(plan: Plan): { readonly when?: FailureConditions } {
-  const { conditions = {}, variant, choices, served } = plan
+/** @param areNeeded whether the failure was gone in a run without each of them */
+export function failureConditions(plan: Plan, areNeeded = false): { readonly when?: FailureConditions } {
+  const { conditions = {}, variant, served } = plan
   const entries = conditionEntries(conditions)
   // A test of a client library has no migrations and no service definition, and reports its conditions elsewhere.
   const isOfLibrary = served !== undefined && served.migratedAtMs === undefined
@@ -21,10 +22,8 @@ export function failureConditions(plan: Plan): { readonly when?: FailureConditio
     ...(variant === undefined ? [] : [variantOffLine(variant)]),
     ...(entries.length === 0 ? [] : [`conditions: { ${entries.map(([name]) => `${name}: false`).join(', ')} }`]),
   ].join(', ')
-  // Only a shrunk plan has explicit random choices, and only shrinking shows that the failure needs the conditions.
-  const text =
-    choices.mode === 'explicit'
-      ? `It happens when ${when}. Only if production never has that: \`${off}\``
-      : `In this run ${when}.`
+  const text = areNeeded
+    ? `It happens when ${when}. Only if production never has that: \`${off}\``
+    : `In this run ${when}.`
   return { when: { conditions, ...(variant !== undefined && { variant }), text, off } }
 }

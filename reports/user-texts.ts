@@ -29,7 +29,7 @@ export function* userTexts({ partitions, groups, transactions }: Timeline, trace
     if (traced.type !== 'observation') continue
     const { event } = traced
     if (event.kind === 'service-wrote') yield* [event.line, messageOf(event.line.split('\n', 1)[0]!)]
-    else if (OF_USER.has(event.kind)) yield* textsIn({ ...event, client: null })
+    else if (OF_USER.has(event.kind)) yield* textsIn({ ...event, client: null, uncut: null })
   }
 }
 

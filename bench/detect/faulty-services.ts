@@ -42,7 +42,11 @@ const WITH_OWN_FOLDER: Readonly<Record<string, Labels>> = {
     mistake: 'c.commitOffsets(',
     causes: ['commit-before-work'],
   },
-  profiles: { expected: ['wrong-state'], mistake: 'DO UPDATE SET version = excluded.version', causes: ['stale-write'] },
+  profiles: {
+    expected: ['wrong-state'],
+    mistake: 'DO UPDATE SET version = excluded.version',
+    causes: ['stale-write', 'overwritten'],
+  },
   'stale-cache': { expected: ['wrong-state'], mistake: 'cache.get(key) ??', causes: ['stale-cache'] },
   wallet: { expected: ['wrong-state'], mistake: 'SELECT balance FROM accounts', causes: ['lost-update'] },
 }
@@ -67,7 +71,7 @@ const OF_CHECK_STATE: Readonly<Record<string, Labels>> = {
   'lifecycle-reset': {
     expected: ['wrong-state'],
     mistake: 'INSERT INTO orders',
-    causes: ['applied-twice', 'not-idempotent', 'repeated-input'],
+    causes: ['applied-twice', 'not-idempotent', 'repeated-input', 'overwritten'],
   },
   'lost-update': { expected: ['wrong-state'], mistake: 'SELECT raised FROM campaigns', causes: ['lost-update'] },
   'retry-topic': { expected: ['never-handled'], mistake: "'giving up:'", causes: ['swallowed-error'] },

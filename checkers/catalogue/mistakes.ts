@@ -168,6 +168,27 @@ export const MISTAKES = {
     evidence: 'The write for a record replaced what a later record of the same partition had written to the row.',
     fix: 'Store a version or the offset in the row, and update it only `WHERE` the stored one is lower.',
   },
+  overwritten: {
+    harm: 'loss',
+    evidence: 'A write gave a row, key or URL its expected state, and a later write to the same target replaced that.',
+  },
+  'output-before-commit': {
+    evidence:
+      'The service sent an output while the database transaction for its input was open, and never committed that.',
+    fix:
+      'Write the output to an outbox table in the transaction, and let a relay send it. Or send the stored row after ' +
+      'the commit, and again on every redelivery.',
+  },
+  'seeks-back': {
+    evidence: 'The service called `seek` with an offset below the one that its group had committed.',
+    fix: 'Seek to a start position only in a partition for which the group has no committed offset.',
+  },
+  'never-resumed': {
+    evidence: 'The owner of a stuck partition has paused it, has not resumed it, and has no request in progress.',
+    fix:
+      'Call `resume` on every path that ends the reason for the pause, also when a rebalance or an error empties ' +
+      'your queue. In kafkajs, a rebalance does not end a pause.',
+  },
   'check-then-insert': {
     evidence: 'Two handlers looked for the same row before either had committed it, and both inserted it.',
     fix: 'Add a unique constraint, and let the insert decide, with `ON CONFLICT DO NOTHING` or an upsert.',

@@ -32,6 +32,8 @@ const REFINES: Readonly<Partial<Record<CauseCode, readonly CauseCode[]>>> = {
   // These say why the work came a second time, or why the service's own check for that has failed.
   'never-commits': ['not-idempotent'],
   'commit-off-by-one': ['not-idempotent'],
+  'seeks-back': ['commit-off-by-one', 'retried-write'],
+  'output-before-commit': ['not-idempotent', 'retried-write'],
   'repeated-input': ['not-idempotent', 'retried-write'],
   'retry-without-idempotence': ['retried-write'],
   'client-repeats-records': ['retry-without-idempotence'],
@@ -42,7 +44,8 @@ const REFINES: Readonly<Partial<Record<CauseCode, readonly CauseCode[]>>> = {
   'lost-update': ['key-in-parallel', 'applied-twice'],
   'handler-slower-than-session': ['check-then-insert', 'consumer-stopped'],
 
-  'error-repeats': ['stuck-partition'],
+  'never-resumed': ['stuck-partition'],
+  'error-repeats': ['never-resumed'],
   'server-unavailable': ['stuck-partition'],
   'topic-after-subscription': ['stuck-partition'],
   'topic-not-subscribed': ['stuck-partition'],

@@ -23,9 +23,15 @@ type Lost = Input & {
 
 export type Repeater = 'upstream' | 'caller' | 'operator'
 
-/** `areCopies`: the repeated records of the topic are equal, apart from times. */
+/** `areCopies`: the repeated records of the topic are equal, apart from times. `differsIn`: the fields that are not. */
 type Repeated =
-  | (Input & { place: string; copies: readonly string[]; repeatedBy?: Repeater; areCopies?: boolean })
+  | (Input & {
+      place: string
+      copies: readonly string[]
+      repeatedBy?: Repeater
+      areCopies?: boolean
+      differsIn?: readonly string[]
+    })
   | State
 
 export type ReorderedWrites = {

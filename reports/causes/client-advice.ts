@@ -26,7 +26,7 @@ export function withClientAdvice(found: Cause, scene: Scene): Cause {
   const goals = possible.filter(goal => isAboutSend || (goal !== 'send' && goal !== 'idempotence'))
   const ofFramework = FRAMEWORKS.filter(
     framework => cause.code === 'swallowed-error' && framework.client === client,
-  ).flatMap(({ name }) => ['A framework may drop the record although you throw.', ...adviceFor(name, ['errors'])])
+  ).flatMap(({ name }) => adviceFor(name, ['errors']))
   return {
     ...cause,
     fix: [cause.fix, ...adviceFor(advised, goals), ...ofFramework].join(' '),

@@ -75,9 +75,9 @@ export const isBeforeRedelivery = (attempt: Work, { delivery }: FirstDifference)
 
 /** Describes a write that failed in an earlier delivery, and that the last delivery lacks for no visible reason. */
 function notRepeatedText(failed: Work, { write, delivery }: FirstDifference, { works }: WorkLog): string {
-  const mayRemember = isSameProcess(failed, delivery!.start) && !works.some(({ during }) => during.includes(delivery!))
-  const hint = mayRemember
-    ? ' The same process got the record both times, so it may have marked the record as done in its memory.'
+  const isSilent = isSameProcess(failed, delivery!.start) && !works.some(({ during }) => during.includes(delivery!))
+  const hint = isSilent
+    ? ' The same process got the record both times, and made no request for it the second time.'
     : ''
   const outcome = failed.error === undefined ? 'had no effect' : `got ${failed.error}`
   return `${nameOfWrite(write)} was not repeated, although the earlier attempt ${outcome}.${hint}`
@@ -98,9 +98,7 @@ function effectText(difference: FirstDifference, log: WorkLog): string {
   if (counterpart === undefined) return `the service made ${name}, which it does not make ${there}.`
   const [own, usual] = changedValues(write, counterpart)
   if (kind === 'changed') {
-    const origin = reason
-      ? ''
-      : ' No result for this record differs, so the value may come from the memory of the process.'
+    const origin = reason ? '' : ' No response that the service got for this record differs.'
     return `${name} had ${own}, and not ${usual} as ${there}.${origin}`
   }
   const values = own === '' ? '' : `, now with ${own} instead of ${usual}`

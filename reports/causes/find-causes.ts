@@ -16,12 +16,14 @@ import { abortedRead } from './aborted-read.ts'
 import { chooseClaims } from './choose-claims.ts'
 import { withClientAdvice } from './client-advice.ts'
 import { droppedByClient } from './dropped-by-client.ts'
+import { seeksBack } from './fetch-controls.ts'
 import { keyInParallel } from './key-order.ts'
 import { lostByKafka } from './lost-by-kafka.ts'
 import { lostRequest } from './lost-request.ts'
 import { lostSend } from './lost-send.ts'
 import { lostWork } from './lost-work.ts'
 import { unlessOvertaken } from './overtaken-work.ts'
+import { overwritten } from './overwritten.ts'
 import { racingDeliveries } from './races.ts'
 import { passedByCursor } from './relays.ts'
 import { repeatedByKafka } from './repeated-by-kafka.ts'
@@ -42,6 +44,7 @@ import {
   repeatedInput,
   overtakingStep,
 } from './told-by-finding.ts'
+import { uncommittedOutput } from './uncommitted-output.ts'
 import { unreadResult } from './unread-topics.ts'
 import { waitingRecord } from './waiting-record.ts'
 import { stateCauses } from './wrong-state.ts'
@@ -68,6 +71,8 @@ const DETECTORS: readonly Detector[] = [
   repeatedByKafka,
   racingDeliveries,
   repeatedWork,
+  uncommittedOutput,
+  seeksBack,
 ]
 
 /** @param arrange lets a test run the detectors in another order */
@@ -94,8 +99,8 @@ export function findCauses(
   const scene: Scene = { ...run, told, reads, attempts: workLog(run).works, textOf }
   // The protocol traffic shows that the client library is at fault. The detectors would blame the application.
   if (given.some(({ cause }) => isOfClientRule(cause))) {
-    // A consumer that is configured to begin at the end skips records too, and that is no bug of its library.
-    const [start] = given.some(({ cause }) => cause.code === 'client-skips') ? beganAtEnd(scene) : []
+    // A consumer that is configured to begin at the end, or is told to seek, shows no bug of its library.
+    const [start] = given.some(({ cause }) => cause.code === 'client-skips') ? beganAtEnd(scene) : seeksBack(scene)
     return start === undefined ? given : [{ ...start, cause: withClientAdvice(start.cause, scene) }]
   }
   // Two runs without faults have proved this cause, so no detector need guess one from the trace.
@@ -108,7 +113,7 @@ export function findCauses(
   const named =
     state === undefined
       ? DETECTORS
-      : [() => stateCauses(state, scene), storeUpdatedTwice, repeatedWrite, overtakenWrite]
+      : [() => stateCauses(state, scene), storeUpdatedTwice, repeatedWrite, overtakenWrite, uncommittedOutput]
   const claims = arrange(named).flatMap(detect => detect(scene).filter(({ cause }) => !isContradicted(cause, scene)))
   // Several mistakes end in a stale write, so it is the cause only if it explains all the other claims.
   const stale = claims.every(({ cause }) => refines('stale-write', cause.code)) ? staleWrite(scene) : []
@@ -117,7 +122,10 @@ export function findCauses(
   )
   // A cause that the checker has named, such as a wrong client setting, is the root of what the detectors find.
   if (given.length > 0) return [{ ...given[0]!, steps: chosen.flatMap(({ steps }) => steps) }]
-  if (chosen.length === 0) return firstDifferenceCause(scene)
+  if (chosen.length === 0) {
+    const replaced = overwritten(scene)
+    return replaced.length > 0 ? replaced : firstDifferenceCause(scene)
+  }
   // Add the stall's evidence only now. It names a partition, which `chooseClaims` would take for the claim's own.
   const { stall } = serviceEvidence(finding)
   return chosen.map(({ cause, steps }) => ({

@@ -12,6 +12,7 @@ import { withProgram } from '../story/host-names.ts'
 import { loggedErrors } from '../story/service-failures.ts'
 import { stepAt, untimed } from '../story/story.ts'
 import { type Act, factsOf, isSameProcess, requestsOf } from '../story/user-facts.ts'
+import { neverResumed } from './fetch-controls.ts'
 import { lateStart } from './late-start.ts'
 import { gaveUpOnCoordinator } from './lost-coordinator.ts'
 import { repeatedErrors } from './repeated-errors.ts'
@@ -45,6 +46,7 @@ function ofPartitions(
     ...(stall === undefined ? [] : unread.flatMap(place => lateStart({ id: stall.id, ...place }, scene))),
     ...repeatedErrors(stands, failures, scene),
     ...stands.flatMap(stand => waitsAt(stand, stands, failures, scene)),
+    ...stands.flatMap(stand => neverResumed(stand, scene)),
     ...stoppedConsumer(failures, scene),
     ...(stall?.evidence === 'stopped-fetching' && unfetched.length > 0 ? [notFetching(stands[0]!)] : []),
     ...gaveUpOnCoordinator(scene),

@@ -19,6 +19,8 @@ export interface Attempt extends Act {
   readonly work: string
   /** The statement, the URL with the body, or each record of a send. */
   readonly contents: readonly string[]
+  /** More of the statement or call, if `contents` cuts it off. */
+  readonly uncut?: string | undefined
   readonly query?: Query
   readonly isWrite: boolean
   /** The record ids that occur in its contents or headers. */
@@ -93,9 +95,10 @@ function statementsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       place: placeOf(data),
       work: workOf(data),
       contents: [data.sql],
+      uncut: data.uncut,
       query,
       isWrite: isChange(data),
-      ids: idsIn(data.sql),
+      ids: idsIn(data.uncut ?? data.sql),
       end,
       result: error === undefined ? end?.data.result : undefined,
       error,
@@ -138,10 +141,11 @@ export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       method,
       url,
       body,
+      uncut,
       headers = [],
       response = '',
       status = 200,
-    } = { response: undefined, status: undefined, headers: undefined, ...given }
+    } = { response: undefined, status: undefined, headers: undefined, uncut: undefined, ...given }
     const subject = `${method} ${url}`
     const previous = calls.findLast((one, at) => at < nth && one.data.url === url && isSameProcess(one, call))
     const hit = hits.findLast(
@@ -162,10 +166,11 @@ export function callsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
       place,
       work: method,
       contents: [`${url} ${body}`.trim()],
+      uncut: uncut && `${url} ${uncut}`,
       isRefused: (status ?? 0) >= 300 || injected === 'reset-before' || injected === 'response',
       isInjected: hit !== undefined,
       isWrite: !/^(?:GET|HEAD|OPTIONS)$/i.test(method),
-      ids: [...new Set([...idsIn([url, body, ...headers].join(' ')), ...(hit?.data.ids.map(String) ?? [])])],
+      ids: [...new Set([...idsIn([url, uncut ?? body, ...headers].join(' ')), ...(hit?.data.ids.map(String) ?? [])])],
       headers,
       end: isAnswered ? call : undefined,
       result: isAnswered && status !== null ? `${status} ${response}`.trim() : undefined,

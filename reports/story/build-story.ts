@@ -12,6 +12,7 @@ import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { callSteps } from './call-steps.ts'
 import { checkerSteps, namesInSteps } from './checker-steps.ts'
+import { rewindSteps } from './client-calls.ts'
 import { coordinatorSteps } from './coordinator-steps.ts'
 import { withDecisiveStep } from './decisive-step.ts'
 import { withDeploys } from './deploy-steps.ts'
@@ -60,8 +61,14 @@ export interface StoryInput {
 }
 
 const MAX_STEPS = 7
-const MAX_WAITS = 4
+const MAX_WAITS = 6
 const OF_FATE: ReadonlySet<StoryStep['code']> = new Set(['appended', 'output-written'])
+const TELL_WHOLE_STORY: ReadonlySet<Cause['code']> = new Set([
+  'first-difference',
+  'overwritten',
+  'output-before-commit',
+  'seeks-back',
+])
 /** Events up to this long before the first step may have led to it. */
 const BEFORE_US = 1_500_000
 
@@ -85,10 +92,13 @@ function draftOf(run: StoryRun): StoryStep[] {
   const calls = callSteps(finding, run)
   if (calls !== undefined) return calls
   if (finding.historyChecker !== undefined) return storyOfOperations(finding, run)
+  const rewind = rewindSteps(run)
+  if (rewind.length > 0) return rewind
   const isStuck = finding.anomaly === 'no-progress'
   const waits = isOfUser && isStuck ? waitSteps(run).filter(isNews(ofCauses)).slice(0, MAX_WAITS) : []
   // Restarts and rebalances around a stuck record are symptoms, and a row may have dozens of other writers.
-  if (ofCauses.length > 0 && (isStuck || stateEvidenceOf(finding) || cause?.code === 'first-difference')) return waits
+  if (ofCauses.length > 0 && (isStuck || stateEvidenceOf(finding) || (cause && TELL_WHOLE_STORY.has(cause.code))))
+    return waits
   const violation = isOfUser ? undefined : violationOf(finding)
   const steps = violation === undefined ? ownSteps(run) : monitorStory(ownSteps(run), violation, run)
   if (!ofCauses.some(({ isOfKafka }) => isOfKafka)) return [...steps.filter(isNews(waits)), ...waits]

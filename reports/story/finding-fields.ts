@@ -17,7 +17,10 @@ import { isInSink } from './row-match.ts'
  */
 export function acceptingEntry(finding: Finding, causes: readonly Cause[] = []): string | undefined {
   const entry = finding.status === 'bad' ? builtInEvidence(finding).accept : undefined
-  return entry && stateEvidenceOf(finding) !== undefined && causes.some(losesWork) ? '' : entry
+  const hidesLoss = stateEvidenceOf(finding) !== undefined && causes.some(losesWork)
+  const hidesRollback =
+    !builtInEvidence(finding).areCopies && causes.some(({ code }) => code === 'output-before-commit')
+  return entry && (hidesLoss || hidesRollback) ? '' : entry
 }
 
 /** Whether the service also gets this error without faults. An error begins with its code, or is an HTTP status. */

@@ -10,7 +10,7 @@ import { idsIn } from './user-facts.ts'
 type Cell = readonly [column: string, value: string]
 
 /** Captures the column and the value in `account = 7` or `"account":"7"`. */
-const EQUALITY = /(\w+)["`]?\s*[=:]\s*['"]?(-?\d+)(?![\w.-])/g
+const EQUALITY = /\b(\w+)["`]?\s*[=:]\s*['"]?(-?\d+)(?![\w.-])/g
 
 /** In the name of an HTTP endpoint, `*` matches any one segment of the path. */
 export function isInSink(place: string, sink: string): boolean {
@@ -27,8 +27,10 @@ export const touchesSink = (attempt: Attempt, sink: string): boolean =>
     : attempt.query !== undefined && readsFrom(attempt.query.data, sink)
 
 /** A database may print 12.5 as `12.50`, and the compared state joins the items of a list into one value. */
-const hasValue = (text: string, value: string): boolean =>
+export const hasValue = (text: string, value: string): boolean =>
   value.split(', ').every(item => hasName(text, item) || (/^-?[\d.]+$/.test(item) && hasName(text, `${Number(item)}`)))
+
+export const textsOf = ({ contents, uncut }: Attempt): readonly string[] => (uncut === undefined ? contents : [uncut])
 
 /** Returns whether the write contains the wrong value, as an assignment does. An increment contains only its amount. */
 export const setsActualValue = ({ contents }: Attempt, { values }: StateEvidence): boolean =>
@@ -41,7 +43,7 @@ function hasCell(text: string, [column, value]: Cell): boolean {
 }
 
 const withCells = <T extends Attempt>(attempts: readonly T[], cells: readonly Cell[]): T[] =>
-  attempts.filter(({ contents }) => contents.some(text => cells.every(cell => hasCell(text, cell))))
+  attempts.filter(one => textsOf(one).some(text => cells.every(cell => hasCell(text, cell))))
 
 /**
  * Selects the attempts on one row from all attempts on its sink. An INSERT contains all of the row's values except

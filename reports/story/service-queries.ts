@@ -102,7 +102,9 @@ export function queriesIn(timeline: Timeline, trace: ColumnarTrace): Query[] {
 export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace): Queries {
   const all = queriesIn(timeline, trace)
   const losses = factsOf('machine-crash-loss', 'stopped', timeline, trace)
-  const ofRecord = all.filter(({ data, end }) => hasName(data.sql, id) || hasName(end?.data.result ?? '', id))
+  const ofRecord = all.filter(
+    ({ data, end }) => hasName(data.uncut ?? data.sql, id) || hasName(end?.data.result ?? '', id),
+  )
   return {
     all,
     writes: ofRecord.filter(({ data }) => isChange(data)).map(query => writeOf(query, all, losses)),

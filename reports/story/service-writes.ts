@@ -44,7 +44,9 @@ export function writesFor(
   const sends = sendsWith(id, timeline, trace)
   const copies = sends.length === 0 ? [] : copiesOf(id, record, timeline)
   const calls = factsOf('service-called', 'call', timeline, trace)
-    .filter(({ data: { url, body, headers = [] } }) => [url, body, ...headers].some(text => hasName(text, id)))
+    .filter(({ data: { url, body, uncut = body, headers = [] } }) =>
+      [url, uncut, ...headers].some(text => hasName(text, id)),
+    )
     .map(({ index, event, data: { method, url, status = 200, isRefused } }): ServiceWrite => ({
       index,
       event,

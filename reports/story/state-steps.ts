@@ -73,8 +73,10 @@ export function accessStep(access: Work, { nameOf }: ServiceRun): StoryStep {
   const names = [...new Map(during.map(one => [one.writer, one])).values()].map(
     ({ writer, previous }) => `${writer.name}${previous ? ' (redelivered)' : ''}`,
   )
-  const whose =
-    names.length > 2 ? ` for one of ${names.length} records` : names.length > 0 ? ` for ${names.join(' or ')}` : ''
+  const isForAll = during.every(({ writer }) => access.ids.includes(writer.id))
+  const named =
+    names.length > 2 ? `${isForAll ? '' : 'one of '}${names.length} records` : names.join(isForAll ? ' and ' : ' or ')
+  const whose = named && ` for ${named}`
   const result = access.result === undefined || kind === 'send' ? '' : ` → ${shownWithin(access.result, LONGEST)}`
   const text =
     `${nameOf(event.host)} ${isWrite ? `writes to ${placesWritten(access).join(' and ')}` : 'reads'}${whose}` +

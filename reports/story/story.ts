@@ -39,6 +39,7 @@ export type StoryFact =
         | 'appended'
         | 'assigned'
         | 'cause'
+        | 'client-call'
         | 'commit-requested'
         | 'deploy'
         | 'first-violation'

@@ -10,6 +10,7 @@ import { stepAt, type StoryStep } from './story.ts'
 import { type Act, factsOf, isSameProcess } from './user-facts.ts'
 import { mayBeOf, type Work, workLog, writerOf } from './work-log.ts'
 import { failedStep } from './state-steps.ts'
+import { stalledClientSteps } from './client-calls.ts'
 
 /** A wait counts only if it lasts this long, which is longer than a process takes to stop at the end of the trial. */
 const LONG_US = 20_000_000
@@ -20,7 +21,8 @@ export function waitSteps(run: ServiceRun): StoryStep[] {
   const hosts = new Set([...works, ...deliveries.map(({ start }) => start)].map(({ event }) => event.host))
   return [...hosts].flatMap(host => {
     const own = works.filter(({ event }) => event.host === host)
-    return pendingSteps(own, run) ?? silentSteps(host, own, run) ?? repeatSteps(own, run) ?? []
+    const waits = pendingSteps(own, run) ?? silentSteps(host, own, run) ?? repeatSteps(own, run) ?? []
+    return [...waits, ...stalledClientSteps(host, run, act => timeAfter(act, run) >= LONG_US)]
   })
 }
 
@@ -65,8 +67,8 @@ function silentSteps(host: string, works: readonly Work[], run: ServiceRun): Sto
   const failed = works.filter(one => one.error !== undefined && isSameProcess(one, start))
   const text =
     `${run.nameOf(host)} gets ${writer!.name}, and begins no work for it in the next ` +
-    `${duration(timeAfter(start, run))}. It may wait within its process, as for a connection of its pool` +
-    `${failed.length === 0 ? '' : `, after ${count(failed.length, 'error')} before`}.`
+    `${duration(timeAfter(start, run))}` +
+    `${failed.length === 0 ? '' : `, after ${count(failed.length, 'earlier error')}`}.`
   const step = stepAt({ code: 'waiting' }, text, start.index, start.event)
   return [step, ...failed.slice(-1).map(one => failedStep(one, run))]
 }

@@ -70,7 +70,7 @@ export function workLog(run: LoggedRun, isSerial = false): WorkLog {
   const all = attempts.map((attempt): Work => {
     const transaction = attempt.query && transactions.get(attempt.query)
     const together = transaction?.queries ?? (attempt.query === undefined ? [] : [attempt.query])
-    const ids = transaction ? idsIn(together.map(({ data }) => data.sql).join(' ')) : attempt.ids
+    const ids = transaction ? idsIn(together.map(({ data }) => data.uncut ?? data.sql).join(' ')) : attempt.ids
     if (ids.length > 0) withIds.add(attempt.index)
     const earlier = (byProcess.get(processOf(attempt)) ?? []).filter(({ start }) => start.index < attempt.index)
     const open = earlier.filter(({ until }) => attempt.index < until).slice(isSerial ? -1 : 0)

@@ -9,6 +9,7 @@ import { acceptLines, causeLines, closingLines, field, ONLY_IF_INTENDED, toldCau
 import { markdownCode, markdownText } from './markdown.ts'
 import { counterexampleParts } from '../counterexample.ts'
 import { MAX_STORY } from '../story/story-rules.ts'
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 
 /**
  * `report` is the path of the HTML report, or null if none is written. `isVerbose` adds the details that are otherwise
@@ -24,8 +25,10 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
   const faults = faultList(model).length
   const tellsFaults = faults > 0 && steps.filter(({ text }) => text.startsWith('Fault: ')).length >= faults
   // A cause with a fix usually replaces the "why" line. That line stays for a user's own check, whose reason no cause
-  // repeats, and for a run without faults, where it may reveal a mistake in the service's definition.
-  const isExplained = faults > 0 && model.isOwnAnomaly !== true && verdict.causes?.some(({ fix }) => fix) === true
+  // repeats, for a run without faults, where it may reveal a mistake in the service's definition, and for copies that
+  // differ, because it names their fields.
+  const needsWhy = faults === 0 || model.isOwnAnomaly === true || serviceEvidence(verdict).differsIn !== undefined
+  const isExplained = !needsWhy && verdict.causes?.some(({ fix }) => fix) === true
   const lines = [
     `${word} ${verdict.anomaly}  ${verdict.whatBroke}   workload ${model.workload}`,
     ...counterexampleParts(verdict.counterexample).flatMap(part =>

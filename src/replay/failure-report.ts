@@ -66,6 +66,8 @@ export interface ReportRequest {
   readonly executions?: number
   /** True: shrinking ended at its budget, so the plan may not be minimal. */
   readonly cutShort?: boolean
+  /** As in `ShrunkFailure`. */
+  readonly needsConditions?: boolean | undefined
   /** Elements of the shrunk plan (faults, operations, ...), and how the trial ends without each. */
   readonly remaining?: readonly RemainingElement[]
   /** Faults that shrinking removed, in words; absent: none. */
@@ -220,6 +222,7 @@ export function describeRun(
     after: { ...after, virtualUs: result.virtualUs },
     executions,
     cutShort,
+    needsConditions: request.needsConditions,
     remaining: asInjected(remaining, plan, result.faults),
     ...(removed && { removed }),
     ...(followed && { followed }),

@@ -41,12 +41,20 @@ export interface SinkError {
   readonly time: Micros
 }
 
+interface Seek {
+  readonly offset: number
+  /** The line of the user's code, or null if a library has made the call by itself. */
+  readonly source: string | null
+}
+
 /** A group has committed an offset below one that had been acknowledged before it sent that request. */
 export interface BackwardCommit {
   readonly group: string
   readonly partition: string
   readonly from: number
   readonly to: number
+  /** The call of `seek` that has led to this commit, if the runtime has seen one. */
+  readonly seek?: Seek
 }
 
 export class OperationLog {
@@ -64,6 +72,21 @@ export class OperationLog {
   private readonly commits = new Map<string, { readonly offset: number; readonly time: Micros }[]>()
   /** The highest acknowledged commit, by group and `topic-partition`. */
   private readonly highestCommits = new Map<string, ReadonlyMap<string, number>>()
+  /** The latest seek by group and `topic-partition`, and whether a commit has followed it. */
+  private readonly latestSeeks = new Map<string, { readonly seek: Seek; hasCommit: boolean }>()
+
+  seeks(group: string, partition: string, seek: Seek): void {
+    this.latestSeeks.set(`${group} ${partition}`, { seek, hasCommit: false })
+  }
+
+  /** A seek explains the next commit, and any commit of exactly its offset. */
+  private seekBefore(group: string, partition: string, offset: number): Seek | undefined {
+    const latest = this.latestSeeks.get(`${group} ${partition}`)
+    if (latest === undefined || offset < 0) return undefined
+    const { seek, hasCommit } = latest
+    latest.hasCommit = true
+    return seek.offset === offset || (!hasCommit && seek.offset < offset) ? seek : undefined
+  }
 
   asksFor(partition: string): void {
     if (!this.fetches.has(partition)) this.fetches.set(partition, [])
@@ -91,9 +114,10 @@ export class OperationLog {
     const before = this.highestCommits.get(group)
     return (partition, to) => {
       const [from, highest] = [before?.get(partition) ?? 0, this.highestCommits.get(group)]
+      const seek = this.seekBefore(group, partition, to)
       // kafkajs commits a negative offset in order to reset its position.
       if (to >= 0 && to < from && !this.rewoundAt.has(partition))
-        this.backwardCommits.push({ group, partition, from, to })
+        this.backwardCommits.push({ group, partition, from, to, ...(seek && { seek }) })
       if (to > (highest?.get(partition) ?? 0)) this.highestCommits.set(group, new Map(highest).set(partition, to))
     }
   }

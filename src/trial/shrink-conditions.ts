@@ -73,12 +73,16 @@ async function shrinkPlan(failed: FailedTrial, options: ShrinkFailureOptions): P
   const { shrinkBudget, onExecution, isInterrupted } = options
   let smallest = failed
   let executions = 0
+  /** The number of candidates that were skipped, or whose run ended with an error. */
+  let untested = 0
   const fails = async (candidate: ConditionsAndVariant): Promise<boolean> => {
+    untested++
     if (executions >= shrinkBudget || isInterrupted?.() === true) return false
     executions++
     onExecution?.(executions)
     const plan = withConditions(smallest.plan, candidate)
     const result = await runAttributed(plan, failed.workload, options).catch(() => undefined)
+    if (result !== undefined) untested--
     // Titles quote the input, which conditions and variants change.
     const finding = result?.findings.find(other => sameReason(plan.workload, failed.finding, other, true))
     if (finding !== undefined) smallest = { ...smallest, plan, result: result!, finding }
@@ -95,9 +99,10 @@ async function shrinkPlan(failed: FailedTrial, options: ShrinkFailureOptions): P
   )
   executions += shrunk.executions
   smallest = { ...smallest, plan: shrunk.plan, result: shrunk.result, finding: shrunk.finding }
+  untested = 0
   // A condition may only have shifted the timing of the larger plan.
   await neededParts(shrunk.plan, fails)
   const { token, plan, result, finding } = smallest.plan === shrunk.plan ? shrunk : unshrunk(smallest)
   const cutShort = shrunk.cutShort || (shrunk.executions === 0 && shrinkBudget > 0)
-  return { ...shrunk, token, plan, result, finding, executions, cutShort }
+  return { ...shrunk, token, plan, result, finding, executions, cutShort, needsConditions: untested === 0 }
 }

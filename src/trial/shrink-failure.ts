@@ -57,6 +57,8 @@ export interface ShrunkFailure {
   readonly executions: number
   /** Shrinking ended early, by its budget or an interrupt: a smaller plan may exist. */
   readonly cutShort: boolean
+  /** For each condition of the plan, and for its input variant, a run without it has not shown the failure. */
+  readonly needsConditions?: boolean | undefined
 }
 
 export interface ShrinkFailureOptions extends RunOptions {

@@ -193,6 +193,7 @@ function summaryOf({
   plan,
   result,
   origin,
+  needsConditions,
 }: SeededFailure): Omit<ReportedFailure, 'report' | 'command' | 'text'> {
   const accept = acceptingEntry(finding)
   const needs = needsOf(plan, finding.anomaly)
@@ -205,7 +206,7 @@ function summaryOf({
     ...(finding.causes === undefined ? {} : { causes: finding.causes }),
     ...(accept !== undefined && { accept }),
     ...(needs && { needs }),
-    ...failureConditions(plan),
+    ...failureConditions(plan, needsConditions),
     digest: result.digests.events,
     title: finding.title,
     key: finding.key ?? null,

@@ -8,6 +8,7 @@ import type { Statement } from './sqlite/statement.ts'
 import { literalOf, rowOf, type Value } from './sqlite/values.ts'
 import { shownValue } from './sqlite-databases.ts'
 import { shortened } from '../../base/shortened.ts'
+import { uncutField } from '../../sim-api/observations/service.ts'
 
 const LONGEST = 400
 
@@ -18,7 +19,8 @@ export function observeSqlite(env: Env, line: () => string | null, number: () =>
     const [id, source] = [number(), line()]
     const text = statement.expanded(parameterText)
     const sql = shortened(text.replace(/\s+/g, ' ').trim(), LONGEST)
-    env.observe({ kind: 'service-queried', id, connection, sql, source, access: accessOf(statement.sql, 'sqlite') })
+    const access = accessOf(statement.sql, 'sqlite')
+    env.observe({ kind: 'service-queried', id, connection, sql, source, access, ...uncutField(text, LONGEST) })
     return end => {
       const error = end.error === undefined ? null : errorText(end.error.thrown)
       const isOpen = statement.connection.isInTransaction

@@ -10,6 +10,7 @@ import { rowsOf } from './postgres/rows.ts'
 import type { EndedStatement } from '../probe.ts'
 import type { ByteTap } from '../runtime/runtime.ts'
 import { shortened } from '../../base/shortened.ts'
+import { uncutField } from '../../sim-api/observations/service.ts'
 
 /** The codes of SSLRequest and GSSENCRequest, each of which the server answers with a single byte. */
 const ASKS: ReadonlySet<number> = new Set([80_877_103, 80_877_104])
@@ -107,8 +108,8 @@ export class ObservedStatements implements ByteTap {
     const [id, batch] = [this.number(), this.sentBatches]
     const statement = { id, sql: text, source: this.line(), isSimple, batch, result: '', error: null }
     this.running.push(statement)
-    const access = accessOf(text, 'postgres')
-    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, access, source: statement.source })
+    const details = { access: accessOf(text, 'postgres'), ...uncutField(text, LONGEST) }
+    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, ...details, source: statement.source })
   }
 
   private takeAnswer(one: Message): void {

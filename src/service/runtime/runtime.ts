@@ -15,6 +15,7 @@ import type { StartOptions } from '../definition/programs.ts'
 import type { UnsupportedVersion } from '../../kafka/wire/unsupported-version.ts'
 import type { RunCoverage } from '../coverage/run-coverage.ts'
 import type { InjectedResponse } from '../../base/failure-response.ts'
+import type { FetchControl } from '../../sim-api/observations/service.ts'
 
 export interface ServiceRuntime {
   /** Starts a process that lives no longer than `surroundings.env`, and reports its output and connections. */
@@ -141,6 +142,10 @@ export interface Surroundings {
   hold<T>(work: Promise<T>): Promise<T>
   /** Returns the simulated address for a host name or IP address, or undefined for an external HTTP host. */
   route(name: string, port: number): Address | undefined
+  /** Is called when the service pauses, resumes or moves a consumer, if the runtime can see that. */
+  controlsFetch?(control: FetchControl): void
+  /** Is called when the service creates an HTTP request. `path` includes the query. */
+  beginsCall?(method: string, path: string): void
   /** Is called just before an HTTP request to another machine is complete. Returns the fault to inject, if any. */
   calls?(request: HttpRequest): CallFate | undefined
   /** Is called when an external host receives a request. The default response has status 200 and the body `{}`. */

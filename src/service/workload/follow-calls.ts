@@ -24,6 +24,7 @@ import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { SERVICE_WATCH } from '../watch.ts'
 import { OPERATIONS } from '../operation-log.ts'
 import { shortened } from '../../base/shortened.ts'
+import { uncutField } from '../../sim-api/observations/service.ts'
 
 /** Calls that change nothing, so they show no work. */
 const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
@@ -31,6 +32,8 @@ const NOT_FOUND = 404
 const CONFLICT = 409
 
 interface CallDetails {
+  /** The line of the user's code that made the call. */
+  readonly source?: string | null
   /** True if the call went to another program of the trial. */
   readonly isInternal?: boolean
   /** The body of the response, for a trace. */
@@ -58,15 +61,27 @@ interface Caller {
   readonly points: ProcessPoints | undefined
 }
 
-export function followCalls(context: Context, { name, points }: Caller, traffic: ServiceTraffic) {
+/** @param line returns the current line of the user's code */
+export function followCalls(
+  context: Context,
+  { name, points }: Caller,
+  traffic: ServiceTraffic,
+  line: () => string | null,
+) {
   const { env, outside } = context
   const noteCall = noteCalls(context, name, traffic)
+  // A call is observed when it arrives, and by then the line that began it is no longer on the stack.
+  const lines = new Map<string, string | null>()
   const note: NoteCall = (request, status, details) => {
-    noteCall(request, status, details)
+    const source = lines.get(`${request.method} ${request.url.slice(originOf(request).length)}`) ?? null
+    noteCall(request, status, { ...details, source })
     if (accepts(status, details)) points?.call('after', request)
   }
   CALLERS.of(outside).set(env.node, note)
-  const surroundings: Pick<Surroundings, 'calls' | 'called'> = {
+  const surroundings: Pick<Surroundings, 'beginsCall' | 'calls' | 'called'> = {
+    beginsCall(method, path) {
+      if (env.isTraced) lines.set(`${method} ${path}`, line())
+    },
     calls(request) {
       if (isTelemetry(request)) return undefined
       points?.call('before', request)
@@ -96,10 +111,10 @@ export function followCalls(context: Context, { name, points }: Caller, traffic:
 
 function noteCalls({ env, outside }: Context, program: string, traffic: ServiceTraffic): NoteCall {
   return (request, status, details = {}) => {
-    const { isInternal = false, isPending = false, isRefused = false } = details
+    const { isInternal = false, isPending = false, isRefused = false, source = null } = details
     const { method, url, headers, body } = request.original ?? request
     if (isPending)
-      return env.observe({ kind: 'service-awaits-call', method, url, body: shortened(body, MAX_BODY), source: null })
+      return env.observe({ kind: 'service-awaits-call', method, url, body: shortened(body, MAX_BODY), source })
     const isAccepted = accepts(status, details)
     SERVICE_CALLS.of(outside).push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
     if (env.isTraced) observeCall({ env, outside }, request, status, details)
@@ -129,13 +144,14 @@ function observeCall(
   status: number | null,
   details: CallDetails,
 ): void {
-  const { response, isRefused } = details
+  const { response, isRefused, source = null } = details
   const { method, url, bytes } = request
   const body = bytes === undefined ? request.body : TRIAL_FEEDS.in(outside)!.shownBytes(bytes)
   const headers = shownHeaders(request.headers)
   const shown = { headers, body: shortened(body, MAX_BODY), ...(response !== undefined && { response }) }
   const despiteStatus = isRefused === true && accepts(status) && { isRefused }
-  env.observe({ kind: 'service-called', method, url, ...shown, status, ...despiteStatus, source: null })
+  const uncut = uncutField(body, MAX_BODY)
+  env.observe({ kind: 'service-called', method, url, ...shown, ...uncut, status, ...despiteStatus, source })
 }
 
 function fateOf({ env, outside }: Context, request: HttpRequest, note: NoteCall): CallFate | undefined {

@@ -21,6 +21,8 @@ import { shortened } from '../../base/shortened.ts'
 import { RUN_COVERAGE } from '../coverage/run-coverage.ts'
 import { isInspected } from '../../base/debugging.ts'
 import { accessOf } from '../../base/sql/classify.ts'
+import { partitionName } from '../../base/partition-name.ts'
+import { OPERATIONS } from '../operation-log.ts'
 
 /** The most characters of an error message that a trace keeps. */
 const LONGEST = 1_000
@@ -64,10 +66,18 @@ export function observeService(
     ...(isCounted && { coverage }),
     ...(watch && watching(watch, process)),
     ...(env.isTraced && { threw }),
+    controlsFetch(control) {
+      if (env.isTraced) env.observe({ kind: 'service-controls-fetch', ...control, source: line() })
+      if (control.call !== 'seek') return
+      // A rewind is a risk of a valid trial, which has no trace.
+      const { groupId, topic, partitions, offset } = control
+      OPERATIONS.of(outside).seeks(groupId, partitionName(topic, partitions[0]), { offset, source: line() })
+    },
   }
   let statements = 0
   return {
     watched,
+    line,
     follow(broker: string, tap: ConnectionTap): ConnectionTap {
       service.follow(broker, tap)
       if (probe !== undefined) tap.subscribe(undefined, noteProduced(probe, topicOf))

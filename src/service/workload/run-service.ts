@@ -131,7 +131,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   const surroundings = TRIAL_FEEDS.in(outside)!
   const observed = observeService(runtime, context, program.root)
   const subscribers = [seeding(context, surroundings), ...dependencySubscribers(context), { read: endAtLivelock }]
-  const calls = followCalls(context, program, traffic)
+  const calls = followCalls(context, program, traffic, observed.line)
   const requests = observeRequests(runtime, context, program, id => program.points?.requested(id))
   const brokers = spec.config.bootstrapServers ?? []
   const termination = new Termination(runtime, context, program)

@@ -1,5 +1,6 @@
 /** Observations of a user's service that runs unmodified. All but the first are made only for a trace. */
 import type { SqlAccess } from '../../base/sql/classify.ts'
+import { shortened } from '../../base/shortened.ts'
 
 interface OfLine {
   /**
@@ -8,6 +9,19 @@ interface OfLine {
    */
   readonly source: string | null
 }
+
+/** A call with which a service controls what its consumer fetches. */
+export type FetchControl = { readonly groupId: string; readonly topic: string } & (
+  | { readonly call: 'seek'; readonly partitions: readonly [number]; readonly offset: number }
+  /** Without `partitions`, the call applies to the whole topic. */
+  | { readonly call: 'pause' | 'resume'; readonly partitions: readonly number[] | null }
+)
+
+const MAX_UNCUT = 32_000
+
+/** Returns the field `uncut` for a text that is too long to be shown, so that reports can search a whole batch. */
+export const uncutField = (text: string, shownLength: number): { readonly uncut?: string } =>
+  text.length > shownLength ? { uncut: shortened(text, MAX_UNCUT) } : {}
 
 export type ServiceObservation =
   /** The service wrote a line to its output. */
@@ -25,6 +39,8 @@ export type ServiceObservation =
   | { readonly kind: 'service-names-client'; readonly name: string; readonly version: string }
   /** It begins to fetch this `topic-partition` at its end, and has never asked for the committed offset. */
   | { readonly kind: 'service-begins-at-end'; readonly partition: string; readonly offset: number }
+  /** It pauses, resumes or moves its consumer. Only kafkajs in the simulation shows that. */
+  | (OfLine & FetchControl & { readonly kind: 'service-controls-fetch' })
   /** It sends a JoinGroup. */
   | {
       readonly kind: 'service-joins'
@@ -85,6 +101,8 @@ export type ServiceObservation =
       /** Lines such as `accept: text/html`, with possible credentials masked. Older traces lack them. */
       readonly headers?: readonly string[]
       readonly body: string
+      /** More of the body, if `body` is cut off. */
+      readonly uncut?: string
       /** What the host responded; null: nothing. */
       readonly status?: number | null
       /** A fault has refused the call, although its status is 2xx. */
@@ -128,6 +146,8 @@ export type ServiceObservation =
       readonly connection: number
       /** With the values of its parameters. */
       readonly sql: string
+      /** More of the statement, if `sql` is cut off. */
+      readonly uncut?: string
       /** Only of SQL: what the whole statement does, which `sql` may cut off. Older traces lack it. */
       readonly access?: SqlAccess
       /** Only if it is no SQL: what it writes, such as `key claim:*`; null: nothing. */

@@ -35,6 +35,8 @@ export interface Confirmed extends Candidate {
   readonly failed: number
   readonly runs: number
   readonly isInterrupted?: true
+  /** As in `ShrunkFailure`. */
+  readonly needsConditions?: boolean
   /** Only of a risk: see `Risk.require`. */
   readonly require?: string
 }
@@ -144,10 +146,12 @@ class Confirmation {
     const parts = partsOf(this.smallest)
     if (this.isStall && parts.length > 2) for (const part of parts) if (await fails(part)) break
     const needed = await neededParts({ conditions: this.smallest.conditions }, fails)
+    const needsConditions = Date.now() < deadline && this.smallest.run.plan.variant === undefined
     // Smaller batches or less jitter would only make the failure rarer.
     const isLowered = (name: keyof Conditions): boolean => !this.isStall && conditionNamed(name).kind === 'bounded'
     const end = lowersUntil ?? Date.now() + LOWERING_MS
     await smallestValues(needed, failsUntil(end), name => (isLowered(name) ? 0 : Infinity))
+    this.smallest = { ...this.smallest, needsConditions }
   }
 
   private failsUnder(conditions: Conditions | undefined): Promise<boolean> {

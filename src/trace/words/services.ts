@@ -47,6 +47,12 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     label: 'begins at the end',
     about: [],
   }),
+  'service-controls-fetch': event => {
+    const { call, topic, partitions } = event
+    const target = shown(partitions?.map(partition => placeOf({ topic, partition })).join(', ') ?? topic)
+    const text = event.call === 'seek' ? `seeks to offset ${event.offset} of ${target}` : `${call}s ${target}`
+    return { kind: 'call', weight: 1, text, label: `${call}s`, about: [] }
+  },
   'service-joins': ({ groupId, sessionTimeoutMs }) => ({
     kind: 'call',
     weight: 1,

@@ -9,6 +9,7 @@ import type { ByteTap } from '../../runtime/runtime.ts'
 import type { BeginStatement, Transcript } from './engine.ts'
 import { Framer } from './framer.ts'
 import { shortened } from '../../../base/shortened.ts'
+import { uncutField } from '../../../sim-api/observations/service.ts'
 
 const MAX_TEXT = 400
 
@@ -33,7 +34,8 @@ export function observeStore(
     const placed = place === undefined ? {} : { place }
     // MySQL is the only store with SQL.
     const classified = place === undefined ? { access: accessOf(text, 'mysql') } : placed
-    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, source, ...classified })
+    const uncut = uncutField(text, MAX_TEXT)
+    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, source, ...classified, ...uncut })
     return ({ result, rows, error, isOpen = false, isUnchanged = false }) => {
       const fields = error && new Map(Object.entries({ C: error.code, M: error.message }))
       onEnd?.({ sql: text, rows, error: fields, ...placed, isClaim })

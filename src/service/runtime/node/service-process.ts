@@ -13,6 +13,7 @@ import { lazy, partsOf } from './builtins/parts.ts'
 import { refuseAddOn } from './builtins/refuse.ts'
 import { scopeOf } from './builtins/scope.ts'
 import { Incarnation } from './incarnation.ts'
+import { consumerHooks, CONSUMERS_MODULE } from './modules/kafkajs-consumers.ts'
 import { KafkajsSends, SENDS_MODULE } from './modules/kafkajs-sends.ts'
 import { ModuleLoader } from './modules/module-loader.ts'
 import { ModuleResolver } from './modules/module-resolver.ts'
@@ -61,6 +62,7 @@ export function startService(surroundings: Surroundings, options: StartOptions):
     standIns: options.standIns ?? new Map(),
     replaced: new Map<string, () => unknown>([
       [SENDS_MODULE, lazy(() => new KafkajsSends(surroundings.env))],
+      [CONSUMERS_MODULE, lazy(() => consumerHooks(surroundings))],
       ['thread-stream', lazy(() => threadStreamOf(parts.output))],
       // The whole package would be evaluated again at each start, and cannot run inside its own simulation.
       ...(surroundings.loaded ? [['kafka-trial', () => ({ OperationFailed })] as const] : []),

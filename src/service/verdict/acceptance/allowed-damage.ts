@@ -141,7 +141,8 @@ function mostCopies(checked: CheckedRun, { state }: ServiceComparison): readonly
       .filter(repeat => ['allowed-repeat', 'equal-copy'].includes(accountOfRepeat(repeat, checked)))
       .map(({ sink, effects: { length }, expected }): Damage => {
         const text = `the id ${step.id} is ${length} times in ${withoutCredentials(sink)}`
-        return { limit: 'copies', amount: length - expected, step, text }
+        const damage = { limit: 'copies', amount: length - expected, step, text } as const
+        return isRepeatedBySeek(step, checked.run) ? { ...damage, cause: 'seeks-back' } : damage
       }),
   )
   for (const { sink, entity, amount } of state?.copies ?? []) {
@@ -155,14 +156,28 @@ function mostCopies(checked: CheckedRun, { state }: ServiceComparison): readonly
 }
 
 function largestRewind({ backwardCommits = [], steps }: RunObservation): readonly Damage[] {
-  const all = backwardCommits.map(({ group, partition, from, to }): Damage => ({
+  const all = backwardCommits.map(({ group, partition, from, to, seek }): Damage => ({
     limit: 'rewoundOffsets',
     amount: from - to,
     step: steps.find(({ record }) => record?.offset === to && `${record.topic}-${record.partition}` === partition),
-    text: `the committed offset of group ${group} in ${partition} moved from ${from} back to ${to}`,
+    text:
+      `the committed offset of group ${group} in ${partition} moved from ${from} back to ${to}` +
+      (seek === undefined ? '' : `, after a call of \`seek\`${seek.source === null ? '' : ` (${seek.source})`}`),
+    ...(seek && { cause: 'seeks-back' }),
   }))
   return all.sort((a, b) => b.amount - a.amount).slice(0, 1)
 }
+
+/** Whether the service has moved its consumer back to the record after it had committed it. */
+const isRepeatedBySeek = ({ record }: ObservedStep, { backwardCommits = [] }: RunObservation): boolean =>
+  record !== undefined &&
+  backwardCommits.some(
+    ({ partition, from, seek }) =>
+      seek &&
+      partition === `${record.topic}-${record.partition}` &&
+      seek.offset <= record.offset &&
+      record.offset < from,
+  )
 
 function damageOfSteps(steps: readonly AccountedStep[], checked: CheckedRun, comparison: ServiceComparison) {
   const lacks = (step: AccountedStep) => missedSinks(checked.baseline.required, step).map(withoutCredentials)

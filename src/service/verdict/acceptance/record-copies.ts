@@ -56,6 +56,17 @@ export function differingTimes(
   )
 }
 
+/**
+ * Returns the fields in which a repeat differs from the side effects that are expected. Two rows always differ in their
+ * primary key, and several expected side effects differ from each other even without a repeat.
+ */
+export function fieldsOfDifferingCopies({ effects, expected }: RepeatedRecords, sink: Sink): readonly string[] {
+  const { key = [], generated = {} } = effects[0]!
+  const ignore = [...sink.ignore, ...key, ...Object.keys(generated)]
+  const contents = new Set(effects.map(effect => contentOf(effect, ignore)))
+  return contents.size > expected ? differingFields(effects, ignore) : []
+}
+
 export function differingFields(records: readonly SideEffect[], ignore: readonly string[]): readonly string[] {
   const all = records.map(record => cellsWithout(record, ignore))
   return [...new Set(all.flatMap(cells => [...cells.keys()]))].filter(field =>

@@ -13,7 +13,7 @@ import { type CheckedStep, settingsName, type RepeatedEffect } from './check-ids
 import { handledText, handledUncommitted, lostRecord, NEW_GROUP, repeatedRecord } from './record-findings.ts'
 import { lostRequest, repeatedRequest } from './request-findings.ts'
 import { asExpired } from './expired-results.ts'
-import { whyNotCopies, differingFields, differingTimes } from '../acceptance/record-copies.ts'
+import { whyNotCopies, differingFields, differingTimes, fieldsOfDifferingCopies } from '../acceptance/record-copies.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import type { SinkDefinition } from '../../definition/definition.ts'
 import { shortList } from '../../../base/short-list.ts'
@@ -64,26 +64,36 @@ export function repeatFindings({ run, steps, sinks }: CheckedRun, isAllowed: boo
     const suffices = (more: readonly string[]): boolean =>
       all.every(({ repeat }) => whyNotCopies(repeat, { ...sink, ignore: [...sink.ignore, ...more] }, run) === undefined)
     const ignore = [[], [...new Set(all.flatMap(({ times }) => times))]].find(suffices)
-    entries.set(name, ignore === undefined ? { allowed: ['handled-twice'] } : { delivery: 'at-least-once', ignore })
+    // Copies with different values contradict each other, and `allowed` would hide that.
+    const differ = all.some(({ repeat, times }) =>
+      fieldsOfDifferingCopies(repeat, sink).some(one => !times.includes(one)),
+    )
+    if (ignore !== undefined) entries.set(name, { delivery: 'at-least-once', ignore })
+    else if (!differ) entries.set(name, { allowed: ['handled-twice'] })
   }
   return wanted.map(({ step, repeat, times }) => {
     const finding = step.request === undefined ? repeatedRecord(step, repeat) : repeatedRequest(step, repeat)
-    const [sink, entry] = [sinks.of(repeat.sink), entries.get(repeat.sink)!]
+    const [sink, entry] = [sinks.of(repeat.sink), entries.get(repeat.sink)]
     const difference =
-      entry.ignore?.length && times.length > 0
+      entry?.ignore?.length && times.length > 0
         ? `The records differ only in ${shortList(times)}.`
         : differenceOf(repeat, sink, run)
     const because = [finding.because, difference].filter(Boolean).join(' ')
-    const evidence = { ...serviceEvidence(finding), ...(entry.delivery !== undefined && { areCopies: true }) }
+    const differsIn = fieldsOfDifferingCopies(repeat, sink)
+    const evidence = {
+      ...serviceEvidence(finding),
+      ...(entry?.delivery !== undefined && { areCopies: true }),
+      ...(differsIn.length > 0 && { differsIn }),
+    }
     const endpoint = sinks.endpointOf(repeat.effects[0]!.seeded?.sink ?? repeat.sink)
-    return accepting({ ...finding, because, evidence }, sinks.line(endpoint, entry))
+    return accepting({ ...finding, because, evidence }, entry === undefined ? '' : sinks.line(endpoint, entry))
   })
 }
 
 function differenceOf(repeat: RepeatedEffect, sink: Sink, run: RunObservation): string | undefined {
   if (sink.kind === 'topic') return whyNotCopies(repeat, sink, run)
-  // Several expected side effects differ from each other even without a duplicate.
-  const fields = repeat.expected === 1 ? differingFields(repeat.effects, sink.ignore) : []
+  const fields =
+    repeat.expected === 1 ? differingFields(repeat.effects, sink.ignore) : fieldsOfDifferingCopies(repeat, sink)
   return fields.length === 0 ? undefined : `The duplicates differ in ${shortList(fields)}.`
 }
 

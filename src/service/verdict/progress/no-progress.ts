@@ -52,7 +52,7 @@ export function stallFinding(stall: Stall): ServiceFinding<'no-progress'> {
     title: `The service made no progress for ${timeSpan(waitedMs)}: ${what}.`,
     because:
       evidence === undefined
-        ? 'All faults had ended, but the service may be backing off. `recoveryMs` says how long it may take.'
+        ? 'All faults had ended. That is a failure only if `recoveryMs` limits the time for a recovery.'
         : `All faults had ended, and the cluster worked; however, ${BECAUSE[evidence]}.`,
     evidence: { id, neverRead: [], unread, failedPrograms: [], stall: { ...stall } },
   }

@@ -8,7 +8,7 @@ import { ANY_VALUE, columnsOf } from '../../baseline/sink-model.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { cellsOf, inputFields } from '../../observation/rows.ts'
 import { sendersOf } from '../../observation/step-writes.ts'
-import { whyNotCopies } from '../acceptance/record-copies.ts'
+import { fieldsOfDifferingCopies, whyNotCopies } from '../acceptance/record-copies.ts'
 import { driftOf, type SinkBehaviour } from '../acceptance/allowed-differences.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
@@ -81,6 +81,8 @@ export function evidenceOf(
     column => cells.get(column) !== ANY_VALUE && !values.some(value => value.column === column),
   )
   const naming = key.length > 0 ? key : equal.slice(0, MAX_NAMING_COLUMNS)
+  const sink = sinks.of(place)
+  const differsIn = repeat && sink.kind === 'topic' ? fieldsOfDifferingCopies(repeat, sink) : []
   const sign = kind === 'changed' ? ' ' : kind === 'missing' ? '-' : '+'
   return {
     ...writers[0],
@@ -89,7 +91,8 @@ export function evidenceOf(
     row: Object.fromEntries(naming.map(column => [column, cells.get(column) ?? null])),
     values,
     ...(drift !== undefined && drift !== 'either' && { drift }),
-    ...(repeat && whyNotCopies(repeat, sinks.of(place), trial) === undefined && { areCopies: true }),
+    ...(repeat && whyNotCopies(repeat, sink, trial) === undefined && { areCopies: true }),
+    ...(differsIn.length > 0 && { differsIn }),
     ...(mayBeStale && { mayBeStale }),
     ...(values.some(one => comesFromInput(one, expected!.source.place, behaviour, reference)) && { isFromInput: true }),
     writers,

@@ -9,6 +9,7 @@ import type { SinkDefinition } from '../../definition/definition.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { ANOMALY_OF } from '../acceptance/allowed-differences.ts'
 import type { StateResult } from '../comparison.ts'
+import { shortList } from '../../../base/short-list.ts'
 
 const NOUNS = { table: 'row', collection: 'document', key: 'entry', topic: 'record', call: 'call' }
 const MAX_SHOWN = 200
@@ -31,13 +32,14 @@ export function differenceText({ place, difference, row, values }: StateEvidence
   return `${subject}${of} is ${shown(actual)}, expected ${shown(expected)}`
 }
 
-/** Returns one entry of `sinks` that accepts all differences of the sink, or '' if any of them may be lost work. */
+/** Returns one entry of `sinks` that accepts all differences of the sink, or '' if any of them may be harmful. */
 export function acceptingLine(sink: string, { differences, unused }: StateResult, sinks: Sinks): string {
   if (unused.includes(sink)) return sinks.line(sink, { role: 'bookkeeping' })
   const own = differences.filter(({ place }) => place === sink)
   if (own.some(one => one.difference === 'missing' || one.drift === 'deficit' || one.mayBeStale || one.shortTopics))
     return ''
   if (own.some(({ isFromInput, drift }) => isFromInput && drift !== 'surplus')) return ''
+  if (own.some(({ differsIn }) => differsIn)) return ''
   if (own.every(({ areCopies }) => areCopies)) return sinks.line(sink, { delivery: 'at-least-once' })
   const allowed = own.flatMap(({ difference, drift, isFromInput }): NonNullable<SinkDefinition['allowed']> => {
     if (isFromInput) return ['handled-twice']
@@ -57,7 +59,9 @@ export function stateFindings(
     return {
       anomaly: ANOMALY_OF[evidence.difference],
       title: `${isSum ? `The sum of ${differenceText({ ...evidence, row: {} })}` : differenceText(evidence)}.`,
-      because: 'The service reaches another state when it gets the same input without faults, one step at a time.',
+      because:
+        'The service reaches another state when it gets the same input without faults, one step at a time.' +
+        (evidence.differsIn ? ` The records differ in ${shortList(evidence.differsIn)}.` : ''),
       evidence: { ...evidence, accept: acceptingLine(evidence.place, state, sinks) },
       records: evidence.writers.flatMap(({ topic, partition, offset }) =>
         topic === undefined ? [] : { topic, partition: partition!, offset: offset! },

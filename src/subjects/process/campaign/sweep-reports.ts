@@ -90,7 +90,7 @@ export async function reportConfirmed(
   const home = homeOf(workload, options.configFile)
   const isRenewed = stage === 'renewed'
   const reported = await writeReport(
-    { ...failure, references: run.references },
+    { ...failure, references: run.references, needsConditions: confirmed.needsConditions },
     workload,
     { ...options, home, repeated, isRenewed },
     output,

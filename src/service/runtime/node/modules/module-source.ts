@@ -12,6 +12,7 @@ import { showInStacks } from '../stacks.ts'
 import { CodeMap } from './code-map.ts'
 import { withSharedScratch } from './costly-packages.ts'
 import { BINDINGS, type CodeWithGlobals, type GlobalNames } from './global-bindings.ts'
+import { withObservedConsumers } from './kafkajs-consumers.ts'
 import { withObservedSends } from './kafkajs-sends.ts'
 import {
   COMPILED,
@@ -122,7 +123,8 @@ export class ModuleSources {
     if (TYPED.test(file)) return this.compileTyped(file, source, !isModule)
     if (isModule) return this.compileModule(file, source)
     try {
-      return this.compileScript(file, withObservedSends(file, withSharedScratch(file, source), this.resolver.packages))
+      const patched = withObservedConsumers(file, withSharedScratch(file, source))
+      return this.compileScript(file, withObservedSends(file, patched, this.resolver.packages))
     } catch (error) {
       const looksLikeModule = error instanceof SyntaxError && LOOKS_LIKE_MODULE.test(error.message)
       if (looksLikeModule && type === undefined && !file.endsWith('.cjs')) return this.compileModule(file, source)

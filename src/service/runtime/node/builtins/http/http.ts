@@ -51,7 +51,7 @@ export function httpOf(
   const createServer = (...given: Given): realHttp.Server => new Server(...(given as []))
   return {
     // The client objects are extended rather than copied, so that `request` sees a reassigned `globalAgent`.
-    http: Object.assign(clientOf(http), {
+    http: Object.assign(clientOf(http, incarnation), {
       IncomingMessage,
       METHODS,
       OutgoingMessage,
@@ -64,12 +64,12 @@ export function httpOf(
       validateHeaderName,
       validateHeaderValue,
     }),
-    https: Object.assign(clientOf(https), { Server, createServer }),
+    https: Object.assign(clientOf(https, incarnation), { Server, createServer }),
   }
 }
 
 /** Builds the client half of the module. */
-function clientOf({ protocol, defaultPort, connect, RealAgent }: Scheme) {
+function clientOf({ protocol, defaultPort, connect, RealAgent }: Scheme, { surroundings }: Incarnation) {
   class Agent extends oldStyle(RealAgent) {
     constructor(options?: realHttp.AgentOptions) {
       super(options)
@@ -83,6 +83,7 @@ function clientOf({ protocol, defaultPort, connect, RealAgent }: Scheme) {
   class ClientRequest extends oldStyle(realHttp.ClientRequest) {
     constructor(...given: Given) {
       super(...(withAgent(given, client.globalAgent) as [string]))
+      surroundings.beginsCall?.(this.method, this.path)
     }
   }
   const request = (...given: Given): realHttp.ClientRequest => new ClientRequest(...given)

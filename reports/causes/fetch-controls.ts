@@ -1,0 +1,73 @@
+/** Detects a pause that has stalled a partition, and a seek that has repeated committed records. */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { builtInEvidence } from '../../checkers/evidence/evidence.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
+import { duration } from '../../src/base/words.ts'
+import { hasSucceeded } from '../story/attempts.ts'
+import { appliesTo, clientStep, confirmedCommits, controlsIn } from '../story/client-calls.ts'
+import { isOfDuplicate } from '../story/finding-fields.ts'
+import { accessStep } from '../story/state-steps.ts'
+import { factsOf, isSameProcess } from '../story/user-facts.ts'
+import { mayHaveChanged, workLog } from '../story/work-log.ts'
+import { claim } from './proofs.ts'
+import { type Detector, type FoundCause, recordFields, type Scene } from './scene.ts'
+import { endOf, fieldsOf, NEVER_US, type Stand, standsText } from './stands.ts'
+
+/** The offset with which a client seeks to the end of a partition. */
+const LATEST = -1
+
+export function neverResumed(stand: Stand, scene: Scene): FoundCause[] {
+  const { timeline, trace, attempts, nameOf } = scene
+  const owner = factsOf('client-rebalance', 'group', timeline, trace).findLast(
+    one =>
+      one.data.change === 'assigned' &&
+      one.data.partitions.some(({ topic, partition }) => partitionName(topic, partition) === stand.partition) &&
+      endOf(one, scene) - one.event.time > NEVER_US,
+  )
+  if (owner === undefined) return []
+  const pause = controlsIn(scene).findLast(
+    one =>
+      one.data.call !== 'seek' &&
+      one.data.groupId === owner.data.groupId &&
+      isSameProcess(one, owner) &&
+      appliesTo(one, stand.partition),
+  )
+  if (pause?.data.call !== 'pause') return []
+  const end = endOf(pause, scene)
+  // A process is right to stay paused while it still works on its records, or waits for a response.
+  const last = attempts.findLast(one => isSameProcess(one, pause) && (one.ids.length > 0 || !hasSucceeded(one)))
+  if (end - Math.max(pause.event.time, last?.event.time ?? 0) < NEVER_US || (last && last.end === undefined)) return []
+  const rebalance = owner.index > pause.index ? clientStep(owner, scene) : undefined
+  const text =
+    `${standsText(stand)}: ${nameOf(pause.event.host)} called \`pause\`, and no \`resume\` followed in ` +
+    `${duration(end - pause.event.time)}.${rebalance ? ' The pause outlasted a rebalance.' : ''}`
+  const cause = causeOf('never-resumed', text, fieldsOf(stand), pause.data.source)
+  return [claim(cause, clientStep(pause, scene, ', and never resumes it'), rebalance)]
+}
+
+export const seeksBack: Detector = scene => {
+  const { finding, told, nameOf } = scene
+  const { limit, amount = 0 } = builtInEvidence(finding)
+  if (told === undefined || !(isOfDuplicate(finding) || limit === 'rewoundOffsets' || limit === 'copies')) return []
+  const { partition, offset } = told.record
+  const least = offset + (limit === 'rewoundOffsets' ? amount : 1)
+  const commits = confirmedCommits(scene).filter(one => one.partition === partition && one.offset >= least)
+  const writes = workLog(scene).works.filter(
+    one => mayHaveChanged(one) && one.ids.includes(told.id) && told.isInQuestion(one.place),
+  )
+  for (const seek of controlsIn(scene)) {
+    const { data } = seek
+    if (data.call !== 'seek' || data.offset === LATEST || data.offset > offset || !appliesTo(seek, partition)) continue
+    const commit = commits.findLast(one => one.index < seek.index && one.groupId === data.groupId)
+    const again = writes.find(one => one.index > seek.index && isSameProcess(one, seek))
+    if (commit === undefined || (again === undefined && limit !== 'rewoundOffsets')) continue
+    const text =
+      `The group had committed offset ${commit.offset} of ${partition}. Then ${nameOf(seek.event.host)} called ` +
+      `\`seek\` with offset ${data.offset}, which lies before that.`
+    const evidence = { ...recordFields(told), committed: commit.offset, seekOffset: data.offset }
+    const repeated = again === undefined ? [] : [writes[0]!, again].map(one => accessStep(one, scene))
+    const cause = causeOf('seeks-back', text, evidence, data.source)
+    return [claim(cause, clientStep(seek, scene), clientStep(commit, scene), ...repeated)]
+  }
+  return []
+}

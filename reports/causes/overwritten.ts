@@ -1,0 +1,76 @@
+/** Explains a wrong or missing value by the write that replaced the right one. */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
+import { verbOf } from '../story/service-queries.ts'
+import { accessStep, deliverySteps, transactionEndSteps } from '../story/state-steps.ts'
+import { findReplacement, isRemoval, type Replacement } from '../story/target-history.ts'
+import { isSameProcess } from '../story/user-facts.ts'
+import { type Work, writerOf } from '../story/work-log.ts'
+import { claim } from './proofs.ts'
+import type { Detector, Scene } from './scene.ts'
+
+/** How the two writes came about, each with its fix. */
+const FIXES = {
+  'other-batch':
+    'A redelivered batch can end at another offset. Name each object after its first and its last offset, so that ' +
+    'one URL always gets the same content.',
+  'same-batch':
+    'Apply the records of one key in the order of their offsets, or keep only the last record of each key in a batch.',
+  'same-record':
+    "Store the record's id under a unique key in the same transaction, and skip a record whose id is already there.",
+  'older-record':
+    'Store a version or the offset with the value, keep it after a deletion too, and write only if the stored one is lower.',
+} as const
+
+function relationOf({ right, replacing }: Replacement): keyof typeof FIXES | undefined {
+  const partition = right.during[0]?.record?.partition
+  const [first, second] = [right.during[0], replacing.during.find(({ record }) => record?.partition === partition)]
+  if (!first?.record || !second?.record) return undefined
+  const isOlder = right.during.some(
+    ({ record }) => record?.partition === partition && record!.offset > second.record!.offset,
+  )
+  if (first.start === second.start) return isOlder ? 'same-batch' : undefined
+  if (writerOf(right) !== undefined && writerOf(right) === writerOf(replacing)) return 'same-record'
+  const isShorter =
+    replacing.ids.length > 0 && replacing.ids.length < right.ids.length && first.writer === second.writer
+  if (right.kind === 'call' && isShorter) return 'other-batch'
+  return isOlder ? 'older-record' : undefined
+}
+
+function nameOfWrite({ query, kind, work, event }: Work, { nameOf }: Scene): string {
+  return `${query ? verbOf(query.data) : kind === 'call' ? work : kind} of ${nameOf(event.host)}`
+}
+
+export const overwritten: Detector = scene => {
+  const found = findReplacement(scene)
+  if (found === undefined) return []
+  const { target, right, replacing } = found
+  const relation = relationOf(found)
+  const { id, place = right.place } = serviceEvidence(scene.finding)
+  const text =
+    `The ${nameOfWrite(right, scene)}${right.event.source ? ` (${right.event.source})` : ''} left ${target} as ` +
+    `expected. A later ${nameOfWrite(replacing, scene)}${relation === 'same-batch' ? ', for the same batch,' : ''} ` +
+    `${isRemoval(replacing) ? 'removed' : isRemoval(right) ? 'restored' : 'replaced'} it.`
+  const evidence = {
+    ...(id !== undefined && { id }),
+    place,
+    target,
+    relation: relation ?? null,
+    isSameProcess: isSameProcess(right, replacing),
+  }
+  const cause = causeOf('overwritten', text, evidence, replacing.event.source)
+  const own = right.during.find(({ writer }) => writer.id === String(id)) ?? right.during.at(-1)
+  const deliveries = [own, replacing.during[0]].flatMap(one => (one ? deliverySteps(one, scene) : []))
+  // A response that differs from the reference run shows why the service has computed another value.
+  const read = scene.difference?.write.index === replacing.index ? scene.difference.reason?.work : undefined
+  return [
+    claim(
+      relation === undefined ? cause : { ...cause, fix: FIXES[relation] },
+      accessStep(replacing, scene),
+      accessStep(right, scene),
+      read && accessStep(read, scene),
+      ...(replacing.index < right.index ? transactionEndSteps(replacing, scene) : []),
+      ...deliveries.filter(({ code }) => code !== 'committed' && code !== 'commit-requested'),
+    ),
+  ]
+}

@@ -1,0 +1,130 @@
+/** Detects an output that a service sent from within a database transaction which it then did not commit. */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { builtInEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { attemptText } from '../story/attempts.ts'
+import { isOfDuplicate } from '../story/finding-fields.ts'
+import { attemptsOnRow, touchesSink } from '../story/row-match.ts'
+import { isCommit } from '../story/service-queries.ts'
+import { howEnded } from '../story/service-steps.ts'
+import { accessStep, deliverySteps } from '../story/state-steps.ts'
+import { stepAt, type StoryStep, untimed } from '../story/story.ts'
+import { factsOf, isSameProcess } from '../story/user-facts.ts'
+import { mayHaveChanged, type Work, workLog } from '../story/work-log.ts'
+import { claim } from './proofs.ts'
+import type { Detector, Scene } from './scene.ts'
+
+const EQUAL_REPEATS = {
+  send: "Both ways can repeat an equal record, so declare the topic with `delivery: 'at-least-once'`.",
+  call: 'Both ways can repeat the call, so give it an idempotency key from the stored row.',
+}
+
+export const uncommittedOutput: Detector = scene => {
+  const outputs = outputsInQuestion(scene)
+  for (const output of outputs) {
+    const again = outputs.find(one => one.index > output.index && one.place === output.place)
+    // An idempotency key is enough for a call that is repeated with the same content.
+    if (output.kind === 'call' && again?.contents.join() === output.contents.join()) continue
+    const write = workLog(scene).works.find(one => isOpenDuring(one, output) && isRolledBack(one, scene))
+    if (write === undefined) continue
+    const delivery = output.during.find(one => write.during.includes(one))!
+    const text =
+      `${scene.nameOf(output.event.host)} made its ${attemptText(output)} for ${delivery.writer.name} inside a database ` +
+      `transaction that was never committed. Its write to ${write.place} was rolled back, but the output stays.`
+    const evidence = {
+      id: Number(delivery.writer.id),
+      ...delivery.record,
+      place: output.place,
+      rolledBack: write.place,
+    }
+    const cause = causeOf('output-before-commit', text, evidence, output.event.source)
+    const fix = `${cause.fix} ${output.kind === 'send' ? EQUAL_REPEATS.send : EQUAL_REPEATS.call}`
+    const redelivery = again?.during.find(({ writer }) => writer === delivery.writer)
+    const reads = [...new Set([delivery, redelivery])].map(one => one && deliverySteps(one, scene)[0])
+    const writes = [write, again].map(one => one && accessStep(one, scene))
+    return [claim({ ...cause, fix }, accessStep(output, scene), rollbackStep(write, scene), ...writes, ...reads)]
+  }
+  return []
+}
+
+/** Returns the sends and calls that the finding reports as repeated, unexpected or different from a row. */
+function outputsInQuestion(scene: Scene): Work[] {
+  const { finding, told } = scene
+  const { id = told?.id, place, limit } = builtInEvidence(finding)
+  const outputs = workLog(scene).works.filter(
+    one => one.kind !== 'statement' && mayHaveChanged(one) && (place === undefined || touchesSink(one, place)),
+  )
+  const state = stateEvidenceOf(finding)
+  if (state !== undefined) return state.difference === 'missing' ? [] : attemptsOnRow(outputs, state)
+  const isReported = isOfDuplicate(finding) || limit === 'mismatchedValues'
+  return isReported ? outputs.filter(({ ids }) => ids.includes(String(id))) : []
+}
+
+/**
+ * Whether the write is for the same input as the output, and its transaction was open when the output was sent. The
+ * write itself may come later, because an ORM flushes just before the commit.
+ */
+function isOpenDuring(write: Work, output: Work): boolean {
+  const { transaction, isWrite, during } = write
+  if (
+    !isWrite ||
+    transaction === undefined ||
+    !during.some(one => output.during.includes(one) && one.until > output.index)
+  )
+    return false
+  const { queries } = transaction
+  const { index, end } = queries.at(-1)!
+  const endedAt = end?.data.isOpen === false ? index : Infinity
+  if (queries[0]!.index > output.index || endedAt < output.index) return false
+  // An outbox relay also sends within a transaction, but what it sends has been committed before.
+  const isFound = (id: string): boolean =>
+    queries.some(one => one.end?.data.result.includes(id) && !one.data.sql.includes(id))
+  return !output.ids.some(isFound) && (write.ids.length > 0 || output.ids.length === 0 || write.index < output.index)
+}
+
+function isRolledBack(write: Work, scene: Scene): boolean {
+  const last = write.transaction!.queries.at(-1)!
+  if (!isCommit(last)) return write.effect === 'none'
+  if (last.end !== undefined) return last.end.data.error !== null || last.end.data.result.startsWith('ROLLBACK')
+  // The COMMIT got no response. A simulated database reports its commits, and so shows whether this one arrived.
+  const { timeline, trace } = scene
+  const commits = [...trace].flatMap(one =>
+    one.type === 'observation' && one.event.kind === 'database-commit' && one.event.phase === 'durable'
+      ? { time: one.time, client: one.event.client }
+      : [],
+  )
+  const { host, time } = last.event
+  const restart = timeline.events.find(one => one.time > time && one.host === host && one.kind === 'started')
+  const retry = workLog(scene).works.find(
+    one => one.index > last.index && one.step === write.step && one.ids.join() === write.ids.join(),
+  )
+  const until = Math.min(restart?.time ?? Infinity, retry?.end?.event.time ?? Infinity)
+  return commits.length > 0 && !commits.some(one => one.client === host && one.time >= time && one.time < until)
+}
+
+function rollbackStep(write: Work, { timeline, trace, nameOf }: Scene): StoryStep {
+  const { number, queries } = write.transaction!
+  const [who, last] = [nameOf(write.event.host), queries.at(-1)!]
+  const fact = { code: 'transaction-ended' } as const
+  const failed = queries.find(one => typeof one.end?.data.error === 'string')?.end
+  if (failed !== undefined)
+    return stepAt(
+      fact,
+      `${who} gets the error ${failed.data.error}, and transaction ${number} is rolled back.`,
+      failed.index,
+      failed.event,
+    )
+  if (last.end?.data.isOpen === false)
+    return stepAt(fact, `${who} rolls transaction ${number} back.`, last.index, last.event)
+  const end = factsOf('process-stopped', 'stopped', timeline, trace).find(one => isSameProcess(one, write))
+  const hasGoneOn = factsOf('service-queried', 'database', timeline, trace).find(
+    one => one.index > last.index && isSameProcess(one, write),
+  )
+  if (end !== undefined && hasGoneOn === undefined)
+    return stepAt(
+      fact,
+      `${who} ${howEnded(end.event, trace)}, so the database rolls transaction ${number} back.`,
+      end.index,
+      end.event,
+    )
+  return untimed(fact, `${who} never commits transaction ${number}, so the database rolls it back.`)
+}

@@ -1,0 +1,64 @@
+/** Finds what a service's Kafka client did last before a stall or a rewind: a pause, a seek or a failed request. */
+import { builtInEvidence } from '../../checkers/evidence/evidence.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
+import type { ServiceRun } from './service-steps.ts'
+import { stepAt, type StoryStep } from './story.ts'
+import { type Act, type Fact, factsOf, isSameProcess } from './user-facts.ts'
+
+export type Control = Fact<'service-controls-fetch'>
+
+export const controlsIn = ({ timeline, trace }: ServiceRun): Control[] =>
+  factsOf('service-controls-fetch', 'call', timeline, trace)
+
+/** @param name `topic-partition` */
+export const appliesTo = ({ data: { topic, partitions } }: Control, name: string): boolean =>
+  partitions?.some(one => partitionName(topic, one) === name) ?? name.slice(0, name.lastIndexOf('-')) === topic
+
+export const clientStep = ({ index, event }: Act, { nameOf }: ServiceRun, rest = ''): StoryStep =>
+  stepAt({ code: 'client-call' }, `${nameOf(event.host)} ${event.text}${rest}.`, index, event)
+
+const failedRequests = ({ timeline, trace }: ServiceRun) => factsOf('service-refused', 'retry', timeline, trace)
+
+/**
+ * Shows the host's last pause or seek, and its last failed request unless it has received records since.
+ * @param isLongAgo rules out what the client does while it shuts down at the end of the trial
+ */
+export function stalledClientSteps(host: string, run: ServiceRun, isLongAgo: (act: Act) => boolean): StoryStep[] {
+  const { events } = run.timeline
+  const lastIndexOf = (kind: string): number => events.findLastIndex(one => one.host === host && one.kind === kind)
+  const [started, polled] = [lastIndexOf('started'), lastIndexOf('polled')]
+  const isOwn = ({ event, index }: Act): boolean => event.host === host && index > started
+  const control = controlsIn(run).findLast(isOwn)
+  const failed = failedRequests(run).findLast(one => isOwn(one) && one.index > polled && isLongAgo(one))
+  return [control?.data.call === 'resume' ? undefined : control, failed].flatMap(one =>
+    one ? clientStep(one, run) : [],
+  )
+}
+
+/** Returns the commits that brokers have confirmed, with one entry for each partition. */
+export const confirmedCommits = ({ timeline, trace }: ServiceRun) =>
+  factsOf('client-committed', 'committed-offset', timeline, trace).flatMap(({ data: { groupId, offsets }, ...act }) =>
+    offsets.map(({ topic, partition, offset }) => ({
+      ...act,
+      groupId,
+      offset,
+      partition: partitionName(topic, partition),
+    })),
+  )
+
+/** Tells a committed offset that has moved back. Returns no steps for any other finding. */
+export function rewindSteps(run: ServiceRun): StoryStep[] {
+  const { limit, amount = 0, topic = '', partition, offset = 0 } = builtInEvidence(run.finding)
+  if (limit !== 'rewoundOffsets') return []
+  const name = partitionName(topic, Number(partition))
+  const commits = confirmedCommits(run).filter(one => one.partition === name)
+  const highest = commits.find(one => one.offset === offset + amount)
+  const back =
+    highest &&
+    commits.find(one => one.index > highest.index && one.groupId === highest.groupId && one.offset === offset)
+  if (highest === undefined || back === undefined) return []
+  const before = [controlsIn(run).filter(one => appliesTo(one, name)), failedRequests(run)].flatMap(
+    (acts: readonly Act[]) => acts.findLast(one => one.index < back.index && isSameProcess(one, back)) ?? [],
+  )
+  return [...[highest, ...before].map(one => clientStep(one, run)), { ...clientStep(back, run), isDecisive: true }]
+}
