@@ -19,7 +19,8 @@ const FIXES = {
   'same-record':
     "Store the record's id under a unique key in the same transaction, and skip a record whose id is already there.",
   'older-record':
-    'Store a version or the offset with the value, keep it after a deletion too, and write only if the stored one is lower.',
+    'Store a version or the offset with the value, keep it after a deletion too, and write only if ' +
+    'the stored one is lower.',
 } as const
 
 function relationOf({ right, replacing }: Replacement): keyof typeof FIXES | undefined {

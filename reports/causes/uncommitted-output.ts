@@ -28,8 +28,9 @@ export const uncommittedOutput: Detector = scene => {
     if (write === undefined) continue
     const delivery = output.during.find(one => write.during.includes(one))!
     const text =
-      `${scene.nameOf(output.event.host)} made its ${attemptText(output)} for ${delivery.writer.name} inside a database ` +
-      `transaction that was never committed. Its write to ${write.place} was rolled back, but the output stays.`
+      `${scene.nameOf(output.event.host)} made its ${attemptText(output)} for ${delivery.writer.name} inside a ` +
+      `database transaction that was never committed. Its write to ${write.place} was rolled back, but the ` +
+      'output stays.'
     const evidence = {
       id: Number(delivery.writer.id),
       ...delivery.record,

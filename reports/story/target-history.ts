@@ -54,7 +54,7 @@ function ofUrl({ place, row, values, difference }: StateEvidence, run: ServiceRu
 }
 
 function ofRow(state: StateEvidence, run: ServiceRun): Replacement | undefined {
-  const { accesses, writers } = rowCase(state, workLog(run))
+  const { accesses, writers, deliveries } = rowCase(state, workLog(run))
   const history = inOrderOfEffect(accesses)
   const replacing = history.findLast(one => leavesActual(one, state))
   if (replacing === undefined) return undefined
@@ -76,7 +76,14 @@ function ofRow(state: StateEvidence, run: ServiceRun): Replacement | undefined {
   const hasLostWrite = accesses.some(
     one => one.isWrite && one.index > replacing.index && one.effect !== 'done' && leavesExpected(one, state),
   )
-  return isEarly || hasLostWrite ? undefined : { target: rowName(state), right: first, replacing: second }
+  const { record } = deliveries.find(({ writer }) => Number(writer.id) === lastId) ?? {}
+  const input = (record && run.timeline.partitions[record.partition]?.records[record.offset]) ?? ''
+  const isFromLastInput = state.values.some(
+    ({ actual, expected }) => actual && expected && hasValue(input, actual) && !hasValue(input, expected),
+  )
+  return isEarly || hasLostWrite || isFromLastInput
+    ? undefined
+    : { target: rowName(state), right: first, replacing: second }
 }
 
 function leavesExpected(write: Work, { difference, values, diff }: StateEvidence): boolean {

@@ -129,7 +129,15 @@ it('blames a batch of a former owner for an old value', () => {
   expect(told.at(-1)).toBe(`written ${A}!`)
 })
 
-const TWICE = { id: ID, ...ORDERS, offset: 0, place: 'topic bills', copies: [], accept: 'allowed' }
+const TWICE = {
+  id: ID,
+  ...ORDERS,
+  offset: 0,
+  place: 'topic bills',
+  copies: [],
+  accept: 'allowed',
+  onlyBaselineCommits: true,
+}
 
 describe('a send within a database transaction', () => {
   const insert = sql(A, `INSERT INTO tickets VALUES (${ID})`, 'INSERT 0 1', true)

@@ -45,14 +45,15 @@ it.each<[string, (us: number) => unknown]>([
   expect(await outcomeOf(atLeastOnce(handle, { ignore: ['value.at'] }), REPEATED)).toBe('valid')
   const newId: Handler = ({ id }, world) => world.send('out', { id, at: time(world.now), event: world.random() })
   expect((await verdictOf({ handle: newId }, REPEATED)).evidence).toMatchObject({
-    accept: "'topic out': { allowed: ['handled-twice'] }",
+    accept: '',
+    differsIn: ['value.at', 'value.event'],
   })
 })
 
 it('is not offered if another repeat in the topic differs', async () => {
   const handle: Handler = ({ id, fault }, world) => world.send('out', { id, fault })
   const { evidence } = await verdictOf({ handle }, [...REPEATED, [4, 'again']])
-  expect(evidence).toMatchObject({ accept: "'topic out': { allowed: ['handled-twice'] }" })
+  expect(evidence).toMatchObject({ accept: '' })
 })
 
 it.each([true, false])('treats copies alike whether they hold an id (%s) or not', async hasId => {
