@@ -212,7 +212,12 @@ const CORRECTIONS: Corrections = {
       concernsExperiments: true,
       rule: 'a record that a filtered feed ignores is not lost because a timer writes during an equal one',
     },
-
+    {
+      anomaly: 'never-handled',
+      concerns: ({ workload }) => findWorkload(workload) === undefined,
+      concernsExperiments: true,
+      rule: 'a record whose results hold no id is not lost because a reference run has handled it late',
+    },
     {
       anomaly: 'nonlinearizable',
       concerns: ({ workload, cluster }) =>
