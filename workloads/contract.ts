@@ -271,8 +271,6 @@ export interface Workload extends InModes {
   readonly allowed?: readonly string[]
   /** Guarantees of the cluster that findings need: without them only findings of `kafka-log` count as failures. */
   readonly requires?: readonly GuaranteeId[]
-  /** The `requires` of a user's definition. Their absence alone excuses no finding. */
-  readonly requiredByUser?: readonly GuaranteeId[]
   /**
    * Only with `isAsync`. Runs the user's check on a drained trial, before any control run resets a database, and leaves
    * its outcome in `outside` for `check`.

@@ -211,7 +211,6 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     checkers: trialCheckers(definition.checkers),
     ...(checksOperations && { kafkaHistory: withoutRecorded }),
     allowed: definition.allowed ?? [],
-    requiredByUser: definition.requires ?? DEFAULT_REQUIRES,
     isAsync: true,
     injectionPoints: runs => surveyClients(runs, Object.keys(definition.clients).length),
     userCode: { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 },
@@ -269,7 +268,6 @@ function hostLabelsOf(definition: WorkloadDefinition): UserCode['hosts'] {
   return { ...feederLabels(feeders), ...Object.fromEntries(scripts) }
 }
 
-const DEFAULT_REQUIRES = ['read-stays'] as const
 const DEFAULT_TOPICS: readonly UserTopic[] = [{ name: 'events' }]
 /** Faults aim at partitions, so a workload without any topic gets this one, which stays empty. */
 const UNUSED_TOPIC: UserTopic = { name: 'unused', partitions: 1 }
@@ -346,7 +344,7 @@ function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
 }
 
 function userResult(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
-  const { name: checker, requires = DEFAULT_REQUIRES, allowed = [] } = definition
+  const { name: checker, requires = ['read-stays'], allowed = [] } = definition
   const unknown = (code: ReasonCode, reason: string) => unknownResult(checker, coded(code, reason))
   if (!context.drained)
     return unknown('final-read-incomplete', 'the final read did not reach the end, so the log is not known')

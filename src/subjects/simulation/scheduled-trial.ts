@@ -25,7 +25,6 @@ import { countsAs, type ListedRun, type RunEntry, RunList } from '../../plan/con
 import { ProbeSchedule } from './probe-schedule.ts'
 import { originOf } from '../../replay/seed-origin.ts'
 import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
-import { withRequiredGuarantees } from './required-guarantees.ts'
 
 const DID_NOT_END = coded('trial-error', 'a run did not end, or exhausted its thread')
 const AFTER_HANG: RunEntry = {
@@ -59,12 +58,10 @@ export async function runScheduled(
   const turn = swept && bounded.scenario ? { ...swept, experiment: undefined } : swept
   const choice =
     turn?.experiment && sharesInput(turn.experiment.faults) ? withSharedInput(bounded, options, workload) : bounded
-  const run = (own: TrialChoice, given = running, chosen = options) =>
-    new SimulatedTrial(job, chosen, workload, given).run({ turn, seed: job.seed, choice: own })
+  const run = (own: TrialChoice, given = running) =>
+    new SimulatedTrial(job, options, workload, given).run({ turn, seed: job.seed, choice: own })
   const faults = turn?.experiment?.faults ?? options.generate.scenario
-  const summary = await (faults
-    ? runExperiment({ faults, choice, options, workload, running, run })
-    : withRequiredGuarantees(workload, options, chosen => run(choice, running, chosen)))
+  const summary = await (faults ? runExperiment({ faults, choice, options, workload, running, run }) : run(choice))
   if (scheduled === undefined) return summary
   if (job.index < workloads) listSwitchedOff(scheduled.list, workload, skipsRisks)
   const { notTried = NOT_SCHEDULED } = schedule ?? {}

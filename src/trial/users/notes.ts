@@ -26,7 +26,6 @@ export const NOTE_LEVELS: Readonly<Record<Note['kind'], 'note' | 'warning'>> = {
   version: 'warning',
   recovery: 'warning',
   unsimulated: 'warning',
-  guarantee: 'warning',
 }
 
 const LIMITS: Partial<Record<Note['kind'], string>> = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
@@ -41,7 +40,7 @@ export function addNotes(
   portableSeed?: string,
 ): CampaignNote[] {
   const added = mergeTrialNotes(notes).map(note =>
-    note.isOfBaseline ? { ...note, trials: 0 } : { ...(portableSeed && { portableSeed }), ...note, trials: 1, seed },
+    note.isOfBaseline ? { ...note, trials: 0 } : { ...note, trials: 1, seed, ...(portableSeed && { portableSeed }) },
   )
   return mergeNotes([...sum, ...added])
 }
@@ -89,7 +88,7 @@ function noteText(note: Note & Partial<CampaignNote>): string {
   // These texts may end with a line to copy, so nothing follows them.
   const inTrials = seed === undefined ? '' : `in ${count(trials!, 'trial')} (seed ${seed})`
   if (kind === 'dead-letter') return `${`${count(amount, 'record')} excused ${inTrials}`.trim()}: ${text}`
-  if (['race', 'state', 'sink', 'recovery', 'unsimulated', 'guarantee'].includes(kind))
+  if (kind === 'race' || kind === 'state' || kind === 'sink' || kind === 'recovery' || kind === 'unsimulated')
     return inTrials === '' ? text : `${inTrials}: ${text}`
   const where = seed === undefined ? '' : ` (seed ${seed}; ${count(trials!, 'trial')} with such a note)`
   if (kind === 'setting') return `${text}${where}. List the topic in \`writes\`, so that trials are generated for it.`
