@@ -125,6 +125,8 @@ export interface Finding {
   readonly records?: readonly RecordPlace[]
   /** Mistakes in the user's code that are known without a trace. A report adds those that its trace shows. */
   readonly causes?: readonly Cause[]
+  /** The name and version of a client library whose known bug has fired in the trial, and can cause this anomaly. */
+  readonly clientBug?: string
   /** A bug of a client library explains the finding, if the plan passes without the faults that silenced these. */
   readonly suspected?: {
     readonly known: NonNullable<Finding['known']>

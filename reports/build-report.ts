@@ -16,6 +16,7 @@ import { clusterNoteOf } from './cluster-bug-words.ts'
 import { failureConditions } from './condition-sentence.ts'
 import { faultSentence } from './fault-sentence.ts'
 import { decidingSettings, lossInKafka } from './harm-by-kafka.ts'
+import { withCycleRetold } from './history/cycle-story.ts'
 import { operationsPicture } from './operations-picture.ts'
 import { partitionSections } from './partition-sections.ts'
 import {
@@ -154,7 +155,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     ...(counterexample && { counterexample }),
     promise: promiseOf(finding),
     whatHappened: input.story.map(reportStep),
-    whyImpossible: finding?.contradiction ?? '',
+    whyImpossible: (finding?.historyChecker ? withCycleRetold(finding) : finding)?.contradiction ?? '',
     ...lossInKafka(finding, causes),
     ...(program && { program: { name: program.name, text: program.text } }),
     ...(causes.length === 0 ? {} : { causes }),

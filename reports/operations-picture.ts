@@ -47,7 +47,8 @@ function recordedPicture(
   const own = finding.historyChecker!.isBuiltIn ? finding : { ...finding, evidence: null }
   const cycle = cycleOf(own)
   // Drop the links to operations. They use history indices, whereas a trial's report navigates by time.
-  const transactions = cycle?.transactions.map(one => ({ ...one, operation: null })) ?? []
+  const transactions =
+    cycle?.transactions.map(one => ({ ...one, client: run.history[one.operation ?? -1]?.node, operation: null })) ?? []
   if (cycle !== null) return { bars: [], total: 0, cycle: { ...cycle, transactions } }
   const list = new OperationList(partsIn([own]), { timeOf: ({ index }) => index })
   for (const operation of run.history) if (clients.has(operation.node ?? '')) list.add(masked(operation))

@@ -49,8 +49,8 @@ export function cycleSvg({ anomaly, transactions, edges, omitted }: ReportedCycl
       `<g class="edge ${escapeHtml(type)}"><path d="M${round(startX)} ${round(startY)}Q${round(middleX)} ${round(middleY)} ${round(endX)} ${round(endY)}" marker-end="url(#head)"/><rect class="plate" x="${round(labelX - type.length * 4 - 6)}" y="${round(labelY - 10)}" width="${type.length * 8 + 12}" height="20" rx="4"/><text x="${round(labelX)}" y="${round(labelY + 4)}" text-anchor="middle">${escapeHtml(type)}</text><title>${escapeHtml(`${from} < ${to}, because ${because}`)}</title></g>`,
     )
   }
-  transactions.forEach(({ name, process, operation, text }, nth) => {
-    const heading = `${name}, process ${process}${operation === null ? '' : `, #${operation}`}`
+  transactions.forEach(({ name, process, client = `process ${process}`, operation, text }, nth) => {
+    const heading = `${name}, ${client}${operation === null ? '' : `, #${operation}`}`
     const [x, y] = centre(nth)
     const short = text.length > LONGEST ? `${text.slice(0, LONGEST - 1)}…` : text
     parts.push(

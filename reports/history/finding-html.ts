@@ -8,10 +8,10 @@ import { cycleSvg } from './cycle-svg.ts'
 import { drawnOperations } from './drawn-operations.ts'
 import { type OperationBar, operationsSvg } from './operations-svg.ts'
 
-export function storyHtml({ steps, contradiction }: Finding): string {
+export function storyHtml({ steps, contradiction }: Finding, heading = ''): string {
   const items = steps.map((step, place) => `<li>${stepHtml(step, place + 1)}</li>`)
-  return `${items.length === 0 ? '' : `<ol class="story">\n${items.join('\n')}\n</ol>`}
-${contradiction === '' ? '' : `<p class="why"><b>Why that is wrong:</b> ${escapeHtml(contradiction)}</p>`}`
+  const why = contradiction === '' ? '' : `<p class="why"><b>Contradiction:</b> ${escapeHtml(contradiction)}</p>`
+  return `${why}\n${items.length === 0 ? '' : `${heading}<ol class="story">\n${items.join('\n')}\n</ol>`}`
 }
 
 /** A step with an operation is a link: the script of the page then moves to that operation. */
@@ -47,23 +47,8 @@ export function barsHtml(drawn: readonly OperationBar[], total: number): string 
 }
 
 export function cycleHtml(cycle: ReportedCycle): string {
-  const transactions = cycle.transactions.map(({ name, process, operation, text }) => {
-    const place = operation === null ? '' : `, <a href="#t=${operation}">#${operation}</a>`
-    return `<tr><th scope="row">${escapeHtml(name)}, process ${escapeHtml(process)}${place}</th><td><code>${escapeHtml(text)}</code></td></tr>`
-  })
-  const edges = cycle.edges.map(
-    ({ from, to, type, because }) =>
-      `<li>${escapeHtml(from)} before ${escapeHtml(to)} (<code>${escapeHtml(type)}</code>): ${escapeHtml(because)}.</li>`,
-  )
   return `<div class="picture" tabindex="0" role="region" aria-label="Cycle">${cycleSvg(cycle)}</div>
-<p class="legend"><span>ww: wrote the next version</span><span>wr: read what was written</span><span>rw, dashed: overwrote what was read</span><span>process, realtime, dotted: one ended before the other began</span>${cycle.omitted > 0 ? `<span>${cycle.omitted} more transactions are not drawn</span>` : ''}</p>
-<table class="plain"><tbody>
-${transactions.join('\n')}
-</tbody></table>
-<h3>Why each comes before the next</h3>
-<ol>
-${edges.join('\n')}
-</ol>`
+<p class="legend"><span>ww: wrote the next version</span><span>wr: read what was written</span><span>rw, dashed: overwrote what was read</span><span>process, realtime, dotted: one ended before the other began</span>${cycle.omitted > 0 ? `<span>${cycle.omitted} more transactions are not drawn</span>` : ''}</p>`
 }
 
 /** Longest evidence in characters; `--reporter json` prints all of it. */

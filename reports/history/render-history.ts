@@ -12,6 +12,7 @@ import { PAGE_STYLE } from '../page/page-style.ts'
 import { packedHtml } from '../page/render-page.ts'
 import type { StoryStep } from '../story/story.ts'
 import { cycleOf } from './cycle.ts'
+import { withCycleRetold } from './cycle-story.ts'
 import { definitionHtml, evidenceHtml, pictureHtml, storyHtml } from './finding-html.ts'
 import type { HistoryReport } from './history-report.ts'
 import type { Latencies } from './latencies.ts'
@@ -31,7 +32,7 @@ export interface HistoryPage extends ClientScript {
 const MAX_FINDINGS = 20
 
 export function renderHistory({ report, operations, latencies, script, style }: HistoryPage): string {
-  const [first, ...others] = report.findings.slice(0, MAX_FINDINGS)
+  const [first, ...others] = report.findings.slice(0, MAX_FINDINGS).map(one => withCycleRetold(one))
   const title = titleOf(report, first)
   const data = packPage(dataOf(title, first, operations), () => '')
   const hasExplorer = operations.length > 0
@@ -46,7 +47,7 @@ export function renderHistory({ report, operations, latencies, script, style }: 
 <div class="screen">
 <aside>
 <h1>${escapeHtml(title)}</h1>
-${first === undefined ? '' : `${definitionHtml(first)}\n<h2>What happened</h2>\n${storyHtml(first)}`}
+${first === undefined ? '' : `${definitionHtml(first)}\n${storyHtml(first, '<h2>What happened</h2>')}`}
 ${report.notes.map(note => `<p role="note">${escapeHtml(note)}</p>`).join('\n')}
 ${first === undefined ? '' : evidenceHtml(first)}
 </aside>

@@ -11,6 +11,8 @@ import { escapeHtml, link } from './escape.ts'
 import { sweepHtml } from './sweep-html.ts'
 import type { SweepTable } from '../../src/plan/sweep/sweep-table.ts'
 import { count, timeSpan } from '../../src/base/words.ts'
+import type { Cause } from '../../checkers/catalogue/mistakes.ts'
+import { toldCauses } from '../text/cause-lines.ts'
 
 export interface CampaignPage {
   readonly totals: ResultCounts & { readonly events: number }
@@ -93,6 +95,8 @@ export interface CampaignFailure {
   readonly story: readonly string[]
   readonly why: string
   readonly faults: string
+  readonly causes?: readonly Cause[] | undefined
+  readonly when?: { readonly text: string }
 }
 
 type Reached = readonly [name: string, count: number]
@@ -159,9 +163,19 @@ function failureHtml(failure: CampaignFailure): string {
 <p class="dim"><code>${escapeHtml(anomaly)}</code> in ${escapeHtml(workload)}, seed ${escapeHtml(others === '' ? seed : `${seed}; ${others}`)}</p>
 ${story.length === 0 ? '' : `<ol>${story.map(step => `<li>${sentence(step)}</li>`).join('')}</ol>`}
 ${why === '' ? '' : `<p><b>Why that is wrong:</b> ${sentence(why)}</p>`}
+${causesHtml(failure)}
 ${faults === '' ? '' : `<p><b>Faults it takes:</b> ${sentence(faults)}</p>`}
 ${[...new Set([command, failure.seedCommand])].map(commandHtml).join('')}
 </section>`
+}
+
+function causesHtml({ causes, when }: CampaignFailure): string {
+  const paragraph = (label: string, text: string | undefined): string =>
+    text ? `<p><b>${label}:</b> ${sentence(text)}</p>` : ''
+  const told = toldCauses(causes).map(
+    ({ code, texts, fix }) => paragraph(`Cause (${escapeHtml(code)})`, texts.join(' ')) + paragraph('Fix', fix),
+  )
+  return told.join('') + paragraph('Conditions', when?.text)
 }
 
 function unknownHtml({ seed, workload, reason, command, report }: CampaignPage['unknownTrials'][number]): string {

@@ -17,8 +17,8 @@ export const FAILURE_STYLE = `
 .answers [data-docs] { font-size: 12px; overflow-wrap: anywhere; }
 #diff pre { max-height: 130px; overflow: auto; margin: 0; padding: 0; border: 0; }
 #program { flex-basis: 100%; }
-#cause { flex-grow: 5; box-shadow: inset 3px 0 var(--bad); }
-#fix:not(:has([data-unknown])) { box-shadow: inset 3px 0 var(--ok); }
+#cause, #contradiction { flex-grow: 5; box-shadow: inset 3px 0 var(--bad); }
+#fix { box-shadow: inset 3px 0 var(--ok); }
 #source { display: flex; flex-wrap: wrap; gap: 2px 8px; align-items: baseline; overflow-wrap: anywhere; }
 #source .frame { padding: 0; border: 0; }
 #picture { margin-top: 10px; }

@@ -9,6 +9,10 @@ import { type CodeExcerpts, frameOf, placeOf } from './code-frame.ts'
 import { sentence } from './page-text.ts'
 import { shownTime } from './shown-time.ts'
 
+/** What is wrong with a history is its contradiction, so that stands above the picture and the story. */
+export const leadsWithContradiction = ({ historyChecker, picture, verdict }: ReportModel): boolean =>
+  (historyChecker ?? picture) !== undefined && verdict.whyImpossible !== ''
+
 export function storyHtml(model: ReportModel): string {
   const { verdict, code = {} } = model
   const { whatHappened, whyImpossible, howFound } = verdict
@@ -19,9 +23,10 @@ export function storyHtml(model: ReportModel): string {
       ? ''
       : `<h2>What happened</h2>\n<ol class="story">\n${storyItems(whatHappened, code).join('\n')}\n</ol>`
   const whyTitle = verdict.excuse === 'allowed' ? 'What shows it' : 'Why that is wrong'
+  const why = leadsWithContradiction(model) ? '' : whyImpossible
   return `${warningsHtml(verdict)}
 ${steps}
-${whyImpossible === '' ? '' : `<p class="why"><b>${whyTitle}:</b> ${sentence(whyImpossible)}</p>`}
+${why === '' ? '' : `<p class="why"><b>${whyTitle}:</b> ${sentence(why)}</p>`}
 ${counterexampleHtml(verdict)}${acceptHtml(verdict)}${faultsHtml(model)}${found}${notes.join('')}`
 }
 

@@ -6,7 +6,7 @@ import type { ReportModel, VerdictSection } from '../report-model.ts'
 import { type ToldCause, toldCauses } from '../text/cause-lines.ts'
 import { sentence } from './page-text.ts'
 import { realKafkaNoteHtml } from './server-logs-html.ts'
-import { frameHtml } from './story-html.ts'
+import { frameHtml, leadsWithContradiction } from './story-html.ts'
 
 export function verdictHtml(model: ReportModel): string {
   const { verdict } = model
@@ -34,12 +34,23 @@ function answersHtml(model: ReportModel): string {
     when === undefined ? '' : `<div id="conditions"><h2>Conditions</h2><p>${sentence(when.text)}</p></div>`
   const needed =
     settings === undefined ? '' : `<div id="settings"><h2>Deciding settings</h2><p>${sentence(settings.text)}</p></div>`
-  return `<div class="answers">${diffHtml(model.verdict)}${programHtml(model.verdict)}
-<div id="cause"><h2>Cause</h2>${causes.length === 0 ? noCauseHtml(model) : causesHtml(causes)}${sourceHtml(model)}</div>
-${clocks}${conditions}${needed}
-<div id="fix"><h2>Fix</h2>${fixesHtml(causes, model.verdict)}${docsHtml(causes)}</div>
-</div>`
+  const fixes = [...new Set(causes.flatMap(({ fix }) => fix ?? []))].map(fix => `<p>${sentence(fix)}</p>`)
+  const docs = docsHtml(causes)
+  const boxes = [
+    leadsWithContradiction(model) &&
+      box('contradiction', 'Contradiction', `<p>${sentence(model.verdict.whyImpossible)}</p>`),
+    diffHtml(model.verdict),
+    programHtml(model.verdict),
+    causes.length > 0 && box('cause', 'Cause', causesHtml(causes) + sourceHtml(model) + (fixes.length > 0 ? '' : docs)),
+    clocks,
+    conditions,
+    needed,
+    fixes.length > 0 && box('fix', 'Fix', folded(fixes) + docs),
+  ].filter(Boolean)
+  return boxes.length === 0 ? '' : `<div class="answers">${boxes.join('\n')}</div>`
 }
+
+const box = (id: string, title: string, content: string): string => `<div id="${id}"><h2>${title}</h2>${content}</div>`
 
 const programHtml = ({ program }: VerdictSection): string =>
   program === undefined ? '' : `\n<div id="program"><h2>Program at fault</h2><p>${escapeHtml(program.text)}</p></div>`
@@ -73,20 +84,6 @@ function causesHtml(causes: readonly ToldCause[]): string {
     ...causes.map(({ code, texts }) => paragraph(code, texts[0]!)),
     ...causes.flatMap(({ code, texts }) => texts.slice(1).map(text => paragraph(code, text))),
   ])
-}
-
-function noCauseHtml({ isOwnAnomaly, historyChecker }: ReportModel): string {
-  return isOwnAnomaly === true && historyChecker === undefined
-    ? '<p data-unknown>Not known. Your own <code>check</code> reported this, and the run shows none of the mistakes ' +
-        'that Kafka Trial recognises.</p>'
-    : '<p data-unknown>Not known. The steps below show what happened.</p>'
-}
-
-function fixesHtml(causes: readonly ToldCause[], { whatHappened }: VerdictSection): string {
-  const fixes = [...new Set(causes.flatMap(({ fix }) => fix ?? []))]
-  if (fixes.length > 0) return folded(fixes.map(fix => `<p>${sentence(fix)}</p>`))
-  const decisive = whatHappened.findIndex(({ isDecisive }) => isDecisive)
-  return `<p data-unknown>None is known.${decisive < 0 ? '' : ` Step ${decisive + 1} is the place to begin.`}</p>`
 }
 
 /** Shows the path as text rather than a link, because the location of the reader's manual is unknown. */

@@ -14,7 +14,6 @@ import { callSteps } from './call-steps.ts'
 import { checkerSteps, namesInSteps } from './checker-steps.ts'
 import { rewindSteps } from './client-calls.ts'
 import { coordinatorSteps } from './coordinator-steps.ts'
-import { withDecisiveStep } from './decisive-step.ts'
 import { withDeploys } from './deploy-steps.ts'
 import { faultSteps } from './fault-steps.ts'
 import { userText } from './finding-fields.ts'
@@ -26,14 +25,14 @@ import { idleFor, withoutSideEffects } from './idle-events.ts'
 import type { SentInput } from './input-steps.ts'
 import { leaderChangeSteps } from './leader-changes.ts'
 import { lostMembershipSteps } from './lost-membership.ts'
-import { moduleSteps } from './module-steps.ts'
 import { monitorStory } from './monitor-steps.ts'
+import { storyOfOperations } from './operation-story.ts'
 import { withOutputs } from './output-steps.ts'
 import { withPassingCommit } from './passed-record.ts'
 import { findRemoved, type RecordRemovals, removedRecordSteps } from './removed-record.ts'
 import { renumberedSteps } from './renumbered-batches.ts'
 import { sentRecordSteps } from './sent-record.ts'
-import { completed, MAX_STORY, OF_CONTEXT, type StoryRun } from './story-rules.ts'
+import { completed, OF_CONTEXT, type StoryRun } from './story-rules.ts'
 import { inOrder, isNews, type StoryStep, withoutRepeats } from './story.ts'
 import { tellingEvents } from './telling-events.ts'
 import { type RankedStep, userSteps, type UserStory } from './user-steps.ts'
@@ -91,7 +90,7 @@ function draftOf(run: StoryRun): StoryStep[] {
   const { finding, timeline, isOfUser, ofCauses = [], cause } = run
   const calls = callSteps(finding, run)
   if (calls !== undefined) return calls
-  if (finding.historyChecker !== undefined) return storyOfOperations(finding, run)
+  if (finding.historyChecker !== undefined) return storyOfOperations(run)
   const rewind = rewindSteps(run)
   if (rewind.length > 0) return rewind
   const isStuck = finding.anomaly === 'no-progress'
@@ -106,22 +105,6 @@ function draftOf(run: StoryRun): StoryStep[] {
   return steps.filter(
     ({ code, event }) => OF_CONTEXT.has(code) && timeline.events[event ?? -1]?.code !== 'service-sent',
   )
-}
-
-/** Returns the full explanation from one of a workload's `checkers`, with the client events before its last step. */
-function storyOfOperations(finding: Finding, input: StoryRun): StoryStep[] {
-  const given = checkerSteps({ ...finding, steps: finding.steps.filter(({ time }) => time === undefined) }, input)
-  const explained = given.map((step): StoryStep => ({ ...step, staysWithNext: true }))
-  const end = explained.some(({ time }) => time !== null) ? Math.max(...timesOf(explained)) : Infinity
-  const steps = finding.steps.filter(({ time }) => time !== undefined && time < end)
-  const faults = faultSteps(finding, { ...input, story: explained })
-  const writes = moduleSteps(input, end)
-  const room = Math.max(0, MAX_STORY - explained.length - faults.length - writes.length)
-  const events = checkerSteps({ ...finding, steps }, input).filter(isNews(faults))
-  const added = events.slice(Math.max(0, events.length - room)).map(step => ({ ...step, isAdded: true }))
-  // The decisive step must be an operation, even if a client event has the same time.
-  const run = { ...input, isOfUser: false }
-  return withDecisiveStep(inOrder([...withDecisiveStep(explained, run), ...added, ...writes, ...faults]), run)
 }
 
 /** A user's own check has the name of its workload. */

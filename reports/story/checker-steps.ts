@@ -21,7 +21,12 @@ export function checkerSteps(finding: Finding | undefined, run: FindingRun): Sto
   return finding.steps.flatMap(step => {
     const { text, operation, about } = step
     const done = operation === undefined ? undefined : operationOf(step, history)
-    const time = step.time ?? done?.time ?? null
+    // An operation that a crash has ended has no completion in the history.
+    const crash =
+      step.isReturn && done?.type === 'invoke'
+        ? timeline.events.find(one => one.kind === 'stopped' && one.host === done.node && one.time >= done.time)
+        : undefined
+    const time = step.time ?? crash?.time ?? done?.time ?? null
     const host = step.event?.host ?? done?.node
     const isRecorded = finding.historyChecker !== undefined && step.time === undefined
     let event: number | null = null

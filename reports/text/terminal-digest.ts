@@ -17,9 +17,7 @@ import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
  */
 export function terminalDigest(model: ReportModel, report: string | null, isVerbose = report === null): string {
   const { verdict, reproduce } = withLabels(model)
-  const ofCauses = verdict.causes?.flatMap(cause => cause.steps ?? []) ?? []
-  const shown = Math.max(MAX_STORY, ...ofCauses)
-  const steps = verdict.whatHappened.slice(0, isVerbose ? undefined : shown)
+  const steps = isVerbose ? verdict.whatHappened : mainSteps(verdict)
   const omitted = verdict.whatHappened.length - steps.length
   const word = wordOf(verdict)
   const faults = faultList(model).length
@@ -34,7 +32,7 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
     ...counterexampleParts(verdict.counterexample).flatMap(part =>
       part.lines.map((line, index) => `  ${(index === 0 ? part.label : '').padEnd(8)}${line}`),
     ),
-    ...steps.map((step, index) => `  ${index + 1}. ${withLine(step)}`),
+    ...steps.map(step => `  ${verdict.whatHappened.indexOf(step) + 1}. ${withLine(step)}`),
     ...(omitted === 0 ? [] : [`  … and ${count(omitted, 'more step')} in the report`]),
     ...(isVerbose || !isExplained ? field('why', verdict.whyImpossible) : []),
     ...field('program', verdict.program?.text),
@@ -54,6 +52,15 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
   return plainText(lines.join('\n'))
 }
 
+/** Shortens a long story from its end, but keeps the evidence of the causes, and the decisive step with its lead-up. */
+function mainSteps({ whatHappened, causes = [] }: ReportModel['verdict']): readonly ReportStep[] {
+  const decisive = whatHappened.findIndex(({ isDecisive }) => isDecisive) + 1
+  const numbers = new Set([decisive - 2, decisive - 1, decisive].filter(number => number > 0))
+  for (const number of causes.flatMap(({ steps = [] }) => steps)) numbers.add(number)
+  for (let number = 1; numbers.size < MAX_STORY; number++) numbers.add(number)
+  return whatHappened.filter((_, at) => numbers.has(at + 1))
+}
+
 /** Returns both the short and the verbose text, for a failure that another thread or process may print. */
 export const digestTexts = (model: ReportModel, report: string | null) => ({
   text: terminalDigest(model, report),
@@ -68,7 +75,7 @@ function wordOf({ excuse, badge, isClusterBug }: ReportModel['verdict']): string
 }
 
 /** Appends the source location to the step's text, if it has one. */
-const withLine = ({ text, source }: ReportStep): string => (source === undefined ? text : `${text} (${source})`)
+export const withLine = ({ text, source }: ReportStep): string => (source === undefined ? text : `${text} (${source})`)
 
 /** The verdict as Markdown, for the job summaries of CI services. */
 export function summaryMarkdown(model: ReportModel): string {

@@ -44,7 +44,9 @@ async function checkFirstScreen({ page, axe, file, recipe, picture }: Subject): 
   if (picture !== undefined) await page.screenshot({ path: picture })
   const { verdict } = JSON.parse(readFileSync(join(dirname(file), 'report.json'), 'utf8')) as ReportModel
   const { whatHappened: steps, causes = [] } = verdict
-  const wanted = ['h1', '#cluster', '#cause', '#fix', '.step.decisive[aria-current]']
+  const wanted = ['h1', '#cluster', '.step.decisive[aria-current]']
+  if (recipe?.hasCause === true || causes.length > 0) wanted.push('#cause')
+  if (recipe?.hasCause === true || causes.some(({ fix }) => fix !== undefined)) wanted.push('#fix')
   if (verdict.settings !== undefined) wanted.push('#settings')
   if (causes.some(({ source }) => source !== undefined)) wanted.push('#source')
   assert.deepEqual(await page.evaluate(outOfSight(wanted)), [], 'these are visible without scrolling')
@@ -60,9 +62,6 @@ async function checkFirstScreen({ page, axe, file, recipe, picture }: Subject): 
   assert.deepEqual(await page.evaluate(`(${troubleInDrawing})()`), [], 'no labels overlap')
   await page.evaluate(axe)
   assert.deepEqual(await page.evaluate(SERIOUS), [], 'axe finds nothing serious')
-  if (recipe?.hasCause !== true) return
-  const unknown = `[...document.querySelectorAll('[data-unknown]')].map(one => one.parentElement.id)`
-  assert.deepEqual(await page.evaluate(unknown), [], 'cause and fix are known')
 }
 
 const OPEN = `[

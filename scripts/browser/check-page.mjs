@@ -172,7 +172,7 @@ async function checkWithoutScript({ page }) {
   const title = await page.evaluate(() => document.querySelector('h1')?.innerText ?? '')
   assert.ok(title.length > 10, 'the verdict')
   for (const [what, selector] of [
-    ['the cause', '#cause p'],
+    ['the guarantee and the cause', '.promise, #cause > p'],
     ['the story', '.story li'],
     ['the input', '#input li'],
     ['the logs', '#logs tbody tr'],

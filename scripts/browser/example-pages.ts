@@ -12,7 +12,7 @@ export interface Recipe {
   readonly args: readonly string[]
   /** Makes the project in a folder, and returns the path of its config file. */
   readonly project?: (folder: string) => string
-  /** The page must name a cause and a fix, and not only say that none is known. */
+  /** The page must name a cause and a fix. */
   readonly hasCause?: boolean
 }
 

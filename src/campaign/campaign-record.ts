@@ -32,6 +32,7 @@ import type { SubjectResult } from '../subjects/core/subject.ts'
 import { checkedProperties } from './checked-properties.ts'
 import { withUnknownReports } from './unknown-reports.ts'
 import { seedOf } from '../replay/portable-seed.ts'
+import { turnsFor } from '../plan/sweep/sweep-turns.ts'
 
 export interface TrialListener {
   /** True if it also prints the seeds of trials without findings. */
@@ -180,7 +181,12 @@ export class CampaignRecord {
     const ran = requested === null ? count(finished, 'trial') : `${finished} of ${count(requested, 'trial')}`
     const { result } = tally
     const ended = isInterrupted ? 'interrupted' : this.ending(planned, subjects)
-    const passes = result.passes?.map(one => (one.cutShort === 'seeds' ? { ...one, cutShort: CUT_SHORT[ended] } : one))
+    const passes = result.passes?.map(one => {
+      if (one.cutShort !== 'seeds') return one
+      const seedsNeeded = turnsFor(one.planned, request.generate) * request.workloads.length
+      const isShort = ended === 'complete' && seedsNeeded > request.trials
+      return { ...one, cutShort: CUT_SHORT[ended], ...(isShort && { seedsNeeded }) }
+    })
     // Any other end has a message of its own, and another shard may have the trials of a workload.
     const seemsWhole = ['complete', 'time'].includes(ended) && !request.shard && subjects.every(({ hasRun }) => hasRun)
     const own = request.workloads.map(({ name }) => name).filter(name => findWorkload(name) === undefined)

@@ -59,18 +59,51 @@ export const risksOf = ({ workloads, failures }: CampaignOutcome): readonly Camp
       })),
   ])
 
-function textOf({ anomaly, cause, conditions, variant, faults, wrongClocks, brokenKinds, unexplained }: Risk): string {
-  const when = describeConditions(conditions, brokenKinds)
-  const clocks = wrongClocks && `(${clocksText(wrongClocks.clocks)}, the smallest skew found)`
+const namedCause = ({ cause }: Risk): string | undefined => (cause === 'first-difference' ? undefined : cause)
+
+/** Two different causes need two fixes, so they stay apart even at one write. */
+function isSameMistake(one: CampaignRisk, other: CampaignRisk): boolean {
+  if (one.workload !== other.workload || one.anomaly !== other.anomaly) return false
+  if (one.limit !== undefined || other.limit !== undefined) return one.cause !== undefined && one.cause === other.cause
+  return one.write !== undefined && one.write === other.write && (namedCause(other) ?? one.cause) === one.cause
+}
+
+/** Returns the risks as people get them: one for each mistake, which names the other runs that have shown it. */
+export function distinctRisks(outcome: CampaignOutcome): readonly CampaignRisk[] {
+  const all = risksOf(outcome)
+  const groups = new Map<CampaignRisk, CampaignRisk[]>()
+  // The risk that explains the most stands for its group. Copies are only a consequence.
+  const explains = (risk: CampaignRisk): number => Number(namedCause(risk) !== undefined && risk.limit !== 'copies')
+  for (const risk of all.toSorted((a, b) => explains(b) - explains(a))) {
+    const first = [...groups.keys()].find(one => isSameMistake(one, risk))
+    if (first === undefined) groups.set(risk, [])
+    else groups.get(first)!.push(risk)
+  }
+  return all.flatMap(risk => {
+    const others = groups.get(risk)?.map(one => (one.limit === undefined ? circumstancesOf(one) : one.text))
+    return others === undefined
+      ? []
+      : { ...risk, text: [risk.text, ...new Set(others)].filter(Boolean).join('; also ') }
+  })
+}
+
+function textOf(risk: Risk): string {
+  const { anomaly, cause, unexplained, conditions, variant, faults } = risk
   const parts = [
     anomaly,
     cause && `(${cause})`,
     unexplained && `(${count(unexplained, 'unexplained record')}, unless the undeclared sink holds dead letters)`,
-    when && `when ${when}`,
-    clocks,
-    variant && `in the input variant ${variant}`,
   ]
-  return parts.filter(Boolean).join(' ') + (faults === undefined ? '' : `, with ${faults}`)
+  const hasOnlyFaults = Object.keys(conditions).length === 0 && variant === undefined && faults !== undefined
+  return `${parts.filter(Boolean).join(' ')}${hasOnlyFaults ? ',' : ''} ${circumstancesOf(risk)}`.trim()
+}
+
+function circumstancesOf({ conditions, variant, faults, wrongClocks, brokenKinds, clientBug }: Risk): string {
+  const when = describeConditions(conditions, brokenKinds)
+  const clocks = wrongClocks && `(${clocksText(wrongClocks.clocks)}, the smallest skew found)`
+  const input = [when && `when ${when}`, clocks, variant && `in the input variant ${variant}`].filter(Boolean).join(' ')
+  const bug = clientBug === undefined ? '' : ` (a known bug of ${clientBug} fired in that run)`
+  return [input, faults && `with ${faults}`].filter(Boolean).join(', ') + bug
 }
 
 function boundsFor({ conditions, variant = '' }: Risk): string {
@@ -78,7 +111,7 @@ function boundsFor({ conditions, variant = '' }: Risk): string {
 }
 
 export const riskLines = (outcome: CampaignOutcome): readonly string[] =>
-  risksOf(outcome).map(({ workload, text, command }) => `risk of ${workload}: ${text}: ${command}`)
+  distinctRisks(outcome).map(({ workload, text, command }) => `risk of ${workload}: ${text}: ${command}`)
 
 /** A failure may end a campaign early, so only a service without one gets such a line. */
 export const unreachedBoundLines = ({ workloads }: CampaignOutcome): readonly string[] =>

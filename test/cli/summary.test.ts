@@ -74,6 +74,12 @@ it.each<[string, Partial<PlaceCounts>]>([
   expect(stdout).toMatch(new RegExp(`^PASS shop\n +checked .*table bills.*\n +not checked .*${what}`, 'm'))
 })
 
+it('a pass counts its risks in its first and its last line', async () => {
+  const damage = [{ limit: 'copies', amount: 20, text: 'copies', token: null, command: 'replay' }] as const
+  const lines = screenOf(await merged([{ sideEffects: COUNTS, damage }]))
+  for (const line of [lines.find(one => one.startsWith('PASS')), lines.at(-1)]) expect(line).toContain('1 risk')
+})
+
 it('a pass names the programs that no shard has hit', async () => {
   const shards = [
     ['api', 'mailer'],

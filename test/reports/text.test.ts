@@ -180,3 +180,14 @@ describe('JUnit XML', () => {
     expect(junitXml('s', cases)).not.toMatch(/time(stamp)?=/)
   })
 })
+
+it('prints the decisive step of a story that is too long for the terminal', () => {
+  const whatHappened = Array.from({ length: 30 }, (_, at) => ({
+    text: 'x',
+    ...(at === 28 && { isDecisive: true as const }),
+  }))
+  const numbers = terminalDigest({ ...model(), verdict: { ...model().verdict, whatHappened } }, 'a.html').match(
+    /\d+(?=\. x)/g,
+  )!
+  expect([numbers.length, numbers.at(-1)]).toEqual([12, '29'])
+})

@@ -5,6 +5,9 @@ import { replayToken, runTrials } from '../../src/vitest/index.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { LONG } from '../long.ts'
 import { runUnder } from './conditions/run-under.ts'
+import { damageIn } from '../../src/trial/users/damage-risks.ts'
+import { baselinePlan } from '../../src/trial/users/control-runs.ts'
+import { run } from '../reports/planted-mistakes.ts'
 
 afterAll(removeFolders)
 
@@ -36,4 +39,13 @@ it('an alert in a topic that the drain does not read excuses no loss', LONG, asy
 it('a committed offset that moves back is seen on the wire', LONG, async () => {
   const { findings } = await runUnder(notices('rewinds', { limits: { rewoundOffsets: 3 } }), {})
   expect(findings).toMatchObject([{ anomaly: 'limit-exceeded', evidence: { limit: 'rewoundOffsets', amount: 4 } }])
+})
+
+it('a seek of kafkajs is named with its line, in the risk and in the story of its duplicates', LONG, async () => {
+  const workload = notices('seeks')
+  const { causes, model, result } = await run('k', [], workload, baselinePlan(workload, 8))
+  const line = (number: number) => expect.stringContaining(`notices.mjs:${number}`)
+  expect(damageIn(result.results)).toMatchObject([{ limit: 'rewoundOffsets', cause: 'seeks-back', text: line(19) }])
+  expect(causes).toMatchObject([{ code: 'seeks-back', source: line(19) }])
+  expect(model.verdict.whatHappened.at(-1)).toMatchObject({ source: line(21) })
 })

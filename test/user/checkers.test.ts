@@ -19,6 +19,7 @@ import { runTrial } from '../../src/trial/run-plan.ts'
 import { runTrials } from '../../src/vitest/index.ts'
 import { LONG } from '../long.ts'
 import { trialError } from '../trial-error.ts'
+import { traceRun } from '../../src/replay/failure-report.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -117,6 +118,16 @@ describe('checkers of recorded operations', () => {
     )
     const broken = { name: 'broken', check: () => JSON.parse('{') }
     await expect(run(WRITES, { checkers: [broken] })).rejects.toEqual(trialError('config', "'broken'", 'SyntaxError'))
+  })
+
+  it('tell a cycle in the order of time, with the stale read as the decisive step', async () => {
+    const workload = recording(STALE_LIST, { checkers: ['list-append'] })
+    const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, families: [], nodes: 3, chaosMs: 100 }, workload)
+    const { story, result } = await traceRun({ plan, token: undefined }, workload)
+    expect(story.map(({ operation, isDecisive }) => [result.history[operation!]!.value, isDecisive])).toEqual([
+      [STALE_LIST[0]![1], undefined],
+      [STALE_LIST[1]![1], true],
+    ])
   })
 
   it.each([

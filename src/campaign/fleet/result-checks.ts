@@ -241,6 +241,7 @@ const isFound = isShaped({
   program: isOptional(isString),
   needs: isOptional(isShaped({ settings: isListOf(isNeededSetting), actions: isTexts })),
   causes: isOptional(isListOf(isCause)),
+  shownCauses: isOptional(isListOf(isCause)),
   faults: isOptional(isString),
   reason: isString,
   isRepeated: isFlag,

@@ -6,7 +6,7 @@ import type { Reproduction } from '../../replay/reproduction.ts'
 import type { ReplayTarget } from '../../campaign/replay/find-target.ts'
 import { replay } from '../../campaign/replay/replay.ts'
 import { type ReplaySettings, writesReport } from '../../campaign/replay/replayed.ts'
-import { serviceOutput } from '../../replay/service-output.ts'
+import { serviceOutput, shortServiceOutput } from '../../replay/service-output.ts'
 import { planFileOf, prepareOut, toJson } from '../../replay/run-store/write-artifacts.ts'
 import { checkWritable, writeWhole } from '../../replay/run-store/write-file.ts'
 import { lostTargets } from '../../trial/input/plan-problems.ts'
@@ -75,7 +75,7 @@ async function showPlan(
   const hasPassed = replayed.verdict === 'valid' && replayed.failures.length === 0 && replayed.divergence === undefined
   const showsLog = !hasPassed || output.verbose || until !== undefined || flags.inspectBrk !== undefined
   if (showsLog && flags.quiet !== true && flags.step !== true)
-    for (const line of serviceOutput(run, until)) output.warn(line)
+    for (const line of (output.verbose ? serviceOutput : shortServiceOutput)(run, until)) output.warn(line)
   // If the run differs from the recorded run, that matters more than its verdict.
   const hasDiverged = replayed.divergence !== undefined
   if (!isLook(flags) && !hasDiverged) await printReplay(replayed, output)

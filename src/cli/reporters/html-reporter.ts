@@ -13,7 +13,7 @@ import {
   othersOf,
   trialsWith,
 } from '../../campaign/campaign-outcome.ts'
-import { risksOf } from '../../campaign/campaign-risks.ts'
+import { distinctRisks } from '../../campaign/campaign-risks.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { noteLines, reachedMarks, sideEffectLines, lossLines } from '../run/campaign-summary.ts'
 import { conditionTablesOf } from '../run/condition-tables.ts'
@@ -33,6 +33,7 @@ export function campaignPage(outcome: CampaignOutcome, folder: string): string {
     why: '',
     faults: '',
     ...failure,
+    causes: failure.shownCauses ?? failure.causes,
     seed: seedOf(failure),
     count: trialsWith([failure]),
     others: othersOf(failure) ?? '',
@@ -55,7 +56,7 @@ export function campaignPage(outcome: CampaignOutcome, folder: string): string {
     belowRows: [...faultLines(outcome), ...lossLines(outcome.totals)],
     sideEffects: sideEffectLines(outcome, () => []),
     sweeps: [
-      risksHtml(risksOf(outcome), linkTo),
+      risksHtml(distinctRisks(outcome), linkTo),
       ...[...sweepTablesOf(outcome).values()].map(table => sweepHtml(table, linkTo)),
       ...conditionTablesOf(outcome).map(conditionsHtml),
     ],

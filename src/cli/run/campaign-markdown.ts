@@ -9,7 +9,7 @@ import {
   type DistinctFailure,
   othersOf,
 } from '../../campaign/campaign-outcome.ts'
-import { risksOf } from '../../campaign/campaign-risks.ts'
+import { distinctRisks } from '../../campaign/campaign-risks.ts'
 import { warningLines } from '../../campaign/campaign-warnings.ts'
 import { lossLines, noteLines, sideEffectLines } from './campaign-summary.ts'
 import { anomalyOf } from './campaign-cases.ts'
@@ -29,7 +29,7 @@ function markdownTable(failures: readonly DistinctFailure[]): string[] {
 }
 
 function markdownRisks(outcome: CampaignOutcome): string[] {
-  const rows = risksOf(outcome).map(({ workload, text, require, command }) => {
+  const rows = distinctRisks(outcome).map(({ workload, text, require, command }) => {
     const cells = [markdownText(`${workload}: ${text}`), markdownCode(require, true), markdownCode(command, true)]
     return `| ${cells.join(' | ')} |`
   })

@@ -1,7 +1,7 @@
 /** Prints in a few lines what the verdict on a service without failures covers, and what it does not. */
 import { count } from '../../base/words.ts'
 import { allProblems, type CampaignOutcome } from '../../campaign/campaign-outcome.ts'
-import { risksOf } from '../../campaign/campaign-risks.ts'
+import { distinctRisks } from '../../campaign/campaign-risks.ts'
 import { notesIn, shownFaults } from '../../subjects/totals.ts'
 import { joinShards } from '../../plan/sweep/join-shards.ts'
 import type { SweepCell, SweepTable } from '../../plan/sweep/sweep-table.ts'
@@ -58,7 +58,9 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     const word = verdictWord(name, outcome)
     const unreached = word === 'PASS' && conditions !== undefined ? unreachedBounds(conditions) : []
     const caveat = unreached.length === 0 ? '' : ` (no trial reached the stated ${unreached.join(', ')})`
-    output.line(output.style(word === 'PASS' ? 'green' : 'yellow', `${word} ${name}`) + caveat)
+    const risks = distinctRisks(outcome).filter(({ workload }) => workload === name).length
+    const withRisks = risks === 0 ? '' : output.style('yellow', ` with ${count(risks, 'risk')}`)
+    output.line(output.style(word === 'PASS' ? 'green' : 'yellow', `${word} ${name}`) + withRisks + caveat)
     const { checked = [], notChecked = [] } = sideEffects === undefined ? {} : checkedParts(sideEffects)
     const others = notes.filter(({ kind }) => kind !== 'race')
     printField('checked', checked, output)
@@ -69,10 +71,18 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     printField('not checked', others.length < notes.length ? [...notChecked, noRace] : notChecked, output)
     if (word === 'PASS' && sideEffects?.isStrict === false) printField('not strict', [NOT_STRICT], output)
     const sweeps = processSweeps(outcome).filter(({ workload }) => workload === name)
+    const { seedsNeeded } = outcome.passes?.find(({ workload }) => workload === name) ?? {}
     const isReal = sweeps.length > 0
-    if (conditions !== undefined) printField('conditions', conditionParts(conditions, isReal), output)
+    if (conditions !== undefined)
+      printField('conditions', conditionParts(conditions, isReal, outcome.totals.trials), output)
     if (isReal || tables.has(name) || faultsAtWork !== undefined)
-      printFaults(tables.get(name), isReal ? undefined : shownFaults(totals), output, conditions?.errorPaths)
+      printFaults(
+        tables.get(name),
+        isReal ? undefined : shownFaults(totals),
+        output,
+        conditions?.errorPaths,
+        seedsNeeded,
+      )
     const spared = isReal ? untriedPrograms(joinShards(sweeps).programsWithoutFaults) : []
     printEach('not tried', [...spared, ...untriedInput(conditions)], output)
     printEach('never ran', untriedWrites(code), output)
@@ -81,7 +91,7 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     printRisks(name, outcome, output)
   }
   for (const [name, { invalid }] of Object.entries(outcome.workloads)) {
-    const { length } = risksOf(outcome).filter(({ workload }) => workload === name)
+    const { length } = distinctRisks(outcome).filter(({ workload }) => workload === name)
     if (invalid === 0 || length === 0) continue
     output.line(`${name} also has ${count(length, 'risk')}`)
     printRisks(name, outcome, output)
@@ -90,7 +100,7 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
 }
 
 function printRisks(name: string, outcome: CampaignOutcome, output: CliOutput): void {
-  const risks = risksOf(outcome).filter(({ workload }) => workload === name)
+  const risks = distinctRisks(outcome).filter(({ workload }) => workload === name)
   for (const { text, command } of risks) printField('risk', [`${text}: ${command}`], output)
   const entries = risks
     .filter(({ require, limit }, at) => at === 0 || limit !== undefined || !/^conditions: [^}]*}$/.test(require))
@@ -109,12 +119,14 @@ function verdictWord(name: string, outcome: CampaignOutcome): string {
  * @param atWork the faults of a simulated service, which has random trials beside its sweep
  * @param errorPaths the faults that were injected while the service handled an error, each with the reason if it
  * has no verdict
+ * @param seedsNeeded as in `Sweep`
  */
 export function printFaults(
   table: SweepTable | undefined,
   atWork: MarkCounts | undefined,
   output: CliOutput,
   errorPaths: ConditionTotals['errorPaths'] = {},
+  seedsNeeded?: number,
 ): void {
   const { faults = [], rows = [] } = table ?? {}
   const hasFired = (cell?: SweepCell): boolean => cell !== undefined && !['missed', 'not tried'].includes(cell.outcome)
@@ -136,7 +148,9 @@ export function printFaults(
     ...unfired.map(fault => (atWork?.[fault] ? `${fault} at injection points` : fault)),
     ...never.map(kind => (fired.some(fault => fault === kind) ? `${kind} while the service is busy` : kind)),
   ]
-  const remedy = atWork === undefined ? 'choose them with --faults' : 'raise --seeds without --faults or --scenario'
+  const more = seedsNeeded === undefined ? '' : ` to at least ${seedsNeeded}`
+  const remedy =
+    atWork === undefined ? 'choose them with --faults' : `raise --seeds${more} without --faults or --scenario`
   printField('faults', tried.length === 0 ? ['none in a sweep'] : tried, output)
   if (output.verbose) printField('error paths', paths, output)
   if (untried.length > 0)

@@ -2,6 +2,7 @@
 import { count, timeSpan } from '../../base/words.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import type { Sweep, TriedExperiment } from '../../plan/sweep/sweep.ts'
+import { distinctRisks } from '../../campaign/campaign-risks.ts'
 
 const LIMITS: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
   time: 'raise --time',
@@ -35,13 +36,14 @@ function experimentTotals(tried: readonly TriedExperiment[]): string {
 
 /** Empty for a complete sweep. */
 export function incompleteSweep(
-  { isComplete, cutShort, planned, tried, untried = [] }: Sweep,
+  { isComplete, cutShort, planned, tried, untried = [], seedsNeeded }: Sweep,
   name = 'the sweep',
 ): string[] {
   if (isComplete && cutShort === undefined) return []
   const left = Math.max(untried.length, planned - tried.length)
   const rest = left === 0 ? '' : `: ${count(left, 'experiment')} did not run`
-  return [`${name} is incomplete${rest}${cutShort === undefined ? '' : ` (${LIMITS[cutShort]})`}`]
+  const enough = cutShort === 'seeds' && seedsNeeded !== undefined ? ` to ${seedsNeeded}` : ''
+  return [`${name} is incomplete${rest}${cutShort === undefined ? '' : ` (${LIMITS[cutShort]}${enough})`}`]
 }
 
 function sweepRemarks(outcome: CampaignOutcome): string[] {
@@ -84,5 +86,7 @@ export function totalsOf(outcome: CampaignOutcome): string {
   const earlier = replayed.length === 0 ? [] : [`${count(replayed.length, 'earlier failure')} recurred`]
   if (outcome.ended === 'failures' && replayed.length > 0 && totals.trials === replayed.length)
     return `${earlier[0]}${took}; no new trial ran (-x N stops only after N failures)`
-  return [[...earlier, ...ran].join('; ') + took, ...sweepRemarks(outcome)].join('; ')
+  const { length } = distinctRisks(outcome)
+  const risks = length === 0 ? [] : [count(length, 'risk')]
+  return [[...earlier, ...ran].join('; ') + took, ...risks, ...sweepRemarks(outcome)].join('; ')
 }

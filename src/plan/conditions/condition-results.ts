@@ -23,6 +23,10 @@ export interface Risk {
   readonly title: string
   /** The code of its cause, if that is known. */
   readonly cause?: string
+  /** The sink that lacks or repeats a write, or else the line of the cause. Absent if neither is known. */
+  readonly write?: string
+  /** The name and version of a client library whose known bug has fired in the run. */
+  readonly clientBug?: string
   /** The faults that it also needs, in a few words such as `kill before OffsetCommit`. */
   readonly faults?: string
   /** The skewed clocks that the violation needs, under the user's host labels. Absent if none is known to matter. */

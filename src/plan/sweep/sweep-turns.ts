@@ -12,6 +12,9 @@ import {
 /** The first of every three trials is random, so that even a short campaign has both kinds. */
 export const RANDOM_EVERY = 3
 
+/** All probes run within so many trials, which is the default of `--seeds`. */
+export const PROBES_END = 100
+
 /**
  * Returns the faults of the sweep. A user who changes the cluster, the fault rate or the length of the fault phase
  * wants random trials, so only explicitly named faults are swept then.

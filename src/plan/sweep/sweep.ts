@@ -37,6 +37,8 @@ export interface Sweep {
   readonly requiredOfShards?: readonly string[]
   /** What has ended the sweep early: a limit, its failures, an interrupt, or runs without a verdict. */
   readonly cutShort?: 'time' | 'rounds' | 'seeds' | 'shard' | 'failures' | 'interrupt' | 'unknown'
+  /** The value of `--seeds` with which a simulated sweep is complete, if that option has ended it. */
+  readonly seedsNeeded?: number
   /** A stall that does not count as a failure, because there is no evidence for it or it did not recur. */
   readonly stall?: { readonly round: string; readonly token: string; readonly report: string | null }
   /** Absent in the results of earlier releases. */

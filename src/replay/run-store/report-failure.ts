@@ -7,7 +7,7 @@ import { labelled, withLabels } from '../../../reports/host-labels.ts'
 import type { FailureConditions, ReportModel, VerdictSection } from '../../../reports/report-model.ts'
 import { acceptingEntry } from '../../../reports/story/finding-fields.ts'
 import { acceptLines, causeLines, closingLines, field } from '../../../reports/text/cause-lines.ts'
-import { digestTexts } from '../../../reports/text/terminal-digest.ts'
+import { digestTexts, withLine } from '../../../reports/text/terminal-digest.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { Repetition } from '../../plan/sweep/sweep.ts'
 import type { Needs } from '../../config/needs.ts'
@@ -60,6 +60,8 @@ export interface ReportedFailure {
   readonly program?: string
   /** Why the user's code has failed; absent: no cause is known. */
   readonly causes?: readonly Cause[]
+  /** The same causes, in which hosts have the user's labels, as they have in `story`. */
+  readonly shownCauses?: readonly Cause[]
   /** The entry of `sinks` that would accept the failure. Empty: none is offered, because it would hide a loss. */
   readonly accept?: string
   /** Absent: shrinking has not tested the settings. */
@@ -128,16 +130,20 @@ export async function reportFailure(
 }
 
 /** The fields of a failure that come from its report. `report` is the path of the page, if it is written. */
-export const textsOf = (model: ReportModel, report: string | null) => ({
-  report,
-  command: model.reproduce.command,
-  ...digestTexts(model, report),
-  ...(model.verdict.accept !== undefined && { accept: model.verdict.accept }),
-  ...(model.verdict.wrongClocks && { wrongClocks: withLabels(model).verdict.wrongClocks! }),
-  story: model.verdict.whatHappened.map(({ text }) => text),
-  why: model.verdict.whyImpossible,
-  faults: model.verdict.whichFaults,
-})
+export function textsOf(model: ReportModel, report: string | null) {
+  const { accept, wrongClocks, whatHappened, whyImpossible, whichFaults, causes } = withLabels(model).verdict
+  return {
+    report,
+    command: model.reproduce.command,
+    ...digestTexts(model, report),
+    ...(accept !== undefined && { accept }),
+    ...(wrongClocks && { wrongClocks }),
+    ...(causes && { shownCauses: causes }),
+    story: whatHappened.map(withLine),
+    why: whyImpossible,
+    faults: whichFaults,
+  }
+}
 
 /** Runs the plan once more with the trace on. Hosts have the user's labels. */
 export async function explainFailure(

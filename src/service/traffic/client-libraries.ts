@@ -234,7 +234,7 @@ function naming(finding: Finding, fault: SeenFault | undefined): Finding {
   if (fault === undefined) return finding
   const { client, text, link } = fault
   const contradiction = `${finding.contradiction} A known fault of ${client} fired in this trial: it ${text} (${link}).`
-  return { ...finding, contradiction }
+  return { ...finding, contradiction, clientBug: client }
 }
 
 const knownOf = ({ client, link }: SeenFault): NonNullable<Finding['known']> => ({ mend: client, link })

@@ -28,6 +28,7 @@ import type { TrialSummary } from '../trial-summary.ts'
 import { coded } from '../../../checkers/verdict.ts'
 import { unexplainedIn } from './unexplained-records.ts'
 import { tokenOf } from '../../trial/input/resolve-token.ts'
+import { riskFields } from '../../replay/risk-fields.ts'
 
 const violationsIn = ({ findings }: TrialResult): readonly Finding[] =>
   findings
@@ -154,7 +155,7 @@ export class ProbeRuns {
   async explain(
     trial: Omit<FailedTrial, 'finding'>,
     anomaly: string,
-  ): Promise<Pick<Risk, 'title' | 'cause' | 'wrongClocks' | 'token'>> {
+  ): Promise<Pick<Risk, 'title' | 'cause' | 'write' | 'clientBug' | 'wrongClocks' | 'token'>> {
     const finding = violationsIn(trial.result).find(one => one.anomaly === anomaly)!
     // The search for risks has lowered the skew already, and its command names that value.
     const failure = unshrunk(await shrinkClocks({ ...trial, finding }, plan => this.runAgain(plan), true))
@@ -163,7 +164,7 @@ export class ProbeRuns {
     const { causes: [cause] = [], wrongClocks } = explained ?? {}
     return {
       title: finding.title,
-      ...(cause && { cause: cause.code }),
+      ...riskFields(finding, cause),
       ...(wrongClocks && { wrongClocks }),
       token: failure.token ?? null,
     }

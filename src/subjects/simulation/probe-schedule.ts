@@ -7,13 +7,10 @@ import type { RiskProbe, RiskSearch } from '../../plan/conditions/risk-search.ts
 import { givesOnlyRisks } from '../../plan/conditions/unstated.ts'
 import { withConditions } from '../../plan/conditions/with-conditions.ts'
 import { responseProbes } from '../../plan/sweep/response-probes.ts'
-import { RANDOM_EVERY, sweptFaults } from '../../plan/sweep/sweep-turns.ts'
+import { PROBES_END, RANDOM_EVERY, sweptFaults } from '../../plan/sweep/sweep-turns.ts'
 import { experimentInputs, variantsOf } from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
 import { ConditionSchedule, hasUsualFaults, type ScheduledTrial } from './condition-schedule.ts'
-
-/** All probes run within so many trials, which is the default of `--seeds`. */
-const PROBES_END = 100
 
 export class ProbeSchedule {
   private readonly trial: ScheduledTrial

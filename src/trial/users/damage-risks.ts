@@ -2,6 +2,7 @@
 import type { CheckResult } from '../../../checkers/contract.ts'
 import { type AllowedDamage, USUAL_DAMAGE } from '../../../checkers/exceptions.ts'
 import { groupBy } from '../../base/group-by.ts'
+import { MISTAKES } from '../../../checkers/catalogue/mistakes.ts'
 
 export interface DamageRisk extends AllowedDamage {
   readonly token: string | null
@@ -31,4 +32,7 @@ export function limitFor({ limit, ordered = [] }: AllowedDamage): string {
 
 /** For the replay of a single trial. */
 export const damageLines = (service: string, damage: readonly AllowedDamage[] = []): string[] =>
-  damage.map(one => `risk of ${service}: ${one.text}. It is a failure with ${limitFor(one)}`)
+  damage.map(one => {
+    const fix = one.cause === undefined ? '' : ` The cause is ${one.cause}. ${MISTAKES[one.cause].fix}`
+    return `risk of ${service}: ${one.text}.${fix} It is a failure with ${limitFor(one)}`
+  })

@@ -21,11 +21,16 @@ const page = (verdict: Partial<VerdictSection>, more: Partial<ReportModel> = {})
   })
 const partOf = (html: string, id: string): string => new RegExp(`<div id="${id}">(.*?)</div>`, 's').exec(html)![1]!
 
-it('has cause, settings, fix and source line, or marks them as unknown', () => {
+it('has cause, settings, fix and source line, and no box for what is unknown', () => {
   const causes = [{ code: 'not-idempotent', text: 'CAUSE', fix: 'FIX', source: 'a.ts:2', evidence: {} }] as const
   const html = page({ causes, settings: { text: 'SETTINGS', needed: [] } }, { code: { 'a.ts': { 2: 'SOURCE' } } })
   for (const id of ['cause', 'settings', 'fix', 'source']) expect(partOf(html, id)).toContain(id.toUpperCase())
-  for (const id of ['cause', 'fix']) expect(partOf(page({}), id)).toContain('data-unknown')
+  for (const id of ['cause', 'fix']) expect(page({})).not.toContain(`id="${id}"`)
+})
+
+it('leads with the contradiction of a history, and shows it once', () => {
+  const body = page({ whyImpossible: 'WHY' }, { historyChecker: { name: 'set', isBuiltIn: true } }).split('<main')[1]!
+  expect([partOf(body, 'contradiction').includes('WHY'), body.includes('class="why"')]).toEqual([true, false])
 })
 
 it('is green only if nothing went wrong', () => {

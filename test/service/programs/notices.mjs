@@ -14,6 +14,10 @@ await consumer.run({
       await consumer.commitOffsets([{ topic, partition, offset: '5' }])
       await consumer.commitOffsets([{ topic, partition, offset: '1' }])
     }
+    if (MISTAKE === 'seeks' && offset === '5' && !hasRewound) {
+      hasRewound = true
+      consumer.seek({ topic, partition, offset: '1' })
+    }
     if ((await fetch('http://push.test/push', { method: 'POST', body: value })).ok) return
     const entry = MISTAKE === 'alerts' ? `notice ${JSON.parse(value).id} was skipped` : value
     await producer.send({ topic: 'error-log', messages: [{ value: entry }] })

@@ -31,6 +31,7 @@ import type { CampaignOutput } from '../../core/output.ts'
 import type { Risk } from '../../../plan/conditions/condition-results.ts'
 import { shortIdOf } from '../../../replay/run-store/short-ids.ts'
 import type { Switches } from '../../../config/switches.ts'
+import { riskFields } from '../../../replay/risk-fields.ts'
 
 export interface SweepReports {
   readonly out: string
@@ -117,7 +118,7 @@ export async function reportRisk(
     ...(variant !== undefined && { variant }),
     anomaly,
     title,
-    ...(cause && { cause: cause.code }),
+    ...riskFields(risk.finding, cause),
     ...faults,
     ...(risk.require !== undefined && { require: risk.require }),
     token,

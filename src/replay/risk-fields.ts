@@ -1,0 +1,17 @@
+/** Takes from a finding and its cause what a campaign needs to describe a risk, and to recognize it in another run. */
+import type { Cause } from '../../checkers/catalogue/mistakes.ts'
+import type { Finding } from '../../checkers/contract.ts'
+import { builtInEvidence } from '../../checkers/evidence/evidence.ts'
+import { masked } from '../base/secrets/secrets.ts'
+import type { Risk } from '../plan/conditions/condition-results.ts'
+
+export function riskFields(finding: Finding, cause: Cause | undefined): Pick<Risk, 'cause' | 'write' | 'clientBug'> {
+  const { place, missed } = builtInEvidence(finding)
+  const write = place ?? missed?.join(', ') ?? cause?.evidence['place'] ?? cause?.source
+  const clientBug = cause?.evidence['software'] ?? finding.clientBug
+  return {
+    ...(cause && { cause: cause.code }),
+    ...(typeof write === 'string' && { write: masked(write) }),
+    ...(typeof clientBug === 'string' && { clientBug }),
+  }
+}
