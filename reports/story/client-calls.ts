@@ -5,13 +5,13 @@ import type { ServiceRun } from './service-steps.ts'
 import { stepAt, type StoryStep } from './story.ts'
 import { type Act, type Fact, factsOf, isSameProcess } from './user-facts.ts'
 
-export type Control = Fact<'service-controls-fetch'>
+type FetchCall = Fact<'service-controls-fetch'>
 
-export const controlsIn = ({ timeline, trace }: ServiceRun): Control[] =>
+export const controlsIn = ({ timeline, trace }: ServiceRun): FetchCall[] =>
   factsOf('service-controls-fetch', 'call', timeline, trace)
 
 /** @param name `topic-partition` */
-export const appliesTo = ({ data: { topic, partitions } }: Control, name: string): boolean =>
+export const appliesTo = ({ data: { topic, partitions } }: FetchCall, name: string): boolean =>
   partitions?.some(one => partitionName(topic, one) === name) ?? name.slice(0, name.lastIndexOf('-')) === topic
 
 export const clientStep = ({ index, event }: Act, { nameOf }: ServiceRun, rest = ''): StoryStep =>
