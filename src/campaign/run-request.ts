@@ -25,7 +25,9 @@ import type { Workload } from '../../workloads/contract.ts'
 import type { CommandRun } from '../subjects/process/campaign/run-command.ts'
 
 /** How the caller runs the trials: where, and until which signal. */
-interface Execution extends Partial<SimulatedOptions>, Pick<CommandRun, 'onFailedBaseline'> {
+interface Execution extends Partial<SimulatedOptions>, Pick<CommandRun, 'onFailedBaseline' | 'unreplayed'> {
+  /** The part of the time limit that replays of earlier failures with real processes have used. */
+  readonly replayMs?: number
   /** True: a failure gets no report after the signal, because a report runs the user's code several more times. */
   readonly stopsAtOnce?: boolean
   /** True: reports get no what-if runs, because the caller prints failures only at the end and would wait for them. */
@@ -56,7 +58,7 @@ export async function runRequest(
   output: CampaignOutput,
   execution: Execution,
 ): Promise<CampaignOutcome> {
-  const { signal } = execution
+  const { signal, replayMs = 0 } = execution
   const { workloads, timeMs, maxFailures, shard, stored, saveCorpus } = request
   let { corpus } = request
   const planned = workloads.filter(hasPlans)
@@ -79,7 +81,7 @@ export async function runRequest(
   signal?.addEventListener('abort', announcer.printTokens)
   const results = await runSubjects(subjects, {
     // A resumed campaign has only the rest of its time.
-    timeMs: timeMs === 0 ? 0 : Math.max(1, timeMs - (stored?.elapsedMs ?? 0)),
+    timeMs: timeMs === 0 ? 0 : Math.max(1, timeMs - replayMs - (stored?.elapsedMs ?? 0)),
     maxFailures,
     shard,
     signal,
@@ -98,7 +100,7 @@ async function processSubjects(
   request: CampaignRequest,
   record: CampaignRecord,
   output: CampaignOutput,
-  { signal, ownWorkloads, onFailedBaseline }: Execution,
+  { signal, ownWorkloads, onFailedBaseline, unreplayed, replayMs = 0 }: Execution,
   sharesTime: boolean,
 ): Promise<Subject[]> {
   const { workloads, baseSeed: seed, commands } = request
@@ -110,7 +112,8 @@ async function processSubjects(
   const jobs = ownWorkloads !== undefined ? 1 : request.hasDefaultJobs === true ? undefined : request.jobs
   const onFailure = record.tellEarly.bind(record)
   const own = { jobs, seed, signal, metadata, conditions, variant, sharesTime, onFailure, onFailedBaseline }
-  const run = { ...request, ...commands, ...own }
+  const confirmMs = ((request.timeMs || Infinity) / 2 - replayMs) / workloads.length
+  const run = { ...request, ...commands, ...own, confirmMs, unreplayed }
   // In released JSON, a sweep is a trial with a negative index.
   return workloads.map((one, at) => processSubject(one, run, output, sweep => record.add({ ...sweep, index: -1 - at })))
 }

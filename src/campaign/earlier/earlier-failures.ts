@@ -7,6 +7,7 @@ import { supports } from '../../config/service-runtimes.ts'
 import { orNone } from '../../replay/run-store/seed-log.ts'
 import { reasonOf as errorText } from '../../replay/run-store/write-file.ts'
 import type { CampaignOutput } from '../../subjects/core/output.ts'
+import { untilDeadline } from '../../subjects/core/until-deadline.ts'
 import type { TrialSummary } from '../../subjects/trial-summary.ts'
 import { reasonOf } from '../../trial/same-failure.ts'
 import type { CampaignOutcome } from '../campaign-outcome.ts'
@@ -46,6 +47,8 @@ export class EarlierFailures implements TrialListener {
   private readonly files: readonly { readonly workload: Workload; readonly file: string }[]
   private readonly failures: readonly EarlierFailure[]
   private readonly causesBySeed = new Map<string, string | undefined>()
+  /** The time that replays with real processes have taken. */
+  private replayMs = 0
 
   constructor(request: CampaignRequest, options: EarlierOptions, output: CampaignOutput) {
     const { folder } = options
@@ -75,7 +78,8 @@ export class EarlierFailures implements TrialListener {
         ? await this.replayAll(thread, execution.signal).finally(() => this.options.thread ?? thread.close())
         : []
     for (const summary of failed) record.addReplayed(summary)
-    const outcome = await this.runTrials(failed, record, execution)
+    const unreplayed = this.failures.flatMap(one => (replays && one.status === 'not replayed' ? one.workload.name : []))
+    const outcome = await this.runTrials(failed, record, { ...execution, unreplayed, replayMs: this.replayMs })
     this.save(outcome)
     return outcome
   }
@@ -94,9 +98,11 @@ export class EarlierFailures implements TrialListener {
     for (const [at, one] of failures.entries()) {
       if (signal.aborted || Date.now() > deadline || failed.length >= (request.maxFailures || Infinity)) break
       output.progress(`replaying earlier failure ${at + 1} of ${failures.length}`, true)
-      const result = await this.replay(one, thread, signal).catch(errorText)
+      const result = await this.replay(one, thread, signal, deadline).catch(errorText)
       const { verdict, failure, reason, reasonCode, hasMissedFaults }: Partial<ReplaySummary> =
         typeof result === 'string' ? { reason: result } : result
+      // A replay that was cut short has shown nothing, so its failure stays for the next campaign.
+      if (failure === undefined && reasonCode === 'ended-early' && Date.now() >= deadline) break
       const failing = failure?.finding.anomaly === one.stored.anomaly ? 'still failing' : 'failing differently'
       one.status = failure !== undefined ? failing : verdict === 'valid' ? 'passing now' : 'unknown'
       one.reasonCode = reasonCode
@@ -124,6 +130,7 @@ export class EarlierFailures implements TrialListener {
     { workload, stored }: EarlierFailure,
     thread: ReplayThread,
     signal: AbortSignal,
+    deadline: number,
   ): Promise<ReplaySummary | string> {
     const { configFile, out, writesReports, keepsTraces, switches, commands } = this.request
     const options = { configFile, out, writesReports, keepsTraces, switches }
@@ -133,8 +140,12 @@ export class EarlierFailures implements TrialListener {
     const { runCommand } = await import('../../subjects/process/campaign/run-command.ts')
     const { readExperimentToken } = await import('../../subjects/process/experiment-token.ts')
     const only = readExperimentToken(stored.token ?? '')
-    const run = { ...options, seed: stored.seed, faults: [], only, words: commands.words, signal }
-    return without(await runCommand(workload, run, this.output), ['pass'])
+    const run = { ...options, seed: stored.seed, faults: [], only, words: commands.words }
+    const began = Date.now()
+    const summary = await untilDeadline(deadline, signal, limited =>
+      runCommand(workload, { ...run, signal: limited }, this.output),
+    ).finally(() => (this.replayMs += Date.now() - began))
+    return without(summary, ['pass'])
   }
 
   private runTrials(failed: TrialSummary[], record: CampaignRecord, execution: Execution): Promise<CampaignOutcome> {

@@ -74,7 +74,7 @@ export interface Repetition {
   /** The failing experiment, as in `TriedExperiment`. */
   readonly round: string
   readonly faults: number
-  /** It failed again in `failed` of `runs` runs. Both are 0 if an interrupt came before the first. */
+  /** It failed again in `failed` of `runs` runs. Both are 0 if an interrupt or the time limit came before the first. */
   readonly failed: number
   readonly runs: number
 }

@@ -19,7 +19,7 @@ import { findRegressionPoint } from '../regression-point.ts'
 import { homeOf, reproduceLines } from '../reproduce-lines.ts'
 import type { SeedOrigin } from '../seed-origin.ts'
 import { runWhatIf, WHAT_IF_BUDGET } from '../what-if.ts'
-import { prepareReport } from './write-artifacts.ts'
+import { type ArtifactOptions, prepareReport } from './write-artifacts.ts'
 import { portableSeedOf } from '../portable-seed.ts'
 
 /** The failure of a campaign knows how its trial was generated. */
@@ -73,7 +73,8 @@ export interface ReportedFailure {
   readonly repetition?: Repetition
 }
 
-export interface ReportOptions extends Pick<ReportRequest, 'checkers' | 'home' | 'repeated'> {
+export interface ReportOptions
+  extends Pick<ReportRequest, 'checkers' | 'home' | 'repeated'>, Pick<ArtifactOptions, 'place'> {
   readonly out: string
   /** True: write the report to disk. False: only return its text. */
   readonly write: boolean
@@ -107,9 +108,9 @@ export async function reportFailure(
   workload: Workload,
   options: ReportOptions,
 ): Promise<FailureReport> {
-  const { out, write, trace, isRenewed = false, ...request } = options
+  const { out, write, trace, place, isRenewed = false, ...request } = options
   const traced = await traceRun({ ...failure, ...request, expected: failure.result.digests }, workload)
-  const prepared = prepareReport(traced, out, { trace, isRenewed })
+  const prepared = prepareReport(traced, out, { trace, isRenewed, place })
   const [model, report] = write ? [prepared.model, prepared.report] : [traced.model, null]
   return {
     failure: {

@@ -14,6 +14,11 @@ export interface ReportCandidate extends Pick<Mark, 'run' | 'tested'> {
   readonly isReplay: boolean
   /** The user asks for a new report of the same run. */
   readonly isRenewed: boolean
+  /**
+   * `new`: the report shares no folder, not even with another failure of the same run. `replaces`: the folder with the
+   * campaign's first report of this failure, which is replaced unless the user has changed it.
+   */
+  readonly place?: 'new' | { readonly replaces: string } | undefined
   /** Files that an existing report must hold to be as complete as the new report. */
   readonly files: readonly string[]
 }
@@ -32,11 +37,13 @@ export interface ReportLocation {
 }
 
 export function placeFor(out: string, report: ReportCandidate): ReportLocation {
+  const replaced = typeof report.place === 'object' ? ifUntouched(report.place.replaces) : undefined
+  if (replaced !== undefined) return replaced
   for (let attempt = 0; ; attempt++) {
     const folder = join(out, nameOf(report, attempt))
     if (lstatSync(folder, { throwIfNoEntry: false }) === undefined) return { folder }
     const old = readMark(folder)
-    if (old === undefined) continue
+    if (old === undefined || report.place === 'new') continue
     const { isChanged, isIncomplete, hasMore } = conditionOf(folder, old)
     // `run`: a checksum of the plan and its results. `tested`: the number of plan elements for which the report states
     // whether the run still fails without them.
@@ -49,6 +56,13 @@ export function placeFor(out: string, report: ReportCandidate): ReportLocation {
     const isWorse = isSame ? old.tested <= report.tested : report.isReplay && attempt > 0
     if (isWorse && !isChanged && !hasMore) return { folder, old }
   }
+}
+
+function ifUntouched(folder: string): ReportLocation | undefined {
+  const old = readMark(folder)
+  if (old === undefined) return undefined
+  const { isChanged, hasMore } = conditionOf(folder, old)
+  return isChanged || hasMore ? undefined : { folder, old }
 }
 
 /** `NAME`, `NAME-2`, `NAME-3`; for a replay `NAME`, `NAME-replay`, `NAME-replay-2`. */

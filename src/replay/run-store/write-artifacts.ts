@@ -22,7 +22,7 @@ import { failurePage } from './failure-page.ts'
 import { PLAN_FILE, reportIn, type TracedRun } from '../failure-report.ts'
 import type { Content } from './descriptors.ts'
 import { jsonParts } from './json-parts.ts'
-import { type ReportLocation, placeFor } from './report-place.ts'
+import { type ReportCandidate, type ReportLocation, placeFor } from './report-place.ts'
 import { checksumOf, type NewRun, writeRun } from './run-folder.ts'
 import { traceLines } from '../../trace/trace-lines.ts'
 import { isSystemError, reasonOf, writeWhole } from './write-file.ts'
@@ -100,7 +100,7 @@ function makeFolders(folder: string): void {
   }
 }
 
-export interface ArtifactOptions {
+export interface ArtifactOptions extends Pick<ReportCandidate, 'place'> {
   /** Write the trace beside the report. */
   readonly trace: boolean
   /** The run is a replay. Its report has fewer details than that of the search, and must not replace it. */
@@ -133,7 +133,8 @@ export function prepareReport(run: TracedRun, out: string, options: ArtifactOpti
   const file = { format: PLAN_FORMAT, build: buildId(), plan, digests, checkpoints }
   const sum = checksumOf(jsonFile([file, run.result.verdict, run.result.findings]))
   const files = trace ? [TRACE_FILE] : []
-  const place = placeFor(out, { name: runName(run), run: sum, isReplay, isRenewed, tested: ownTests, files })
+  const candidate = { name: runName(run), run: sum, isReplay, isRenewed, tested: ownTests, files }
+  const place = placeFor(out, { ...candidate, place: options.place })
   const report = join(place.folder, PAGE_FILE)
   const own = reportIn(place.folder, run)
   const model = place.isSame === true && (isReplay || !isRenewed) ? withTests(own, place.folder) : own

@@ -8,7 +8,6 @@ import type { MetadataMode } from '../../config/cluster.ts'
 import { BASELINE_BATCHES, type Batch } from './batches.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { experimentOf, isSharedRow, writersOf } from './run-findings.ts'
-import { commitsRarely } from './record-waits.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { Conditions } from '../../config/conditions.ts'
 
@@ -105,8 +104,6 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
   // A single instance starts sooner and waits for no rebalance, but a pause needs a second instance to take over.
   const isSimple = instances > 1 && experiment.length === 1 && experiment[0]!.fault !== 'pause'
   const alone = isSimple ? [{ ...candidate(first), instances: 1 }] : []
-  // A failure of a single instance rules out a race between instances, which saves a slow service minutes.
-  const isAloneFirst = commitsRarely(found.baseline) && (input ?? conditions) === undefined && at !== -1
   const withoutFaults = [
     ...(at === -1 || (input && !isLocated) ? [candidate([])] : []),
     // The cause may need no fault: the input values, the conditions, or a race between the instances.
@@ -122,11 +119,21 @@ export function candidatesOf(found: ProcessRun, finding: Finding, shrinks: boole
   // The records of a variant also race without the pause, but only by chance, so such a token would often pass.
   const widensRace = found.plan.variant !== undefined && experiment[0]?.fault === 'pause'
   const smaller = [
-    ...(isAloneFirst ? alone : []),
     ...(widensRace ? withoutFaults.slice(-1).map(one => ({ ...one, instances: 1 })) : withoutFaults),
-    ...(isAloneFirst ? [] : alone),
+    ...alone,
     ...(experiment.length > 1 ? experiment.map(fault => candidate(first, [[fault]])) : []),
     ...suspects.map(index => candidate([index])),
   ]
   return all.length === 1 ? smaller : [...smaller, candidate(before)]
+}
+
+export const hasFaults = ({ experiments }: Candidate): boolean => experiments.flat().length > 0
+
+/**
+ * Returns the candidate with the fault that has probably caused the finding. There is none if the finding is in the
+ * baseline, or if the run has added conditions or an input variant, which are then the likelier cause.
+ */
+export function suspectedFault(found: ProcessRun, finding: Finding, candidates: readonly Candidate[]) {
+  if (candidates.length === 1 || (found.plan.conditions ?? found.plan.variant) !== undefined) return undefined
+  return experimentOf(found, finding) === -1 ? undefined : candidates.find(hasFaults)
 }

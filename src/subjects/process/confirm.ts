@@ -8,14 +8,13 @@ import { callEvidenceOf, serviceEvidence } from '../../../checkers/evidence/evid
 import { KEPT_INSTANCES } from '../../../checkers/finding-collector.ts'
 import { hasStoredInput, type WorkloadInput } from '../../config/input.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import type { ServiceComparison } from '../../service/verdict/comparison.ts'
 import { ADD_RECORDS, sendsOf } from './batches.ts'
-import { type Candidate, candidatesOf, halvesOf } from './candidates.ts'
+import { type Candidate, candidatesOf, halvesOf, hasFaults, suspectedFault } from './candidates.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { INTERRUPTED } from '../core/subject.ts'
-import { experimentWith, isOfWholeRun, isSharedRow, kindOf, listsAll } from './run-findings.ts'
+import { experimentWith, isOfWholeRun, isSharedRow, kindOf, listsAll, writersOf } from './run-findings.ts'
 import { commitsRarely } from './record-waits.ts'
-import type { ProcessRun } from './run-processes.ts'
+import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
 import { shrinkBatches } from './shrink-batches.ts'
 import { hasStalled } from './stalled-run.ts'
 import { failuresOf } from './sweep-results.ts'
@@ -27,19 +26,30 @@ const RUNS = 5
 /** After this time, no further run looks for smaller values of conditions. */
 const LOWERING_MS = 60_000
 
-export interface Confirmed extends Candidate {
+/** The part of a run that its report needs. It is plain data if the run comes from another thread. */
+export type ReportedRun = Pick<ProcessRun, 'plan' | 'result' | 'baseline' | 'references'>
+
+export interface Confirmed<Run = ProcessRun> extends Candidate {
   /** The smallest run that has failed. */
-  readonly run: ProcessRun
+  readonly run: Run
   readonly finding: Finding
   /** The experiment has failed again in `failed` of `runs` repetitions. */
   readonly failed: number
   readonly runs: number
-  readonly isInterrupted?: true
   /** As in `ShrunkFailure`. */
   readonly needsConditions?: boolean
+  /** What has ended the confirmation early. */
+  readonly cutShort?: 'interrupt' | 'time'
+  /** It has not been shown yet that the same input passes without the faults and the conditions. */
+  readonly mayNeedOnlyInput?: boolean
+  /** The path of the report that was written when the failure was first seen. */
+  readonly firstReport?: string | undefined
   /** Only of a risk: see `Risk.require`. */
   readonly require?: string
 }
+
+/** What shortens one run of a confirmation. */
+type Shortcuts = Pick<ProcessRunOptions, 'comparison' | 'relayWait'> & { readonly deadline: number }
 
 export interface Confirming {
   /** Whether the built-in check is used. Its findings name their records, so one run can hold several repetitions. */
@@ -47,47 +57,44 @@ export interface Confirming {
   readonly shrinks: boolean
   readonly shrinkBudget?: number | undefined
   readonly input?: WorkloadInput | undefined
-  /** After this wall-clock time, a failure that has recurred gets no further run. */
+  /** The confirmation ends at this wall-clock time, also in the middle of a run. */
   readonly deadline?: number
+  /** An earlier deadline, which applies once the failure has recurred. */
+  readonly shrinksUntil?: number
   /** After this wall-clock time, the values of conditions are not lowered. */
   readonly lowersUntil?: number
   /** Whether the violation is only a risk, which needs to recur just once. */
   readonly isRisk?: boolean
-  /** @param comparison an earlier state comparison, which replaces new reference runs */
-  run(candidate: Candidate, comparison?: ServiceComparison): Promise<ProcessRun>
-  /** The result of an earlier `recur`, with which the confirmation goes on. */
-  readonly begun?: Confirmed | undefined
-  /** Receives the failure as soon as it has recurred, before its conditions and its input are shrunk. */
-  onRecurred?(failure: Confirmed): Promise<void> | void
+  /** @throws INTERRUPTED at the deadline */
+  run(candidate: Candidate, shortcuts: Shortcuts): Promise<ProcessRun>
   /** Receives the smallest failure once it has recurred, if further runs follow. Those runs change only its counts. */
   onConfirmed?(failure: Confirmed): Promise<void>
 }
 
-/** Makes only the first step of `confirm`, which looks for a smaller run that fails again. */
-export async function recur(found: ProcessRun, finding: Finding, how: Confirming): Promise<Confirmed> {
-  const confirmation = new Confirmation(found, finding, how)
-  await confirmation.recur()
-  return confirmation.smallest
+/** Returns a failure as it stands before any repetition, with the experiments that have led up to it. */
+export function unconfirmed(run: ProcessRun, finding: Finding, shrinks = true): Confirmed {
+  return { ...candidatesOf(run, finding, shrinks).at(-1)!, run, finding, failed: 0, runs: 0, mayNeedOnlyInput: true }
 }
 
-/** Shrinks and repeats a failure. After an interrupt, the result is the smallest failure so far. */
+/** Shrinks and repeats a failure. After an interrupt or the deadline, the result is the smallest failure so far. */
 export async function confirm(found: ProcessRun, finding: Finding, how: Confirming): Promise<Confirmed> {
   const confirmation = new Confirmation(found, finding, how)
   try {
     await confirmation.shrink()
     if (how.isRisk !== true) await confirmation.repeat()
-    return confirmation.smallest
+    return confirmation.result
   } catch (error) {
     // A user who has read the failure may already be rebuilding the program.
-    if (error instanceof TrialError && error.code === 'config' && confirmation.isTold) return confirmation.smallest
+    if (error instanceof TrialError && error.code === 'config' && confirmation.isTold) return confirmation.result
     if (error !== INTERRUPTED) throw error
-    return { ...confirmation.smallest, isInterrupted: true }
+    return { ...confirmation.result, cutShort: Date.now() >= confirmation.deadline ? 'time' : 'interrupt' }
   }
 }
 
 class Confirmation {
-  smallest: Confirmed
   isTold = false
+  private smallest: Confirmed
+  private mayNeedOnlyInput = true
   private readonly found: ProcessRun
   private readonly candidates: readonly Candidate[]
   private readonly how: Confirming
@@ -99,21 +106,45 @@ class Confirmation {
     this.how = how
     this.found = run
     this.candidates = candidatesOf(run, finding, how.shrinks)
-    this.smallest = how.begun ?? { ...this.candidates.at(-1)!, run, finding, failed: 0, runs: 0 }
+    this.smallest = unconfirmed(run, finding, how.shrinks)
     this.isShared = isSharedRow(finding)
     this.isStall = finding.anomaly === 'not-converged' || (finding.anomaly === 'no-progress' && hasStalled(run))
   }
 
-  async recur(): Promise<void> {
-    if (await this.failsWithOneOf(this.candidates)) await this.how.onRecurred?.(this.smallest)
-    else this.count(0, 1)
+  get result(): Confirmed {
+    return { ...this.smallest, mayNeedOnlyInput: this.mayNeedOnlyInput }
+  }
+
+  get deadline(): number {
+    const { deadline = Infinity, shrinksUntil = Infinity } = this.how
+    const isDecided = this.smallest.failed > 0 && !this.mayNeedOnlyInput
+    return isDecided ? Math.min(deadline, shrinksUntil) : deadline
+  }
+
+  /** Looks for a smaller run that fails again, beginning with the suspected fault. */
+  private async recur(): Promise<void> {
+    const { found, candidates } = this
+    const suspected = suspectedFault(found, this.smallest.finding, candidates)
+    if (suspected !== undefined && (await this.failsWithOneOf([suspected]))) {
+      // Only generated values, or a race between instances, could cause the failure without the fault.
+      if (suspected.input !== undefined || suspected.instances > 1)
+        await this.failsWithOneOf(candidates.slice(0, candidates.indexOf(suspected)))
+    } else if (!(await this.failsWithOneOf(candidates.filter(one => one !== suspected)))) this.count(0, 1)
+  }
+
+  private async run(candidate: Candidate, comparison?: Shortcuts['comparison']): Promise<ProcessRun> {
+    const { deadline, found } = this
+    if (Date.now() >= deadline) throw INTERRUPTED
+    return this.how.run(candidate, { deadline, comparison, ...(found.relay === 'ruled-out' && { relayWait: 'none' }) })
   }
 
   async shrink(): Promise<void> {
     const { shrinks, input, shrinkBudget = Infinity } = this.how
-    if (this.smallest.runs === 0) await this.recur()
+    await this.recur()
     if (this.smallest.failed === 0) return
+    this.mayNeedOnlyInput = !hasFaults(this.smallest)
     if (shrinks) await this.reduceConditions()
+    this.mayNeedOnlyInput = false
     if (!shrinks || this.isEnough) return
     if (this.isShared) while (!this.isEnough && (await this.failsWithOneOf(halvesOf(this.smallest))));
     if (input !== undefined && this.smallest.input !== undefined && hasStoredInput(sendsOf(this.smallest.input)))
@@ -136,22 +167,21 @@ class Confirmation {
   }
 
   private async reduceConditions(): Promise<void> {
-    const { deadline = Infinity, lowersUntil } = this.how
+    const { lowersUntil } = this.how
     const failsUntil =
       (end: number) =>
       async ({ conditions }: Pick<Candidate, 'conditions'>) =>
-        Date.now() < Math.min(end, deadline) && this.failsUnder(conditions)
-    const fails = failsUntil(deadline)
+        Date.now() < end && this.failsUnder(conditions)
+    const fails = failsUntil(Infinity)
     // A run that stalls takes far longer than a run that passes, and most stalls need only one condition.
     const parts = partsOf(this.smallest)
     if (this.isStall && parts.length > 2) for (const part of parts) if (await fails(part)) break
     const needed = await neededParts({ conditions: this.smallest.conditions }, fails)
-    const needsConditions = Date.now() < deadline && this.smallest.run.plan.variant === undefined
     // Smaller batches or less jitter would only make the failure rarer.
     const isLowered = (name: keyof Conditions): boolean => !this.isStall && conditionNamed(name).kind === 'bounded'
     const end = lowersUntil ?? Date.now() + LOWERING_MS
     await smallestValues(needed, failsUntil(end), name => (isLowered(name) ? 0 : Infinity))
-    this.smallest = { ...this.smallest, needsConditions }
+    this.smallest = { ...this.smallest, needsConditions: this.smallest.run.plan.variant === undefined }
   }
 
   private failsUnder(conditions: Conditions | undefined): Promise<boolean> {
@@ -181,17 +211,19 @@ class Confirmation {
   private async runAgain(experiments: readonly Experiment[]): Promise<ProcessRun> {
     const { smallest, how } = this
     if (smallest.failed > 0 && !this.isTold) {
-      await how.onConfirmed?.(smallest)
+      await how.onConfirmed?.(this.result)
       this.isTold = true
     }
     // A run that may still decide the verdict gets its own reference runs.
-    const needsNoReferences = smallest.failed > 0 && [this.found, smallest.run].every(failsByIdsAlone)
-    return how.run({ ...smallest, experiments }, needsNoReferences ? smallest.run.comparison : undefined)
+    const needsNoReferences =
+      smallest.failed > 0 && [this.found, smallest.run].every(run => failsByIdsAlone(run, smallest.finding))
+    const comparison = needsNoReferences ? { baseline: smallest.run.comparison!.baseline, exceptions: {} } : undefined
+    return this.run({ ...smallest, experiments }, comparison)
   }
 
   private get isEnough(): boolean {
     const isSlow = this.isStall || commitsRarely(this.found.baseline)
-    return this.smallest.failed > 0 && (isSlow || Date.now() >= (this.how.deadline ?? Infinity))
+    return this.smallest.failed > 0 && (isSlow || Date.now() >= this.deadline)
   }
 
   private count(failed: number, runs: number): void {
@@ -209,7 +241,7 @@ class Confirmation {
 
   private async failsWithOneOf(candidates: readonly Candidate[]): Promise<boolean> {
     for (const candidate of candidates) {
-      const run = await this.how.run(candidate)
+      const run = await this.run(candidate)
       const finding = this.sameFailureIn(run)
       if (finding === undefined) continue
       this.smallest = { ...candidate, input: run.input, run, finding, failed: 1, runs: 1 }
@@ -220,9 +252,9 @@ class Confirmation {
 
   private async failsWithInput(input: NonNullable<Candidate['input']>): Promise<boolean> {
     if (this.isEnough) return false
-    const { smallest, how } = this
+    const { smallest } = this
     const { experiments } = smallest
-    const run = await how.run({ ...smallest, input })
+    const run = await this.run({ ...smallest, input })
     const finding = this.sameFailureIn(run)
     const injected = run.finished.filter(({ isInjected }) => isInjected).length
     if (finding === undefined || injected < experiments.length) return false
@@ -230,15 +262,19 @@ class Confirmation {
     // because no fix of the service would make its token pass.
     const isNewValue = sendsOf(input).some(send => !sendsOf(smallest.input!).includes(send))
     const withoutFaults = { ...smallest, input, experiments: experiments.map(() => []) }
-    if (isNewValue && experiments.flat().length > 0 && this.sameFailureIn(await how.run(withoutFaults))) return false
+    if (isNewValue && experiments.flat().length > 0 && this.sameFailureIn(await this.run(withoutFaults))) return false
     this.smallest = { ...smallest, input, run, finding }
     return true
   }
 }
 
 /** Whether the ids alone show the failure, and reference runs have excused no record (as they would for a filter). */
-function failsByIdsAlone({ comparison }: ProcessRun): boolean {
-  if (comparison === undefined || comparison.state !== undefined) return false
+function failsByIdsAlone({ comparison }: ProcessRun, finding: Finding): boolean {
+  if (comparison === undefined || comparison.shortfalls !== undefined) return false
+  // The comparison of the state is partial if the id check has findings.
+  const isOfIds = comparison.state === undefined || comparison.state.isPartial === true
+  const isOfOneId = ['never-handled', 'handled-twice'].includes(finding.anomaly) && writersOf(finding) === undefined
+  if (!isOfIds || !isOfOneId) return false
   const { notExpected = {}, uncertain = {}, ...others } = comparison.exceptions
   const excused = [...Object.values(notExpected), ...Object.values(uncertain), ...Object.values(others)]
   return excused.every(one => Object.keys(one).length === 0)

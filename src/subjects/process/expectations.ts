@@ -67,6 +67,24 @@ export class Expectations {
     return done.some(isStored) && lacking.some(name => !isStored(name)) && !lacking.some(name => /commit/i.test(name))
   }
 
+  /**
+   * Whether the first send that this record lacks has begun, for some record of the baseline, before that record's
+   * commit or response. One record is enough, because a send that is not awaited races with the commit.
+   */
+  isSentAtOnce(id: number): boolean {
+    const { tracker } = this
+    const send = this.compare(id)
+      .lacking.find(name => !isStored(name))
+      ?.replace(/^after/, 'before')
+    return this.baselineOf(tracker.feedOf(id)).some(other =>
+      tracker
+        .passed(other)
+        .some(
+          ({ point, time, program }) => point === send && time <= (tracker.acknowledgedAt(other, program) ?? -Infinity),
+        ),
+    )
+  }
+
   /** Returns the program that makes the record's first missing write, if that program has fetched the record. */
   owingConsumer(id: number): string | undefined {
     const [next] = this.compare(id).lacking

@@ -30,6 +30,7 @@ import {
   MAX_FAILED_STARTS,
   MAX_GRACE_MS,
   MAX_WAIT_MS,
+  POLLED_MS,
   RARE_COMMITS_MS,
   RELAY_MS,
   scaledTimeout,
@@ -54,7 +55,7 @@ export class ExperimentRunner {
   private readonly unchecked = new Set<number>()
   private readonly baselineIds: number[] = []
   private readonly expected: Expectations
-  private readonly waits: RecordWaits
+  readonly waits: RecordWaits
   private readonly surroundings: Surroundings
   private readonly seeksRisks: boolean
   /** Whether a condition has changed the surroundings, so that the service may never get its next records. */
@@ -196,6 +197,7 @@ export class ExperimentRunner {
       points,
       startMs,
       groupTimeoutsMs,
+      isStartReadOnly: cluster.isStartReadOnly,
       ...(cluster.isSystem && { readers: [...readers], workers: [...workers], sharing }),
     }
   }
@@ -232,6 +234,9 @@ export class ExperimentRunner {
       (known !== undefined || (this.hasDeclaredWrites && !mayBeRelayed()))
     const writeMs = Math.max(FIRST_WRITE_MS, 2 * (known?.lateMs ?? expected.lateMs))
     await this.waits.until('the writes for the baseline records', () => haveWrites() || isOver(writeMs))
+    const lacksSends = this.hasWrites && !this.hasDeclaredWrites && ids.every(id => expected.isOnlyStored(id))
+    if (lacksSends && isFirst && known === undefined && !cluster.isSurvey)
+      await this.waits.until('a relay to send to the topics in `writes`', () => haveWrites() || isOver(POLLED_MS))
     // The cache of Kafka Streams may hold all writes back until the first commit.
     const firstCommitMs =
       !(this.hasWrites || tracker.hasStreams) || !(isFirst || tracker.hasCommits)

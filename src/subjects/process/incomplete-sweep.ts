@@ -14,6 +14,7 @@ import { type ExperimentResult, whyTooShort } from './sweep-results.ts'
 import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
 
 interface EndedSweep {
+  readonly name: string
   readonly scheduler: Scheduler<Experiment>
   readonly planned: PlannedSweep | undefined
   readonly pinned: PinnedExperiments | undefined
@@ -22,12 +23,13 @@ interface EndedSweep {
 }
 
 export function whyIncomplete(
-  { faults, rounds, only, scenario }: SweepOptions,
+  { faults, rounds, only, scenario, unreplayed }: SweepOptions,
   ended: EndedSweep,
 ): readonly UnknownReason[] {
   const { planned, pinned, points, isTimeOver } = ended
   const { waiting, shard } = ended.scheduler
   const { allTried: tried = [], own = [], plan } = planned ?? {}
+  if (isTimeOver && tried.length === 0) return [coded('ended-early', '--time was used up before the first experiment')]
   const hasWrites = points.some(({ kind }) => kind === 'write')
   // A shard may have only experiments that are allowed to miss. `trial merge` checks that other shards tried the rest.
   const mayMiss = (one: Experiment): boolean => one.length > 1 || aimsAt(one, optionalPoints(points))
@@ -38,6 +40,9 @@ export function whyIncomplete(
   return [
     ...(required?.unfired(tried) ?? []).map(unfired),
     ...(isTimeOver ? whyTooShort(tried, waiting) : []),
+    ...(isTimeOver && unreplayed?.includes(ended.name) === true
+      ? [coded('ended-early', '--time was too short both for the replay of an earlier failure and for the whole sweep')]
+      : []),
     ...(hasWrites && wantsFaults && !tried.some(({ experiment, isInjected }) => isInjected && experiment.length > 0)
       ? [unfired('no fault was injected, since no injection point of the chosen faults was reached in time')]
       : []),

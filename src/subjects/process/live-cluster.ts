@@ -205,6 +205,10 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
     return this.readiness.get(host)!.startsAfter !== undefined
   }
 
+  get isStartReadOnly(): boolean {
+    return this.startOrders.size > 0 && [...this.startOrders.values()].every(order => order.isReadOnly)
+  }
+
   mayStart(host: string): boolean {
     const { startsAfter, ready, ports } = this.readiness.get(host)!
     if (startsAfter === undefined) return true

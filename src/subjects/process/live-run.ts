@@ -22,6 +22,7 @@ import { servedPorts } from './served-ports.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import type { ProcessPlan } from './process-plan.ts'
 import { LiveCluster } from './live-cluster.ts'
+import type { RelayWait } from './relay-wait.ts'
 import { mayMigrate } from './start-order.ts'
 
 export interface LiveOptions {
@@ -35,6 +36,7 @@ export interface LiveOptions {
   readonly isSurvey?: boolean | undefined
   /** Whether a violation in this run is only a risk, which does not change the verdict. */
   readonly seeksRisks?: boolean | undefined
+  readonly relayWait?: RelayWait
   /** Gets each line that a process writes. */
   readonly onOutput?: ((line: string) => void) | undefined
   readonly signal?: AbortSignal | undefined
@@ -63,7 +65,8 @@ export class LiveRun {
     const readiness = hosts.map(host => {
       const { name, definition, hosts: own } = programOn(programs, host)!
       const program = programs.length > 1 ? name : undefined
-      const startsAfter = mayMigrate(service.definition) && host !== own[0] ? own[0] : undefined
+      const startsAfter =
+        mayMigrate(service.definition, baseline?.isStartReadOnly) && host !== own[0] ? own[0] : undefined
       return [host, { program, ready: definition.ready, ports: served.get(name) ?? [], startsAfter }] as const
     })
     this.cluster = new LiveCluster(
@@ -89,6 +92,7 @@ export class LiveRun {
       note,
       options.seeksRisks,
     )
+    this.runner.waits.relayWait = options.relayWait ?? 'full'
     this.real = realProcesses(
       { ...service, programs, brokers: brokersOf(plan.cluster), network, servedPorts: served },
       this.cluster,

@@ -37,6 +37,8 @@ export interface ProcessBaseline {
   readonly rules: AttributionRules | undefined
   /** The time from the start of the processes until they were ready. */
   readonly startMs?: Millis
+  /** Whether the programs were seen to start without creating tables or rows. */
+  readonly isStartReadOnly?: boolean
   /** The session timeouts and rebalance timeouts of the consumers. */
   readonly groupTimeoutsMs?: readonly Millis[]
   /** The programs that read topics. It is only set for a service with several programs. */

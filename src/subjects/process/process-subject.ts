@@ -14,14 +14,14 @@ import { isDuplicate } from '../../trial/duplicates.ts'
 import { whyUnknown } from '../../trial/trial-result.ts'
 import { hasConditions } from '../../config/conditions.ts'
 import { chooseNetwork } from '../../service/runtime/process/network/choose-network.ts'
-import { singleInstanceWarnings } from './instances.ts'
-import { networkReport, networkWarnings } from '../../service/runtime/process/network/network-report.ts'
+import { sweepRemarks } from './sweep-remarks.ts'
 import { projectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
 import { type CommandService, commandOf } from '../../service/workload/command-workload.ts'
 import { hasGeneratedValues } from './batches.ts'
 import { SweepConditions } from './conditions/sweep-conditions.ts'
+import { unconfirmed } from './confirm.ts'
 import { whyIncomplete } from './incomplete-sweep.ts'
-import { programCoverage, systemWarnings, whyProgramUnchecked } from './programs.ts'
+import { whyProgramUnchecked } from './programs.ts'
 import { PinnedExperiments } from './pinned-experiments.ts'
 import { experimentsOfRun, PlannedSweep } from './planned-sweep.ts'
 import { remainingMs, seekRisks } from './later-runs.ts'
@@ -35,7 +35,7 @@ import { type RunRequest, type Suspect, SweepFailures } from './sweep-failures.t
 import { SweepHelpers } from './sweep-helpers.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { SweepRuns } from './sweep-runs.ts'
-import { TimeReserve } from './time-reserve.ts'
+import { TimeReserve, warnIfTooShort } from './time-reserve.ts'
 import { cutShortBy, verdictOf, whyTooShort } from './sweep-results.ts'
 import { SweepVariants } from './variants/sweep-variants.ts'
 import { coded } from '../../../checkers/verdict.ts'
@@ -94,6 +94,8 @@ export class ProcessSubject implements Subject<Experiment> {
   async run(scheduler: Scheduler<Experiment>): Promise<void> {
     this.scheduler = scheduler
     const canGoOn = await (this.runs.length === 0 ? this.begin() : this.search())
+    await this.failures.describeOthers(this.helpers.results, scheduler)
+    if (this.runs.length === 0 && scheduler.isTimeUp) return
     // Conditions wait until each basic fault was tried: most mistakes need none, and a verdict needs those faults.
     const areBoundsDue = scheduler.isTimeUp || this.hasBasicFaults
     if (areBoundsDue && scheduler.limit !== 'unknown') await this.conditions?.tryBounds(this.planned?.isInFirstTier)
@@ -104,6 +106,7 @@ export class ProcessSubject implements Subject<Experiment> {
     while (scheduler.ended !== undefined && this.helpers.isBusy) {
       this.options.note?.(`waiting for ${count(this.planned!.lent, 'experiment')} in other runs`)
       await (scheduler.isStopped ? this.helpers.stop() : this.helpers.nextResult())
+      await this.failures.describeOthers(this.helpers.results, scheduler)
     }
     if (this.planned) await this.variants.tryIfDue(this.planned.plan, scheduler, run => this.check(run, true))
   }
@@ -118,25 +121,20 @@ export class ProcessSubject implements Subject<Experiment> {
     this.withdrawDuplicate?.()
     for (const duplicate of this.duplicates.slice(0, MAX_DUPLICATES))
       if (scheduler.isNew(kindOf(duplicate.finding))) await this.confirm(duplicate)
+    if (scheduler.isTimeUp) this.failures.addUnrepeated(helpers.results, planned?.tried ?? [], scheduler)
     const points = baseline?.points ?? []
     const [reason] = [
       ...helpers.results.flatMap(({ unknownReason }) => unknownReason ?? []),
-      ...whyIncomplete(options, { scheduler, planned, pinned, points, isTimeOver: ended === 'time' }),
+      ...whyIncomplete(options, { name: this.name, scheduler, planned, pinned, points, isTimeOver: ended === 'time' }),
       ...(service.definition.severities.suspectBaseline === 'warning' || options.isSurvey
         ? []
         : whyProgramUnchecked(baseline).map(text => coded('no-side-effects', text))),
     ]
     if (reason !== undefined) scheduler.unknown(reason)
     if (planned !== undefined) await seekRisks(this, planned, scheduler, options)
-    const connections = [...this.runner.connections, ...helpers.results.flatMap(one => one.connections ?? [])]
-    const network = networkReport(this.runner.network.kind, connections, service.definition)
-    const programs = programCoverage(service.programs, points, planned?.allTried)
-    this.sweep = { ...this.sweep, ...planned?.coverage(), ...programs, ...(cutShort && { cutShort }), network }
-    this.warnings.push(
-      ...networkWarnings(network, service.definition),
-      ...singleInstanceWarnings(this.whyAlone),
-      ...systemWarnings(service.programs, baseline),
-    )
+    const { warnings, ...coverage } = sweepRemarks(this, planned, this.whyAlone)
+    this.sweep = { ...this.sweep, ...planned?.coverage(), ...coverage, ...(cutShort && { cutShort }) }
+    this.warnings.push(...warnings)
   }
 
   /** No time is reserved while a verdict still needs a basic fault. */
@@ -268,6 +266,7 @@ export class ProcessSubject implements Subject<Experiment> {
   /** Makes one run with the next experiments, and checks it. @returns whether another run can follow */
   private async search(): Promise<boolean> {
     const { only, note, conditions = only?.conditions } = this.options
+    if (this.runner.firstRunMs > 0 && Date.now() >= this.scheduler.deadline) return false
     if (this.runs.length > 0) this.lendExperiments(this.helpers.isBusy ? MIN_LATER_SHARE_MS : 0)
     const { runs, nextInstances: instances } = this
     const isFirstOfPin = only !== undefined && runs.length === 0
@@ -321,15 +320,13 @@ export class ProcessSubject implements Subject<Experiment> {
     const duplicate = this.options.only === undefined ? found.find(isDuplicate) : undefined
     const isFirst = duplicate !== undefined && this.duplicates.push({ run, finding: duplicate, firstTried }) === 1
     if (isFirst) this.withdrawDuplicate = scheduler.fail({ isDuplicate: true })
+    for (const finding of [urgent, isFirst ? duplicate : undefined])
+      if (finding !== undefined) await this.failures.describe(unconfirmed(run, finding, this.options.shrinks))
     // The other threads would show the duplicate too, so none of their runs could pass.
     if (isFirst) await this.helpers.stop()
     if (urgent !== undefined) return this.confirm({ run, finding: urgent, firstTried })
-    if (isFirst && !scheduler.isStopped) {
-      // Under a time limit, these runs could take the time in which the first tier would find a loss.
-      if (scheduler.deadline === Infinity)
-        await this.failures.begin(this.duplicates[0]!, this.runner.forVariant(run.plan.variant).start, scheduler)
+    if (isFirst && !scheduler.isStopped)
       this.options.note?.(`${duplicate.anomaly} was seen; the sweep goes on, since it may still find a loss`)
-    }
     const names = Object.keys(run.plan.conditions ?? {}).join(', ')
     if (verdict === 'unknown')
       return scheduler.unknown({ reason: names ? `with \`${names}\`, ${reason}` : reason, reasonCode })
@@ -361,6 +358,7 @@ export class ProcessSubject implements Subject<Experiment> {
       : planSweep(points, { faults, seed, hasGeneratedInput: hasGeneratedValues(this.service, seed), length })
     this.planned = new PlannedSweep(this.scheduler, points, plan, outageMs, new RunCosts(baseline))
     const { planned, moments } = this.planned.coverage()
+    if (planned > 0) warnIfTooShort(this.planned.costs, this.scheduler.deadline - Date.now(), warn)
     if (planned > 0 && experiments === undefined)
       note?.(`${count(planned, 'experiment')}; a record has these injection points: ${moments.join(', ')}`)
     return this.planned

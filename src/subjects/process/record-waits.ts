@@ -10,9 +10,9 @@ import { TRAFFIC } from '../../service/traffic/service-traffic.ts'
 import type { Expectations } from './expectations.ts'
 import { isReady } from './instances.ts'
 import type { LiveCluster } from './live-cluster.ts'
+import { awaitsRelay, type MissingRelay, type RelayWait } from './relay-wait.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import {
-  DETACHED_MS,
   FIRST_WRITE_MS,
   LATE_MS,
   LONG_WAIT_MS,
@@ -40,6 +40,10 @@ export class RecordWaits {
   unknownReason: UnknownReason | undefined = undefined
   /** `lateMs` of the baseline of an earlier run. */
   knownLateMs: Millis = 0
+  relayWait: RelayWait = 'full'
+  relay: MissingRelay | undefined = undefined
+  /** The records that have had their whole wait for a relay. */
+  private readonly notRelayed = new Set<number>()
   readonly cluster: LiveCluster
   readonly definition: ResolvedService
   readonly expected: Expectations
@@ -114,29 +118,23 @@ export class RecordWaits {
     const { cluster, expected } = this
     const lacking = (): readonly number[] => (isNeedless() ? [] : ids.filter(id => expected.isLacking(id)))
     // The relay of an outbox may wait for its next turn, or for the lease of a dead process.
-    const isPolled = (): boolean =>
-      lacking().some(id => expected.isHandedOver(id, cluster.attribution.pollsResults) && this.mayPoll(id))
+    const awaited = (): readonly number[] => lacking().filter(id => !this.notRelayed.has(id) && awaitsRelay(this, id))
     // A restarted process may find work that its predecessor has left.
     await this.forInstances(() => lacking().length === 0)
     const readyAt = cluster.now
-    const isOverdue = (ms: Millis): boolean => cluster.isQuietFor(ms) && cluster.now - readyAt >= msToUs(LATE_MS / 3)
-    await this.until(
-      'writes that are missing',
-      () => lacking().length === 0 || !this.canGoOn || isOverdue(isPolled() ? POLLED_MS : this.lateMs),
-    )
-  }
-
-  /**
-   * Whether polling may still produce a write for the record. If one of several programs has fetched the record and
-   * must make its next write, the polling of the other programs does not count.
-   */
-  private mayPoll(id: number): boolean {
-    const { cluster, expected } = this
-    const program = expected.owingConsumer(id)
-    if (program !== undefined && !cluster.attribution.pollers.includes(program)) return false
-    return (
-      cluster.queriedAt > cluster.tracker.progressAt + msToUs(LATE_MS / 3) || this.lateMs > LATE_MS + 2 * DETACHED_MS
-    )
+    const isOverdue = (quietMs: Millis, readyMs: Millis): boolean =>
+      cluster.isQuietFor(quietMs) && cluster.now - readyAt >= msToUs(readyMs)
+    // The timer of a relay begins anew with its process, so the time of a restart does not count.
+    const isOver = (): boolean =>
+      isOverdue(this.lateMs, LATE_MS / 3) && (isOverdue(POLLED_MS, POLLED_MS) || awaited().length === 0)
+    await this.until('writes that are missing', () => lacking().length === 0 || !this.canGoOn || isOver())
+    const inVain = this.canGoOn ? awaited() : []
+    for (const id of inVain) this.notRelayed.add(id)
+    if (cluster.attribution.pollsResults) this.relay = undefined
+    else if (inVain.length > 0) {
+      this.relay = inVain.every(id => expected.isSentAtOnce(id)) ? 'ruled-out' : 'not-seen'
+      this.relayWait = 'if-suspected'
+    }
   }
 
   forInstances(isNeedless = (): boolean => false): Promise<void> {

@@ -21,6 +21,7 @@ import { observeRun } from '../../service/observation/observe-run.ts'
 import { type LiveOptions, LiveRun } from './live-run.ts'
 import { lastTopics } from './survey-last-topics.ts'
 import { isAtInternalTopic } from './streams-points.ts'
+import type { MissingRelay } from './relay-wait.ts'
 import type { RunPhase } from './time-reserve.ts'
 import type { ParallelRunner, ProcessReferences } from './process-references.ts'
 import { limitsMet } from './recording-warnings.ts'
@@ -69,6 +70,7 @@ export interface ProcessRun {
   /** The input for a token. It is undefined if all experiments get records of the same form, so no token needs them. */
   readonly input: readonly Batch[] | undefined
   readonly topics: RequestedTopics
+  readonly relay?: MissingRelay | undefined
   readonly whyAlone: string | undefined
   /** The last lines of the process that has written most, and the statements that have failed. */
   readonly output: readonly string[]
@@ -137,6 +139,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     input: options.input ?? (isChosen || hasStoredInput(sendsOf(planned.input)) ? planned.input : undefined),
     topics: cluster.topics,
     whyAlone: runner.whyAlone,
+    relay: runner.waits.relay,
     output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],
     outside,
     connections,

@@ -9,6 +9,8 @@ import type { TrialResult } from '../../trial/trial-result.ts'
 import type { Connections } from '../../service/runtime/process/contract.ts'
 import { chooseNetwork } from '../../service/runtime/process/network/choose-network.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
+import { unconfirmed } from './confirm.ts'
+import type { Failure } from './sweep-failures.ts'
 import { feedsNamed } from './learned-feeds.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { ProcessReferences } from './process-references.ts'
@@ -47,6 +49,8 @@ export interface ShareResult {
   readonly unknownReason?: UnknownReason
   /** The position of the experiment that seems to have failed. */
   readonly suspect?: number
+  /** The violation that the check has found, unless it is only a risk. */
+  readonly failure?: Failure | undefined
 }
 
 export type ShareRunner = (share: Share, signal: AbortSignal) => Promise<ShareResult>
@@ -79,6 +83,8 @@ export function shareRunner(workload: Workload): ShareRunner {
     const last = experimentText(finished.at(-1)!.experiment)
     const unknownReason = { reason: `a run in another thread, which ended with '${last}', ${reason}`, reasonCode }
     const suspect = (failure && experimentOf(run, failure)) ?? finished.length - 1
-    return { tried: [], connections, unknownReason, suspect }
+    const plain = { plan: run.plan, result, baseline: run.baseline }
+    const seen = failure && !share.seeksRisks ? { ...unconfirmed(run, failure), run: plain } : undefined
+    return { tried: [], connections, unknownReason, suspect, failure: seen }
   }
 }

@@ -279,6 +279,6 @@ export function stallText({ id, waitedMs, evidence, isRequest, refusal }: Stall)
   const what = isRequest === true ? `did not accept request ${id}` : `record ${id} ${fate}`
   const text = `the service made no progress for ${timeSpan(waitedMs)}, and ${what}`
   return evidence === undefined
-    ? `${text}. It may be backing off: set \`recoveryMs\` to say how long it may take`
+    ? `${text}. Set \`recoveryMs\` to say how long it may take`
     : text
 }

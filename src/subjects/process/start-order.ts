@@ -5,20 +5,34 @@
  */
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { ServiceDefinition } from '../../service/definition/definition.ts'
+import { withOwnDatabase } from '../../service/definition/own-databases.ts'
 import type { Instance } from './live-cluster.ts'
 import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTING_MS } from './wait-limits.ts'
 
 /** A program that is ready may still be migrating. The next statement of a migration comes within this time. */
 const MIGRATING_MS = 500
 const MAX_WORDS = 10_000
+/** A byte of the message's length may stand before the word. A needless match only costs the time of a start. */
+const CHANGES_DATABASE = /(?:create(?:Indexes)?|alter|drop|truncate|insert|upsert|merge|copy|call)$/i
 
 export interface FirstInstance extends Pick<Instance, 'heardAt' | 'ends'> {
   /** Whether the instance reads its topics, listens for requests, or has written its `ready` line. */
   readonly isReady: boolean
 }
 
-export const mayMigrate = ({ postgres, mysql, mongodb }: ServiceDefinition): boolean =>
-  (postgres ?? mysql ?? mongodb) !== undefined
+/**
+ * Whether the programs may migrate a database when they start. They may do so in addition to the trial's migrations, as
+ * Hibernate does, so the first run must have shown that they do not.
+ */
+export function mayMigrate(definition: ServiceDefinition, isStartReadOnly = false): boolean {
+  const { postgres, mysql, mongodb, services = {} } = definition
+  if ((postgres ?? mysql ?? mongodb) === undefined) return false
+  const databases = [postgres, mysql, mongodb, ...withOwnDatabase(definition)]
+  const isMigrated =
+    databases.some(one => typeof one === 'object' && [one.migrations ?? []].flat().length > 0) ||
+    [definition, ...Object.values(services)].some(({ setup }) => setup !== undefined)
+  return !(isMigrated && isStartReadOnly)
+}
 
 /** Decides when the further instances of one program may start. */
 export class StartOrder {
@@ -33,6 +47,12 @@ export class StartOrder {
 
   constructor(scaled = scaledTimeout) {
     this.scaled = scaled
+  }
+
+  /** Whether the first instance has started without creating tables or rows. */
+  get isReadOnly(): boolean {
+    const { isReleased, words } = this
+    return isReleased && words.size <= MAX_WORDS && ![...words].some(word => CHANGES_DATABASE.test(word))
   }
 
   /** Notes the bytes that the first instance sends to a database. */

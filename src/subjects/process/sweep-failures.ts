@@ -1,7 +1,8 @@
 /**
- * Collects the failures of a sweep of real processes. It decides which findings of a run are new, and confirms them by
- * running their experiments again.
+ * Collects the failures of a sweep of real processes. It decides which findings of a run are new, has them described
+ * at once, and confirms them by running their experiments again.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { Finding } from '../../../checkers/contract.ts'
 import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../../workloads/contract.ts'
@@ -9,17 +10,18 @@ import { groupBy } from '../../base/group-by.ts'
 import type { Scheduler } from '../core/scheduler.ts'
 import { count } from '../../base/words.ts'
 import { hasStoredInput } from '../../config/input.ts'
-import { experimentText } from '../../plan/sweep/experiment.ts'
+import { experimentText, isSameExperiment } from '../../plan/sweep/experiment.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
 import { sendsOf } from './batches.ts'
-import { confirm, type Confirmed, type Confirming, recur } from './confirm.ts'
-import { experimentOf, kindOf, withConfirmation } from './run-findings.ts'
+import { confirm, type Confirmed, type ReportedRun, unconfirmed } from './confirm.ts'
+import { experimentOf, kindOf, withConfirmation, writersOf } from './run-findings.ts'
 import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
+import type { ShareResult } from './run-share.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
-import type { Candidate } from './candidates.ts'
-import { coded } from '../../../checkers/verdict.ts'
+import { type Candidate, hasFaults } from './candidates.ts'
+import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
 
 /** A finding that is not confirmed yet. */
 export interface Suspect {
@@ -30,28 +32,40 @@ export interface Suspect {
 }
 
 /** The options that differ between the runs of one sweep. */
-export type RunRequest = Pick<ProcessRunOptions, 'maxExperiments' | 'next'> & Partial<ProcessRunOptions>
+export type RunRequest = Pick<ProcessRunOptions, 'maxExperiments' | 'next'> &
+  Partial<ProcessRunOptions> & {
+    /** At this wall-clock time the run is interrupted, and has no result. */
+    readonly deadline?: number
+  }
+
+export type Failure = Confirmed<ReportedRun>
 
 type Start = (request: RunRequest) => Promise<ProcessRun>
 
-/** Builds the request for a run with exactly these experiments. */
-export const requestFor = ({ experiments, instances, conditions, input }: Candidate): RunRequest => ({
+/**
+ * Builds the request for a run with exactly these experiments.
+ * @param until after this wall-clock time, no experiment but the first begins
+ */
+export const requestFor = ({ experiments, instances, conditions, input }: Candidate, until = Infinity): RunRequest => ({
   instances,
   conditions,
   input,
   maxExperiments: experiments.length,
   isBlind: true,
   onPhase: undefined,
-  next: (_, { length }) => experiments[length],
+  next: (_, { length }) => (length > 0 && Date.now() >= until ? undefined : experiments[length]),
 })
 
 export class SweepFailures {
   /** Holds one failure for each anomaly and cause. A duplicate comes last. */
-  readonly confirmed: Confirmed[] = []
+  readonly confirmed: Failure[] = []
+  /** The runs that were described before their confirmation. */
+  readonly described: ReportedRun[] = []
   private readonly workload: Workload
   private readonly options: SweepOptions
-  /** The confirmations that `begin` has begun, by the finding of their suspect. */
-  private readonly begun = new Map<Finding, Confirmed>()
+  /** The reports of the failures that await their confirmation, by their kind. */
+  private readonly pending = new Map<string, string | undefined>()
+  private spentMs = 0
 
   constructor(workload: Workload, options: SweepOptions) {
     this.workload = workload
@@ -69,10 +83,12 @@ export class SweepFailures {
     return found
   }
 
-  /** Announces a failure if it recurs, and leaves its other runs to `confirm`. */
-  async begin({ run, finding }: Suspect, start: Start, scheduler: Scheduler<unknown>): Promise<void> {
-    const how = this.confirming(finding, start, scheduler, () => `confirming ${finding.anomaly}`)
-    this.begun.set(finding, await recur(run, finding, how))
+  /** Describes a failure before its confirmation, unless an equal one is already waiting for that. */
+  async describe(failure: Failure): Promise<void> {
+    const kind = kindOf(failure.finding)
+    if (this.options.onSeen === undefined || this.pending.has(kind)) return
+    this.described.push(failure.run)
+    this.pending.set(kind, await this.options.onSeen(failure))
   }
 
   /** @param tried the results of the sweep's experiments, which are updated with the outcome of the confirmation */
@@ -82,80 +98,106 @@ export class SweepFailures {
     start: Start,
     scheduler: Scheduler<unknown>,
   ): Promise<void> {
-    const { onConfirmed, causeOf } = this.options
+    const { onConfirmed, causeOf, shrinks = true, shrinkBudget, note, onExperiment } = this.options
+    await this.describe(unconfirmed(run, finding, shrinks))
+    const firstReport = this.pending.get(kindOf(finding))
+    this.pending.delete(kindOf(finding))
+    const began = Date.now()
     let phase = `confirming ${finding.anomaly}`
     let cause: Promise<string | undefined> | undefined
     const causeIn = (one: Confirmed) =>
       (cause ??= scheduler.maxFailures > 1 ? causeOf?.(one.run, one.finding) : undefined)
     const confirmed = await confirm(run, finding, {
-      ...this.confirming(finding, start, scheduler, () => phase),
+      isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
+      shrinks,
+      input: this.workload.input,
+      shrinkBudget,
+      deadline: scheduler.deadline,
+      shrinksUntil: began + (this.options.confirmMs ?? Infinity) - this.spentMs,
+      run: (candidate, shortcuts) => {
+        const { experiments } = candidate
+        const others = experiments.length > 1 ? `, and ${count(experiments.length - 1, 'more experiment')}` : ''
+        onExperiment?.(`${phase}: ${experimentText(experiments[0] ?? [])}${others}`)
+        return start({ ...requestFor(candidate), ...shortcuts, note: sentence => note?.(`${phase}: ${sentence}`) })
+      },
       onConfirmed: async smallest => {
         phase = `repeating ${finding.anomaly}`
-        if (!takesOtherPath(smallest) && scheduler.isNew(reasonFor(smallest, await causeIn(smallest))))
-          await onConfirmed?.(smallest)
+        if (!whyNoFailure(smallest) && scheduler.isNew(reasonFor(smallest, await causeIn(smallest))))
+          await onConfirmed?.({ ...smallest, firstReport })
       },
     })
-    const { failed, runs, isInterrupted = false } = confirmed
+    this.spentMs += Date.now() - began
+    const unknown = whyNoFailure(confirmed)
     const { length } = run.finished
-    const failing = failed > 0 || isInterrupted ? confirmed.experiments : []
+    const failing = unknown === undefined ? confirmed.experiments : []
     const own = tried.slice(firstTried, firstTried + length)
     const suspect = experimentOf(run, finding) ?? length - 1
     const earlier = this.confirmed.map(one => one.finding.anomaly)
     tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
-    if (takesOtherPath(confirmed))
-      return scheduler.unknown(
-        coded(
-          'unaccounted-record',
-          `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
-            `which needs a \`check\` of your own if it is intended: ${confirmed.finding.title}`,
-        ),
-      )
-    if (failed === 0 && !isInterrupted)
-      return scheduler.unknown(
-        coded('not-reproduced', `${finding.anomaly} was seen once, but in none of ${runs} more runs: ${finding.title}`),
-      )
-    this.add(confirmed, scheduler, await causeIn(confirmed))
+    if (unknown !== undefined) return scheduler.unknown(unknown)
+    this.add({ ...confirmed, firstReport }, scheduler, await causeIn(confirmed))
   }
 
-  add(confirmed: Confirmed, scheduler: Scheduler<unknown>, cause?: string): void {
+  /** Describes the failures of other threads. A report replays its run, so this thread must be between two runs. */
+  async describeOthers(results: readonly ShareResult[], scheduler: Scheduler<unknown>): Promise<void> {
+    for (const { failure } of results)
+      if (failure && scheduler.isNew(kindOf(failure.finding)) && !this.described.includes(failure.run))
+        await this.describe(failure)
+  }
+
+  /**
+   * Counts the failures of other threads that the time limit has kept this thread from repeating. One that has not
+   * recurred here stays unknown, because parallel clusters may disturb each other, for example through a shared file.
+   */
+  addUnrepeated(results: readonly ShareResult[], tried: readonly ExperimentResult[], scheduler: Scheduler<unknown>) {
+    for (const failure of results.flatMap(one => one.failure ?? [])) {
+      const kind = kindOf(failure.finding)
+      const isRepeated = tried.some(
+        ({ experiment, conditions }) =>
+          isSameExperiment(experiment, failure.experiments.at(-1)!) &&
+          isDeepStrictEqual(conditions, failure.conditions),
+      )
+      if (!isRepeated && scheduler.isNew(kind) && whyNoFailure(failure) === undefined)
+        this.add({ ...failure, cutShort: 'time', firstReport: this.pending.get(kind) }, scheduler)
+    }
+  }
+
+  add(confirmed: Failure, scheduler: Scheduler<unknown>, cause?: string): void {
     const reason = reasonFor(confirmed, cause)
     // The smaller run may show a cause that is known already.
     if (!scheduler.isNew(reason)) return
     this.confirmed.push(confirmed)
     scheduler.fail({ reason })
   }
-
-  private confirming(finding: Finding, start: Start, scheduler: Scheduler<unknown>, phase: () => string): Confirming {
-    const { shrinks = true, shrinkBudget, note, onExperiment, onRecurred } = this.options
-    return {
-      isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
-      shrinks,
-      input: this.workload.input,
-      shrinkBudget,
-      deadline: scheduler.deadline,
-      begun: this.begun.get(finding),
-      onRecurred: async failure => {
-        // Only the smallest run tells whether a known anomaly has a new cause, and whether a record takes another path.
-        if (scheduler.isNew(kindOf(failure.finding)) && !mayTakeOtherPath(failure)) await onRecurred?.(failure)
-      },
-      run: (candidate, comparison) => {
-        const { experiments } = candidate
-        const others = experiments.length > 1 ? `, and ${count(experiments.length - 1, 'more experiment')}` : ''
-        onExperiment?.(`${phase()}: ${experimentText(experiments[0] ?? [])}${others}`)
-        return start({ ...requestFor(candidate), comparison, note: sentence => note?.(`${phase()}: ${sentence}`) })
-      },
-    }
-  }
 }
 
-const reasonFor = ({ finding }: Confirmed, cause = 'an unknown cause'): string => `${kindOf(finding)} by ${cause}`
+const reasonFor = ({ finding }: Failure, cause = 'an unknown cause'): string => `${kindOf(finding)} by ${cause}`
 
-/**
- * Whether the failure may only mean that a generated record takes a path that the few baseline records did not take.
- */
-const takesOtherPath = (failure: Confirmed): boolean =>
-  mayTakeOtherPath(failure) && failure.run.plan.conditions === undefined && 'missed' in serviceEvidence(failure.finding)
+/** A violation is a failure whether or not it has recurred. This returns the reason for the few exceptions. */
+function whyNoFailure(failure: Failure): UnknownReason | undefined {
+  const { run, finding, input = [], failed, runs, cutShort, mayNeedOnlyInput } = failure
+  // A generated record may take a path that the few records of the baseline did not take.
+  const mayTakeOtherPath =
+    hasStoredInput(sendsOf(input)) && finding.anomaly === 'never-handled' && 'missed' in serviceEvidence(finding)
+  if (mayTakeOtherPath && !hasFaults(failure) && run.plan.conditions === undefined)
+    return coded(
+      'unaccounted-record',
+      `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
+        `which needs a \`check\` of your own if it is intended: ${finding.title}`,
+    )
+  if (mayTakeOtherPath && mayNeedOnlyInput && (cutShort !== undefined || runs === 0))
+    return coded(
+      'ended-early',
+      `the sweep ended before a run without faults could show whether this is intended: ${finding.title}`,
+    )
+  if (failed === 0 && runs > 0 && (mayTakeOtherPath || dependsOnClock(finding)))
+    return coded(
+      'not-reproduced',
+      `${finding.anomaly} was seen once, but in none of ${count(runs, 'more run')}: ${finding.title}`,
+    )
+  return undefined
+}
 
-/** The part of `takesOtherPath` that shrinking the conditions and the input does not change. */
-const mayTakeOtherPath = ({ input, experiments, finding }: Confirmed): boolean =>
-  hasStoredInput(sendsOf(input ?? [])) && experiments.flat().length === 0 && finding.anomaly === 'never-handled'
+/** A busy machine can exceed a timeout, and the end of an hour can make a state differ from that of a reference run. */
+const dependsOnClock = (finding: Finding): boolean =>
+  ['no-progress', 'not-converged'].includes(finding.anomaly) || writersOf(finding) !== undefined

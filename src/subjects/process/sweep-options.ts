@@ -4,7 +4,7 @@ import type { MetadataMode } from '../../config/cluster.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../plan/sweep/fault-catalogue.ts'
 import type { Candidate } from './candidates.ts'
-import type { Confirmed } from './confirm.ts'
+import type { Failure } from './sweep-failures.ts'
 import type { ReferenceThread } from './parallel-reference.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { ShareRunner } from './run-share.ts'
@@ -25,6 +25,10 @@ export interface SweepOptions {
   readonly variant?: string | undefined
   /** Whether other workloads get the part of `--time` that this sweep leaves. */
   readonly sharesTime?: boolean | undefined
+  /** The time for all confirmations together. After it, a failure that has recurred gets no further run. */
+  readonly confirmMs?: number | undefined
+  /** The workloads with an earlier failure for whose replay `--time` was too short. */
+  readonly unreplayed?: readonly string[] | undefined
   readonly metadata?: MetadataMode | undefined
   /** Other threads that can run experiments. */
   readonly helpers?: readonly ShareRunner[]
@@ -48,10 +52,10 @@ export interface SweepOptions {
   readonly note?: (sentence: string) => void
   /** Receives the warnings that the user must see even in a quiet run. */
   readonly warn?: (sentence: string) => void
-  /** Receives the first failure of an anomaly as soon as it has recurred. */
-  readonly onRecurred?: ((failure: Confirmed) => Promise<void>) | undefined
+  /** Receives a new failure before its confirmation. @returns the path of its report, if it has written one */
+  readonly onSeen?: ((failure: Failure) => Promise<string | undefined>) | undefined
   /** Receives a new failure once it has recurred and is shrunk. Further repetitions change only its counts. */
-  readonly onConfirmed?: ((failure: Confirmed) => Promise<void>) | undefined
+  readonly onConfirmed?: ((failure: Failure) => Promise<void>) | undefined
   /** Receives the result of all required runs, if the sweep goes on to look for risks. */
   readonly onPassed?: (sentence: string) => void
   readonly onExperiment?: (text: string) => void

@@ -14,6 +14,8 @@ import type { NetworkChoice } from '../../service/runtime/process/network/choose
 import { type CommandService, commandOf } from '../../service/workload/command-workload.ts'
 import { withMaskedErrors } from '../../trial/users/masked-run.ts'
 import { INTERRUPTED } from '../core/subject.ts'
+import { untilDeadline } from '../core/until-deadline.ts'
+import type { RelayWait } from './relay-wait.ts'
 import { guessedFeeds, inputTopics, learnedFeeds } from './learned-feeds.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { processPlan } from './process-plan.ts'
@@ -36,6 +38,7 @@ export class SweepRuns {
   instances: number
   network!: NetworkChoice
   baseline: ProcessBaseline | undefined = undefined
+  private relayWait: RelayWait = 'full'
   private references: ProcessReferences
   private readonly ofVariants = new Map<string | undefined, SweepRuns>()
   private readonly service: CommandService
@@ -54,15 +57,18 @@ export class SweepRuns {
     const { seed, signal, note, onOutput } = this.options
     if (signal?.aborted === true) throw INTERRUPTED
     const { service, common } = this
-    const { inputSeed = 0, maxExperiments, conditions } = own
+    const { inputSeed = 0, maxExperiments, conditions, deadline = Infinity } = own
     const input =
       own.input ?? (service.varied && variedBatches(service, `${seed}/${inputSeed}`, maxExperiments, conditions))
     const began = Date.now()
-    const run = await runProcesses(this.workload, { ...common, onOutput, onPhase: note, ...own, input })
+    const run = await untilDeadline(deadline, signal, limited =>
+      runProcesses(this.workload, { ...common, onOutput, onPhase: note, ...own, input, signal: limited }),
+    )
+    if (run.relay !== undefined) this.relayWait = 'if-suspected'
     this.firstRunMs ||= Date.now() - began
     this.connections.push(run.connections)
-    if (own.conditions && run.finished.length > 0 && verdictOf(run).verdict === 'valid')
-      this.passed.push(own.conditions)
+    const isWhole = run.finished.length >= (own.isBlind ? Math.max(1, maxExperiments) : 1)
+    if (own.conditions && isWhole && verdictOf(run).verdict === 'valid') this.passed.push(own.conditions)
     return run
   }
 
@@ -72,7 +78,7 @@ export class SweepRuns {
     if (name === workload.variant) return this
     const runner = ofVariants.get(name) ?? new SweepRuns(inVariant(workload, name), options)
     ofVariants.set(name, runner)
-    return Object.assign(runner, { instances, network, connections })
+    return Object.assign(runner, { instances, network, connections, relayWait: this.relayWait })
   }
 
   /** The first reference run, which has got its records one at a time. */
@@ -94,8 +100,8 @@ export class SweepRuns {
 
   private get common() {
     const { seed, signal, note, isSurvey, only, metadata = only?.metadata } = this.options
-    const { feeds, instances, baseline, network, references } = this
-    return { seed, signal, note, isSurvey, metadata, feeds, instances, baseline, network, references }
+    const { feeds, instances, baseline, network, references, relayWait } = this
+    return { seed, signal, note, isSurvey, metadata, feeds, instances, baseline, network, references, relayWait }
   }
 
   /** The settings for runs in other threads, or undefined if the service cannot run there. */

@@ -3,6 +3,8 @@
  * run. The check repeats the input without faults in reference runs, which must also fit into `--time`.
  */
 import type { Millis } from '../../base/time.ts'
+import { timeSpan } from '../../base/words.ts'
+import type { RunCosts } from './run-costs.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
 
 export type RunPhase = 'starting' | 'baseline' | 'checking'
@@ -54,4 +56,15 @@ export class TimeReserve {
     const workMs = this.recordMs * unchecked.flatMap(({ ids }) => ids).length
     return starts * startMs + experimentMs + Math.max(workMs, checkMs * (1 + unchecked.length))
   }
+}
+
+/** Warns if the time that the baseline has left is too short for a kill, the restart and their check. */
+export function warnIfTooShort(costs: RunCosts, leftMs: Millis, warn?: (sentence: string) => void): void {
+  const neededMs = Math.round(costs.runMs(1))
+  if (leftMs >= neededMs) return
+  const left = leftMs > 0 ? `only ${timeSpan(Math.round(leftMs))}` : 'nothing'
+  warn?.(
+    `--time is too short: ${left} is left after the start and the baseline, and a single experiment with its check ` +
+      `takes about ${timeSpan(neededMs)}. Raise --time, or leave it out`,
+  )
 }

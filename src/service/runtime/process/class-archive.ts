@@ -4,7 +4,8 @@
  */
 import { existsSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs'
 import { basename, delimiter, join, resolve } from 'node:path'
-import { type CommandOptions, Processes } from '../../../backend/processes/process-group.ts'
+import type { CommandOptions } from '../../../backend/processes/process-group.ts'
+import { jvmFolderKeeper } from './jvm-folder.ts'
 
 /** With these options, a JVM may refuse to start with this archive, or the user has chosen another archive. */
 const CONFLICTING_OPTION =
@@ -12,8 +13,6 @@ const CONFLICTING_OPTION =
 
 const CLASS_PATH = ['-cp', '-classpath', '--class-path']
 
-/** Provides a temporary folder for the archives, which lasts as long as the harness. */
-let keeper: Promise<Processes> | undefined
 const archives = new Map<string, ClassArchive>()
 
 /** @param wasStopped whether the process was sent SIGTERM */
@@ -35,7 +34,7 @@ export class ClassArchive {
     const folders = java.includes('/') ? [cwd] : (env['PATH'] ?? '').split(delimiter)
     const path = folders.map(folder => resolve(folder, java)).find(existsSync)
     if (path === undefined || !existsSync(join(realpathSync(path), '../../lib/server/classes.jsa'))) return undefined
-    const { folder } = await (keeper ??= Processes.open().then(opened => opened.unref()))
+    const { folder } = await jvmFolderKeeper()
     const key = JSON.stringify([cwd, program])
     if (!archives.has(key)) archives.set(key, new ClassArchive(join(folder, `${archives.size}.jsa`)))
     return archives.get(key)

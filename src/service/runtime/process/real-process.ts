@@ -16,6 +16,7 @@ import type { InstanceNetwork } from './network/network.ts'
 import type { CommandOptions, Processes, ProcessGroup } from '../../../backend/processes/process-group.ts'
 import { type Caller, Relay, reset } from './relay.ts'
 import type { ProjectSecrets } from './secrets/project-secrets.ts'
+import type { UnpackedJar } from './unpacked-jar.ts'
 import { ServedRequests } from './served-requests.ts'
 
 /** Where a port leads: to a simulated broker or database, or to the external HTTP host `origin`. */
@@ -29,6 +30,7 @@ export interface Machine extends Hosts {
   readonly addressOf: AddressOf
   readonly options: CommandOptions
   readonly archive: ClassArchive | undefined
+  readonly jar: UnpackedJar | undefined
   readonly network: InstanceNetwork
   /** The ports at which the machine's program takes the requests of the trial. */
   readonly servedPorts: readonly number[]
@@ -68,6 +70,7 @@ export class RealProcess implements RealHalf, Caller {
   private stopSignal: string | undefined = undefined
   private isKilled = false
   private isPaused = false
+  private mayHaveInput = false
   private ids = 0
   private lines = 0
 
@@ -119,6 +122,7 @@ export class RealProcess implements RealHalf, Caller {
   }
 
   enter(event: ProcessEvent): void {
+    this.mayHaveInput ||= event.kind === 'listens'
     const recorded: RecordedEvent = { ...event, incarnation: this.env.incarnation }
     if (!this.isKilled) this.session.input(this.host, recorded as Json)
   }
@@ -154,6 +158,7 @@ export class RealProcess implements RealHalf, Caller {
   private serve(socket: Socket, destination: Destination): void {
     if ('origin' in destination) return this.calls.accept(socket, destination.origin)
     this.machine.used(destination.protocol)
+    this.mayHaveInput ||= destination.protocol === 'kafka'
     const id = ++this.ids
     const relay = new Relay(this, id, socket, destination)
     this.relays.set(id, relay)
@@ -167,7 +172,7 @@ export class RealProcess implements RealHalf, Caller {
   }
 
   private async run(predecessor: RealProcess | undefined): Promise<void> {
-    const { processes, archive, network, options: common } = this.machine
+    const { jar, network, options: common } = this.machine
     const options = { ...common, command: [...common.command, ...this.machine.nextArguments()] }
     await predecessor?.ended
     while (!this.isKilled && this.stopSignal === undefined && this.session.mayStart?.(this.host) === false)
@@ -177,15 +182,27 @@ export class RealProcess implements RealHalf, Caller {
     await sleep(1)
     if (this.isKilled) return
     if (this.stopSignal !== undefined) return this.enter({ kind: 'exit', reason: this.stopSignal })
-    const archiving = archive?.use(options)
-    this.group = processes.start({ ...(archiving?.options ?? options), wrapper, onLine: line => this.wrote(line) })
-    this.follow()
+    const unpacked = jar?.use(options)
+    const running = this.execute({ ...(unpacked ?? options), wrapper })
     for (const port of this.machine.servedPorts) void this.served.awaitListener(port, () => this.isKilled)
-    const { reason, error } = await this.group.ended
-    archiving?.ended(reason, this.stopSignal !== undefined)
-    if (error !== undefined) throw error
+    let reason = await running
+    const isByItself = !this.isKilled && this.stopSignal === undefined
+    const fallsBack = unpacked !== undefined && jar!.ended(isByItself)
+    // The exit of a process that may have had input is never hidden. Its successor gets the user's command.
+    if (fallsBack && isByItself && !this.mayHaveInput) reason = await this.execute({ ...options, wrapper })
     const closed = Promise.all([...this.relays.values()].map(relay => relay.closed))
     await Promise.race([closed, sleep(MAX_CLOSE_WAIT_MS, undefined, { ref: false })])
     this.enter({ kind: 'exit', reason })
+  }
+
+  /** @returns why the process has ended */
+  private async execute(options: CommandOptions): Promise<string> {
+    const archiving = this.machine.archive?.use(options)
+    this.group = this.machine.processes.start({ ...(archiving?.options ?? options), onLine: line => this.wrote(line) })
+    this.follow()
+    const { reason, error } = await this.group.ended
+    archiving?.ended(reason, this.stopSignal !== undefined)
+    if (error !== undefined) throw error
+    return reason
   }
 }

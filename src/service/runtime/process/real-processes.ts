@@ -28,6 +28,7 @@ import { addInstance, type Network, type NetworkContext } from './network/networ
 import { connectTo } from './network/sockets.ts'
 import { Processes } from '../../../backend/processes/process-group.ts'
 import { type Destination, type Machine, RealProcess } from './real-process.ts'
+import { UnpackedJar } from './unpacked-jar.ts'
 import { projectSecrets } from './secrets/project-secrets.ts'
 
 export interface RealProcessesOptions {
@@ -183,6 +184,7 @@ class Instances implements RealProcesses {
       nextArguments: () => this.options.argumentsOf?.(program.name) ?? [],
       isChecked: this.options.isChecked ?? (() => false),
       archive: await ClassArchive.for(program.definition.command!, options),
+      jar: await UnpackedJar.for(options),
       secrets: projectSecrets(definition, this.options.folder),
       responses: new Responses(definition.responses),
       addressOf(nodeId) {

@@ -23,7 +23,14 @@ import { addPlaceCounts } from '../../../trial/users/place-counts.ts'
 import { type TrialSummary, summaryOf } from '../../trial-summary.ts'
 import { type CampaignOutput, printStep } from '../../core/output.ts'
 import { unshrunk } from '../../../trial/shrink-failure.ts'
-import { earlyLinesOf, replayOf, reportConfirmed, reportRisk, reportStall, type SweepReports } from './sweep-reports.ts'
+import {
+  replayOf,
+  reportConfirmed,
+  reportRisk,
+  reportStall,
+  reportUnconfirmed,
+  type SweepReports,
+} from './sweep-reports.ts'
 import { SweepThreads } from './sweep-threads.ts'
 import type { CommandSurvey } from '../command-survey.ts'
 import { surveyOf } from '../survey-command.ts'
@@ -34,7 +41,7 @@ import { listedResults } from './listed-results.ts'
 
 export interface CommandRun
   extends
-    Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'onRecurred' | 'onConfirmed' | 'helpers' | 'causeOf'>,
+    Omit<SweepOptions, 'note' | 'warn' | 'onExperiment' | 'onSeen' | 'onConfirmed' | 'helpers' | 'causeOf'>,
     SweepReports {
   /** Receives a failure early, before it is repeated further. The summary has it again, with the final counts. */
   readonly onFailure?: (failure: ReportedFailure) => void
@@ -66,7 +73,7 @@ export function processSubject(
     referenceThread: threads.references,
     causeOf: async ({ plan, result }, finding) =>
       (await causesOf(unshrunk({ plan, result, finding, workload }), workload, {}))[0]?.code,
-    onRecurred: run.onFailure && (async failure => output.warn(await earlyLinesOf(failure, workload, run))),
+    onSeen: run.onFailure && (failure => reportUnconfirmed(failure, workload, run, output)),
     onConfirmed: async failure => {
       if (run.onFailure === undefined) return
       run.onFailure((await reportConfirmed(failure, workload, run, output, 'early')).reported)
@@ -130,7 +137,9 @@ async function summarise(
   const risks = []
   for (const risk of risky) risks.push(await reportRisk(risk, workload, run, output))
   const tried = listedResults(swept)
-  const stored = run.writesReports ? [...[...failures, ...risky].map(one => one.run), stalled, bug] : []
+  const stored = run.writesReports
+    ? [...[...failures, ...risky].map(one => one.run), ...swept.failures.described, stalled, bug]
+    : []
   new Set(runs.flatMap(({ plan }) => limitsMet(plan))).forEach(warn)
   new Set(stored.flatMap(one => (one ? secretsInData(one.plan, commandOf(workload)!) : []))).forEach(warn)
   const [first, ...others] = reports

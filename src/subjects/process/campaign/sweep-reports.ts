@@ -2,16 +2,11 @@
  * Writes the reports for the failures, risks and stalls that a sweep of real processes has found. Each report replays
  * the run's recording with tracing on, which gives the same verdict again.
  */
-import { resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import type { Workload } from '../../../../workloads/contract.ts'
 import { earlyLines } from '../../../replay/early-lines.ts'
 import { type ReportRequest, traceRun } from '../../../replay/failure-report.ts'
-import {
-  causesOf,
-  reportFailure,
-  type ReportedFailure,
-  type ReportOptions,
-} from '../../../replay/run-store/report-failure.ts'
+import { reportFailure, type ReportedFailure, type ReportOptions } from '../../../replay/run-store/report-failure.ts'
 import { homeOf, reproduceLines } from '../../../replay/reproduce-lines.ts'
 import { pathHere, trialCommand } from '../../../replay/shell-command.ts'
 import { DEFAULT_OUT, prepareReport } from '../../../replay/run-store/write-artifacts.ts'
@@ -24,6 +19,7 @@ import { experimentText } from '../../../plan/sweep/experiment.ts'
 import { experimentToken } from '../experiment-token.ts'
 import { isOfStart } from '../../../config/injection-point.ts'
 import type { ProcessRun } from '../run-processes.ts'
+import type { Failure } from '../sweep-failures.ts'
 import { describeStall } from '../stalled-run.ts'
 import { findConfigFile } from '../../../trial/input/load-config.ts'
 import { type ShrunkFailure, unshrunk } from '../../../trial/shrink-failure.ts'
@@ -51,49 +47,79 @@ export async function writeReport(
   failed: ShrunkFailure & Pick<ReportRequest, 'references'>,
   workload: Workload,
   settings: Pick<SweepReports, 'out' | 'writesReports' | 'keepsTraces'> &
-    Pick<ReportOptions, 'home' | 'repeated' | 'isRenewed'>,
+    Pick<ReportOptions, 'home' | 'repeated' | 'isRenewed' | 'place'>,
   output: CampaignOutput,
 ): Promise<ReportedFailure> {
-  const { out, writesReports, keepsTraces, home, repeated, isRenewed = false } = settings
-  const options = { out, write: writesReports, trace: keepsTraces, home, isRenewed, ...(repeated && { repeated }) }
+  const { out, writesReports, keepsTraces, home, repeated, place, isRenewed = false } = settings
+  const options = {
+    out,
+    write: writesReports,
+    trace: keepsTraces,
+    home,
+    isRenewed,
+    place,
+    ...(repeated && { repeated }),
+  }
   const { failure, write } = await reportFailure(failed, workload, options)
   // The user needs no warning that a campaign has replaced its own report.
   return output.attempt(isRenewed ? () => void write() : write) ? failure : { ...failure, report: null }
 }
 
-export async function earlyLinesOf(recurred: Confirmed, workload: Workload, options: SweepReports): Promise<string> {
-  const { run, finding } = recurred
-  const { command } = repetitionOf(recurred, finding.anomaly, '', workload, options)
-  const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
-  // An error in the explanation must not cost the user the command.
-  return earlyLines(failure, workload, command, await causesOf(failure, workload, {}).catch(() => []))
-}
-
 /**
- * Reports a failure that was confirmed by running its experiment again.
- * @param stage `early` if more repetitions follow, `renewed` to replace an early report, and otherwise `final`
+ * Describes a failure that has just been seen, since a user or a CI job may end the campaign during its confirmation.
+ * The reporters get it only later, so that each of them has it once.
+ * @returns the path of the report
  */
-export async function reportConfirmed(
-  confirmed: Confirmed,
+export async function reportUnconfirmed(
+  seen: Failure,
   workload: Workload,
   options: SweepReports,
   output: CampaignOutput,
-  stage: 'early' | 'renewed' | 'final',
+): Promise<string | undefined> {
+  try {
+    const { reported } = await reportConfirmed(seen, workload, options, output, 'unconfirmed')
+    output.warn(reported.text.replace(/^FAIL/, 'UNCONFIRMED'))
+    return reported.report ?? undefined
+  } catch {
+    // An error in the explanation must not cost the user the command. The final report will show that error.
+    const { command } = repetitionOf(seen, seen.finding.anomaly, '', workload, options)
+    output.warn(earlyLines({ plan: seen.run.plan, finding: seen.finding }, workload, command))
+    return undefined
+  }
+}
+
+/** `early`: more repetitions follow. `renewed`: the report replaces an early one. */
+type Stage = 'unconfirmed' | 'early' | 'renewed' | 'final'
+
+function howOftenOf({ failed, runs, cutShort }: Failure, stage: Stage): string {
+  if (stage === 'unconfirmed') return 'it failed once. That is unconfirmed so far'
+  if (stage === 'early') return 'it failed again when the experiment was repeated'
+  if (failed > 0) return `it failed again in ${failed} of ${count(runs, 'run')}`
+  if (runs > 0) return `it failed once. That is unconfirmed: it did not recur in ${count(runs, 'more run')}`
+  if (cutShort === undefined) return 'it failed once'
+  const limit = cutShort === 'time' ? '--time' : 'an interrupt'
+  return `it failed once. That is unconfirmed, because ${limit} ended the sweep`
+}
+
+/** Reports a failure with the result of its repetitions so far. All reports of one failure have the same path. */
+export async function reportConfirmed(
+  confirmed: Failure,
+  workload: Workload,
+  options: SweepReports,
+  output: CampaignOutput,
+  stage: Stage,
 ): Promise<{ readonly failure: ShrunkFailure; readonly reported: ReportedFailure }> {
-  const { run, finding, experiments, instances, failed, runs } = confirmed
-  const processes = count(instances, 'real process', 'real processes')
-  const when = stage === 'early' ? 'when the experiment was repeated' : `in ${failed} of ${count(runs, 'run')}`
-  const interrupt = confirmed.isInterrupted ? ', and an interrupt came before that was confirmed' : ''
-  const howOften =
-    failed === 0 ? `With ${processes}, it failed once${interrupt}.` : `With ${processes}, it failed again ${when}.`
+  const { run, finding, experiments, instances, failed, runs, firstReport } = confirmed
+  const howOften = `With ${count(instances, 'real process', 'real processes')}, ${howOftenOf(confirmed, stage)}.`
   const repeated = repetitionOf(confirmed, finding.anomaly, howOften, workload, options)
   const failure = unshrunk({ plan: run.plan, result: run.result, finding, workload })
   const home = homeOf(workload, options.configFile)
-  const isRenewed = stage === 'renewed'
+  const isRenewed = stage === 'renewed' || firstReport !== undefined
+  const place = stage === 'unconfirmed' ? 'new' : firstReport ? { replaces: dirname(firstReport) } : undefined
   const reported = await writeReport(
     { ...failure, references: run.references, needsConditions: confirmed.needsConditions },
     workload,
-    { ...options, home, repeated, isRenewed },
+    { ...options, home, repeated, isRenewed, place },
     output,
   )
   const repetition = { round: textOf(confirmed), faults: experiments.flat().length, failed, runs }
@@ -178,7 +204,7 @@ export function replayOf(
 }
 
 function repetitionOf(
-  candidate: Candidate & Pick<Confirmed, 'run'>,
+  candidate: Candidate & Pick<Failure, 'run'>,
   anomaly: string,
   howOften: string,
   workload: Workload,

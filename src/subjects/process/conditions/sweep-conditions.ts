@@ -179,6 +179,10 @@ export class SweepConditions {
         continue
       }
       await host.check(run)
+      if (run.finished.length < one.experiments.length && scheduler.isTimeUp && verdictOf(run).verdict === 'valid') {
+        options.warn?.(`--time ended the sweep before \`${names}\` was tried with all its faults`)
+        this.list(one, 'not-run', 'the sweep ended early')
+      }
       if (run.finished.length === 0)
         scheduler.unknown(coded('condition-not-met', `\`${names}\` was not tried: the service did no work`))
     }
@@ -188,7 +192,9 @@ export class SweepConditions {
   private async refusesPadding(run: ProcessRun, one: PlannedRun): Promise<boolean> {
     if (verdictOf(run).reasonCode !== 'large-record-rejected') return false
     if (!hasStalled(run)) return true
-    const small = await this.start({ ...one, experiments: [[]], conditions: { recordSize: SMALL_RECORD_BYTES } }, true)
+    const padded = { ...one, experiments: [[]], conditions: { recordSize: SMALL_RECORD_BYTES } }
+    // This run is a part of the check, which may finish after the deadline.
+    const small = await this.start(padded, true, { deadline: Infinity })
     return verdictOf(small).reasonCode === 'large-record-rejected'
   }
 
@@ -213,7 +219,7 @@ export class SweepConditions {
       } catch (error) {
         // The user's functions in the definition may throw under conditions beyond its bounds.
         if (error !== INTERRUPTED && !(error instanceof TrialError)) throw error
-        this.list(one, 'not-run', error instanceof TrialError ? error.message : 'the sweep was interrupted')
+        this.list(one, 'not-run', error instanceof TrialError ? error.message : 'the sweep ended early')
       }
     })
   }
@@ -234,7 +240,10 @@ export class SweepConditions {
     }
     while (probes.length > 0 && Date.now() < deadline) {
       const candidate = { experiments: probes.map(({ refusal }) => [refusal]), instances: 1 }
-      const run = await this.start(candidate, true)
+      const run = await this.start(candidate, true).catch((error: unknown) => {
+        list(probes, 'not-run', 'the sweep ended early')
+        throw error
+      })
       const [{ verdict, reason }, finding] = [verdictOf(run), certainFailureOf(run)]
       if (verdict === 'valid') {
         const fired = probes.filter((_, at) => run.finished[at]?.isInjected)
@@ -348,19 +357,22 @@ export class SweepConditions {
       deadline: this.host.scheduler.deadline,
       lowersUntil: deadline,
       isRisk: true,
-      run: candidate => this.start(candidate, true),
+      run: (candidate, shortcuts) => this.start(candidate, true, shortcuts),
     })
     return confirmed.failed > 0 ? confirmed : undefined
   }
 
-  private start(candidate: Candidate, seeksRisks: boolean): Promise<ProcessRun> {
+  private start(candidate: Candidate, seeksRisks: boolean, more?: Partial<RunRequest>): Promise<ProcessRun> {
     const when = hasConditions(candidate.conditions)
       ? `when ${describeConditions(candidate.conditions)}`
       : candidate.experiments.flat().some(({ response }) => response)
         ? 'when hosts refuse calls'
         : 'without conditions'
     this.options.onExperiment?.(`${seeksRisks ? 'looking for risks' : 'trying the service'} ${when}`)
-    return this.host.start({ ...requestFor(candidate), seeksRisks })
+    // A probe must not pass with only some of its experiments, so it is interrupted instead.
+    const { deadline } = this.host.scheduler
+    const request = seeksRisks ? { ...requestFor(candidate), deadline } : requestFor(candidate, deadline)
+    return this.host.start({ ...request, seeksRisks, ...more })
   }
 
   /** The other conditions of a run still need a verdict if the service has rejected its large records. */

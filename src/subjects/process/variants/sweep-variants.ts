@@ -151,9 +151,11 @@ export class SweepVariants {
     for (const name of unstatedUpdates) this.list.addVariant(name, 'not-sent')
     this.drop(dropped)
     for (const name of updates.filter(one => check !== undefined || !this.statedUpdates.includes(one)))
-      await this.run(name, scheduler, check).catch((error: unknown) =>
-        this.list.addVariant(name, 'unknown', this.reasonOf(name, error)),
-      )
+      if (scheduler.isTimeUp) this.list.addVariant(name, 'not-run')
+      else
+        await this.run(name, scheduler, check).catch((error: unknown) =>
+          this.list.addVariant(name, 'unknown', this.reasonOf(name, error)),
+        )
   }
 
   /** A variant takes about as long as the first run did with its reference runs. */
@@ -247,9 +249,12 @@ export class SweepVariants {
     else if (counted !== 'risk') await check!(run)
     else {
       const how = { isDefaultCheck: false, isRisk: true, shrinks, deadline: scheduler.deadline }
-      const risk = await confirm(run, finding!, { ...how, run: candidate => runner.start(requestFor(candidate)) })
+      const risk = await confirm(run, finding!, {
+        ...how,
+        run: (candidate, shortcuts) => runner.start({ ...requestFor(candidate), ...shortcuts }),
+      })
       if (risk.failed === 0)
-        return void list.addVariant(name, 'unknown', `${finding!.anomaly} was seen once, and did not come back`)
+        return void list.addVariant(name, 'unknown', `${finding!.anomaly} was seen once, and was not confirmed`)
       list.addVariant(name, 'invalid')
       this.risks.push({ ...risk, require: unstated.join(' and ') })
     }

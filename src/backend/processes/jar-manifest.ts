@@ -1,4 +1,4 @@
-/** Reads the manifest of a jar, from which `trial init` learns whether `java -jar` can start it. */
+/** Reads the manifest of a jar, which says whether and how `java -jar` starts it. */
 import { inflateRawSync } from 'node:zlib'
 
 const END_OF_DIRECTORY = Buffer.from('PK\x05\x06')
