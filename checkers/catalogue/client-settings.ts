@@ -82,7 +82,9 @@ const SETTINGS = {
     since: '3.3.1',
     defaultAcks: 'all',
     advice: {
-      commit: 'set `enable.auto.commit=false`, and call `commitSync()` only when all records of a poll are done',
+      commit:
+        'set `enable.auto.commit=false`, and call `commitSync()` only when all records of a poll are done, unless a ' +
+        'framework commits for you',
       start: 'set `auto.offset.reset=earliest`',
       send: 'call `get()` on the future of each send',
       acks: 'set `acks=all`',

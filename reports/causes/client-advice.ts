@@ -23,7 +23,11 @@ export function withClientAdvice(found: Cause, scene: Scene): Cause {
   const isAboutSend = scene.attempts.some(
     ({ kind, place }) => kind === 'send' && (place === cause.evidence.place || scene.told?.isInQuestion(place)),
   )
-  const goals = possible.filter(goal => isAboutSend || (goal !== 'send' && goal !== 'idempotence'))
+  // The Java client and Spring commit only between two handlers, so it is enough that the handler awaits its send.
+  const needsOnlySend = isAboutSend && cause.code === 'write-not-awaited' && client === "Kafka's Java client"
+  const goals = possible.filter(goal =>
+    goal === 'commit' ? !needsOnlySend : isAboutSend || (goal !== 'send' && goal !== 'idempotence'),
+  )
   const ofFramework = FRAMEWORKS.filter(
     framework => cause.code === 'swallowed-error' && framework.client === client,
   ).flatMap(({ name }) => adviceFor(name, ['errors']))

@@ -20,12 +20,13 @@ const listed = (texts: readonly string[]): string => `[${texts.map(quoted).join(
  * @param root the path from the config file to the project, such as `./`
  * @param here the folder of the config file, if it is below the project
  */
-export function configText(draft: Draft, root: string, here = ''): string {
+export function configText(draft: Draft, root: string, here = '', metadata?: MetadataMode): string {
   const body = fieldsText(draft, root, here)
   return `/** Tests ${draft.name} against crashes and other faults: \`npx trial run\`. */
 import { defineConfig, defineService${body.includes('uuidOf(') ? ', uuidOf' : ''} } from 'kafka-trial'
+import type { MetadataMode } from '../config/cluster.ts'
 ${draft.prelude.map(text => `${withRoot(draft.written.text(text), root, here)}\n`).join('')}
-export default defineConfig({
+export default defineConfig({${metadata === undefined ? '' : `\n  metadata: '${metadata}',`}
   workloads: [
     defineService({
 ${indented(body, INDENTATION)}

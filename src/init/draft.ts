@@ -133,7 +133,12 @@ export interface ObservedRecord {
 export interface Observed extends ServiceWatch {
   /** Undefined if the definition itself was refused. The definition's paths are relative to `folder`. */
   readonly service?:
-    | { readonly definition: ResolvedService; readonly folder: string; readonly setup?: Workload['setup'] }
+    | {
+        readonly definition: ResolvedService
+        readonly folder: string
+        readonly setup?: Workload['setup']
+        readonly hosts?: NonNullable<Workload['userCode']>['hosts']
+      }
     | undefined
   /** Why the service was not started, such as a failed migration. `output` comes from a `setup` command. */
   readonly refusal:

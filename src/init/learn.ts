@@ -20,6 +20,7 @@ import { GivenLearner } from './learners/given-learner.ts'
 import { failedStage, stageNumber } from './stages.ts'
 import { checked } from './try-draft.ts'
 import { SamplesLearner } from './learners/samples-learner.ts'
+import { lostInputs } from './lost-inputs.ts'
 
 /** A `command` gets fewer tries, because a real process takes real time. */
 const MAX_TRIES = { entry: 40, command: 14 }
@@ -59,6 +60,8 @@ export interface Learned {
   readonly hasSideEffects: boolean
   /** The topics whose last records have no side effects until further records arrive. */
   readonly bufferedTopics?: readonly string[]
+  /** The topics and routes of which the service has lost some input without faults. */
+  readonly lossyInputs?: readonly string[]
   /** The files of the user's samples that had no side effect. */
   readonly failedSamples: readonly string[]
   readonly assumes: readonly string[]
@@ -148,11 +151,11 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
       latest = { ...latest, draft: withChecks(latest.draft, latest.observed, own) }
     }
   }
-  const { observed } = latest
-  const draft = checks.finished(latest.draft, observed)
+  const { draft: tried, observed, lossyInputs } = withoutLosses(latest.draft, latest.observed, checks, own)
+  const draft = checks.finished(tried, observed)
   const told = [givenLearner, ...common, ...closing].map((one: Learner) => one.tell?.(draft, observed) ?? {})
   const others = workingTopics(observed).filter(source => !draft.feeds.some(({ topic }) => topic === source))
-  const working = [...checks.working(latest.draft, observed), ...(own.withoutIds?.(draft, observed) ?? [])]
+  const working = [...checks.working(tried, observed), ...(own.withoutIds?.(draft, observed) ?? [])]
   // Of several files for one topic, the first that works is taken.
   const isUsed = ({ topic }: GivenRecords): boolean =>
     draft.feeds.some(one => working.includes(one.topic) && (topic ?? one.topic) === one.topic && one.records?.samples)
@@ -164,6 +167,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
   return {
     draft,
     observed: checks.withLateWork(observed),
+    lossyInputs,
     bufferedTopics: checks.bufferedTopics,
     hasSideEffects: working.length + others.length > 0,
     failedSamples: [...new Set(failed.map(({ plans }) => plans[0]!.from))],
@@ -171,6 +175,15 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
     lacks: told.flatMap(one => one.lacks ?? []),
     plain: plain && plain.observed !== observed ? checks.finished(plain.draft, plain.observed) : undefined,
   } satisfies Learned
+}
+
+/** Removes the input that the service has lost from the last try, since the rest shows that the draft is right. */
+function withoutLosses(draft: Draft, observed: Observed, checks: ChecksLearner, own: RuntimeLearners) {
+  const lost = lostInputs(draft, observed).filter(({ topic }) => !checks.working(draft, observed).includes(topic))
+  const lossyInputs = [...new Set(lost.map(({ topic }) => topic))]
+  if (lost.length === 0) return { draft, observed, lossyInputs }
+  const rest = { ...observed, records: observed.records.filter(one => !lost.includes(one)) }
+  return { draft: withChecks(draft, rest, own), observed: rest, lossyInputs }
 }
 
 /** Tells whether a try got further. A different error counts as progress, since it may come from later code. */

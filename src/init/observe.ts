@@ -34,6 +34,7 @@ import { withSampleWork } from './observe-samples.ts'
 const serviceOf = ({ serviceDefinition, userCode, setup }: Workload): NonNullable<Observed['service']> => ({
   definition: serviceDefinition as ResolvedService,
   folder: userCode!.folder!,
+  hosts: userCode!.hosts,
   setup,
 })
 

@@ -66,6 +66,13 @@ export function withSinks(draft: Draft, evidence: SinkEvidence): Draft {
   return { ...draft, sinks: written, relayedTopics: relayed.filter(topic => written[topic] === 'result') }
 }
 
+/** Gives the dead-letter topics in `writes` their role before a try, which would otherwise wait for results there. */
+export function withDeadLetterRoles(draft: Draft): Draft {
+  const topics = draft.writes.map(topicSink).filter(sink => namesDeadLetters(sink) && isWritable(sink, draft))
+  const roles = Object.fromEntries(topics.map(sink => [sink, 'dead-letter'] as const))
+  return topics.length === 0 ? draft : { ...draft, sinks: { ...roles, ...draft.sinks } }
+}
+
 /** Allows duplicates in these sinks only. The service-wide `allowed` would hide duplicates in all other sinks too. */
 export function withRepeatsAllowed(draft: Draft, places: readonly string[]): Draft {
   const known = draft.repeatingSinks ?? []

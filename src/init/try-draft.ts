@@ -17,6 +17,7 @@ import type { Switches } from '../config/switches.ts'
 import { groupBy } from '../base/group-by.ts'
 import { inputGroups, isEntityStep, isSingleSend } from '../config/input.ts'
 import { entitiesOf, firstKinds, hasOnlyLaterSteps } from './records/draft-entities.ts'
+import type { MetadataMode } from '../config/cluster.ts'
 
 /** This dummy topic is fed while no input is known, because a definition needs a feed. */
 export const NO_TOPIC = 'trial-init'
@@ -43,6 +44,7 @@ export interface ConfigPlace {
   /** The folder of the config, if it is below the project. */
   readonly here?: string
   readonly switches?: Switches
+  readonly metadata?: MetadataMode | undefined
 }
 
 /** @throws TrialError if the draft is refused */
@@ -68,7 +70,11 @@ export async function tryDraft(
       entitiesOf(draft).length > 0 || feeds.some(({ records }) => records?.samples && records.kinds.length > 1)
     const gapUs = hasSamples ? BETWEEN_SAMPLES_US : BETWEEN_SENDS_US
     const each = Math.max(...feeds.map(feed => recordsNeeded(draft, feed)), RECORDS_PER_TOPIC)
-    return await observeSimulated(workload, planOf(workload, names, { each, gapUs }, settleMs, later), given)
+    return await observeSimulated(
+      workload,
+      planOf(workload, names, { each, gapUs, metadata: place.metadata }, settleMs, later),
+      given,
+    )
   } catch (error) {
     return refused(error as TrialError)
   }
@@ -85,12 +91,12 @@ export const checked = ({ fields: { checked: _, ...fields }, ...feed }: DraftFee
 function planOf(
   workload: Workload,
   topics: readonly string[],
-  { each, gapUs }: { readonly each: number; readonly gapUs: number },
+  { each, gapUs, metadata }: { readonly each: number; readonly gapUs: number } & Pick<ConfigPlace, 'metadata'>,
   settleMs: number,
   laterTopics: readonly string[],
 ): Plan {
   const first = each * Math.max(topics.length, 1)
-  const plan = baselinePlan(workload, first + LATER_RECORDS * laterTopics.length)
+  const plan = baselinePlan(workload, first + LATER_RECORDS * laterTopics.length, metadata)
   const timeOf = (index: number): number =>
     FIRST_SEND_US + index * gapUs + (index >= first && laterTopics.length > 0 ? PAUSE_US : 0)
   const sends = plan.operations.filter(isSingleSend).map((send, index) => {

@@ -9,6 +9,7 @@ import type { Workload } from '../../workloads/contract.ts'
 import { placeCountsOf } from '../trial/users/place-counts.ts'
 import { runTrial } from '../trial/run-plan.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
+import type { MetadataMode } from '../config/cluster.ts'
 
 export interface TriedService {
   readonly verdict: TrialResult['verdict']
@@ -24,8 +25,8 @@ export interface TriedService {
 
 const SEED = 'init'
 
-export async function tryService(workload: Workload): Promise<TriedService> {
-  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, families: [] }
+export async function tryService(workload: Workload, metadata?: MetadataMode): Promise<TriedService> {
+  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, families: [], ...(metadata && { metadata }) }
   const result = await runTrial(generatePlan(SEED, options, workload), workload, { coverage: false })
   const bad = result.findings.filter(({ status }) => status === 'bad')
   // Work that is done twice matters less than work that is not done.

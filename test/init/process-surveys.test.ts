@@ -100,3 +100,11 @@ it('ends a crash loop after a few crashes, although the service writes before ea
   expect(code, stdout).toBe(2)
   expect(readFileSync(join(cwd, 'crashes')).length).toBeLessThanOrEqual(SURVEY_CRASHES + 1)
 })
+
+it('finishes the config of a process that also reads its dead-letter topic', NIGHTLY, async () => {
+  const main = sorter().replace("['parcels']", "['parcels', 'parcels.DLT']")
+  const cwd = installed({ 'main.js': main, 'parcel.json': '{ "id": "p-17" }' })
+  const { code, stdout, stderr } = await trial(cwd, 'init', '--record', 'parcels=parcel.json', '--', 'node', 'main.js')
+  expect(code, stdout + stderr).toBe(0)
+  expect(configIn(cwd)).toContain("'topic parcels.DLT': { role: 'dead-letter' }")
+})

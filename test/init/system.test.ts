@@ -214,3 +214,31 @@ it.each(['prod.env', 'config/secrets', 'variables.conf'])('writes no value of th
   expect(text).toMatch(/PARTNER: .*CITY: 'Den Haag 7'/s)
   expect(text).not.toContain('Heron')
 })
+
+describe('containers with one build context', () => {
+  const consumer =
+    "from confluent_kafka import Consumer\nc = Consumer({})\nc.subscribe(['a'])\nwhile True:\n  c.poll()\n"
+  const programsWith = (field: string, ...flags: readonly string[]) => {
+    const container = (role: string, at: number) =>
+      `  s${at}: { build: ./apps, environment: { ROLE: ${role} }, ${field.replace('ROLE', role)} }`
+    const files = {
+      'apps/requirements.txt': 'confluent-kafka',
+      'apps/Dockerfile': 'FROM python\nCMD ["python", "main.py"]',
+      'apps/intake/main.py': consumer,
+      'apps/archive/main.py': consumer,
+      'compose.yaml': ['services:', ...['intake', 'archive'].map(container)].join('\n'),
+    }
+    return systemOf(files, ...flags).programs.map(({ found, tie }) => tie?.length ?? found.main)
+  }
+  const own = ['apps/intake/main.py', 'apps/archive/main.py']
+
+  it.each(["volumes: ['./apps/ROLE:/srv']", 'command: python ROLE/main.py'])('follow %s', field => {
+    expect(programsWith(field)).toEqual(own)
+  })
+
+  it('are tied until the user gives their commands', () => {
+    const whole = "volumes: ['.:/srv']"
+    expect(programsWith(whole)).toEqual([2, 2])
+    expect(programsWith(whole, 's0=python intake/main.py', 's1=python archive/main.py')).toEqual(own)
+  })
+})

@@ -18,9 +18,11 @@ import { oneOf } from '../suggest.ts'
 import { readSwitches } from '../../campaign/request/switches.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import type { Switches } from '../../config/switches.ts'
+import { metadataOption, metadataSetting } from '../metadata-option.ts'
 
 interface DoctorFlags extends CommonFlags, Switches {
   readonly out: string
+  readonly metadata?: string
   readonly json?: boolean
 }
 
@@ -29,6 +31,7 @@ const EXIT_CODES = { valid: ExitCode.Valid, invalid: ExitCode.Invalid, unknown: 
 export function defineDoctor(command: Command): void {
   command.registeredArguments[0]!.description = 'default: all services of the config file'
   withIsolationFlags(command)
+    .addOption(metadataOption())
     .option('--out <DIR>', 'where the log of each service goes', DEFAULT_OUT)
     .option('--json', 'print each diagnosis as one line of JSON')
     .addHelpText('after', '\nExit codes: 0 it works, 1 it fails without faults, 2 it does not work yet.\n')
@@ -44,17 +47,18 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
   const chosen = names.map(name => oneOf('service', name, known))
   if (flags.json === true) output.keepForData()
   const switches = readSwitches(flags, config)
+  const metadata = metadataSetting(flags.metadata, config)
   let code: ExitCode = ExitCode.Valid
   for (const workload of services.filter(({ name }) => chosen.length === 0 || chosen.includes(name))) {
     const { name } = workload
-    const { onOutput, stop } = followOutput(name, output)
+    const { onOutput, note, stop } = followOutput(name, output)
     const warn = (sentence: string): void => output.warn(`warning: ${name}: ${masked(sentence)}`)
     // Only real processes need to be stopped in order after an interrupt.
     const interrupt = supports(workload, 'deterministic') ? undefined : onInterrupt(output, '')
     const examining =
       interrupt === undefined
-        ? diagnoseInThread({ configFile: file!, name, switches })
-        : examine(workload, { switches, warn, onOutput, signal: interrupt.signal })
+        ? diagnoseInThread({ configFile: file!, name, switches, metadata })
+        : examine(workload, { switches, metadata, warn, note, onOutput, signal: interrupt.signal })
     const examined = await examining.finally(stop)
     interrupt?.done()
     if (interrupt?.code !== undefined) return interrupt.code
@@ -70,6 +74,7 @@ async function doctor(names: readonly string[], flags: DoctorFlags, output: CliO
     }
   }
   const ofConfig = flags.config === undefined ? [] : ['--config', flags.config]
+  if (flags.metadata !== undefined) ofConfig.push('--metadata', flags.metadata)
   if (code !== ExitCode.Unknown && flags.json !== true)
     output.line(
       `next: ${trialCommand('run', ...names, ...ofConfig, ...(code === ExitCode.Valid ? [] : ['--faults', 'none']))}`,

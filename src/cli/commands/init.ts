@@ -24,9 +24,11 @@ import { wordsBehindDashes } from '../service-flags.ts'
 import { checkFlags } from '../given-flags.ts'
 import { readSwitches } from '../../campaign/request/switches.ts'
 import type { Switches } from '../../config/switches.ts'
+import { metadataOption, metadataSetting } from '../metadata-option.ts'
 
 interface InitFlags extends CommonFlags, Switches {
   readonly workflow?: boolean
+  readonly metadata?: string
   readonly service?: string
   readonly record?: readonly string[]
   readonly request?: readonly string[]
@@ -50,6 +52,7 @@ export function defineInit(command: Command): void {
     .option('--workflow', `also write ${WORKFLOW}, which builds the project and runs trials on GitHub`)
     .option('--service <NAME>', 'which of several consumers to test: its name, its folder or its main file')
     .option('--no-try', 'do not run the service: write only what its source plainly says')
+    .addOption(metadataOption())
     .addOption(realServersOption())
     .addHelpText(
       'after',
@@ -70,6 +73,7 @@ export function defineInit(command: Command): void {
 async function init(flags: InitFlags, words: readonly string[], output: CliOutput): Promise<ExitCode> {
   const { config, workflow, service, try: isTried } = flags
   const switches = readSwitches({ ...flags, isolate: true })
+  const metadata = metadataSetting(flags.metadata)
   const file = config ?? CONFIG_FILES.find(name => existsSync(name)) ?? CONFIG_FILES[0]!
   const isInstalled = hasOwnPackage(file)
   const { record: records = [], request: requests = [], program: programs = [] } = flags
@@ -80,7 +84,10 @@ async function init(flags: InitFlags, words: readonly string[], output: CliOutpu
   const isNew = !existsSync(file) || isUneditedDraft(file)
   const ofConfig = config === undefined ? [] : ['--config', config]
   const doctor = trialCommand('doctor', ...ofConfig)
-  if (!isNew && (service ?? [records, requests, programs, command, envFiles, env, setup].flat()[0]) !== undefined)
+  if (
+    !isNew &&
+    (service ?? flags.metadata ?? [records, requests, programs, command, envFiles, env, setup].flat()[0]) !== undefined
+  )
     throw new TrialError(
       'usage',
       `${file} exists and stays as it is`,
@@ -97,7 +104,7 @@ async function init(flags: InitFlags, words: readonly string[], output: CliOutpu
   }
   let lacking: readonly string[] = []
   const lacksRecords = (topics: readonly string[]): void => void (lacking = topics)
-  const given = { file, wanted: service, records, requests, programs, command, isTried, switches }
+  const given = { file, wanted: service, records, requests, programs, command, isTried, switches, metadata }
   const request = { ...given, envFiles, env, setup, isInstalled, run, doctor, write: writeAll, lacksRecords }
   let code = isNew ? await initService(request, output) : undefined
   const answers = canAsk(output) ? await askForRecords(lacking, output) : []

@@ -266,7 +266,7 @@ function earlierOptions(request: RunRequest): EarlierOptions {
 
 /** The verdict and its files must not depend on the diagnosis, so its own errors are only printed. */
 async function diagnoseFailures(
-  { workloads, flags, switches, writesReports, configFile }: RunRequest,
+  { workloads, flags, switches, writesReports, configFile, generate }: RunRequest,
   outcome: CampaignOutcome,
   hopeless: ReadonlySet<string>,
   surveys: ReadonlyMap<Workload, CommandSurvey>,
@@ -276,7 +276,7 @@ async function diagnoseFailures(
   const failed = workloads.filter(one => surveys.has(one) || hopeless.has(one.name) || isIdle(one.name))
   if (failed.length === 0) return
   const { printFailedBaselines } = await import('../doctor/failed-baselines.ts')
-  const options = { out: writesReports ? flags.out : undefined, configFile, switches }
+  const options = { out: writesReports ? flags.out : undefined, configFile, switches, metadata: generate.metadata }
   await printFailedBaselines(failed, surveys, options, output).catch((error: unknown) => output.error(error, false))
 }
 

@@ -26,7 +26,7 @@ export async function printFailedBaselines(
     const { name } = workload
     const { diagnosis, log } =
       survey === undefined && configFile !== undefined
-        ? await diagnoseInThread({ configFile, name, switches: options.switches })
+        ? await diagnoseInThread({ configFile, name, switches: options.switches, metadata: options.metadata })
         : diagnosed(name, survey ? asExamination(observedProcess(survey, workload)) : await examine(workload, options))
     if (diagnosis.verdict !== 'unknown') continue
     printStages(diagnosis, output)

@@ -72,15 +72,22 @@ export function writeLog(name: string, text: string, out: string, output: CliOut
 /** Shows the latest line of a service on the progress line until `stop` is called. `--verbose` prints each line. */
 export function followOutput(name: string, output: CliOutput) {
   let latest: string | undefined
+  let phase = ''
   const began = Date.now()
   const text = (): string =>
-    `${name}, ${Math.round((Date.now() - began) / 1_000)} s | ` +
+    `${name}, ${Math.round((Date.now() - began) / 1_000)} s${phase} | ` +
     `${shortened(plainText(messageOf(masked(latest!))), LONGEST_PROGRESS)}`
   const timer = setInterval(() => latest === undefined || output.progress(text), 500).unref()
   return {
     onOutput(line: string): void {
       if (output.verbose) output.note(`  | ${masked(line)}`)
       else if (/^\S/.test(line)) latest = line
+    },
+    /** Names the step of the harness, so that an old error does not seem to be what it waits for. */
+    note(sentence: string): void {
+      const [step = ''] = sentence.split('\n')
+      if (output.verbose) output.note(`${name}: ${masked(step)}`)
+      else phase = `, ${masked(step)}`
     },
     stop: (): void => clearInterval(timer),
   }

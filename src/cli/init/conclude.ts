@@ -18,6 +18,7 @@ import { printError, printRemarks, printStages, writeLog } from '../doctor/print
 import { shortList } from '../../base/short-list.ts'
 
 export const UNTRIED = 'did not try it, and assumes:'
+export const LOSES = 'works, but loses some of its input'
 
 export interface Conclusion {
   readonly isReady: boolean
@@ -35,7 +36,10 @@ export interface Conclusion {
 
 /** A draft that is not finished can be replaced by a later `trial init` with further flags. */
 export function writeDraft(draft: Draft, isFinished: boolean, { place, write }: PlacedRequest): void {
-  write(configText(withInput(draft), place.root, place.here), { needsPackage: draft.command === undefined, isFinished })
+  write(configText(withInput(draft), place.root, place.here, place.metadata), {
+    needsPackage: draft.command === undefined,
+    isFinished,
+  })
 }
 
 export function conclude(

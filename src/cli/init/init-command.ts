@@ -6,22 +6,24 @@ import { masked } from '../../base/secrets/secrets.ts'
 import { CommandStart } from '../../init/command/command-start.ts'
 import type { FoundCommand } from '../../init/command/found-command.ts'
 import { learnCommand, surmiseCommand } from '../../init/command/learn-command.ts'
-import type { Run } from '../../init/draft.ts'
+import type { Draft, Run } from '../../init/draft.ts'
 import type { Learned } from '../../init/learn.ts'
 import { commandIn } from '../../init/obstacles.ts'
 import { mayReplace } from '../../init/program-choice.ts'
 import { wordsOf } from '../../init/progress.ts'
 import { sinkAssumptions } from '../../init/propose-sinks.ts'
-import { commandTries } from '../../init/try-command.ts'
+import { commandOf, commandTries } from '../../init/try-command.ts'
 import { installedPostgres } from '../../service/databases/postgres/real/installation.ts'
 import { STORES } from '../../service/definition/stores.ts'
 import { networkAbilities } from '../../subjects/process/survey-command.ts'
 import type { CliOutput } from '../output.ts'
-import { conclude, refuse, UNTRIED, writeDraft } from './conclude.ts'
-import { whyNotLoaded } from './load-draft.ts'
+import { conclude, LOSES, refuse, UNTRIED, writeDraft } from './conclude.ts'
+import { keepDraft, whyNotLoaded } from './load-draft.ts'
 import { learningFor, type PlacedRequest } from './service-request.ts'
 import { factLine, setupFacts } from './tell-service.ts'
 import { followOutput } from '../doctor/print-diagnosis.ts'
+import { lostInputs } from '../../init/lost-inputs.ts'
+import { observeCommand } from '../../init/observe.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 2
@@ -57,28 +59,42 @@ export async function initCommand(
   return tellCommand(...best!, request, output)
 }
 
-/** Writes what was learned of a real process, and says how its last try went. */
+/** Writes what was learned of a real process, and says how a run of that config went. */
 export async function tellCommand(
   start: CommandStart,
-  learned: Learned,
+  tried: Learned,
   request: PlacedRequest,
   output: CliOutput,
 ): Promise<ExitCode> {
   const { found, foreignAddress } = start
-  const { draft, observed, hasSideEffects } = learned
-  const survey = observed?.process
-  const missing = survey?.reads.length === 0 && !hasSideEffects ? lackOf(found, wordsOf(observed!)) : undefined
-  const problem = missing ?? (observed && (await whyNotLoaded(draft, request.place)))
+  const { draft, observed: last, hasSideEffects } = tried
+  const missing = last?.process?.reads.length === 0 && !hasSideEffects ? lackOf(found, wordsOf(last)) : undefined
+  const problem = missing ?? (last && (await whyNotLoaded(draft, request.place)))
   if (problem !== undefined) return refuse(found.name, found.main, problem, request, output)
+  const observed = hasSideEffects ? await examineConfig(draft, request, output) : last
+  const [learned, survey] = [{ ...tried, observed }, observed?.process]
+  const loses = survey?.anomaly === 'never-handled' && lostInputs(draft, observed!).length > 0
   const hasInput = draft.feeds.length > 0 || 'requests' in draft.fields
-  const isReady = survey ? hasSideEffects && survey.verdict === 'valid' : hasInput && foreignAddress === undefined
+  const isReady = survey
+    ? hasSideEffects && (survey.verdict === 'valid' || loses)
+    : hasInput && foreignAddress === undefined
   writeDraft(draft, isReady && learned.failedSamples.length === 0, request)
   const which = draft.feeds.some(({ records }) => records?.isFiltered) ? 'records' : 'each record'
-  const answer = survey ? `tried it once, without faults: ${which} reached ${survey.places.join(', ')}` : UNTRIED
+  const result = loses
+    ? `it ${LOSES}. ${survey.reason} A run with \`--faults none\` shows why`
+    : `${which} reached ${survey?.places.join(', ')}`
+  const answer = survey ? `tried it once, without faults: ${result}` : UNTRIED
   const facts = masked([...factsOf(start, learned)])
   const warnings = survey?.warnings?.map(sentence => `${found.name}: ${sentence}`)
   const lacks = isReady ? [] : [...lacksOf(start, learned), ...learned.lacks]
   return conclude({ ...learned, lacks }, { isReady, answer, main: found.main, facts, warnings }, request, output)
+}
+
+/** Runs the finished config as `trial doctor` would. Its sinks and topics differ from those of the last try. */
+async function examineConfig(draft: Draft, { place, switches, metadata }: PlacedRequest, output: CliOutput) {
+  await keepDraft(draft, place)
+  const { stop, ...listeners } = followOutput(`${draft.name}, the finished config`, output)
+  return observeCommand(() => commandOf(draft, place), { switches, metadata, ...listeners }).finally(stop)
 }
 
 /** What no config can make up for. */
@@ -90,7 +106,7 @@ function lackOf({ build }: FoundCommand, words: string): string | undefined {
   return / needs the (?:program|package) /.test(words) ? `${words}, ${AGAIN}` : undefined
 }
 
-export function processTries(name: string, { place, switches }: PlacedRequest, output: CliOutput): Run {
+export function processTries(name: string, { place, switches, metadata }: PlacedRequest, output: CliOutput): Run {
   const told = new Set<string>()
   const warn = (sentence: string): void => {
     if (!told.has(sentence)) output.warn(`warning: ${name}: ${masked(sentence)}`)
@@ -100,8 +116,8 @@ export function processTries(name: string, { place, switches }: PlacedRequest, o
   prepareOut(dirname(place.file))
   let count = 0
   return (draft, options) => {
-    const { onOutput, stop } = followOutput(`${name}, try ${++count}`, output)
-    const tries = commandTries(place, { switches, warn, onOutput })
+    const { stop, ...listeners } = followOutput(`${name}, try ${++count}`, output)
+    const tries = commandTries(place, { switches, metadata, warn, ...listeners })
     return tries(draft, options).finally(stop)
   }
 }

@@ -28,13 +28,14 @@ import { checkedParts, placeLines } from '../../trial/users/place-counts.ts'
 import type { CliOutput } from '../output.ts'
 import { initCommand } from './init-command.ts'
 import { initSystem } from './init-system.ts'
-import { conclude, refuse, UNTRIED, writeDraft } from './conclude.ts'
+import { conclude, LOSES, refuse, UNTRIED, writeDraft } from './conclude.ts'
 import { writeConfig } from './draft-file.ts'
 import { whyNotLoaded } from './load-draft.ts'
 import { learningFor, type PlacedRequest, type ServiceRequest, tellTry } from './service-request.ts'
 import { assumptionsOf, factLine, tell } from './tell-service.ts'
 import { pairsOf } from '../service-flags.ts'
 import { filteredFacts, withFiltered } from '../../init/learners/samples-learner.ts'
+import { hasEqualRecords } from '../../init/lost-inputs.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 3
@@ -45,7 +46,7 @@ const way = (from: string, to: string): string => relative(from, to).replaceAll(
 
 /** @returns undefined for a project without a Kafka client */
 export async function initService(request: ServiceRequest, output: CliOutput): Promise<ExitCode | undefined> {
-  const { file, wanted } = request
+  const { file, wanted, switches, metadata } = request
   const repository = repositoryOf('.')
   const below = way(repository, '.')
   const project = openProject(repository, below)
@@ -63,7 +64,7 @@ export async function initService(request: ServiceRequest, output: CliOutput): P
     programs.flatMap(one => (one.main === main ? [] : `${one.name} (${one.main})`))
   const here = way(repository, dirname(resolve(file)))
   const root = posix.join(way(dirname(file), repository) || '.', '/')
-  const place = { file, root, here: here.startsWith('..') ? '' : here, switches: request.switches }
+  const place = { file, root, here: here.startsWith('..') ? '' : here, switches, metadata }
   const inProject = (sample: string): string => way(repository, sample)
   const note = (sentence: string): void => output.warn(sentence)
   const given = {
@@ -161,11 +162,12 @@ async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, out
   const trial = async (one: LearnedService): Promise<readonly [LearnedService, TriedService]> => {
     tellTry(output, `${learned.service.name}: a whole trial without faults`)
     const workload = await workloadOf(finalDraft(one), place)
-    writeConfig(place.file, configText(finalDraft(one), place.root, place.here), false)
-    return [one, await tryService(workload)]
+    writeConfig(place.file, configText(finalDraft(one), place.root, place.here, place.metadata), false)
+    return [one, await tryService(workload, place.metadata)]
   }
   const varied = await trial(learned)
   const [{ plain, assumes }, { verdict, finding }] = varied
+  if (losesInput(...varied)) return varied
   // The tries cannot tell that a sample is ignored if the service notes its id in a table for bookkeeping.
   const topic = finding?.anomaly === 'never-handled' ? serviceEvidence(finding).topic : undefined
   const draft = topic && !learned.bufferedTopics?.includes(topic) ? withFiltered(learned.draft, [topic]) : undefined
@@ -173,8 +175,23 @@ async function wholeTrial(learned: LearnedService, { place }: PlacedRequest, out
   if (filtering?.[1].verdict === 'valid') return filtering
   // A wrong state may be a lost update, which two instances also make without faults.
   if (plain === undefined || verdict === 'valid' || isRace(finding)) return varied
-  const other = await trial({ ...learned, draft: plain, assumes: assumes.filter(line => !line.startsWith('varies')) })
-  return other[1].verdict === 'valid' ? other : varied
+  const other = await trial({
+    ...learned,
+    draft: plain,
+    plain: undefined,
+    assumes: assumes.filter(line => !line.startsWith('varies')),
+  })
+  return other[1].verdict === 'valid' || losesInput(...other) ? other : varied
+}
+
+/** Whether the trial has found a loss, and equal inputs have results: in the tries, or mostly in the trial itself. */
+function losesInput({ draft, plain, lossyInputs = [] }: LearnedService, tried: TriedService): boolean {
+  const { finding, reason, sideEffects } = tried
+  if (finding?.anomaly !== 'never-handled' || reason !== undefined) return false
+  const { topic } = serviceEvidence(finding)
+  if (topic === undefined ? lossyInputs.length > 0 : lossyInputs.includes(topic)) return true
+  const isMostlyHandled = sideEffects?.places.some(one => one.isRequired && 2 * one.reached > sideEffects.records)
+  return topic !== undefined && plain === undefined && hasEqualRecords(draft, topic) && isMostlyHandled === true
 }
 
 const isRace = (finding: TriedService['finding']): boolean => finding?.anomaly === 'wrong-state'
@@ -226,12 +243,8 @@ function isWorthMore(one: LearnedService, other: LearnedService): boolean {
 }
 
 /** Says how the whole trial went. */
-function confirmed(
-  tried: TriedService,
-  { bufferedTopics = [], observed }: LearnedService,
-  inputs: string,
-  output: CliOutput,
-) {
+function confirmed(tried: TriedService, learned: LearnedService, inputs: string, output: CliOutput) {
+  const { bufferedTopics = [], lossyInputs = [], observed } = learned
   const { verdict, records, finding, reason, isReferenceStuck } = tried
   // Only the trials of a run have entities, and so an order to compare.
   const sideEffects = tried.sideEffects && without(tried.sideEffects, ['orderedPairs'])
@@ -243,16 +256,19 @@ function confirmed(
   // Not done for the user: a loss without faults may be the worst finding of all.
   const topic = finding?.anomaly === 'never-handled' ? serviceEvidence(finding).topic : undefined
   const buffers = verdict === 'invalid' && bufferedTopics.some(one => one === topic)
+  const loses = losesInput(learned, tried)
   // With a reason, the trial would be unknown even without its duplicates.
   const works =
-    verdict === 'valid' || loops || stalls || buffers || isRace(finding) || (repeats && reason === undefined)
+    verdict === 'valid' || loops || stalls || buffers || loses || isRace(finding) || (repeats && reason === undefined)
   const problem = loops
     ? 'already fails, in an endless loop'
     : isRace(finding)
       ? 'works, but ends in a wrong state'
       : buffers
         ? 'works, but its last records have no result'
-        : 'works, but does its work twice'
+        : loses
+          ? LOSES
+          : 'works, but does its work twice'
   const answer =
     verdict === 'valid'
       ? `${start}: all ${records} ${inputs} were processed`
@@ -262,6 +278,9 @@ function confirmed(
   const hasDetails = output.verbose || !works
   const { checked = [], notChecked = [] } = sideEffects === undefined || hasDetails ? {} : checkedParts(sideEffects)
   const facts = masked([
+    ...(loses ? [] : lossyInputs).flatMap(input =>
+      factLine('lost', [`some input of ${input} in an earlier try without faults, although equal input had results`]),
+    ),
     ...filteredFacts(sideEffects?.filtered, observed),
     ...factLine('checked', [checked.join('; ')]),
     ...factLine('unchecked', [notChecked.join('; ')]),

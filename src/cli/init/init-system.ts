@@ -112,6 +112,12 @@ const notMigrated = (programs: readonly SystemProgram[]): readonly string[] =>
 
 /** What no config can make up for. */
 function obstacleOf(programs: readonly SystemProgram[], hasServer: boolean): string | undefined {
+  const tied = programs.filter(({ tie }) => tie !== undefined)
+  if (tied.length > 0)
+    return (
+      `the compose file does not say which of ${tied[0]!.tie!.join(', ')} runs in ${namesOf(tied)}. ` +
+      `Give each --program NAME=COMMAND, with the command as you would type it in ${tied[0]!.found.folder || '.'}`
+    )
   const unbuilt = programs.filter(({ found }) => !found.isBuilt)
   if (unbuilt.length > 0) {
     const builds = new Set(unbuilt.map(({ found: { build } }) => commandIn(build.command, build.folder)))

@@ -27,5 +27,5 @@ export async function whyNotLoaded(draft: Draft, place: ConfigPlace): Promise<st
 /** Writes an unfinished draft, which stays if `init` is interrupted. A draft that does not load is left out. */
 export async function keepDraft(draft: Draft, place: ConfigPlace): Promise<void> {
   if ((await whyNotLoaded(draft, place)) === undefined)
-    writeConfig(place.file, configText(withInput(draft), place.root, place.here), false)
+    writeConfig(place.file, configText(withInput(draft), place.root, place.here, place.metadata), false)
 }

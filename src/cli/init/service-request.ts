@@ -7,6 +7,7 @@ import type { ConfigPlace } from '../../init/try-draft.ts'
 import type { CliOutput } from '../output.ts'
 import { keepDraft } from './load-draft.ts'
 import type { Switches } from '../../config/switches.ts'
+import type { MetadataMode } from '../../config/cluster.ts'
 
 export interface ServiceRequest {
   readonly file: string
@@ -25,6 +26,7 @@ export interface ServiceRequest {
   readonly command: readonly string[]
   readonly isTried: boolean
   readonly switches: Switches
+  readonly metadata?: MetadataMode | undefined
   /** The project has this package, as one for Node should. */
   readonly isInstalled: boolean
   /** The commands that run and examine the config. */

@@ -21,6 +21,7 @@ import { startWords } from './start-words.ts'
 import { subscribedTopics } from './subscribed-topics.ts'
 import { type FixedAddress, isLoopback, type Surroundings, surroundingsOf } from './surroundings.ts'
 import { migrationToolsOf, NO_TABLE_SOURCES, type TableSource, tableSourcesOf } from './table-sources.ts'
+import { withDeadLetterRoles } from '../propose-sinks.ts'
 
 const MAX_FEEDS = 4
 /** Guesses are limited because each costs a start of a process that may be crashing for another reason. */
@@ -138,7 +139,8 @@ export class CommandStart implements Learner {
     }
   }
 
-  prepare(draft: Draft): Draft {
+  prepare(given: Draft): Draft {
+    const draft = withDeadLetterRoles(given)
     const isAlone = Object.keys(draft.ports).length > 0 && !this.machine.canSharePorts
     return isAlone ? { ...draft, fields: { ...draft.fields, instances: '1' } } : draft
   }

@@ -122,7 +122,7 @@ function serverArguments(
 ): readonly string[] | undefined {
   const { name, kind } = applicationIn(source) ?? {}
   const runsServer = source.imports.some(one => one.module === 'uvicorn')
-  if (kind === 'Faust') return ['-m', 'faust', '-A', module, 'worker', '--without-web', '--datadir={disk}']
+  if (kind === 'Faust') return ['-m', 'faust', '-A', module, '--datadir={disk}', 'worker', '--without-web']
   if (kind === 'FastStream' && !isStarted) return ['-m', 'faststream', 'run', `${module}:${name}`]
   // `uvicorn.run` usually has a fixed port, which only one instance could bind.
   if (name !== undefined && all.callsOf('FastAPI', 'Starlette').length > 0 && (!isStarted || runsServer))

@@ -19,7 +19,7 @@ import { hasSideEffects, workingTopics } from '../progress.ts'
 import { readJson } from '../project.ts'
 import { FeedCode, seedCode } from '../records/feed-code.ts'
 import { NO_HINTS } from '../records/hints.ts'
-import { seededRows, StatementReader } from '../records/rows.ts'
+import { seededRows, StatementReader, withPlaceholders } from '../records/rows.ts'
 import { changed } from '../records/shape.ts'
 import { inputsOf, type Stage } from '../stages.ts'
 import { isExampleFile } from '../../base/secrets/env-file.ts'
@@ -33,6 +33,7 @@ import { isMissingIndex } from '../learners/error-codes.ts'
 import { loadedSamplesOf } from '../../service/feeds/samples/sampled-input.ts'
 import { CLEAN_EXIT } from '../../base/exit-reason.ts'
 import { shortList } from '../../base/short-list.ts'
+import { SERVICE_ACTIVITY } from '../../service/service-activity.ts'
 
 export interface Advice {
   /** The field of the service definition that the advice is about. */
@@ -66,7 +67,10 @@ const MAX_STATEMENT = 200
  */
 export function adviceFor(symptoms: Symptoms): readonly Advice[] {
   const { stage } = symptoms
-  const [ofServers, ofTopics] = [[...servers(symptoms), ...tables(symptoms)], refusedTopics(symptoms)]
+  const [ofServers, ofTopics] = [
+    [...requestVersions(symptoms), ...servers(symptoms), ...tables(symptoms)],
+    refusedTopics(symptoms),
+  ]
   const named = namedVariables(symptoms)
   if (ofServers.length + named.length > 0 || stage === undefined || stage === 'committed')
     return [...ofServers, ...ofTopics, ...named]
@@ -97,6 +101,12 @@ const pathIn = ({ observed, checkout }: Symptoms, file: string): string =>
   relative(observed.service.folder, resolve(checkout.root, file))
     .replaceAll(sep, '/')
     .replace(/^(?!\.\.\/)/, './')
+
+/** A broker only closes the connection, so the client's own error does not show that its request was too old. */
+function requestVersions({ observed }: Symptoms): readonly Advice[] {
+  const { unsupported } = SERVICE_ACTIVITY.in(observed.outside)
+  return unsupported === undefined ? [] : [{ field: 'metadata', text: `${unsupported}.` }]
+}
 
 function servers({ observed }: Symptoms): readonly Advice[] {
   const { definition } = observed.service
@@ -288,7 +298,10 @@ function rows(symptoms: Symptoms): readonly Advice[] {
     const shape = changed(new Map(), [...reader.needed, ...reader.missed.flat()])
     const seeded = seededRows(shape, database)
     if (seeded.length === 0) continue
-    const code = seedCode([...new Set(seeded.map(({ table }) => table))], new FeedCode(shape).rowCodes(seeded))
+    const code = seedCode(
+      [...new Set(seeded.map(({ table }) => table))],
+      new FeedCode(withPlaceholders(shape, database, statement.sql)).rowCodes(seeded),
+    )
     const sql = shortened(statement.sql.replace(/\s+/g, ' '), MAX_STATEMENT)
     const text = `This statement missed a row: ${sql}. Complete the row, and add it to the feed:`
     return [{ field: 'seed', text, line: `seed: id => (${code.replace(/\n\s*/g, ' ')}),` }]

@@ -134,6 +134,14 @@ function errorOf({ refusal, processes, failedStatements }: Observed): readonly s
   return [...lines, ...refused.map(message => `(the database refused a statement: ${message})`)]
 }
 
+/** A diagnosis has the name of the first program, so with several programs it must say which one has ended. */
+function whoEnded({ service, processes }: Observed): string {
+  const { host = '' } = processInQuestion(processes) ?? {}
+  const { definition, hosts = {} } = service ?? {}
+  const program = hosts[host]?.program
+  return program === undefined || Object.keys(definition?.services ?? {}).length === 0 ? 'it' : `the program ${program}`
+}
+
 /** @param reason the check's reason; the service's last output at its end is cut off, because `error` says more */
 function whyFailed(stage: Stage | undefined, observed: Observed, reason = ''): string {
   const { refusal, ends, topics } = observed
@@ -144,7 +152,7 @@ function whyFailed(stage: Stage | undefined, observed: Observed, reason = ''): s
     case 'set up':
       return [refusal!.message, ...(refusal!.output === undefined ? [refusal!.hint ?? []] : [])].flat().join(': ')
     case 'started':
-      return end === undefined ? 'it never listened for HTTP' : `it ended with ${end}`
+      return end === undefined ? 'it never listened for HTTP' : `${whoEnded(observed)} ended with ${end}`
     case 'connected':
       return 'it did not connect to Kafka'
     case 'subscribed':
@@ -165,7 +173,7 @@ function whyFailed(stage: Stage | undefined, observed: Observed, reason = ''): s
           : done > 0
             ? `only ${done} of ${sent.length} inputs of ${listed(idle)} left a row, record or call with their ids`
             : `the input of ${listed(idle)} left no row, record or call with its ids`
-      const crash = end === undefined ? '' : `, and it ended with ${end}`
+      const crash = end === undefined ? '' : `, and ${whoEnded(observed)} ended with ${end}`
       // The check knows better if the service wrote something else, such as dead letters.
       return (observed.written.length > 0 || idle.length === 0) && ofCheck !== '' && end === undefined
         ? ofCheck

@@ -5,19 +5,21 @@ import { loadConfiguredWorkloads } from '../../trial/input/load-config.ts'
 import { type Diagnosed, diagnosed } from './diagnose.ts'
 import { examine } from './examine.ts'
 import type { Switches } from '../../config/switches.ts'
+import type { MetadataMode } from '../../config/cluster.ts'
 
 export interface DoctorRequest {
   readonly configFile: string
   readonly name: string
   readonly switches: Switches
+  readonly metadata?: MetadataMode | undefined
 }
 
 export type FromDoctorWorker = Diagnosed | RunningCode
 
-const { configFile, name, switches } = workerData as DoctorRequest
+const { configFile, name, ...options } = workerData as DoctorRequest
 const send = (message: FromDoctorWorker): void => parentPort!.postMessage(message)
 
 Object.assign(globalThis, { reportRunningCode: () => RUNNING_CODE.publish(send satisfies RunningCodeListener) })
 
 const workload = (await loadConfiguredWorkloads(configFile)).find(one => one.name === name)!
-send(diagnosed(name, await examine(workload, { switches })))
+send(diagnosed(name, await examine(workload, options)))

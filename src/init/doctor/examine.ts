@@ -36,9 +36,10 @@ export async function examine(workload: Workload, options: SurveyOptions): Promi
   if (!supports(workload, 'deterministic')) return asExamination(await observeCommand(async () => workload, options))
   workload.setup?.allow(options.switches.allowRealServers === true)
   const { feeds } = workload.serviceDefinition as ResolvedService
-  const observed = await observeSimulated(workload, baselinePlan(workload, RECORDS_PER_FEED * (feeds.length || 1)))
+  const plan = baselinePlan(workload, RECORDS_PER_FEED * (feeds.length || 1), options.metadata)
+  const observed = await observeSimulated(workload, plan)
   if (failedStage(observed) === 'set up') return asExamination(observed)
-  const { verdict, reason, finding } = await tryService(workload)
+  const { verdict, reason, finding } = await tryService(workload, options.metadata)
   return {
     observed,
     verdict: verdict === 'valid' && isHalfWorking(observed) ? 'unknown' : verdict,

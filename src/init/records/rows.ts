@@ -61,6 +61,23 @@ export function seededRows(shape: Shape, tables: ProbedTables | undefined): read
     .sort((a, b) => depthOf(a.table) - depthOf(b.table))
 }
 
+/**
+ * Replaces the invented texts of rows with a placeholder for the user. The database accepts any text in such a column,
+ * but the service may read it as an enum.
+ * @param sql the statement that has missed the rows. The values in its conditions stay.
+ */
+export function withPlaceholders(shape: Shape, tables: ProbedTables, sql: string): Shape {
+  const asked = conditionsOf(sql).map(({ column }) => column.toLowerCase())
+  const completed = new Map(shape)
+  for (const { table, path } of seededRows(shape, tables))
+    for (const { name, demand, isUnique, parent } of tables.columnsOf(table)) {
+      const isFree = demand.type === 'string' && !isUnique && !parent && !demand.pattern
+      if (isFree && !asked.includes(name.toLowerCase()) && shape.get(pathOf(path, name))?.is === 'text')
+        completed.set(pathOf(path, name), constant('VALUE'))
+    }
+  return completed
+}
+
 export const rowAt = (shape: Shape, path: Path, id: number) => valueAt(shape, path, id) as Record<string, Constant>
 
 export class StatementReader {

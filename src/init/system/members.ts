@@ -26,6 +26,8 @@ export interface Member {
   readonly container: Container | undefined
   /** Further containers with the same command and variables. The instances of the program replace them. */
   readonly replicas?: readonly Container[] | undefined
+  /** The main files of all programs that fit equally well, if they also fit another container. The user must choose. */
+  readonly tie?: readonly string[] | undefined
 }
 
 const EXAMPLE = "for example --program payments='python main.py'"
@@ -54,11 +56,17 @@ function foldersOf({ build, mounts }: Container): readonly string[] {
   return (build === undefined ? mounted : [folderOf(build.dockerfile), build.context]).map(inProject)
 }
 
+/** Returns the mounted paths that say more than the build does, unlike a mount of the whole project. */
+const narrowMountsOf = ({ build, mounts }: Container): readonly string[] =>
+  mounts
+    .flatMap(({ source }) => (source === undefined ? [] : inProject(source)))
+    .filter(path => build !== undefined && !isBelow(path, inProject(build.context)))
+
 /**
- * Finds the program that a container runs.
+ * Finds the programs that a container may run. There are several only if nothing tells them apart.
  * @param candidates the project's programs, the most likely first
  */
-function programIn(container: Container, candidates: readonly FoundCommand[]): FoundCommand | undefined {
+function programsIn(container: Container, candidates: readonly FoundCommand[]): readonly FoundCommand[] {
   const names = [container.name, posix.basename(container.image).split(':')[0]!].map(plain)
   const isNamed = ({ name, folder, main }: FoundCommand): boolean =>
     [name, posix.basename(folder), posix.basename(folderOf(main))].some(one => one !== '' && names.includes(plain(one)))
@@ -66,24 +74,37 @@ function programIn(container: Container, candidates: readonly FoundCommand[]): F
   const isStarted = ({ main, name }: FoundCommand): boolean =>
     words.includes(posix.parse(main).name) || words.includes(name)
   const within = foldersOf(container).map(folder => candidates.filter(({ main }) => isBelow(folder, main)))
-  const own = within.find(some => some.length > 0)
+  const built = within.find(some => some.length > 0) ?? []
+  const isMounted = ({ main }: FoundCommand): boolean => narrowMountsOf(container).some(path => isBelow(path, main))
+  const isAtPath = ({ main }: FoundCommand): boolean =>
+    foldersOf(container).some(folder => container.startWords.some(word => posix.join(folder, word) === main))
+  // A mount hides the files of the image. It may also hold a mere library, so it decides first only with the command.
+  const isStartedFromMount = (one: FoundCommand): boolean => isMounted(one) && isStarted(one)
+  const own = candidates.filter(one => built.includes(one) || isStartedFromMount(one))
   // An image that is built elsewhere, as by Jib or a script, can only be matched by its name.
-  if (own === undefined) return container.build === undefined ? candidates.find(isNamed) : undefined
-  const narrowed = [isNamed, isStarted].reduce((rest, fits) => (rest.some(fits) ? rest.filter(fits) : rest), own)
+  if (own.length === 0) return container.build === undefined ? candidates.filter(isNamed).slice(0, 1) : []
+  const narrowed = [isStartedFromMount, isNamed, isAtPath, isStarted, isMounted].reduce(
+    (rest, fits) => (rest.some(fits) ? rest.filter(fits) : rest),
+    own,
+  )
   const [first] = narrowed as [FoundCommand]
   // A build context with several projects may also build a front end, so the context alone is weak evidence.
   const isOwnFolder = foldersOf(container).some(
     folder => isBelow(first.folder, folder) || folderOf(first.folder) === folder,
   )
-  const isCertain = isNamed(first) || (isOwnFolder && narrowed.every(({ folder }) => folder === first.folder))
-  return isCertain ? first : undefined
+  const isCertain =
+    isNamed(first) ||
+    isStartedFromMount(first) ||
+    (isOwnFolder && narrowed.every(({ folder }) => folder === first.folder))
+  return isCertain ? narrowed.filter(({ isConsumer }) => isConsumer === first.isConsumer) : []
 }
 
 export function membersOf(containers: readonly Container[], candidates: readonly FoundCommand[]): readonly Member[] {
   const members = containers.flatMap(container => {
     const isServer = container.server !== undefined && !candidates.some(({ name }) => name === plain(container.name))
-    const found = isServer ? undefined : programIn(container, candidates)
-    return found === undefined ? [] : { name: plain(container.name), found, container }
+    const [found, ...others] = isServer ? [] : programsIn(container, candidates)
+    const tie = others.length > 0 ? [found!, ...others].map(({ main }) => main) : undefined
+    return found === undefined ? [] : { name: plain(container.name), found, container, tie }
   })
   // Containers may start one program with different commands, as for its migrations. Only one command is kept,
   // preferably the image's default.
@@ -97,7 +118,13 @@ export function membersOf(containers: readonly Container[], candidates: readonly
   return [...groups.values()].map(([first, ...others]) => {
     const { name, found } = first!
     const isNumbered = others.length > 0 && name.startsWith(found.name) && !members.some(one => one.name === found.name)
-    return { ...first!, name: isNumbered ? found.name : name, replicas: others.map(({ container }) => container) }
+    const isShared = [...groups.values()].filter(([one]) => one!.found === found).length > 1
+    return {
+      ...first!,
+      tie: isShared ? first!.tie : undefined,
+      name: isNumbered ? found.name : name,
+      replicas: others.map(({ container }) => container),
+    }
   })
 }
 
@@ -133,11 +160,13 @@ export function givenMembers(given: readonly GivenProgram[], known: Known, check
     const member = known.members.find(one => one.name === name)
     const container = member?.container ?? known.containers.find(one => plain(one.name) === name)
     const replicas = member?.replicas
+    const typed = member?.tie && command && programStartedBy(command, known.candidates, member.found.folder)
     const found =
+      typed ??
       member?.found ??
       known.candidates.find(one => one.name === name || one.folder === path || folderOf(one.main) === path) ??
-      (container && programIn(container, known.candidates))
-    if (command === undefined && found !== undefined) return { name, found, container, replicas }
+      (container && programsIn(container, known.candidates)[0])
+    if (command === undefined && found !== undefined) return { name, found, container, replicas, tie: member?.tie }
     if (command === undefined) {
       const names = [...new Set([...known.members, ...known.candidates].map(one => one.name))].join(', ') || 'none'
       throw new TrialError(
@@ -154,7 +183,7 @@ export function givenMembers(given: readonly GivenProgram[], known: Known, check
       // Several containers may give one program different roles, and the command does not say which is meant.
       const same = known.members.filter(one => one.found === started)
       const own = container === undefined && same.length === 1 ? same[0]! : { container, replicas }
-      return { ...own, name, found: typedCommand(command, [started], checkout, folder ?? below) }
+      return { ...own, tie: undefined, name, found: typedCommand(command, [started], checkout, folder ?? below) }
     }
     const start = found ?? unknownProgram(name, folder ?? below, project)
     const [interpreter = 'python3'] = start.command

@@ -21,6 +21,7 @@ import type { SystemProgram } from './find-system.ts'
 import { standsFor } from './members.ts'
 import { usedDatabase } from './own-databases.ts'
 import { systemDraft } from './system-draft.ts'
+import { withDeadLetterRoles } from '../propose-sinks.ts'
 
 const NO_SUCH_ROUTE = [404, 405]
 
@@ -99,7 +100,7 @@ export class SystemStart extends CommandStart {
   }
 
   override prepare(draft: Draft): Draft {
-    return draft
+    return withDeadLetterRoles(draft)
   }
 
   override propose(draft: Draft, observed: Observed): Proposal | undefined {

@@ -15,11 +15,12 @@ export const shortIdOf = (token: string): string =>
   token.slice(0, 2) + createHash('sha256').update(token).digest('hex').slice(0, 10)
 
 /** @param outs the folders in which runs are kept */
-export function findShortId(id: string, outs: readonly string[]): { folder: string; token: string } | undefined {
+export function findShortId(id: string, outs: readonly string[]) {
   if (!isShortId(id)) return undefined
   for (const folder of outs.flatMap(out => orNone(() => readdirSync(out)).map(name => join(out, name)))) {
-    const [token] = orNone(() => [(JSON.parse(readFileSync(join(folder, PLAN_FILE), 'utf8')) as PlanFile).experiment])
-    if (typeof token === 'string' && shortIdOf(token) === id) return { folder, token }
+    const [file] = orNone(() => [JSON.parse(readFileSync(join(folder, PLAN_FILE), 'utf8')) as PlanFile])
+    const { experiment: token, build } = file ?? {}
+    if (typeof token === 'string' && shortIdOf(token) === id) return { folder, token, build }
   }
   return undefined
 }

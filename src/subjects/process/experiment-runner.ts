@@ -8,7 +8,7 @@ import { count } from '../../base/words.ts'
 import { inputGroups } from '../../config/input.ts'
 import type { ResolvedService } from '../../service/definition/resolved-service.ts'
 import { hasPglite } from '../../service/definition/own-databases.ts'
-import { resultTopicsOf, Sinks } from '../../service/definition/sinks.ts'
+import { resultTopicsOf } from '../../service/definition/sinks.ts'
 import type { Stall } from '../../../checkers/stall.ts'
 import { FIRST_ID } from '../../service/side-effects.ts'
 import { EXPERIMENT_STATE } from '../../service/workload/experiment-state.ts'
@@ -17,9 +17,8 @@ import { isTarget } from '../../service/injection/input-steps.ts'
 import { Expectations } from './expectations.ts'
 import { awaitStart, type InstanceProblem, sharingProblem } from './instances.ts'
 import type { LiveCluster } from './live-cluster.ts'
-import { commitMsOf, type ProcessBaseline, processBaselineOf } from './process-baseline.ts'
+import { commitMsOf, isAtWork, type ProcessBaseline, processBaselineOf } from './process-baseline.ts'
 import { awaitPrograms } from './programs.ts'
-import type { Passed } from './record-tracker.ts'
 import { commitWaitMs, RecordWaits } from './record-waits.ts'
 import { type ExperimentInput, type FinishedExperiment, RunningExperiment, stallText } from './running-experiment.ts'
 import {
@@ -98,18 +97,8 @@ export class ExperimentRunner {
     return this.baselineIds.some(id => this.expected.hasWrites(id))
   }
 
-  /** Whether each checked feed has led to a write that is no dead letter. With a user's `check`, one feed is enough. */
   private get isAtWork(): boolean {
-    const { tracker } = this.cluster
-    const sinks = new Sinks(this.definition)
-    const isResult = ({ kind, sink }: Passed): boolean =>
-      kind === 'write' && (sink === undefined || sinks.of(sink).role === 'result')
-    const busy = new Set(this.baselineIds.filter(id => tracker.passed(id).some(isResult)).map(id => tracker.feedOf(id)))
-    return (
-      busy.size > 0 &&
-      (this.definition.check !== undefined ||
-        this.baselineIds.every(id => tracker.isCall(id) || busy.has(tracker.feedOf(id))))
-    )
+    return isAtWork(this.cluster.tracker, this.definition, this.baselineIds)
   }
 
   /** A run has conditions only after the service has worked without them, so a bad start is reported as a stall. */
@@ -234,8 +223,10 @@ export class ExperimentRunner {
       (known !== undefined || (this.hasDeclaredWrites && !mayBeRelayed()))
     const writeMs = Math.max(FIRST_WRITE_MS, 2 * (known?.lateMs ?? expected.lateMs))
     await this.waits.until('the writes for the baseline records', () => haveWrites() || isOver(writeMs))
-    const lacksSends = this.hasWrites && !this.hasDeclaredWrites && ids.every(id => expected.isOnlyStored(id))
-    if (lacksSends && isFirst && known === undefined && !cluster.isSurvey)
+    // A topic that the service reads may be in `writes` only so that it exists, as a retry topic is.
+    const hasOutput = resultTopicsOf(this.definition).some(name => !cluster.topics.reads.has(name))
+    const lacksSends = hasOutput && !this.hasDeclaredWrites && ids.every(id => expected.isOnlyStored(id))
+    if (lacksSends && this.hasWrites && isFirst && known === undefined && !cluster.isSurvey)
       await this.waits.until('a relay to send to the topics in `writes`', () => haveWrites() || isOver(POLLED_MS))
     // The cache of Kafka Streams may hold all writes back until the first commit.
     const firstCommitMs =

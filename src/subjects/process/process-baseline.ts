@@ -12,6 +12,8 @@ import { withStreamsRanks } from './streams-points.ts'
 import { recordMsOf } from './throughput.ts'
 import { LATE_MS, RARE_COMMITS_MS } from './wait-limits.ts'
 import { type BaselineStep, StepTargets } from '../../service/injection/step-targets.ts'
+import type { ResolvedService } from '../../service/definition/resolved-service.ts'
+import { Sinks } from '../../service/definition/sinks.ts'
 
 export interface ProcessBaseline {
   readonly points: readonly InjectionPoint[]
@@ -47,6 +49,18 @@ export interface ProcessBaseline {
   readonly workers?: readonly string[]
   /** A warning that names the programs that share one database although they ask for different databases. */
   readonly sharing?: string | undefined
+}
+
+/** Whether each checked feed has led to a write that is no dead letter. With a user's `check`, one feed is enough. */
+export function isAtWork(tracker: RecordTracker, definition: ResolvedService, ids: readonly number[]): boolean {
+  const sinks = new Sinks(definition)
+  const isResult = ({ kind, sink }: Passed): boolean =>
+    kind === 'write' && (sink === undefined || sinks.of(sink).role === 'result')
+  const busy = new Set(ids.filter(id => tracker.passed(id).some(isResult)).map(id => tracker.feedOf(id)))
+  return (
+    busy.size > 0 &&
+    (definition.check !== undefined || ids.every(id => tracker.isCall(id) || busy.has(tracker.feedOf(id))))
+  )
 }
 
 /** The injection points of one record, in their order. */

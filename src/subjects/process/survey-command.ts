@@ -26,7 +26,7 @@ export const networkAbilities = async (): Promise<NetworkAbilities> => ({
   canSharePorts: knowsCallers(),
 })
 
-export type SurveyOptions = Pick<SweepOptions, 'switches' | 'warn' | 'note' | 'onOutput' | 'signal'>
+export type SurveyOptions = Pick<SweepOptions, 'switches' | 'metadata' | 'warn' | 'note' | 'onOutput' | 'signal'>
 
 /** @throws TrialError('config') for a program that does not exist, or a database that cannot be prepared */
 export async function surveyCommand(workload: Workload, options: SurveyOptions): Promise<CommandSurvey> {
@@ -74,9 +74,12 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
     filtered,
     rejectedIds: new Set(run && rejectedRecords(run.checkedRecords, SIDE_EFFECTS.in(run.outside))),
     isBlocked: verdict !== 'valid' && run !== undefined && EXPERIMENT_STATE.in(run.outside).uncommitted.size > 0,
-    ...(commitsRarely(baseline) && {
-      rareCommits: { waitMs: baseline!.commitMs!, hasStreams: baseline!.hasStreams === true },
-    }),
+    // The commit of a record that fails waits for the backoff of its retries, which is no commit interval.
+    ...(commitsRarely(baseline) &&
+      verdict === 'valid' &&
+      rejection === undefined && {
+        rareCommits: { waitMs: baseline!.commitMs!, hasStreams: baseline!.hasStreams === true },
+      }),
     run: run && { history: run.result.history, outside: run.outside, isDrained: true, topics: run.topics },
   }
 }

@@ -9,6 +9,7 @@ import { FEW_EMPTY_RECORDS } from '../../plan/savings.ts'
 import { serialPlan, serialSteps } from './serial-plan.ts'
 import { withJumpOf } from '../../plan/conditions/catalogue/downtime.ts'
 import { withServerSettings } from '../../plan/conditions/gaps.ts'
+import type { MetadataMode } from '../../config/cluster.ts'
 
 /** Long enough that records still arrive after a slow service has joined its group. */
 const BASELINE_MS = 15_000
@@ -60,8 +61,14 @@ export const safeCluster = ({ given }: Workload): Partial<Pick<GenerateOptions, 
   given?.cluster === undefined ? { profile: 'safe', brokers: Math.max(3, brokersNeeded(given)) } : {}
 
 /** Depends on the workload alone, so every worker and every replay gets the same run. */
-export function baselinePlan(workload: Workload, operations: number): Plan {
-  const fixed = { workload: workload.name, ...safeCluster(workload), chaosMs: BASELINE_MS, operations }
+export function baselinePlan(workload: Workload, operations: number, metadata?: MetadataMode): Plan {
+  const fixed = {
+    workload: workload.name,
+    ...safeCluster(workload),
+    chaosMs: BASELINE_MS,
+    operations,
+    ...(metadata && { metadata }),
+  }
   // It is to show what good records do, so it has no broken ones, no backlog and no late topic.
   const plain: Workload = { ...workload, draw: shape => workload.draw(shape).map(({ feeding: _, ...draft }) => draft) }
   return withoutFaults(generatePlan('baseline', { ...DEFAULT_GENERATE_OPTIONS, ...fixed, families: [] }, plain))

@@ -188,7 +188,7 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
       ...part('', empty, ' (reached by no record: add input that is written there)'),
       ...part('', allowed, ' (remove it from `allowed`)'),
       ...part('feed ', unchecked, ' (remove `checked: false`)'),
-      ...part('', unfedTopics(counts), ` (${UNFED}: add it to \`feeds\`)`),
+      ...part('', unfedTopics(counts), ` (${UNFED}: if others write to it, add it to \`feeds\`)`),
       ...uncomparedParts(state),
       ...(uncomparedRecords === undefined
         ? []

@@ -212,3 +212,13 @@ it('says that the feed of an unfinished config is a placeholder', LONG, async ()
   )
   expect(result).toMatchObject({ code: 2, failed: 'subscribed', reason: expect.stringContaining('placeholder') })
 })
+
+it('names the program that has ended at a removed request version', NIGHTLY, async () => {
+  // This is CreateTopics in version 1, without topics.
+  const legacy = `const [host, port] = ${BROKERS}[0].split(':')
+    require('net').connect(+port, host).on('close', () => process.exit(1)).resume()
+      .write(Buffer.from('000000130013000100000001ffff00000000000003e800', 'hex'))`
+  const fields = "command: ['node', 'main.js'], services: { legacy: { command: ['node', 'legacy.js'] } }"
+  const result = await doctor(project({ handler: CALL }, fields, { 'legacy.js': legacy }))
+  expect(result).toMatchObject({ code: 2, reason: expect.stringContaining('legacy'), advice: [{ field: 'metadata' }] })
+})

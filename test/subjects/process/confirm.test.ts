@@ -1,7 +1,7 @@
 /** How many runs the confirmation of a failure takes. Each run starts real processes, which may take a minute. */
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { KEPT_INSTANCES } from '../../../checkers/finding-collector.ts'
-import { confirm, type Confirming, recur } from '../../../src/subjects/process/confirm.ts'
+import { confirm } from '../../../src/subjects/process/confirm.ts'
 import { failuresOf } from '../../../src/subjects/process/sweep-results.ts'
 import type { ProcessRun } from '../../../src/subjects/process/run-processes.ts'
 
@@ -39,21 +39,6 @@ describe('the confirmation of a loss', () => {
     expect(confirmed).toMatchObject({ failed, runs: 5 })
   })
 
-  it('announces the failure when it first recurs, and goes on from there without a further run', async () => {
-    const found = runLosing([5])
-    const events: string[] = []
-    const how: Confirming = {
-      isDefaultCheck: true,
-      shrinks: false,
-      onRecurred: () => void events.push('announced'),
-      run: async () => runLosing([events.push('run') && 5]),
-    }
-    const begun = await recur(found, failuresOf(found)[0]!, how)
-    expect(events).toEqual(['run', 'announced'])
-    expect(await confirm(found, failuresOf(found)[0]!, { ...how, begun })).toMatchObject({ failed: 5, runs: 5 })
-    expect(events.slice(2)).toEqual(['run', 'run', 'run', 'run'])
-  })
-
   it('tells the failure once, before its further repetitions', async () => {
     const found = runLosing([5])
     const events: string[] = []
@@ -72,6 +57,8 @@ describe('the confirmation of a loss', () => {
     [{ exceptions: { notExpected: { 1: ['table a'] } } }, true],
     [{ exceptions: { late: { 1: [] } } }, true],
     [{ exceptions: {}, state: {} }, true],
+    [{ exceptions: {}, state: { isPartial: true } }, false],
+    [{ exceptions: {}, state: { isPartial: true }, shortfalls: [{}] }, true],
   ])('with the comparison %j makes reference runs for its repetitions: %s', async (comparison, isNeeded) => {
     const losing = (length: number) => Object.assign(runLosing(Array<number>(length).fill(1)), { comparison })
     const needs: boolean[] = []
@@ -79,17 +66,38 @@ describe('the confirmation of a loss', () => {
       isDefaultCheck: true,
       shrinks: false,
       async run({ experiments }, given) {
-        needs.push(given === undefined)
+        needs.push(given.comparison === undefined)
         return losing(experiments.length)
       },
     })
     expect(needs).toEqual([true, isNeeded])
   })
 
-  it('takes one run after the time limit', async () => {
-    const found = runLosing([1])
-    const how = { isDefaultCheck: true, shrinks: false, deadline: 0, run: async () => runLosing([1]) }
-    expect(await confirm(found, failuresOf(found)[0]!, how)).toMatchObject({ failed: 1, runs: 1 })
+  it.each([
+    [{ deadline: 0 }, { failed: 0, runs: 0, cutShort: 'time' }],
+    [{ shrinksUntil: 0 }, { failed: 1, runs: 1 }],
+  ])('with %j ends as %j', async (limits, ending) => {
+    const [found, run] = [runLosing([1]), vi.fn(async () => runLosing([1]))]
+    const how = { isDefaultCheck: true, shrinks: false, ...limits, run }
+    expect(await confirm(found, failuresOf(found)[0]!, how)).toMatchObject(ending)
+    expect(run).toHaveBeenCalledTimes(ending.runs)
+  })
+
+  it.each([
+    ['ruled-out', 'none'],
+    ['not-seen', undefined],
+  ] as const)('after a relay was %s waits: %s', async (relay, relayWait) => {
+    const found = { ...runLosing([5]), relay }
+    const waits = new Set<string | undefined>()
+    await confirm(found, failuresOf(found)[0]!, {
+      isDefaultCheck: true,
+      shrinks: false,
+      async run(_, shortcuts) {
+        waits.add(shortcuts.relayWait)
+        return found
+      },
+    })
+    expect([...waits]).toEqual([relayWait])
   })
 })
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { msToUs } from '../../../src/base/time.ts'
 import { LiveCluster } from '../../../src/subjects/process/live-cluster.ts'
-import { type FirstInstance, StartOrder } from '../../../src/subjects/process/start-order.ts'
+import { type FirstInstance, mayMigrate, StartOrder } from '../../../src/subjects/process/start-order.ts'
 import { Masks } from '../../../src/service/runtime/process/secrets/masks.ts'
 
 /** When the further instances start, if the first one sends a statement every 100 ms. */
@@ -35,4 +35,16 @@ it('holds back only the further instances, until the first one reads', () => {
   expect([cluster.mayStart('a'), cluster.mayStart('b')]).toEqual([true, false])
   cluster.instances.get('a')!.isReading = true
   expect(cluster.mayStart('b')).toBe(true)
+})
+
+it.each([
+  ['./schema.sql', 'select created_at from bills for update', false],
+  ['./schema.sql', 'Q\0\0\0Aalter table bills add column cents int', true],
+  ['./schema.sql', 'INSERT INTO stock VALUES (1)', true],
+  [[], 'select 1', true],
+])('with the migrations %j, a start with %j may migrate: %s', (migrations, statement, expected) => {
+  const order = new StartOrder(ms => ms)
+  order.queries(Buffer.from(statement), 0)
+  order.update({ isReady: true, heardAt: 0, ends: 0 }, msToUs(1_000))
+  expect(mayMigrate({ name: 'a', postgres: { migrations } } as never, order.isReadOnly)).toBe(expected)
 })

@@ -92,7 +92,9 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
     const flags = '-x 1 --faults kill --add-reporter line --progress counter'.split(' ')
     const { code, stderr, failures, sideEffects, passes } = await run(folder, ...flags)
     expect(stderr.match(/^FAIL/gm)).toHaveLength(1)
-    expect(stderr).toMatch(/^FAIL[^]*^a: repeating/m)
+    expect(stderr).toMatch(
+      /^UNCONFIRMED never-handled[^]*seed-a.report.html[^]*^a: confirming[^]*^FAIL[^]*^a: repeating/m,
+    )
     expect({ passes, failures }).toMatchObject({ passes: [{ workload: 'a' }], failures: [{ workload: 'a' }] })
     expect(sweepTable('a', passes[0]!, []).faults).toEqual(['kill'])
     const { token, report, anomaly, repetition } = failures[0]!
@@ -137,6 +139,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
   it('share --time, so the second service does not start once the first has used it up', async () => {
     const outcome = await run(projectWith(['commits-first', 'commits-first']), '--time', '100ms')
     expect(outcome).toMatchObject({ code: 2, ended: 'time', passes: [{ workload: 'a', tried: [], cutShort: 'time' }] })
+    expect(outcome.stderr).toContain('--time is too short')
   })
 
   it('that pass print at most 12 lines, which count the experiments', NIGHTLY, async () => {

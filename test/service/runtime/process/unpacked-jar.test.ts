@@ -1,0 +1,48 @@
+/** Which jar a Spring Boot service is started with. A shell script takes the place of `java`. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, it, vi } from 'vitest'
+import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
+import { LONG } from '../../../long.ts'
+import { withSession } from './session.ts'
+
+afterAll(removeFolders)
+
+/** Its manifest names Spring's `JarLauncher`. */
+const JAR = Buffer.from(
+  'UEsDBBQAAAAAAA0YI178sVHoPwAAAD8AAAAUAAAATUVUQS1JTkYvTUFOSUZFU1QuTUZNYWluLUNsYXNzOiBvcmcuc3ByaW5nZnJhbWV3b3Jr' +
+    'LmJvb3QubG9hZGVyLmxhdW5jaC5KYXJMYXVuY2hlcgpQSwECFAMUAAAAAAANGCNe/LFR6D8AAAA/AAAAFAAAAAAAAAAAAAAAgAEAAAAATUVU' +
+    'QS1JTkYvTUFOSUZFU1QuTUZQSwUGAAAAAAEAAQBCAAAAcQAAAAAA',
+  'base64',
+)
+const TOOL = 'BOOT-INF/lib/spring-boot-jarmode-tools-4.0.0.jar'
+const JAVA = `#!/bin/sh
+case "$2" in -jar) step=extract ;; app.jar) step=original ;; *) step=unpacked ;; esac
+echo $step >> steps
+[ $step = "$FAILS" ] && exit 1
+[ $step = extract ] && exec cp "$3" "$6"
+echo running; exec sleep 600`
+
+it.skipIf(process.platform === 'win32').each([
+  ['nothing', TOOL, 'extract unpacked unpacked'],
+  ['extract', TOOL, 'extract original original'],
+  ['unpacked', TOOL, 'extract unpacked original original'],
+  ['nothing', 'no tool', 'original original'],
+])('if %s fails, two runs of a jar with %s take the steps: %s', LONG, async (FAILS, tool, steps) => {
+  const folder = emptyFolder()
+  writeFileSync(join(folder, 'java'), JAVA, { mode: 0o755 })
+  writeFileSync(join(folder, 'app.jar'), Buffer.concat([JAR, Buffer.from(tool)]))
+  const definition = { command: ['./java', '-jar', 'app.jar'], env: { FAILS }, instances: 1 }
+  for (let run = 0; run < 2; run++)
+    await withSession(
+      definition,
+      async ({ hosts, lines, start }) => {
+        start(hosts[0]!)
+        await vi.waitUntil(() => lines.length > 0, 60_000)
+        expect(lines).toEqual(['running'])
+      },
+      { folder },
+    )
+  expect(readFileSync(join(folder, 'steps'), 'utf8').trim().split('\n')).toEqual(steps.split(' '))
+  expect(readdirSync(folder).sort()).toEqual(['app.jar', 'java', 'steps'])
+})
