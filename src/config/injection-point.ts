@@ -33,7 +33,7 @@ export interface InjectionPoint {
   readonly scope?: string | undefined
   /** It is a fetch of a service with an API, whose reads may depend on these records. */
   readonly buildsView?: true
-  /** Only of Kafka Streams: the sweep begins with kills at the `first` points, and postpones faults at `late` ones. */
+  /** Only of real processes: the sweep begins with kills at the `first` points, and postpones faults at `late` ones. */
   readonly rank?: 'first' | 'late'
   /** It is the COMMIT of a database. */
   readonly endsTransaction?: true | undefined

@@ -1,4 +1,5 @@
 /** Turns a draft of `trial init` into the source text of a config file that calls `defineService`. */
+import type { MetadataMode } from '../config/cluster.ts'
 import type { Code, Draft, DraftFeed, DraftMigration, DraftProgram } from './draft.ts'
 import { entitiesOf } from './records/draft-entities.ts'
 import { offerComments } from './offers.ts'
@@ -24,7 +25,6 @@ export function configText(draft: Draft, root: string, here = '', metadata?: Met
   const body = fieldsText(draft, root, here)
   return `/** Tests ${draft.name} against crashes and other faults: \`npx trial run\`. */
 import { defineConfig, defineService${body.includes('uuidOf(') ? ', uuidOf' : ''} } from 'kafka-trial'
-import type { MetadataMode } from '../config/cluster.ts'
 ${draft.prelude.map(text => `${withRoot(draft.written.text(text), root, here)}\n`).join('')}
 export default defineConfig({${metadata === undefined ? '' : `\n  metadata: '${metadata}',`}
   workloads: [

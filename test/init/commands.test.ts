@@ -62,6 +62,11 @@ it.each<[string, Files, string]>([
   ['the consumer among the main classes', PLAIN_JAVA, 'java -cp build/install/audit/lib/* audit.Auditor'],
   ['an application of uvicorn', FASTAPI, '.venv/bin/python -m uvicorn mails.main:app --port {port}'],
   ['the consumer among the scripts', SCRIPT, 'venv/bin/python consumer.py'],
+  [
+    'a worker of Faust',
+    { 'requirements.txt': 'faust-streaming', 'main.py': 'import faust\napp = faust.App("a")\n' },
+    'python3 -m faust -A main --datadir={disk} worker --without-web',
+  ],
   ['a command of Django', DJANGO, 'python3 manage.py consume'],
   [
     'a binary of any name',

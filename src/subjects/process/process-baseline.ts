@@ -126,6 +126,16 @@ function injectionPoints(
   return [...found.values()].filter(({ kind, protocol }) => kind !== 'fetch' || protocol === 'kafka')
 }
 
+/** A write that is still on its way when the commit is sent is the likeliest loss, so a short sweep must reach it. */
+export function withUnawaitedFirst(points: readonly InjectionPoint[]): readonly InjectionPoint[] {
+  return points.map((point, at) => {
+    const responseAt = points.findIndex(({ name }) => name === point.name.replace(/^before/, 'after'))
+    const meanwhile = point.kind === 'write' && responseAt > at ? points.slice(at, responseAt) : []
+    const isUnawaited = meanwhile.some(({ kind, program }) => kind === 'commit' && program === point.program)
+    return isUnawaited ? { ...point, rank: 'first' } : point
+  })
+}
+
 export function processBaselineOf(
   tracker: RecordTracker,
   targets: readonly number[],
@@ -136,7 +146,7 @@ export function processBaselineOf(
   const records = tracker.ids.filter(id => !tracker.isCall(id))
   const steps = tracker.isVaried ? undefined : records.map(id => baselineStep(tracker, id, namesFeeds))
   const found = injectionPoints(tracker, targets, id => pointsOf(tracker, id, namesFeeds, rules))
-  const points = new StepTargets(steps).withSamples(found)
+  const points = new StepTargets(steps).withSamples(tracker.hasStreams ? found : withUnawaitedFirst(found))
   const commitsEarly = turnsOf(tracker).some(passed => {
     const commit = passed.findIndex(({ point }) => point.startsWith('before OffsetCommit'))
     return commit >= 0 && commit < passed.findLastIndex(({ kind }) => kind === 'write')

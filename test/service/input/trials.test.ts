@@ -138,7 +138,7 @@ it('keeps the steps of a real process in the token of its failure', NIGHTLY, asy
   }
   const first = new ProcessSubject(service(50), { ...options, switches: {}, only })
   await runSubjects([first], {})
-  const { run } = first.failures.confirmed[0]!
+  const run = first.runs.at(-1)!
   const token = experimentToken({ workload: 'wallet', anomaly: 'check-failed', ...only, input: run.input })
   expect(token).toMatch(/^r2-/)
   const again = new ProcessSubject(service(0), { ...options, switches: {}, only: readExperimentToken(token) })

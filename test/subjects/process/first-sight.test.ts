@@ -5,6 +5,8 @@ import { Scheduler } from '../../../src/subjects/core/scheduler.ts'
 import { untilDeadline } from '../../../src/subjects/core/until-deadline.ts'
 import { unconfirmed } from '../../../src/subjects/process/confirm.ts'
 import { whyIncomplete } from '../../../src/subjects/process/incomplete-sweep.ts'
+import { planSweep } from '../../../src/plan/sweep/plan-sweep.ts'
+import { withUnawaitedFirst } from '../../../src/subjects/process/process-baseline.ts'
 import type { ProcessRun } from '../../../src/subjects/process/run-processes.ts'
 import { SweepFailures } from '../../../src/subjects/process/sweep-failures.ts'
 import { failuresOf } from '../../../src/subjects/process/sweep-results.ts'
@@ -85,4 +87,12 @@ it('aborts work at its deadline', async () => {
     signal => new Promise(done => (signal!.aborted ? done(0) : signal!.addEventListener('abort', done))),
   )
   expect(Date.now()).toBeGreaterThanOrEqual(deadline)
+})
+
+it('begins a sweep with a kill before the send that a commit has overtaken', () => {
+  const names = ['before Produce copies', 'before OffsetCommit', 'after Produce copies', 'after OffsetCommit']
+  const points = names.map(
+    name => ({ name, protocol: 'kafka', kind: name.includes('Produce') ? 'write' : 'commit' }) as const,
+  )
+  expect(planSweep(withUnawaitedFirst(points), { faults: ['kill'], seed: 'a' }).experiments[0]).toEqual(KILL)
 })

@@ -84,5 +84,7 @@ it('a shard that gets only points that need not come again has a verdict without
   while (scheduler.waiting.length > 0)
     planned.tried.push({ experiment: planned.take()!, isInjected: false, verdict: 'valid', seconds: 1 })
   expect(planned.tried.length).toBeGreaterThan(0)
-  expect(whyIncomplete(options, { scheduler, planned, points, pinned: undefined, isTimeOver: false })).toEqual([])
+  expect(
+    whyIncomplete(options, { name: 'a', scheduler, planned, points, pinned: undefined, isTimeOver: false }),
+  ).toEqual([])
 })
