@@ -88,12 +88,17 @@ export const writesWithoutId = (outcome: Outcome | undefined): boolean =>
   outcome?.sideEffects.length === 0 && outcome.writes > 0 && outcome.error === undefined
 
 /**
- * Returns whether the service has all its results without a seeded row: it writes to the same sinks, or creates that
+ * Returns whether the service has all its results without a seeded row: it makes the same writes, or creates that
  * row itself. With the row, a record that should create it would only test the path of an update.
  */
 export function needsNoRow(topic: string, table: string, withRow: Outcome, outcome: Outcome): boolean {
   const { sideEffects, error, writes } = outcome
-  const sinksOf = (one: Outcome): string => regularPlaces(topic, one).toSorted().join()
+  // Ids, keys and times differ between any two records.
+  const resultsOf = (one: Outcome): string =>
+    one.sideEffects
+      .map(({ place, text }) => `${place} ${text}`.replace(/[\da-f]*\d[\da-f]*/g, '0'))
+      .sort()
+      .join()
   // A service may reply in the same sink that the row is missing.
   const takesOtherPath = [...outcome.coverage].some(one => typeof one === 'number' && !withRow.coverage.has(one))
   const isCreated = sideEffects.some(
@@ -104,7 +109,7 @@ export function needsNoRow(topic: string, table: string, withRow: Outcome, outco
     error === undefined &&
     writes >= withRow.writes &&
     !sideEffects.some(({ text }) => FAILED_VALUE.test(text)) &&
-    (isCreated || (sinksOf(outcome) === sinksOf(withRow) && !takesOtherPath))
+    (isCreated || (resultsOf(outcome) === resultsOf(withRow) && !takesOtherPath))
   )
 }
 

@@ -90,7 +90,7 @@ const START: readonly Change[] = [
 
 export class Search {
   private readonly options: SearchOptions
-  private readonly tried = new Map<string, Outcome>()
+  private readonly tried = new Set<string>()
   /** Fields that the service's code has asked for, or a validator or a database has demanded. */
   private readonly wanted = new Set<Path>()
   /** Fields whose type or content is known. */
@@ -143,8 +143,8 @@ export class Search {
 
   private *attempt(shape: Shape): Experiments<Tried> {
     this.experiments++
+    this.tried.add(keyOf([...shape]))
     const outcome = yield { shape, patienceMs: this.patienceMs }
-    if (!this.tried.has(keyOf([...shape]))) this.tried.set(keyOf([...shape]), outcome)
     for (const path of outcome.reads) this.wanted.add(path)
     for (const { path, type, options = [] } of outcome.demands) if (type || options.length > 0) this.settled.add(path)
     for (const { path, field, options = [] } of [...outcome.ideas, ...(outcome.demands as readonly Idea[])])
@@ -284,11 +284,9 @@ export class Search {
 
   private *withoutSpareRows(first: Tried): Experiments<Tried> {
     let best = first
-    for (const { table, path, isShared } of seededRows(first.shape, undefined).toReversed()) {
-      const shape = without(best.shape, [path])
-      // A shared row stays in the database, so only an earlier attempt shows the service without it.
-      const outcome = isShared ? this.tried.get(keyOf([...shape])) : (yield* this.attempt(shape)).outcome
-      if (outcome && needsNoRow(this.options.topic, table, best.outcome, outcome)) best = { shape, outcome }
+    for (const { table, path } of seededRows(first.shape, undefined).toReversed()) {
+      const other = yield* this.attempt(without(best.shape, [path]))
+      if (needsNoRow(this.options.topic, table, best.outcome, other.outcome)) best = other
     }
     return best
   }

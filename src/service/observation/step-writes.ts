@@ -90,13 +90,16 @@ export function stepWrites(run: Pick<RunObservation, 'steps' | 'intervals'>, wri
   return { of, deferred: afterStart.filter(write => !owned.has(write)) }
 }
 
+/** Returns when a record or a call was sent. A row has no such time. */
+export function sentAt({ position, time }: SideEffect, writes: readonly SinkWrite[]): Micros | undefined {
+  if (time !== undefined || position === undefined) return time
+  return writes.findLast(({ stored }) => stored?.partition === position.partition && stored.offset <= position.offset)
+    ?.time
+}
+
 /** Returns the steps that may have sent a record or a call that has no id. */
 export function sendersOf(effect: SideEffect, { steps, writes, intervals }: RunObservation): readonly number[] {
-  const { position, time } = effect
-  const produced =
-    position &&
-    writes.findLast(({ stored }) => stored?.partition === position.partition && stored.offset <= position.offset)
-  const at = time ?? produced?.time ?? -1
+  const at = sentAt(effect, writes) ?? -1
   const ofEntity = entityStepsIn(steps)(effect).map(({ id }) => id)
   const begun = intervals.filter(({ id, from }) => from <= at && (ofEntity.length === 0 || ofEntity.includes(id)))
   const during = begun.filter(({ until }) => at <= until)

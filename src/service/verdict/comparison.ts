@@ -20,6 +20,8 @@ export interface IdExceptions {
   readonly ignored?: ByStep<'filtered' | 'overtaking' | EntityException>
   /** Steps of `withoutId` and `ignored` for which a run without them could not show whether they have an effect. */
   readonly unconfirmed?: readonly number[]
+  /** Steps of `ignored` that make no write, although equal steps do. They leave the trial unknown. */
+  readonly mayBeDropped?: readonly number[]
   /** For each step with the exception `overtaking`, the earlier step that it has overtaken. */
   readonly overtaken?: ByStep<number>
   /** The required sinks that a step reaches if the trial waits longer. An empty list stands for all of them. */

@@ -79,7 +79,7 @@ export function defaultVerdict(
   const late = lateRepeatVerdict(comparison.lateRepeat, definition.allowed)
   const incomplete =
     coded('sink-role-needed', whyRoleIsNeeded(checked)) ??
-    whyIncomplete(checked, state) ??
+    whyIncomplete(checked, comparison) ??
     coded('late-repeat', late.reason) ??
     coded('sink-role-needed', whyTopicIsShort(shortfalls, sinks)) ??
     (isDefault

@@ -18,7 +18,6 @@ const inTransaction = (world: World, transaction: number): World => Object.assig
 
 it.each([
   ['the generated ids of records', writing((world, event) => world.send('out', { event }))],
-  ['the generated ids of rows', writing((world, event) => world.put('events', { event }))],
   ['the generated ids of calls', writing((world, event) => world.call('http://mail.test/', { event }))],
   ['the transactions of rows', writing((world, _, id) => inTransaction(world, id).put('ledger', { cents: 5 }))],
 ])('%s show a loss behind a repeat', async (_, model) => {
@@ -26,25 +25,35 @@ it.each([
   expect(await outcomeOf(model, [1, 0, 3, 2, 5, 4])).toBe('valid')
 })
 
-it('warns if the transactions show that a total may be right only by chance', async () => {
-  const model = writing((world, _, id) => inTransaction(world, id).add('totals', 'all', 5))
-  expect(await verdictOf(model, CANCELLING)).toMatchObject({
-    outcome: 'valid',
-    warnings: [{ sink: 'table totals', amount: 1 }],
-  })
+it('finds a loss behind repeats that are allowed', async () => {
+  const model = writing((world, _, id) => inTransaction(world, id).put('ledger', { cents: 5 }))
+  const allowing: Model = { ...model, sinks: { 'table ledger': { allowed: ['handled-twice'] } } }
+  expect(await outcomeOf(allowing, [...CANCELLING, 3])).toBe('never-handled')
+  expect(await outcomeOf(allowing, [...upTo(6), 2, 3])).toBe('valid')
+})
+
+it.each([
+  ['the transactions of a total', writing((world, _, id) => inTransaction(world, id).add('out', 'all', 5))],
+  ['the generated ids of rows', writing((world, event) => world.put('out', { event }))],
+])('warns if %s suggest a loss behind a repeat', async (_, model) => {
+  const warnings = [{ sink: 'table out', amount: 1 }]
+  expect(await verdictOf(model, CANCELLING)).toMatchObject({ outcome: 'valid', warnings })
   expect((await verdictOf(model, upTo(7))).warnings).toEqual([])
 })
 
-it.each<[string, string, (world: World) => number]>([
-  ['a text with a time', 'same time', world => 1e9 + world.now],
-  ['the id of a batch', 'batch', world => world.random()],
-])('does not take %s for the id of a row', async (_, shared, next) => {
+it.each<[string, readonly Delivery[]]>([
+  ['the id of a flush, or a time', [2, 6, [7, 'shared']]],
+  ['the id of a batch', [6, 2, [7, 'batch']]],
+  ['a fallback', [[6, 'outage'], 2, [7, 'outage']]],
+])('accepts two events that share %s', async (_, deliveries) => {
+  const sharesInBatch = deliveries.flat().includes('batch')
   const handle: Model['handle'] = ({ id, fault }, world) => {
-    world.claim('inbox', id)
-    if (fault !== shared || world.memory.length === 0) world.memory[0] = next(world)
-    world.put('log', { note: `seen-${world.memory[0]}` })
+    if (!world.claim('inbox', id)) return
+    if (fault !== (sharesInBatch ? 'batch' : 'shared') || world.memory.length === 0) world.memory[0] = world.random()
+    world.send('out', { tag: fault === 'outage' ? 'unavailable' : `tag-${world.memory[0]}` })
   }
-  expect(await outcomeOf({ strict: true, handle }, [...upTo(6), [6, shared]])).toBe('valid')
+  for (const sink of [{}, { delivery: 'at-least-once' }] as const)
+    expect(await outcomeOf({ sinks: { 'topic out': sink }, handle }, [...upTo(6), ...deliveries])).toBe('valid')
 })
 
 it.each([

@@ -121,9 +121,15 @@ describe("a filtered type of record that is counted in a timer's table", () => {
     expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: idOf(8) } }])
   })
 
-  it('gets a warning if the table cannot be compared', async () => {
-    const end = (world: World) => upTo(1 + (world.random() % 50)).forEach(key => world.put('totals', { key }))
-    const verdict = await verdictOf({ ...counts(n => n !== 8), end }, TWELVE)
+  const end = (world: World) => upTo(1 + (world.random() % 50)).forEach(key => world.put('totals', { key }))
+
+  it('is lost if one is dropped, and the table cannot be compared', async () => {
+    expect(await outcomeOf({ ...counts(n => n !== 8), end }, TWELVE)).toBe('never-handled')
+  })
+
+  it('gets a warning if none makes a write, and the table cannot be compared', async () => {
+    const timer: Model['timer'] = (world, count) => void (count === 5 && world.put('totals', { key: 'beat' }))
+    const verdict = await verdictOf({ ...counts(() => false), timer, end }, TWELVE)
     expect(verdict).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 4 }] })
   })
 
@@ -195,6 +201,19 @@ describe('a second feed beside a relay that sends no ids', () => {
     })
   })
 
+  it('gets a warning if it only fills a cache', async () => {
+    const model = withRefunds(({ n }, world) => world.put('cache', { key: n }))
+    const verdict = await verdictOf({ ...model, sinks: { 'table cache': { role: 'bookkeeping' } } }, TWELVE)
+    expect(verdict).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 6 }] })
+  })
+
+  it('gets a warning if a timer writes only its rate', async () => {
+    const end = (world: World) =>
+      world.put('stats', { plans: world.rows.length, rate: world.memory.length / world.now })
+    const model = { ...withRefunds(({ n }, world) => void world.memory.push(n), 100), end }
+    expect(await verdictOf(model, TWELVE)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 6 }] })
+  })
+
   it('gets a warning if it changes only a value that is not compared', async () => {
     const model = { ...withRefunds(({ n }, world) => void (n > 5 && beat(world))), start: beat }
     expect(await verdictOf(model, TWELVE)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 6 }] })
@@ -224,9 +243,12 @@ describe("a filtered type of record that changes only an uncompared column of a 
     expect([outcome, warnings, counts.steps]).toEqual(['valid', [], { checked: 8, 'without-id': 4 }])
   })
 
-  it('gets a warning if the service writes after every second one', async () => {
+  it('is unknown if the service writes after every second one', async () => {
     const model = touches((n, world) => world.memory.push(n) % 2 === 0)
-    expect(await verdictOf(model, TWELVE)).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 4 }] })
+    expect(await verdictOf(model, TWELVE)).toMatchObject({
+      findings: [],
+      incomplete: { reasonCode: 'unaccounted-record' },
+    })
   })
 })
 

@@ -6,7 +6,6 @@ import type { Note, PlaceCounts } from '../../../../checkers/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
 import { sinkName } from '../../../base/sink-name.ts'
 import { hostOf, isOwnTopic } from '../../definition/sinks.ts'
-import { isStored } from '../../side-effects.ts'
 import type { Absence } from './absences.ts'
 import type { ServiceComparison, StateResult } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
@@ -101,11 +100,9 @@ function uncheckedLosses({ steps }: CheckedRun, { exceptions, state }: ServiceCo
     return { kind: 'sink', sink: own[0]!.request ? source : sinkName('topic', source), amount: own.length, text }
   })
   const ofSinks = (state?.indistinguishable ?? []).map(({ sink, amount }): Note => {
-    const text = isStored(sink)
-      ? `${sink} has the right values, but ${count(amount, 'step')} did not update it, and others did so again. ` +
-        'If an update adds to a total, a loss and a repeat have cancelled out. Give the inputs different amounts.'
-      : `${sink} was not fully checked for losses: some of its records cannot be told apart, so a copy of one can ` +
-        'hide the loss of another. Put the id of the input into each record.'
+    const text =
+      `${sink} was not fully checked for losses: some of its writes cannot be told apart, so a repeat of one can ` +
+      'hide the loss of another. Put the id of the input into each result.'
     return { kind: 'sink', sink, amount, text }
   })
   return [...ofSources, ...ofSinks]

@@ -5,7 +5,7 @@ import { storesOf } from '../../definition/stores.ts'
 import { sinkName } from '../../../base/sink-name.ts'
 import type { ServiceActivity } from '../../service-activity.ts'
 import type { ServiceTraffic } from '../../traffic/service-traffic.ts'
-import type { StateResult } from '../comparison.ts'
+import type { ServiceComparison, StateResult } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
 import { undeclaredNote } from '../ids/record-findings.ts'
 import type { RunObservation } from '../../observation/observation.ts'
@@ -109,13 +109,20 @@ export function whyBroken({ definition, run, baseline: { problem } }: CheckedRun
 }
 
 /** Returns why a part of the check could not be made. The trial then cannot be valid, but findings still count. */
-export function whyIncomplete({ definition, run, steps }: CheckedRun, state: StateResult | undefined) {
+export function whyIncomplete({ definition, run, steps }: CheckedRun, { state, exceptions }: ServiceComparison) {
   const pending = definition.defaultCheck ? steps.filter(({ outcome }) => outcome === 'pending') : []
   if (pending.length > 0)
     return coded(
       'work-pending',
       `${count(pending.length, 'record')}, such as ${pending[0]!.id}, had neither all side effects nor a committed ` +
         `offset when the service was stopped. At the end, ${run.lastOutput}`,
+    )
+  const dropped = steps.find(({ id }) => exceptions.mayBeDropped?.includes(id))
+  if (dropped !== undefined)
+    return coded(
+      'unaccounted-record',
+      `step ${dropped.id} of ${dropped.source} makes no write even without faults, although equal steps do. If these ` +
+        "writes are no results, give their sink the role 'bookkeeping'",
     )
   const unknown = definition.severities.wrongState === 'failure' ? state?.unknown : undefined
   return unknown && coded(unknown.code, unknown.text)

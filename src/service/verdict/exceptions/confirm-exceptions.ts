@@ -5,7 +5,8 @@
  * For example, a heartbeat writes to `totals`, and that table also changes during the equal records 2 and 5, but not 8.
  * 1. The table ends the same without all three. The heartbeat has made the writes, and the records stay `filtered`.
  * 2. It ends differently without all three, but record 8 makes no difference. The service has dropped record 8.
- * 3. The table cannot be compared. The records keep their exception, and a warning says that it is unconfirmed.
+ * 3. Records 2 and 5 make writes, but no run shows whether record 8 has a part in them. The trial is unknown.
+ * 4. No record makes a write, but the table cannot be compared. The records stay `filtered`, with a warning.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import type { ServiceBaseline } from '../../baseline/baseline.ts'
@@ -13,6 +14,7 @@ import type { Sinks } from '../../definition/sinks.ts'
 import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
 import { contentOfStep, isInProgress, stepWrites, unnamedWritesDuring } from '../../observation/step-writes.ts'
 import { filteredContents, resultChanges } from '../../observation/steps-without-effect.ts'
+import type { SinkWrite } from '../../operation-log.ts'
 import type { IdExceptions } from '../comparison.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { ControlRuns, type Effect } from './control-runs.ts'
@@ -24,6 +26,7 @@ interface Correction {
   readonly dropped?: Steps
   readonly handled?: Steps
   readonly unconfirmed?: Steps
+  readonly mayBeDropped?: Steps
 }
 
 export async function confirmExceptions(
@@ -43,10 +46,12 @@ export async function confirmExceptions(
       corrections.push(await checks.checkFeed(steps))
   const idsOf = (kind: keyof Correction) => corrections.flatMap(one => one[kind] ?? []).map(({ id }) => id)
   const [dropped, handled, unconfirmed] = [idsOf('dropped'), idsOf('handled'), idsOf('unconfirmed')]
+  const mayBeDropped = idsOf('mayBeDropped')
   const corrected = new Set([...dropped, ...handled])
   return {
     ...exceptions,
     ...(unconfirmed.length > 0 && { unconfirmed }),
+    ...(mayBeDropped.length > 0 && { mayBeDropped }),
     ...(corrected.size > 0 && {
       ignored: Object.fromEntries(Object.entries(ignored).filter(([id]) => !corrected.has(Number(id)))),
       withoutId: [...withoutId.filter(id => !corrected.has(id)), ...handled],
@@ -54,7 +59,8 @@ export async function confirmExceptions(
   }
 }
 
-const isNone = ({ state, extraWrites }: Effect): boolean => state === 'same' && extraWrites <= 0
+const isNone = ({ state, extraWrites, hasOtherNumbers }: Effect): boolean =>
+  state === 'same' && extraWrites <= 0 && !hasOtherNumbers
 
 /** A timer may fire once more in one of two runs, so further writes must be about as many as the steps. */
 const showsWork = ({ state, extraWrites }: Effect, steps: Steps): boolean =>
@@ -102,34 +108,34 @@ class ExceptionChecks {
     const effect = await controls.effectOf(equal)
     const inOrder = this.references.order.flatMap(({ id }) => equal.filter(step => step.id === id))
     const dropped = inOrder.filter(step => during(step).length === 0)
-    const [found, unconfirmed] = [
-      { dropped, handled: equal.filter(one => !dropped.includes(one)) },
-      { unconfirmed: equal },
-    ]
+    const found = { dropped, handled: equal.filter(one => !dropped.includes(one)) }
     if (effect.state === 'different' && dropped.length > 0) {
       // A timer may write the step's result later. Both runs lack the later steps, which could be dropped in its place.
       const later = inOrder.slice(inOrder.indexOf(dropped[0]!) + 1)
-      return (await controls.effectOf(dropped.slice(0, 1), later)).state === 'same' ? found : unconfirmed
+      const { state } = await controls.effectOf(dropped.slice(0, 1), later)
+      if (state !== 'unknown') return state === 'same' ? found : { unconfirmed: equal }
     }
     const writers = await this.writersAmong(equal, whole, effect)
     if (writers.length === equal.length) return found
     if (writers.length === 0 && effect.state === 'same') return {}
-    if (writers.length < 2 || dropped.length === 0 || !isNone(await controls.effectOf(dropped))) return unconfirmed
+    if (writers.length < 2 || dropped.length === 0) return { unconfirmed: equal }
+    const { state, extraWrites } = await controls.effectOf(dropped)
     // A service that writes after every tenth record does so during other steps if some are left out.
-    return writers.every(this.writesBeforeCommit(await controls.without(dropped))) ? found : unconfirmed
+    const keepWrites = writers.every(this.writesBeforeCommit(await controls.without(dropped)))
+    return keepWrites && state !== 'different' && extraWrites <= 0 ? found : { mayBeDropped: dropped }
   }
 
   /**
    * Finds the steps that write, even if no compared value shows it. They have a write in two runs with different times,
    * and the control run lacks most of these writes.
    */
-  private async writersAmong(steps: Steps, whole: RunObservation, { extraWrites }: Effect): Promise<Steps> {
+  private async writersAmong(steps: Steps, whole: RunObservation, { extraPromptWrites }: Effect): Promise<Steps> {
     const candidates = steps.filter(this.writesBeforeCommit(whole))
-    if (extraWrites <= 0 || candidates.length === 0) return []
+    if (extraPromptWrites <= 0 || candidates.length === 0) return []
     const { references } = this
     const other = await (whole === this.baseline ? references.runs.repeatedBaseline() : references.asTrial())
     const writers = candidates.filter(this.writesBeforeCommit(other))
-    return extraWrites > writers.length / 2 ? writers : []
+    return extraPromptWrites > writers.length / 2 ? writers : []
   }
 
   /** The writes during the steps of a feed whose ids are in no result may be late work for another feed. */
@@ -141,7 +147,8 @@ class ExceptionChecks {
     // All trials share this run. It can only clear the feed, because a trial may send other values.
     if (ofBaseline.length > 0 && showsWork(await this.controlsOf(baseline).effectOf(ofBaseline), ofBaseline)) return {}
     // A quick run may end before the relay has sent its last record.
-    const controls = this.controlsOf(await references.serial('patient'))
+    const whole = await references.serial('patient')
+    const controls = this.controlsOf(whole)
     const others = references.selection.effective.filter(step => step.source !== source)
     let effect = await controls.effectOf(steps)
     // Another feed may make up for this one, as when both create a row that is missing.
@@ -151,7 +158,11 @@ class ExceptionChecks {
     const sent = new Set(steps.map(contentOfStep))
     const mayAllBeFiltered =
       steps.every(step => step.isVaried ?? step.mayBeFiltered) && ofBaseline.some(one => !sent.has(contentOfStep(one)))
-    return isNone(effect) && !mayAllBeFiltered ? { dropped: steps } : { unconfirmed: steps }
+    // A feed may only fill a cache.
+    const isBookkeeping = ({ sink, hasChanged }: SinkWrite) => hasChanged && this.sinks.of(sink).role === 'bookkeeping'
+    const bookkeeping = stepWrites(whole, whole.writes.filter(isBookkeeping))
+    const mayNeedNoResult = mayAllBeFiltered || steps.every(step => bookkeeping.of(step).length > 0)
+    return isNone(effect) && !mayNeedNoResult ? { dropped: steps } : { unconfirmed: steps }
   }
 
   /**

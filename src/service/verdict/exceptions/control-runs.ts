@@ -23,6 +23,22 @@ export interface Effect {
   readonly state: 'same' | 'different' | 'unknown'
   /** How many more changes there are with the steps. This shows values that are overwritten or not compared. */
   readonly extraWrites: number
+  /** The same up to the end of the last step. This counts the writes of handlers, and fewer of those of timers. */
+  readonly extraPromptWrites: number
+  /** A number that is not compared differs, such as a rate. That may be an effect, or chance. */
+  readonly hasOtherNumbers?: boolean
+}
+
+/** Lists the numbers in the rows that belong to no step, apart from times and generated keys. */
+function numbersIn(run: RunObservation, sink: string, comparer: SinkComparer): string {
+  const { times = [], skipped } = comparer.modelOf(sink)
+  return comparer
+    .rowsOf(run, sink)
+    .flatMap(({ ids, cells }) => (ids.length === 0 ? [...cells] : []))
+    .filter(([column, value]) => Number(value) && !times.includes(column) && skipped.get(column) !== 'generated')
+    .map(String)
+    .sort()
+    .join()
 }
 
 export class ControlRuns {
@@ -56,17 +72,27 @@ export class ControlRuns {
   async effectOf(steps: Steps, absent: Steps = []): Promise<Effect> {
     const leftOut = [...absent, ...steps]
     const [run, control] = [await this.without(absent), await this.without(leftOut)]
-    if (hasFailed(run) || hasFailed(control)) return { state: 'unknown', extraWrites: 0 }
-    const state = await this.compare(run, control, leftOut)
+    if (hasFailed(run) || hasFailed(control)) return { state: 'unknown', extraWrites: 0, extraPromptWrites: 0 }
+    const found = await this.compare(run, control, leftOut)
+    const { intervals, endedAt } = this.whole
+    const endOfInput = (): Micros => intervals.at(-1)?.until ?? 0
     // If both runs have sent the same, a late record is from a relay, and not one more heartbeat.
-    const graceUs = (sink: string): Micros => (state === 'same' && !isStored(sink) ? Infinity : JITTER_US)
-    return { state, extraWrites: this.countChanges(run, () => 0) - this.countChanges(control, graceUs) }
+    const endOfControl = (sink: string) => (found.state === 'same' && !isStored(sink) ? Infinity : endedAt + JITTER_US)
+    return {
+      ...found,
+      extraWrites: this.countChanges(run, () => endedAt) - this.countChanges(control, endOfControl),
+      extraPromptWrites: this.countChanges(run, endOfInput) - this.countChanges(control, endOfInput),
+    }
   }
 
-  private async compare(run: RunObservation, control: RunObservation, leftOut: Steps): Promise<Effect['state']> {
+  private async compare(
+    run: RunObservation,
+    control: RunObservation,
+    leftOut: Steps,
+  ): Promise<Pick<Effect, 'state' | 'hasOtherNumbers'>> {
     const { sinks, runs } = this
     const ofControl = this.changedSinks(control)
-    if (this.changedSinks(run).some(sink => !this.isAmong(ofControl, sink))) return 'different'
+    if (this.changedSinks(run).some(sink => !this.isAmong(ofControl, sink))) return { state: 'different' }
     const baseline = await runs.baseline()
     const comparer = new SinkComparer(sinks, run, baseline)
     comparer.learn(baseline, await runs.repeatedBaseline())
@@ -77,17 +103,20 @@ export class ControlRuns {
     // No two runs end at the same instant. A shorter control run shows which values depend on that.
     const short = differs() ? await this.without(leftOut, 'short') : undefined
     if (short !== undefined && !hasFailed(short)) comparer.learn(short, control)
-    if (differs()) return 'different'
-    return compared.every(sink => comparer.modelOf(sink).method === 'rows') ? 'same' : 'unknown'
+    if (differs()) return { state: 'different' }
+    return {
+      state: compared.every(sink => comparer.modelOf(sink).method === 'rows') ? 'same' : 'unknown',
+      hasOtherNumbers: compared.some(sink => numbersIn(run, sink, comparer) !== numbersIn(control, sink, comparer)),
+    }
   }
 
-  /** Counts from the first step of the whole run to its end. A real process may have started earlier or later. */
-  private countChanges(run: RunObservation, graceUs: (sink: string) => Micros): number {
-    const { intervals, endedAt } = this.whole
+  /** Counts from the first step of the whole run, on its clock. A real process may have started earlier or later. */
+  private countChanges(run: RunObservation, endOf: (sink: string) => Micros): number {
+    const { intervals } = this.whole
     const [first] = run.intervals
     const shift = first === undefined ? 0 : first.from - intervals.find(({ id }) => id === first.id)!.from
     return this.changesIn(run)
-      .filter(({ sink, time }) => time - shift >= (intervals[0]?.from ?? 0) && time - shift <= endedAt + graceUs(sink))
+      .filter(({ sink, time }) => time - shift >= (intervals[0]?.from ?? 0) && time - shift <= endOf(sink))
       .reduce((sum, { recordCount = 1 }) => sum + recordCount, 0)
   }
 

@@ -8,8 +8,9 @@ import { isSameSink } from '../../../base/sink-name.ts'
 import { idsOf } from '../../baseline/commit-order.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { columnsOf, type SinkModel, whyUncompared } from '../../baseline/sink-model.ts'
-import { contentOf, type StateRow } from '../../observation/rows.ts'
-import { keyColumns, type RowDifference, signatureOf } from './row-differences.ts'
+import { cellsOf, contentOf, type StateRow } from '../../observation/rows.ts'
+import { sentAt } from '../../observation/step-writes.ts'
+import { type RowDifference, signatureOf } from './row-differences.ts'
 
 type Rows = readonly StateRow[]
 
@@ -33,10 +34,6 @@ export function generatedIds(model: SinkModel, runs: readonly Rows[], knowsTimes
     )
 }
 
-/** A text that grows from row to row may hold a time, as `seen at 12:00:01.250` does. */
-export const isAscending = (rows: Rows, column: string): boolean =>
-  rows.flatMap(({ cells }) => cells.get(column) ?? []).every((value, at, all) => (all[at - 1] ?? '') <= value)
-
 const withCopies = (row: StateRow): Rows => [row, ...(row.copies ?? []).map(() => row)]
 
 /** Counts the compared records without the id of an input that equal another one. */
@@ -45,21 +42,45 @@ export function countEqualRecords(rows: Rows): number {
   return [...groups.values()].filter(({ length }) => length > 1).flat().length
 }
 
-/**
- * Finds the groups of equal compared rows that have enough records, but too few distinct ones.
- * @param skipped the columns that do not identify a record
- * @param hasIds if false, only a surplus shows that some records are copies
- */
-export function lossesBehindCopies(expected: Rows, actual: Rows, skipped: readonly string[], hasIds: boolean) {
-  const countDistinct = (rows: Rows): number => new Set(rows.map(({ source }) => contentOf(source, skipped))).size
+/** Equal compared rows of which the trial has enough, but too few distinct ones. */
+export interface ShortGroup {
+  readonly expected: Rows
+  /** The rows of the trial, grouped by what identifies them. */
+  readonly actual: readonly Rows[]
+}
+
+/** @param skipped the columns that do not identify a record */
+export function shortGroups(expected: Rows, actual: Rows, skipped: readonly string[]): readonly ShortGroup[] {
+  const distinct = (rows: Rows) => [...groupBy(rows, ({ source }) => contentOf(source, skipped)).values()]
   const found = groupBy(actual, signatureOf)
-  return [...groupBy(expected, signatureOf)].flatMap(([signature, equals]): RowDifference | [] => {
+  return [...groupBy(expected, signatureOf)].flatMap(([signature, equals]) => {
     const rows = found.get(signature) ?? []
-    if (equals.length === 1 || rows.length < equals.length + (hasIds ? 0 : 1)) return []
-    if (countDistinct(equals) < equals.length || countDistinct(rows) >= equals.length) return []
-    return { kind: 'missing', expected: equals[0], actual: undefined, equals, key: keyColumns(expected, actual) }
+    if (equals.length === 1 || rows.length < equals.length || distinct(equals).length < equals.length) return []
+    return distinct(rows).length < equals.length ? { expected: equals, actual: distinct(rows) } : []
   })
 }
+
+/**
+ * Whether records with one id were sent before and after a redelivery. Two events may also share the id of a flush,
+ * but are then sent together. Or they share a fallback such as `unavailable`, which has another length than an id.
+ */
+export function hasRepeat({ expected, actual }: ShortGroup, ids: readonly string[], trial: RunObservation): boolean {
+  const redeliveries = trial.steps.flatMap(({ deliveries }) => deliveries.slice(1))
+  const lengthsOf = ({ source }: StateRow): string => ids.map(column => cellsOf(source).get(column)?.length).join()
+  return actual.some(same => {
+    const times = same.flatMap(({ source }) => sentAt(source, trial.writes) ?? [])
+    const isResent = redeliveries.some(time => Math.min(...times) < time && time <= Math.max(...times))
+    return isResent && expected.some(row => lengthsOf(row) === lengthsOf(same[0]!))
+  })
+}
+
+export const oneMissing = (equals: Rows): RowDifference => ({
+  kind: 'missing',
+  expected: equals[0],
+  actual: undefined,
+  equals,
+  key: [],
+})
 
 /**
  * Finds the steps that have not written to a sink, while others have made up for that by writing again. Each write must
@@ -74,7 +95,7 @@ export function stepsReplacedByRepeats(sink: string, expected: RunObservation, a
   }
   const [usual, found] = [writersIn(expected), writersIn(actual)]
   const [required, written] = [new Set(usual), new Set(found)]
-  if (required.size < usual.length || found.length !== usual.length || found.some(id => !required.has(id))) return []
+  if (required.size < usual.length || found.length < usual.length || found.some(id => !required.has(id))) return []
   return usual.filter(id => !written.has(id))
 }
 
@@ -84,6 +105,6 @@ export function rowsOfReplacedSteps(steps: readonly number[], rows: Rows, { rowH
   return steps.flatMap((id): RowDifference | [] => {
     const own = groups.flat().find(({ source }) => rowHistory?.writersOf(source).includes(id))
     const equals = own === undefined ? groups[0] : [own]
-    return equals ? { kind: 'missing', expected: equals[0], actual: undefined, equals, key: [] } : []
+    return equals ? oneMissing(equals) : []
   })
 }

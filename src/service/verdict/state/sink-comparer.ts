@@ -20,8 +20,9 @@ import { type RunState, stateOf, type StateRow } from '../../observation/rows.ts
 import {
   countEqualRecords,
   generatedIds,
-  isAscending,
-  lossesBehindCopies,
+  hasRepeat,
+  oneMissing,
+  shortGroups,
   rowsOfReplacedSteps,
   stepsReplacedByRepeats,
 } from './equal-records.ts'
@@ -163,12 +164,16 @@ export class SinkComparer {
     )
   }
 
-  /** Counts the records whose loss an accepted copy would hide, or the updates that a repeat may have replaced. */
+  /** Counts the writes whose loss a repeat may have hidden, as far as `differences` cannot decide that. */
   countIndistinguishable(sink: string, reference: RunObservation, trial: RunObservation): number {
     const rows = this.comparedRowsOf(reference, sink)
-    if (this.isUpdated(sink) && rows.some(({ ids }) => ids.length === 0))
-      return stepsReplacedByRepeats(sink, reference, trial).length
-    if (this.sinks.of(sink).delivery !== 'at-least-once' || this.eventIds(sink, reference).length > 0) return 0
+    if (rows.every(({ ids }) => ids.length > 0)) return 0
+    if (this.isUpdated(sink)) return stepsReplacedByRepeats(sink, reference, trial).length
+    if (countEqualRecords(rows) === 0) return 0
+    const ids = this.eventIds(sink, reference)
+    if (ids.length > 0)
+      return this.shortOfIds(sink, ids, reference, trial).filter(one => !hasRepeat(one, ids, trial)).length
+    if (this.sinks.of(sink).delivery !== 'at-least-once') return 0
     // An input variant sends one sample several times for an entity. That says nothing about the service's records.
     const variedIn = entityStepsIn(reference.steps.filter(({ isVaried }) => isVaried))
     return countEqualRecords(rows.filter(({ source }) => variedIn(source).length === 0))
@@ -224,16 +229,23 @@ export class SinkComparer {
     const { delivery, ignore } = this.sinks.of(sink)
     const { method, times = [] } = this.modelOf(sink)
     // The items of a batch share the generated values of their record.
-    if (method === 'items') return []
-    if (delivery === 'at-least-once')
-      return lossesBehindCopies(...rows, [...ignore, ...times], this.eventIds(sink, expected).length > 0)
-    if (this.isUpdated(sink) || countEqualRecords(rows[0]) === 0) return []
-    const all = this.rowsOf(expected, sink)
-    const ids = this.eventIds(sink, expected).filter(column => !isAscending(all, column))
-    const others = columnsOf(all).filter(column => !ids.includes(column))
-    const byIds = ids.length === 0 ? [] : lossesBehindCopies(...rows, others, true)
-    if (byIds.length > 0 || rowDifferences(...rows).length > 0) return byIds
+    if (method === 'items' || this.isUpdated(sink)) return []
+    // A surplus shows that some records are copies.
+    const besideCopies = (delivery === 'at-least-once' ? shortGroups(...rows, [...ignore, ...times]) : []).filter(
+      group => group.actual.flat().length > group.expected.length,
+    )
+    if (besideCopies.length > 0 || countEqualRecords(rows[0]) === 0)
+      return besideCopies.map(one => oneMissing(one.expected))
+    const ids = this.eventIds(sink, expected)
+    const byIds = this.shortOfIds(sink, ids, expected, actual).filter(group => hasRepeat(group, ids, actual))
+    if (byIds.length > 0 || rowDifferences(...rows).some(({ kind }) => kind !== 'repeated'))
+      return byIds.map(one => oneMissing(one.expected))
     return rowsOfReplacedSteps(stepsReplacedByRepeats(sink, expected, actual), rows[0], expected)
+  }
+
+  private shortOfIds(sink: string, ids: readonly string[], expected: RunObservation, actual: RunObservation) {
+    const others = columnsOf(this.rowsOf(expected, sink)).filter(column => !ids.includes(column))
+    return shortGroups(this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink), others)
   }
 
   private eventIds(sink: string, reference: RunObservation): readonly string[] {
