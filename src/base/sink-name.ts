@@ -29,3 +29,6 @@ function comparable(sink: string): string {
 }
 
 export const isSameSink = (one: string, other: string): boolean => comparable(one) === comparable(other)
+
+/** Returns the host of a call, as in `host pay.example`. Any other sink is returned as it is. */
+export const hostOf = (sink: string): string => sink.replace(/^[A-Z-]+ \w+:\/\/(?:[^/]*@)?([^/]*).*/is, 'host $1')

@@ -4,8 +4,8 @@
  */
 import type { SinkRole } from '../../checkers/sinks.ts'
 import { masked } from '../base/secrets/secrets.ts'
-import { isSameSink, parseSink, sinkName } from '../base/sink-name.ts'
-import { hostOf, withoutCredentials } from '../service/definition/sinks.ts'
+import { hostOf, isSameSink, parseSink, sinkName } from '../base/sink-name.ts'
+import { withoutCredentials } from '../service/definition/sinks.ts'
 import { idsIn, withoutIds } from '../service/side-effects.ts'
 import {
   deadLetterTablesIn,

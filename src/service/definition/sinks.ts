@@ -4,7 +4,7 @@
  */
 import type { SinkRole } from '../../../checkers/sinks.ts'
 import { isRandom } from '../../base/secrets/secret-forms.ts'
-import { parseSink, type SinkName, sinkName } from '../../base/sink-name.ts'
+import { hostOf, parseSink, type SinkName, sinkName } from '../../base/sink-name.ts'
 import { isStreamsTopic } from '../../base/streams-topics.ts'
 import type { SinkDefinition } from './definition.ts'
 import { suggestsDeadLetters } from './released-roles.ts'
@@ -100,9 +100,6 @@ export class Sinks {
 }
 
 const quoted = (text: string): string => `'${text.replace(/['\\]/g, '\\$&')}'`
-
-/** Returns the host of a call, as in `host pay.example`. Any other sink is returned as it is. */
-export const hostOf = (sink: string): string => sink.replace(/^[A-Z-]+ \w+:\/\/(?:[^/]*@)?([^/]*).*/is, 'host $1')
 
 /** The address of a webhook may contain its token, which the output of a passing run must not show. */
 export function withoutCredentials(sink: string): string {

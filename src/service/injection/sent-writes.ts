@@ -4,9 +4,9 @@
 import type { CheckResult } from '../../../checkers/contract.ts'
 import { type HideSecrets, withHost, withoutSecrets } from '../../../workloads/injection/point-survey.ts'
 import { OutsideKey, type ReadonlyOutside } from '../../../workloads/outside.ts'
-import { sinkName } from '../../base/sink-name.ts'
+import { hostOf, sinkName } from '../../base/sink-name.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
-import { hostOf, Sinks } from '../definition/sinks.ts'
+import { Sinks } from '../definition/sinks.ts'
 import type { ServiceMessage } from './service-message.ts'
 
 /** By the name of the injection point before the write. The name of an HTTP call has its host. */

@@ -1,4 +1,5 @@
 /** Adds up, and puts into words, how many records of a service have reached each table, topic and called host. */
+import { hostOf } from '../../base/sink-name.ts'
 import type { CheckResult, PlaceCounts } from '../../../checkers/contract.ts'
 import type { AbsenceReason, SinkCoverage } from '../../../checkers/sinks.ts'
 import { groupBy } from '../../base/group-by.ts'
@@ -199,6 +200,13 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
   }
 }
 
+/** The results that only the final state checks, because they need not have the id of a step. */
+function sinksWithoutIds({ places, state = [] }: PlaceCounts): readonly string[] {
+  const required = places.flatMap(({ place, isRequired }) => (isRequired ? place : []))
+  const compared = state.filter(one => one.role === 'result' && isCompared(one)).map(({ sink }) => hostOf(sink))
+  return [...new Set(compared)].filter(sink => !required.includes(sink))
+}
+
 /** A line for each sink, `table bills: 20 of 30 records, required; 10 late`, and indented lines about its values. */
 export function placeLines(counts: PlaceCounts): readonly string[] {
   const { places, unchecked = [], orderedPairs, state = [], uncomparedRecords } = counts
@@ -210,6 +218,8 @@ export function placeLines(counts: PlaceCounts): readonly string[] {
     ]
   })
   lines.push(...furtherLines(state.filter(({ sink }) => !places.some(({ place }) => place === sink))))
+  const unnamed = sinksWithoutIds(counts)
+  if (unnamed.length > 0) lines.push(`without ids, a repeat can hide a loss: ${shortList(unnamed, MAX_COUNTED_SINKS)}`)
   if (uncomparedRecords !== undefined)
     lines.push(`values were not compared in some trials, which had ${uncomparedRecords} of ${inputsOf(counts)}`)
   if (orderedPairs !== undefined)

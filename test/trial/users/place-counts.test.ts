@@ -50,11 +50,17 @@ it('calls a sink unchecked only if its values were not compared either', () => {
   expect(placeLines({ ...counts, state: [ROWS] }).join()).not.toContain('nothing')
 })
 
+it('names the sinks in which a repeat can hide a loss', () => {
+  const state = [sink, 'POST http://bank.test/pay', 'table totals'].map(name => ({ ...ROWS, sink: name }))
+  const places = [sink, 'host bank.test'].map(place => ({ place, reached: 3, isRequired: true }))
+  expect(placeLines({ records: 3, places, state }).at(-1)).toMatch(/: table totals$/)
+})
+
 it('keeps wide tables and many endpoints short', () => {
   const names = Array.from({ length: 200 }, (_, index) => `n${index}`)
   const state = names.map((name, index) => ({ ...ROWS, sink: `host ${name}`, compared: names.slice(index) }))
   const lines = placeLines({ records: 1, places: [], state })
-  expect(lines).toHaveLength(7)
+  expect(lines).toHaveLength(8)
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThan(100)
 })
 

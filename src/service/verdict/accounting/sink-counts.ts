@@ -4,8 +4,8 @@
  */
 import type { Note, PlaceCounts } from '../../../../checkers/contract.ts'
 import { groupBy } from '../../../base/group-by.ts'
-import { sinkName } from '../../../base/sink-name.ts'
-import { hostOf, isOwnTopic } from '../../definition/sinks.ts'
+import { hostOf, sinkName } from '../../../base/sink-name.ts'
+import { isOwnTopic } from '../../definition/sinks.ts'
 import type { Absence } from './absences.ts'
 import type { ServiceComparison, StateResult } from '../comparison.ts'
 import type { CheckedRun } from '../ids/id-findings.ts'
