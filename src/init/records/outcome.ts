@@ -87,16 +87,18 @@ export const isRejected = (topic: string, outcome: Outcome | undefined): boolean
 export const writesWithoutId = (outcome: Outcome | undefined): boolean =>
   outcome?.sideEffects.length === 0 && outcome.writes > 0 && outcome.error === undefined
 
+/** These differ between any two records. */
+const UUID_OR_TIME = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\d{4}-\d\d-\d\d[T ][\d:.]+/gi
+
 /**
  * Returns whether the service has all its results without a seeded row: it makes the same writes, or creates that
  * row itself. With the row, a record that should create it would only test the path of an update.
  */
 export function needsNoRow(topic: string, table: string, withRow: Outcome, outcome: Outcome): boolean {
   const { sideEffects, error, writes } = outcome
-  // Ids, keys and times differ between any two records.
   const resultsOf = (one: Outcome): string =>
     one.sideEffects
-      .map(({ place, text }) => `${place} ${text}`.replace(/[\da-f]*\d[\da-f]*/g, '0'))
+      .map(({ place, text }) => `${place} ${text}`.replace(UUID_OR_TIME, '').replaceAll(String(one.id), ''))
       .sort()
       .join()
   // A service may reply in the same sink that the row is missing.

@@ -11,11 +11,16 @@ it('prefers a record that reaches a missing table to one that the handler drops 
 })
 
 it.each<[string, string, number[], boolean]>([
-  ['the same result', '1000002 approved', [1], true],
-  ['another status', '1000002 unknown', [1], false],
-  ['another branch', '1000002 approved', [1, 3], false],
+  ['the same result', '1000002 200', [1], true],
+  ['another status', '1000002 404', [1], false],
+  ['another branch', '1000002 200', [1, 3], false],
 ])('a record that has %s without its row', (_, result, ran, isSpare) => {
   const outcome = (text: string, coverage: number[]) =>
-    ({ sideEffects: [{ place: 'table orders', text }], writes: 1, coverage: new Set(coverage) }) as unknown as Outcome
-  expect(needsNoRow('orders', 'customers', outcome('1000001 approved', [1, 2]), outcome(result, ran))).toBe(isSpare)
+    ({
+      id: parseInt(text),
+      sideEffects: [{ place: 'table orders', text }],
+      writes: 1,
+      coverage: new Set(coverage),
+    }) as unknown as Outcome
+  expect(needsNoRow('orders', 'customers', outcome('1000001 200', [1, 2]), outcome(result, ran))).toBe(isSpare)
 })

@@ -127,6 +127,17 @@ describe("a filtered type of record that is counted in a timer's table", () => {
     expect(await outcomeOf({ ...counts(n => n !== 8), end }, TWELVE)).toBe('never-handled')
   })
 
+  it('is unknown if only the first is counted, and the table cannot be compared', async () => {
+    expect(await outcomeOf({ ...counts(n => n === 2), end }, TWELVE)).toBe('unknown')
+  })
+
+  it('is unknown if one is dropped, and the others write after their commits', async () => {
+    const handle: Handler = (record, world) =>
+      isView(record.n) ? void (record.n === 8 || world.memory.push(1)) : ignoresViews(record, world)
+    const timer = (world: World) => world.memory.splice(0).forEach(() => world.add('totals', 'views', 1))
+    expect(await outcomeOf({ ...filtered(handle), timer, end }, TWELVE)).toBe('unknown')
+  })
+
   it('gets a warning if none makes a write, and the table cannot be compared', async () => {
     const timer: Model['timer'] = (world, count) => void (count === 5 && world.put('totals', { key: 'beat' }))
     const verdict = await verdictOf({ ...counts(() => false), timer, end }, TWELVE)
@@ -202,7 +213,7 @@ describe('a second feed beside a relay that sends no ids', () => {
   })
 
   it('gets a warning if it only fills a cache', async () => {
-    const model = withRefunds(({ n }, world) => world.put('cache', { key: n }))
+    const model = withRefunds((_, world) => void world.claim('cache', 'rates'))
     const verdict = await verdictOf({ ...model, sinks: { 'table cache': { role: 'bookkeeping' } } }, TWELVE)
     expect(verdict).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 6 }] })
   })

@@ -59,8 +59,8 @@ export async function confirmExceptions(
   }
 }
 
-const isNone = ({ state, extraWrites, hasOtherNumbers }: Effect): boolean =>
-  state === 'same' && extraWrites <= 0 && !hasOtherNumbers
+const isNone = ({ state, extraWrites, hasOtherValues }: Effect): boolean =>
+  state === 'same' && extraWrites <= 0 && !hasOtherValues
 
 /** A timer may fire once more in one of two runs, so further writes must be about as many as the steps. */
 const showsWork = ({ state, extraWrites }: Effect, steps: Steps): boolean =>
@@ -118,7 +118,8 @@ class ExceptionChecks {
     const writers = await this.writersAmong(equal, whole, effect)
     if (writers.length === equal.length) return found
     if (writers.length === 0 && effect.state === 'same') return {}
-    if (writers.length < 2 || dropped.length === 0) return { unconfirmed: equal }
+    if (writers.length === 0 || dropped.length === 0) return { unconfirmed: equal }
+    if (writers.length === 1) return effect.state === 'same' ? { unconfirmed: equal } : { mayBeDropped: dropped }
     const { state, extraWrites } = await controls.effectOf(dropped)
     // A service that writes after every tenth record does so during other steps if some are left out.
     const keepWrites = writers.every(this.writesBeforeCommit(await controls.without(dropped)))
@@ -129,13 +130,20 @@ class ExceptionChecks {
    * Finds the steps that write, even if no compared value shows it. They have a write in two runs with different times,
    * and the control run lacks most of these writes.
    */
-  private async writersAmong(steps: Steps, whole: RunObservation, { extraPromptWrites }: Effect): Promise<Steps> {
-    const candidates = steps.filter(this.writesBeforeCommit(whole))
-    if (extraPromptWrites <= 0 || candidates.length === 0) return []
+  private async writersAmong(steps: Steps, whole: RunObservation, effect: Effect): Promise<Steps> {
+    // The last batch of a relay may come just before the end of the input in one run, and after it in the other.
+    const extra = Math.min(effect.extraPromptWrites, effect.state === 'same' ? effect.extraWrites : Infinity)
+    // A send without `await` may follow the commit, but a single write there is more likely to be from a timer.
+    const writersIn = (run: RunObservation, among: Steps): Steps => {
+      const during = this.changesDuring(run)
+      return among.filter(extra > 1 ? step => during(step).length > 0 : this.writesBeforeCommit(run))
+    }
+    const candidates = extra > 0 ? writersIn(whole, steps) : []
+    if (candidates.length === 0) return []
     const { references } = this
     const other = await (whole === this.baseline ? references.runs.repeatedBaseline() : references.asTrial())
-    const writers = candidates.filter(this.writesBeforeCommit(other))
-    return extraPromptWrites > writers.length / 2 ? writers : []
+    const writers = writersIn(other, candidates)
+    return extra > writers.length / 2 ? writers : []
   }
 
   /** The writes during the steps of a feed whose ids are in no result may be late work for another feed. */
@@ -161,7 +169,7 @@ class ExceptionChecks {
     // A feed may only fill a cache.
     const isBookkeeping = ({ sink, hasChanged }: SinkWrite) => hasChanged && this.sinks.of(sink).role === 'bookkeeping'
     const bookkeeping = stepWrites(whole, whole.writes.filter(isBookkeeping))
-    const mayNeedNoResult = mayAllBeFiltered || steps.every(step => bookkeeping.of(step).length > 0)
+    const mayNeedNoResult = mayAllBeFiltered || steps.some(step => bookkeeping.of(step).length > 0)
     return isNone(effect) && !mayNeedNoResult ? { dropped: steps } : { unconfirmed: steps }
   }
 

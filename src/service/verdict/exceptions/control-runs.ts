@@ -6,6 +6,7 @@ import { isSameSink } from '../../../base/sink-name.ts'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { repeatedOrder } from '../../baseline/commit-order.ts'
 import type { ReferenceRuns } from '../../baseline/reference-runs.ts'
+import { whyUncompared } from '../../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
 import { resultChanges } from '../../observation/steps-without-effect.ts'
@@ -25,17 +26,18 @@ export interface Effect {
   readonly extraWrites: number
   /** The same up to the end of the last step. This counts the writes of handlers, and fewer of those of timers. */
   readonly extraPromptWrites: number
-  /** A number that is not compared differs, such as a rate. That may be an effect, or chance. */
-  readonly hasOtherNumbers?: boolean
+  /** A value that is not compared differs, such as a rate. That may be an effect, or chance. */
+  readonly hasOtherValues?: boolean
 }
 
-/** Lists the numbers in the rows that belong to no step, apart from times and generated keys. */
-function numbersIn(run: RunObservation, sink: string, comparer: SinkComparer): string {
-  const { times = [], skipped } = comparer.modelOf(sink)
+/** Lists the numbers and ignored values in the rows that belong to no step, apart from times and generated keys. */
+function valuesIn(run: RunObservation, sink: string, comparer: SinkComparer): string {
+  const model = comparer.modelOf(sink)
   return comparer
     .rowsOf(run, sink)
     .flatMap(({ ids, cells }) => (ids.length === 0 ? [...cells] : []))
-    .filter(([column, value]) => Number(value) && !times.includes(column) && skipped.get(column) !== 'generated')
+    .filter(([column, value]) => Number(value) || whyUncompared(model, column) === 'ignored')
+    .filter(([column]) => !model.times?.includes(column) && whyUncompared(model, column) !== 'generated')
     .map(String)
     .sort()
     .join()
@@ -89,7 +91,7 @@ export class ControlRuns {
     run: RunObservation,
     control: RunObservation,
     leftOut: Steps,
-  ): Promise<Pick<Effect, 'state' | 'hasOtherNumbers'>> {
+  ): Promise<Pick<Effect, 'state' | 'hasOtherValues'>> {
     const { sinks, runs } = this
     const ofControl = this.changedSinks(control)
     if (this.changedSinks(run).some(sink => !this.isAmong(ofControl, sink))) return { state: 'different' }
@@ -106,7 +108,7 @@ export class ControlRuns {
     if (differs()) return { state: 'different' }
     return {
       state: compared.every(sink => comparer.modelOf(sink).method === 'rows') ? 'same' : 'unknown',
-      hasOtherNumbers: compared.some(sink => numbersIn(run, sink, comparer) !== numbersIn(control, sink, comparer)),
+      hasOtherValues: compared.some(sink => valuesIn(run, sink, comparer) !== valuesIn(control, sink, comparer)),
     }
   }
 
