@@ -41,7 +41,7 @@ export type StateEvidence = Partial<RowWriter> & {
   readonly isFromInput?: true
   /** The repeated records of a topic are equal, so at-least-once delivery would accept them. */
   readonly areCopies?: true
-  /** The fields in which the repeated records of a topic differ. */
+  /** The fields in which the repeated records or calls differ. */
   readonly differsIn?: readonly string[]
   readonly writers: readonly RowWriter[]
   /** The row, with `- ` before each expected value and `+ ` before each actual one. */

@@ -51,16 +51,19 @@ export const seeksBack: Detector = scene => {
   if (told === undefined || !(isOfDuplicate(finding) || limit === 'rewoundOffsets' || limit === 'copies')) return []
   const { partition, offset } = told.record
   const least = offset + (limit === 'rewoundOffsets' ? amount : 1)
-  const commits = confirmedCommits(scene).filter(one => one.partition === partition && one.offset >= least)
+  const commits = confirmedCommits(scene).filter(one => one.partition === partition)
   const writes = workLog(scene).works.filter(
     one => mayHaveChanged(one) && one.ids.includes(told.id) && told.isInQuestion(one.place),
   )
   for (const seek of controlsIn(scene)) {
     const { data } = seek
     if (data.call !== 'seek' || data.offset === LATEST || data.offset > offset || !appliesTo(seek, partition)) continue
-    const commit = commits.findLast(one => one.index < seek.index && one.groupId === data.groupId)
+    const commit = commits.findLast(
+      one => one.index < seek.index && one.offset >= least && one.groupId === data.groupId,
+    )
     const again = writes.find(one => one.index > seek.index && isSameProcess(one, seek))
-    if (commit === undefined || (again === undefined && limit !== 'rewoundOffsets')) continue
+    const back = commits.find(one => one.index > seek.index && one.offset === offset && isSameProcess(one, seek))
+    if (commit === undefined || (limit === 'rewoundOffsets' ? back : again) === undefined) continue
     const text =
       `The group had committed offset ${commit.offset} of ${partition}. Then ${nameOf(seek.event.host)} called ` +
       `\`seek\` with offset ${data.offset}, which lies before that.`

@@ -5,7 +5,7 @@ import { isSameSink } from '../../src/base/sink-name.ts'
 import { isAboutId, isHandedOn } from '../story/finding-fields.ts'
 import { stepAt } from '../story/story.ts'
 import { type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
-import { type Attempt, hasSucceeded, attemptText } from '../story/attempts.ts'
+import { type Attempt, hasSucceeded, attemptText, withTransactionEnd } from '../story/attempts.ts'
 import { workLog } from '../story/work-log.ts'
 import { writesWithoutCrash } from './needed-crash.ts'
 import { droppedAtSigterm, endOfProcess } from './process-ends.ts'
@@ -34,6 +34,7 @@ export const lostRequest: Detector = scene => {
   const isWanted = ({ place }: Attempt): boolean => missed?.some(one => isSameSink(one, place)) ?? true
   const writesFor = (id: number): Attempt[] =>
     attempts.filter(({ isWrite, ids }) => isWrite && ids.includes(String(id)))
+  const queries = attempts.flatMap(({ query }) => query ?? [])
   const own = writesFor(request.data.id)
   const samples = accepted.flatMap(({ data, index }) => {
     const write = data.id === request.data.id ? undefined : writesFor(data.id).find(isWanted)
@@ -42,7 +43,7 @@ export const lostRequest: Detector = scene => {
   const lost: LostRequest = {
     request,
     response: accepted.find(({ data }) => data.id === request.data.id),
-    wanted: own.filter(isWanted),
+    wanted: own.filter(isWanted).map(one => withTransactionEnd(one, queries)),
     done: own.filter(one => !isWanted(one) && hasSucceeded(one)),
     isEarly: samples.length === 0 ? undefined : samples.includes(true),
   }
@@ -86,7 +87,12 @@ function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, s
     response.index,
     response.event,
   )
-  const last = wanted.findLast(one => isSameProcess(one, request))
+  // The work may have failed at a lookup, before its first write.
+  const isCutOff = (one: Attempt): boolean =>
+    isEarly === true && one.ids.includes(String(id)) && one.index > response.index && !hasSucceeded(one)
+  const last = (wanted.length > 0 ? wanted : scene.attempts.filter(isCutOff)).findLast(one =>
+    isSameProcess(one, request),
+  )
   const write = last && attemptStep(last, scene)
   const end = endOfProcess(request, scene)
   if (last?.error !== undefined && last.end!.index < response.index) {

@@ -8,6 +8,8 @@ import { isSameProcess } from '../story/user-facts.ts'
 import { type Work, writerOf } from '../story/work-log.ts'
 import { claim } from './proofs.ts'
 import type { Detector, Scene } from './scene.ts'
+import { hasValue } from '../story/row-match.ts'
+import { parseSink } from '../../src/base/sink-name.ts'
 
 /** How the two writes came about, each with its fix. */
 const FIXES = {
@@ -23,15 +25,23 @@ const FIXES = {
     'the stored one is lower.',
 } as const
 
-function relationOf({ right, replacing }: Replacement): keyof typeof FIXES | undefined {
+function relationOf({ right, replacing }: Replacement, { finding, timeline }: Scene): keyof typeof FIXES | undefined {
   const partition = right.during[0]?.record?.partition
   const [first, second] = [right.during[0], replacing.during.find(({ record }) => record?.partition === partition)]
   if (!first?.record || !second?.record) return undefined
-  const isOlder = right.during.some(
-    ({ record }) => record?.partition === partition && record!.offset > second.record!.offset,
+  const newest = Math.max(
+    ...right.during.flatMap(({ record }) => (record?.partition === partition ? record!.offset : [])),
   )
+  const older = replacing.during.filter(({ record }) => record?.partition === partition && record!.offset < newest)
+  // If the write may be for any record of a batch, only its value shows that it is for an older one.
+  const hasActualValue = (offset: number): boolean =>
+    (serviceEvidence(finding).values ?? []).every(({ actual }) =>
+      hasValue(timeline.partitions[partition!]?.records[offset] ?? '', actual ?? 'null'),
+    )
+  const isOlder = older.length === replacing.during.length || older.some(({ record }) => hasActualValue(record!.offset))
   if (first.start === second.start) return isOlder ? 'same-batch' : undefined
-  if (writerOf(right) !== undefined && writerOf(right) === writerOf(replacing)) return 'same-record'
+  if (writerOf(right) !== undefined && writerOf(right) === writerOf(replacing))
+    return parseSink(right.place).kind === 'table' ? 'same-record' : undefined
   const isShorter =
     replacing.ids.length > 0 && replacing.ids.length < right.ids.length && first.writer === second.writer
   if (right.kind === 'call' && isShorter) return 'other-batch'
@@ -46,7 +56,7 @@ export const overwritten: Detector = scene => {
   const found = findReplacement(scene)
   if (found === undefined) return []
   const { target, right, replacing } = found
-  const relation = relationOf(found)
+  const relation = relationOf(found, scene)
   const { id, place = right.place } = serviceEvidence(scene.finding)
   const text =
     `The ${nameOfWrite(right, scene)}${right.event.source ? ` (${right.event.source})` : ''} left ${target} as ` +

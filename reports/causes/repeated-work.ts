@@ -107,6 +107,7 @@ function deliveredAgain(
     writeStep(first, '', told, scene),
     readStep(again, isOvertaken ? '' : ' again', told, scene),
     decisive(writeStep(second, ' again', told, scene)),
+    ...commitOutsideTransaction(again, told, scene),
   ]
   if (commit?.error !== undefined) {
     const asks = commitText(commit, `offset ${commit.offset} of ${told.record.partition}`, told.name)
@@ -131,6 +132,18 @@ function deliveredAgain(
   const cause = causeOf('not-idempotent', text + differ, evidence, second.event.source)
   if (serviceEvidence(scene.finding).areCopies) return { cause: { ...cause, fix: COPIES }, steps }
   return { cause: headers.length === 0 ? cause : { ...cause, fix: SAME_KEY }, steps }
+}
+
+/** A Kafka transaction prevents a duplicate only if it contains the offset. */
+function commitOutsideTransaction(read: Fact<'client-polled'>, { record }: RecordCase, scene: Scene): StoryStep[] {
+  const { timeline, trace, nameOf } = scene
+  const commit = commitAfter(read, record, timeline, trace)
+  const hasTransactions = factsOf('client-transaction', 'transaction', timeline, trace).some(one =>
+    isSameProcess(one, read),
+  )
+  if (!hasTransactions || commit?.data.transactionalId !== null) return []
+  const text = `${nameOf(read.event.host)} sends its commit of offset ${commit.offset} outside its Kafka transaction.`
+  return [stepAt(commitFact(commit, record), text, commit.index, commit.event)]
 }
 
 /** Returns the idempotency headers that differ between two calls, and so keep the receiver from deduplicating them. */

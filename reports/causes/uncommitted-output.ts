@@ -4,7 +4,7 @@ import { builtInEvidence, stateEvidenceOf } from '../../checkers/evidence/eviden
 import { attemptText } from '../story/attempts.ts'
 import { isOfDuplicate } from '../story/finding-fields.ts'
 import { attemptsOnRow, touchesSink } from '../story/row-match.ts'
-import { isCommit } from '../story/service-queries.ts'
+import { changesNothing, isChange, isCommit } from '../story/service-queries.ts'
 import { howEnded } from '../story/service-steps.ts'
 import { accessStep, deliverySteps } from '../story/state-steps.ts'
 import { stepAt, type StoryStep, untimed } from '../story/story.ts'
@@ -22,6 +22,8 @@ export const uncommittedOutput: Detector = scene => {
   const outputs = outputsInQuestion(scene)
   for (const output of outputs) {
     const again = outputs.find(one => one.index > output.index && one.place === output.place)
+    // The rollback of the last copy explains no duplicate.
+    if (again === undefined && outputs.length > 1) continue
     // An idempotency key is enough for a call that is repeated with the same content.
     if (output.kind === 'call' && again?.contents.join() === output.contents.join()) continue
     const write = workLog(scene).works.find(one => isOpenDuring(one, output) && isRolledBack(one, scene))
@@ -78,12 +80,13 @@ function isOpenDuring(write: Work, output: Work): boolean {
   if (queries[0]!.index > output.index || endedAt < output.index) return false
   // An outbox relay also sends within a transaction, but what it sends has been committed before.
   const isFound = (id: string): boolean =>
-    queries.some(one => one.end?.data.result.includes(id) && !one.data.sql.includes(id))
+    queries.some(one => one.end?.data.result.includes(id) && !(one.data.uncut ?? one.data.sql).includes(id))
   return !output.ids.some(isFound) && (write.ids.length > 0 || output.ids.length === 0 || write.index < output.index)
 }
 
 function isRolledBack(write: Work, scene: Scene): boolean {
   const last = write.transaction!.queries.at(-1)!
+  if (changesNothing(write.query!)) return false
   if (!isCommit(last)) return write.effect === 'none'
   if (last.end !== undefined) return last.end.data.error !== null || last.end.data.result.startsWith('ROLLBACK')
   // The COMMIT got no response. A simulated database reports its commits, and so shows whether this one arrived.
@@ -98,6 +101,8 @@ function isRolledBack(write: Work, scene: Scene): boolean {
   const retry = workLog(scene).works.find(
     one => one.index > last.index && one.step === write.step && one.ids.join() === write.ids.join(),
   )
+  // A retry that finds the row shows that a delayed COMMIT has arrived after all.
+  if (retry !== undefined && (retry.error !== undefined || changesNothing(retry.query!))) return false
   const until = Math.min(restart?.time ?? Infinity, retry?.end?.event.time ?? Infinity)
   return commits.length > 0 && !commits.some(one => one.client === host && one.time >= time && one.time < until)
 }
@@ -106,7 +111,9 @@ function rollbackStep(write: Work, { timeline, trace, nameOf }: Scene): StorySte
   const { number, queries } = write.transaction!
   const [who, last] = [nameOf(write.event.host), queries.at(-1)!]
   const fact = { code: 'transaction-ended' } as const
-  const failed = queries.find(one => typeof one.end?.data.error === 'string')?.end
+  // A savepoint has recovered from an error that a successful write follows.
+  const lastWrite = queries.findLastIndex(({ data, end }) => isChange(data) && end?.data.error === null)
+  const failed = queries.slice(lastWrite + 1).find(one => typeof one.end?.data.error === 'string')?.end
   if (failed !== undefined)
     return stepAt(
       fact,

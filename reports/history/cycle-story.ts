@@ -36,7 +36,7 @@ export function withCycleRetold(finding: Finding, clientOf?: (invocation: number
   if (transactions.length === 0) return finding
   const impossible = impossibleOperation(finding)
   const steps = transactions.map(({ name, process, invoked, value }): ExplanationStep => {
-    const remark = invoked === impossible ? ' No order of the transactions explains this result.' : ''
+    const remark = invoked === impossible ? ' That closes the cycle.' : ''
     const text = `${name} of ${clientOf?.(invoked) ?? `process ${process}`} ends: ${valueText(masked(value))}.${remark}`
     return { text, operation: invoked, isReturn: true }
   })

@@ -38,7 +38,11 @@ function answersHtml(model: ReportModel): string {
   const docs = docsHtml(causes)
   const boxes = [
     leadsWithContradiction(model) &&
-      box('contradiction', 'Contradiction', `<p>${sentence(model.verdict.whyImpossible)}</p>`),
+      box(
+        'contradiction',
+        'Contradiction',
+        `<p>${sentence(model.verdict.whyImpossible)}</p>${causes.length === 0 ? sourceHtml(model) : ''}`,
+      ),
     diffHtml(model.verdict),
     programHtml(model.verdict),
     causes.length > 0 && box('cause', 'Cause', causesHtml(causes) + sourceHtml(model) + (fixes.length > 0 ? '' : docs)),

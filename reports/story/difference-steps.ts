@@ -3,7 +3,7 @@
  * operations for one record, and the other operations that interfered with them.
  */
 import { shownWithin } from '../../src/trace/words/phrases.ts'
-import { attemptText } from './attempts.ts'
+import { attemptText, hasSucceeded } from './attempts.ts'
 import { isSurelyOf } from './compare-runs.ts'
 import type { FirstDifference, DeletedRecord } from './first-difference.ts'
 import { injectedErrorSteps } from './service-failures.ts'
@@ -46,10 +46,14 @@ export function differenceSteps(difference: FirstDifference, decisive: Work | un
       mayHaveChanged(one),
   )
   const repeated = deliveries.find(({ start, previous }) => start === delivery?.start && previous)
+  // A write that was never committed is explained by the statement at which its transaction broke off.
+  const interruption =
+    decisive?.transaction && works.find(one => one.transaction === decisive.transaction && !hasSucceeded(one))
   const steps = [
     ...decisiveSteps(decisive, run),
     ...(kind === 'missing' ? [missingStep(difference)] : stepsFor([write], run)),
     ...stepsFor([other, sameRead, kind === 'surplus' ? counterpart : undefined, overwritten, ownEarlier], run),
+    ...stepsFor([interruption], run),
     ...(isConcurrent ? transactionEndSteps(other, run) : []),
     ...[delivery, repeated?.previous, repeated]
       .flatMap(one => (one ? deliverySteps(one, run) : []))

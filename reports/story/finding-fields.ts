@@ -20,7 +20,8 @@ export function acceptingEntry(finding: Finding, causes: readonly Cause[] = []):
   const hidesLoss = stateEvidenceOf(finding) !== undefined && causes.some(losesWork)
   const hidesRollback =
     !builtInEvidence(finding).areCopies && causes.some(({ code }) => code === 'output-before-commit')
-  return entry && (hidesLoss || hidesRollback) ? '' : entry
+  const hidesOtherKey = causes.some(({ evidence }) => evidence['headers'] !== undefined)
+  return entry && (hidesLoss || hidesRollback || hidesOtherKey) ? '' : entry
 }
 
 /** Whether the service also gets this error without faults. An error begins with its code, or is an HTTP status. */

@@ -2,6 +2,7 @@
 import { serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { type WriteDifference, type ResultDifference, type ReferenceLogs, RunComparison } from './compare-runs.ts'
 import { findSubject } from './find-subject.ts'
+import { reportedIds } from './finding-fields.ts'
 import { attemptsOnRow, isInSink, placesWritten, setsActualValue, touchesSink } from './row-match.ts'
 import { isDelete, valuesIn } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
@@ -21,7 +22,7 @@ export const isEqualRepeat = ({ kind, write, counterpart }: WriteDifference): bo
 /** The ids of the records that the finding is about. */
 export function idsInQuestion({ finding, timeline }: ServiceRun): readonly string[] {
   const writers = stateEvidenceOf(finding)?.writers.map(({ id }) => String(id))
-  return writers ?? [findSubject(finding, [], timeline)?.id ?? []].flat()
+  return writers ?? [findSubject(finding, [], timeline)?.id ?? reportedIds(finding)].flat()
 }
 
 /** Returns undefined if the writes for the finding's records are the same as in the reference run. */

@@ -57,15 +57,21 @@ function uncertainFailures(run: StoryRun, end: number): StoryStep[] {
   const unknown: { host: string; time: number }[] = workLog(run).works.flatMap(one =>
     one.isWrite && one.effect === 'unknown' ? one.event : [],
   )
-  for (const one of trace)
-    if (one.type === 'observation' && one.event.kind === 'client-call-failed' && !one.event.definite)
-      unknown.push({ host: one.node, time: one.time })
+  const aborts: typeof unknown = []
+  for (const one of trace) {
+    if (one.type !== 'observation') continue
+    const { event, node: host, time } = one
+    if (event.kind === 'client-call-failed' && !event.definite) unknown.push({ host, time })
+    if (event.kind === 'client-transaction' && event.phase === 'abort') aborts.push({ host, time })
+  }
   const steps = history.flatMap(({ type, time, index, process, node = '', f }) => {
     if (type !== 'fail' || time > end) return []
     const invoked = history.findLast(one => one.index < index && one.process === process)
     // An operation without an argument is usually a read, which may rightly fail after any error.
     if (invoked?.value == null) return []
-    if (!unknown.some(one => one.host === node && one.time >= invoked.time && one.time <= time)) return []
+    const hasAny = (events: typeof unknown) =>
+      events.some(one => one.host === node && one.time >= invoked.time && one.time <= time)
+    if (!hasAny(unknown) || hasAny(aborts)) return []
     const text =
       `${nameOf(node)} ends ${f} ${valueText(masked(invoked.value))} with \`fail\`, which claims that it had no ` +
       'effect, although the outcome of one of its requests is unknown.'

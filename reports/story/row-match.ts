@@ -37,7 +37,7 @@ export const setsActualValue = ({ contents }: Attempt, { values }: StateEvidence
   values.some(({ actual }) => actual !== null && contents.some(text => hasValue(text, actual)))
 
 /** A bare number could belong to any column, so if the text pairs this column with a value, only that value counts. */
-function hasCell(text: string, [column, value]: Cell): boolean {
+export function hasCell(text: string, [column, value]: Cell): boolean {
   const compared = /^-?\d+$/.test(value) ? [...text.matchAll(EQUALITY)].filter(([, name]) => name === column) : []
   return compared.length > 0 ? compared.some(([, , given]) => given === value) : hasValue(text, value)
 }

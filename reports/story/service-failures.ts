@@ -21,7 +21,7 @@ export interface Handling {
 }
 
 /** Kafka's clients log the errors that they retry by themselves. */
-const OF_KAFKA_CLIENT = /"logger":\s*"kafkajs"/
+export const OF_KAFKA_CLIENT = /"logger":\s*"kafkajs"/
 
 /** The lines that services have logged as errors, in the order of time. */
 export const loggedErrors = ({ timeline, trace }: { readonly timeline: Timeline; readonly trace: ColumnarTrace }) =>

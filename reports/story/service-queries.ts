@@ -182,6 +182,9 @@ const isSameConnection = (one: Query, other: Query): boolean =>
 export const isCommit = ({ data }: Query): boolean =>
   ['COMMIT', 'RELEASE', 'EXEC', 'COMMITTRANSACTION'].includes(verbOf(data))
 
+export const changesNothing = ({ end }: Query): boolean =>
+  end !== undefined && (end.data.isUnchanged ?? CHANGED_NONE.test(end.data.result))
+
 /** Returns why the statement had no confirmed effect, or undefined if it had one. */
 function outcomeOf({ end }: Query, transaction: readonly Query[]): string | undefined {
   if (end === undefined) return 'gets no response'

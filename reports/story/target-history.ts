@@ -7,7 +7,7 @@ import type { StateEvidence } from '../../checkers/sinks.ts'
 import { parseSink } from '../../src/base/sink-name.ts'
 import { isOfMissingResult } from './finding-fields.ts'
 import { rowCase } from './row-case.ts'
-import { hasValue, textsOf, touchesSink } from './row-match.ts'
+import { hasCell, hasValue, textsOf, touchesSink } from './row-match.ts'
 import { isDelete } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
 import { idsIn } from './user-facts.ts'
@@ -22,8 +22,8 @@ export interface Replacement {
 
 export const isRemoval = ({ query, work }: Work): boolean => (query ? isDelete(query.data) : work === 'DELETE')
 
-const contains = (write: Work, value: string | null): boolean =>
-  value === null || value === '' || textsOf(write).some(text => hasValue(text, value))
+const contains = (write: Work, value: string | null, column = ''): boolean =>
+  value === null || value === '' || textsOf(write).some(text => hasCell(text, [column, value]))
 
 /** Returns the URL whose content the call replaces. Other methods add to what is there. */
 const urlOf = ({ kind, work, contents }: Work): string | undefined =>
@@ -40,7 +40,13 @@ export function findReplacement(run: ServiceRun): Replacement | undefined {
   return parseSink(state.place).kind === 'call' ? ofUrl(state, run) : ofRow(state, run)
 }
 
-function ofUrl({ place, row, values, difference }: StateEvidence, run: ServiceRun): Replacement | undefined {
+/** A target may pass through its final state early, as when it gets A, B and A. If the last A is lost, B is correct. */
+const isInTurn = ({ during }: Work, replacing: Work, lastId: number): boolean =>
+  during.length > 0 &&
+  during.every(({ writer }) => Number(writer.id) < lastId) &&
+  replacing.during.every(({ writer }) => Number(writer.id) > Number(during[0]!.writer.id))
+
+function ofUrl({ place, row, values, difference, writers }: StateEvidence, run: ServiceRun): Replacement | undefined {
   const calls = inOrderOfEffect(workLog(run).works).filter(urlOf)
   const wanted = [...Object.values(row), ...values.map(({ expected }) => expected)]
   const named = calls.findLast(one => touchesSink(one, place) && wanted.every(value => contains(one, value)))
@@ -50,7 +56,8 @@ function ofUrl({ place, row, values, difference }: StateEvidence, run: ServiceRu
   const replacing = history.at(-1)!
   // An unexpected call is the harmful one itself, and has replaced a call with the other method.
   const right = difference === 'unexpected' ? history.findLast(({ work }) => work !== named.work) : named
-  return right && right !== replacing ? { target, right, replacing } : undefined
+  if (right?.effect !== 'done' || right === replacing) return undefined
+  return isInTurn(right, replacing, Math.max(...writers.map(({ id }) => id))) ? undefined : { target, right, replacing }
 }
 
 function ofRow(state: StateEvidence, run: ServiceRun): Replacement | undefined {
@@ -67,12 +74,7 @@ function ofRow(state: StateEvidence, run: ServiceRun): Replacement | undefined {
       ? write
       : workLog(run).works.find(one => one.contents === write.contents)!,
   ) as [Work, Work]
-  // A row may pass through its final state early, as when it is set to A, B and A. If the last A is lost, B is correct.
   const lastId = Math.max(...writers.map(({ id }) => Number(id)))
-  const isEarly =
-    first.during.length > 0 &&
-    first.during.every(({ writer }) => Number(writer.id) < lastId) &&
-    second.during.every(({ writer }) => Number(writer.id) > Number(first.during[0]!.writer.id))
   const hasLostWrite = accesses.some(
     one => one.isWrite && one.index > replacing.index && one.effect !== 'done' && leavesExpected(one, state),
   )
@@ -81,7 +83,7 @@ function ofRow(state: StateEvidence, run: ServiceRun): Replacement | undefined {
   const isFromLastInput = state.values.some(
     ({ actual, expected }) => actual && expected && hasValue(input, actual) && !hasValue(input, expected),
   )
-  return isEarly || hasLostWrite || isFromLastInput
+  return isInTurn(first, second, lastId) || hasLostWrite || isFromLastInput
     ? undefined
     : { target: rowName(state), right: first, replacing: second }
 }
@@ -89,12 +91,14 @@ function ofRow(state: StateEvidence, run: ServiceRun): Replacement | undefined {
 function leavesExpected(write: Work, { difference, values, diff }: StateEvidence): boolean {
   if (difference === 'unexpected' || isRemoval(write)) return difference === 'unexpected' && isRemoval(write)
   if (difference === 'missing') return idsIn(diff.join(' ')).every(id => contains(write, id))
-  return values.some(({ expected }) => expected) && values.every(({ expected }) => contains(write, expected))
+  return (
+    values.some(({ expected }) => expected) && values.every(({ column, expected }) => contains(write, expected, column))
+  )
 }
 
 function leavesActual(write: Work, { difference, values }: StateEvidence): boolean {
   if (difference === 'missing' || isRemoval(write)) return difference === 'missing' && isRemoval(write)
-  return values.every(({ actual }) => contains(write, actual))
+  return values.every(({ column, actual }) => contains(write, actual, column))
 }
 
 function rowName({ place, row }: StateEvidence): string {
@@ -104,11 +108,10 @@ function rowName({ place, row }: StateEvidence): string {
 
 /** The check of ids names no row, so the record's id stands for it. */
 function ofRecord(run: ServiceRun): Replacement | undefined {
-  const { id, missed } = builtInEvidence(run.finding)
+  const { id, missed = [] } = builtInEvidence(run.finding)
   const writes = inOrderOfEffect(workLog(run).works)
   // A service deletes locks and rows of an outbox on purpose, so the sink must be one that is known to lack the record.
-  const places = [...new Set(writes.filter(({ ids }) => ids.length > 0).map(({ place }) => place))]
-  for (const sink of missed ?? (places.length === 1 ? places : [])) {
+  for (const sink of missed) {
     const history = writes.filter(one => one.query && one.ids.includes(String(id)) && touchesSink(one, sink))
     const [right, replacing] = [history.findLast(one => !isRemoval(one)), history.at(-1)]
     if (right?.effect === 'done' && replacing !== right)

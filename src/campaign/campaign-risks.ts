@@ -63,9 +63,16 @@ const namedCause = ({ cause }: Risk): string | undefined => (cause === 'first-di
 
 /** Two different causes need two fixes, so they stay apart even at one write. */
 function isSameMistake(one: CampaignRisk, other: CampaignRisk): boolean {
-  if (one.workload !== other.workload || one.anomaly !== other.anomaly) return false
+  if (one.workload !== other.workload || one.anomaly !== other.anomaly || (one.unexplained ?? other.unexplained))
+    return false
   if (one.limit !== undefined || other.limit !== undefined) return one.cause !== undefined && one.cause === other.cause
   return one.write !== undefined && one.write === other.write && (namedCause(other) ?? one.cause) === one.cause
+}
+
+/** Without a cause, the run may still show a second mistake, so it keeps its command. */
+function otherRunText(risk: CampaignRisk): string {
+  if (risk.limit !== undefined) return risk.text
+  return circumstancesOf(risk) + (namedCause(risk) === undefined ? ` (${risk.command})` : '')
 }
 
 /** Returns the risks as people get them: one for each mistake, which names the other runs that have shown it. */
@@ -80,7 +87,7 @@ export function distinctRisks(outcome: CampaignOutcome): readonly CampaignRisk[]
     else groups.get(first)!.push(risk)
   }
   return all.flatMap(risk => {
-    const others = groups.get(risk)?.map(one => (one.limit === undefined ? circumstancesOf(one) : one.text))
+    const others = groups.get(risk)?.map(otherRunText)
     return others === undefined
       ? []
       : { ...risk, text: [risk.text, ...new Set(others)].filter(Boolean).join('; also ') }

@@ -3,6 +3,7 @@ import { factsOf } from '../../reports/story/user-facts.ts'
 import { plainText } from '../base/plain-text.ts'
 import { formatTime, type Micros, US_PER_SECOND } from '../base/time.ts'
 import type { TracedRun } from './failure-report.ts'
+import { OF_KAFKA_CLIENT } from '../../reports/story/service-failures.ts'
 
 const MAX_LINES = 10
 /** A test runner prints the whole error, and the failure must remain easy to find. */
@@ -24,7 +25,11 @@ export function shortServiceOutput(run: TracedRun, until?: Micros): string[] {
   if (all.length <= MAX_LINES) return all
   const times = run.story.flatMap(({ time }) => time ?? [])
   const end = until ?? (times.length === 0 ? Infinity : Math.max(...times) + US_PER_SECOND)
-  const shown = all.slice(0, Math.max(MAX_LINES, serviceOutput(run, end).length)).slice(-MAX_LINES)
+  const earlier = all.slice(0, Math.max(MAX_LINES, serviceOutput(run, end).length))
+  // The client logs each of its retries, which must not displace the service's own lines.
+  const isOwn = (at: number): number => Number(!OF_KAFKA_CLIENT.test(earlier[at]!))
+  const kept = [...earlier.keys()].sort((a, b) => isOwn(a) - isOwn(b)).slice(-MAX_LINES)
+  const shown = earlier.filter((_, at) => kept.includes(at))
   return [`${MAX_LINES} of ${all.length} lines of the service's log (--verbose prints all):`, ...shown]
 }
 

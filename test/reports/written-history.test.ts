@@ -168,6 +168,7 @@ describe('a send within a database transaction', () => {
   })
 
   it.each([
+    ['changed no row', [sql(A, `INSERT INTO tickets VALUES (${ID})`, 'INSERT 0 0', true), bill(A, 0), kill]],
     ['was committed', [insert, bill(A, 0), sql(A, 'COMMIT', 'COMMIT'), kill]],
     ['was committed without a response', [insert, bill(A, 0), sql(A, 'COMMIT', null), durable(A), kill]],
     [
@@ -245,4 +246,15 @@ it('offers to switch a condition off only after a run without it', () => {
     .map(isNeeded => failureConditions(plan, isNeeded).when!)
     .map(({ text, off }) => text.includes(off))
   expect(offers).toEqual([false, true])
+})
+
+it('blames an early response for a request whose transaction was cut off', () => {
+  const { cause } = explain('never-handled', { id: ID + 7, request: 'POST /' }, [
+    observe(A, { kind: 'service-requested', id: ID + 7, method: 'POST', path: '/', body: '' }),
+    observe(A, { kind: 'service-responded', id: ID + 7, status: 201, phase: 'accepted', source: 'a.js:3' }),
+    sql(A, `INSERT INTO plans VALUES (${ID + 7})`, 'INSERT 0 1', true),
+    sql(A, 'COMMIT', null),
+    kill,
+  ])
+  expect(cause).toMatchObject({ code: 'response-before-write', source: 'a.js:3' })
 })

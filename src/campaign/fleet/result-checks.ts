@@ -241,7 +241,7 @@ const isFound = isShaped({
   program: isOptional(isString),
   needs: isOptional(isShaped({ settings: isListOf(isNeededSetting), actions: isTexts })),
   causes: isOptional(isListOf(isCause)),
-  shownCauses: isOptional(isListOf(isCause)),
+  labelled: isOptional(isShaped({ story: isTexts, why: isString, faults: isString, causes: isListOf(isCause) })),
   faults: isOptional(isString),
   reason: isString,
   isRepeated: isFlag,

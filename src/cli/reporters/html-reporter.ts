@@ -33,7 +33,7 @@ export function campaignPage(outcome: CampaignOutcome, folder: string): string {
     why: '',
     faults: '',
     ...failure,
-    causes: failure.shownCauses ?? failure.causes,
+    ...failure.labelled,
     seed: seedOf(failure),
     count: trialsWith([failure]),
     others: othersOf(failure) ?? '',

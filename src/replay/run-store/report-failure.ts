@@ -60,8 +60,8 @@ export interface ReportedFailure {
   readonly program?: string
   /** Why the user's code has failed; absent: no cause is known. */
   readonly causes?: readonly Cause[]
-  /** The same causes, in which hosts have the user's labels, as they have in `story`. */
-  readonly shownCauses?: readonly Cause[]
+  /** These fields as the terminal shows them, with the user's labels for hosts and with source lines. */
+  readonly labelled?: Required<Pick<ReportedFailure, 'story' | 'why' | 'faults' | 'causes'>>
   /** The entry of `sinks` that would accept the failure. Empty: none is offered, because it would hide a loss. */
   readonly accept?: string
   /** Absent: shrinking has not tested the settings. */
@@ -132,17 +132,19 @@ export async function reportFailure(
 
 /** The fields of a failure that come from its report. `report` is the path of the page, if it is written. */
 export function textsOf(model: ReportModel, report: string | null) {
-  const { accept, wrongClocks, whatHappened, whyImpossible, whichFaults, causes } = withLabels(model).verdict
+  const { accept, wrongClocks, whatHappened, whyImpossible, whichFaults, causes = [] } = withLabels(model).verdict
   return {
     report,
     command: model.reproduce.command,
     ...digestTexts(model, report),
     ...(accept !== undefined && { accept }),
     ...(wrongClocks && { wrongClocks }),
-    ...(causes && { shownCauses: causes }),
-    story: whatHappened.map(withLine),
-    why: whyImpossible,
-    faults: whichFaults,
+    story: model.verdict.whatHappened.map(({ text }) => text),
+    why: model.verdict.whyImpossible,
+    faults: model.verdict.whichFaults,
+    ...(model.hostLabels && {
+      labelled: { story: whatHappened.map(withLine), why: whyImpossible, faults: whichFaults, causes },
+    }),
   }
 }
 

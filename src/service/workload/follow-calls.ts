@@ -71,16 +71,21 @@ export function followCalls(
   const { env, outside } = context
   const noteCall = noteCalls(context, name, traffic)
   // A call is observed when it arrives, and by then the line that began it is no longer on the stack.
-  const lines = new Map<string, string | null>()
+  const lines = new Map<string, { readonly source: string | null; pending: number }>()
   const note: NoteCall = (request, status, details) => {
-    const source = lines.get(`${request.method} ${request.url.slice(originOf(request).length)}`) ?? null
-    noteCall(request, status, { ...details, source })
+    const begun = lines.get(`${request.method} ${request.url.slice(originOf(request).length)}`)
+    if (begun !== undefined && details?.isPending !== true) begun.pending = Math.max(0, begun.pending - 1)
+    noteCall(request, status, { ...details, source: begun?.source ?? null })
     if (accepts(status, details)) points?.call('after', request)
   }
   CALLERS.of(outside).set(env.node, note)
   const surroundings: Pick<Surroundings, 'beginsCall' | 'calls' | 'called'> = {
     beginsCall(method, path) {
-      if (env.isTraced) lines.set(`${method} ${path}`, line())
+      if (!env.isTraced) return
+      const [key, source] = [`${method} ${path}`, line()]
+      const { pending = 0, source: other } = lines.get(key) ?? {}
+      // Concurrent calls of one path from different lines cannot be told apart.
+      lines.set(key, { source: pending === 0 || other === source ? source : null, pending: pending + 1 })
     },
     calls(request) {
       if (isTelemetry(request)) return undefined

@@ -82,7 +82,8 @@ export function evidenceOf(
   )
   const naming = key.length > 0 ? key : equal.slice(0, MAX_NAMING_COLUMNS)
   const sink = sinks.of(place)
-  const differsIn = repeat && sink.kind === 'topic' ? fieldsOfDifferingCopies(repeat, sink) : []
+  const differsIn =
+    repeat && (sink.kind === 'topic' || sink.kind === 'call') ? fieldsOfDifferingCopies(repeat, sink) : []
   const sign = kind === 'changed' ? ' ' : kind === 'missing' ? '-' : '+'
   return {
     ...writers[0],

@@ -61,7 +61,7 @@ export function stateFindings(
       title: `${isSum ? `The sum of ${differenceText({ ...evidence, row: {} })}` : differenceText(evidence)}.`,
       because:
         'The service reaches another state when it gets the same input without faults, one step at a time.' +
-        (evidence.differsIn ? ` The records differ in ${shortList(evidence.differsIn)}.` : ''),
+        (evidence.differsIn ? ` The copies differ in ${shortList(evidence.differsIn)}.` : ''),
       evidence: { ...evidence, accept: acceptingLine(evidence.place, state, sinks) },
       records: evidence.writers.flatMap(({ topic, partition, offset }) =>
         topic === undefined ? [] : { topic, partition: partition!, offset: offset! },
