@@ -71,18 +71,11 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     printField('not checked', others.length < notes.length ? [...notChecked, noRace] : notChecked, output)
     if (word === 'PASS' && sideEffects?.isStrict === false) printField('not strict', [NOT_STRICT], output)
     const sweeps = processSweeps(outcome).filter(({ workload }) => workload === name)
-    const { seedsNeeded } = outcome.passes?.find(({ workload }) => workload === name) ?? {}
     const isReal = sweeps.length > 0
     if (conditions !== undefined)
       printField('conditions', conditionParts(conditions, isReal, outcome.totals.trials), output)
     if (isReal || tables.has(name) || faultsAtWork !== undefined)
-      printFaults(
-        tables.get(name),
-        isReal ? undefined : shownFaults(totals),
-        output,
-        conditions?.errorPaths,
-        seedsNeeded,
-      )
+      printFaults(tables.get(name), isReal ? undefined : shownFaults(totals), output, conditions?.errorPaths)
     const spared = isReal ? untriedPrograms(joinShards(sweeps).programsWithoutFaults) : []
     printEach('not tried', [...spared, ...untriedInput(conditions)], output)
     printEach('never ran', untriedWrites(code), output)
@@ -119,14 +112,12 @@ function verdictWord(name: string, outcome: CampaignOutcome): string {
  * @param atWork the faults of a simulated service, which has random trials beside its sweep
  * @param errorPaths the faults that were injected while the service handled an error, each with the reason if it
  * has no verdict
- * @param seedsNeeded as in `Sweep`
  */
 export function printFaults(
   table: SweepTable | undefined,
   atWork: MarkCounts | undefined,
   output: CliOutput,
   errorPaths: ConditionTotals['errorPaths'] = {},
-  seedsNeeded?: number,
 ): void {
   const { faults = [], rows = [] } = table ?? {}
   const hasFired = (cell?: SweepCell): boolean => cell !== undefined && !['missed', 'not tried'].includes(cell.outcome)
@@ -148,9 +139,7 @@ export function printFaults(
     ...unfired.map(fault => (atWork?.[fault] ? `${fault} at injection points` : fault)),
     ...never.map(kind => (fired.some(fault => fault === kind) ? `${kind} while the service is busy` : kind)),
   ]
-  const more = seedsNeeded === undefined ? '' : ` to at least ${seedsNeeded}`
-  const remedy =
-    atWork === undefined ? 'choose them with --faults' : `raise --seeds${more} without --faults or --scenario`
+  const remedy = atWork === undefined ? 'choose them with --faults' : 'raise --seeds without --faults or --scenario'
   printField('faults', tried.length === 0 ? ['none in a sweep'] : tried, output)
   if (output.verbose) printField('error paths', paths, output)
   if (untried.length > 0)
