@@ -178,7 +178,7 @@ export const REASON_CODES = {
       'output.',
   ],
   'not-reproduced': [
-    'A real process showed an anomaly that did not repeat.',
+    'A real process showed an anomaly that did not repeat, and that its timing could explain.',
     'Read the finding, because it may be a rare race. Repeat its experiment with `--scenario`, or with ' +
       '`--faults` for `trial client`. Use `--jobs 1` if the machine is busy.',
   ],

@@ -7,6 +7,7 @@ import { forgetSecrets } from '../../src/base/secrets/secrets.ts'
 import { CommandStart } from '../../src/init/command/command-start.ts'
 import { findCommands } from '../../src/init/command/find-commands.ts'
 import { learnCommand, surmiseCommand } from '../../src/init/command/learn-command.ts'
+import { subscribedTopics } from '../../src/init/command/subscribed-topics.ts'
 import { configText } from '../../src/init/config-text.ts'
 import type { Draft } from '../../src/init/draft.ts'
 import { NO_INPUT } from '../../src/init/given/given-input.ts'
@@ -300,4 +301,10 @@ it('offers HTTP at a refused port of localhost, unless that port has another pro
   const refused = [4000, 5672].map(port => ({ host: 'localhost', port }))
   const { draft } = await learnerOf(SCRIPT).learn(async () => ({ ...idle, reads: ['orders'], refused }))
   expect(draft.ports).toEqual({ 9092: 'kafka', 5433: 'postgres', 4000: 'http' })
+})
+
+it('finds the topic that an agent of Faust reads', () => {
+  const main =
+    'import faust\napp = faust.App("a")\nnotes = app.topic("notes")\n@app.agent(notes)\ndef copy(all):\n  pass\n'
+  expect(subscribedTopics(foundIn({ 'requirements.txt': 'faust', 'main.py': main }), [], {})).toEqual(['notes'])
 })

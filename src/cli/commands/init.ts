@@ -24,7 +24,7 @@ import { wordsBehindDashes } from '../service-flags.ts'
 import { checkFlags } from '../given-flags.ts'
 import { readSwitches } from '../../campaign/request/switches.ts'
 import type { Switches } from '../../config/switches.ts'
-import { metadataOption, metadataSetting } from '../metadata-option.ts'
+import { metadataMode, metadataOption } from '../metadata-option.ts'
 
 interface InitFlags extends CommonFlags, Switches {
   readonly workflow?: boolean
@@ -73,7 +73,7 @@ export function defineInit(command: Command): void {
 async function init(flags: InitFlags, words: readonly string[], output: CliOutput): Promise<ExitCode> {
   const { config, workflow, service, try: isTried } = flags
   const switches = readSwitches({ ...flags, isolate: true })
-  const metadata = metadataSetting(flags.metadata)
+  const metadata = flags.metadata === undefined ? undefined : metadataMode(flags.metadata)
   const file = config ?? CONFIG_FILES.find(name => existsSync(name)) ?? CONFIG_FILES[0]!
   const isInstalled = hasOwnPackage(file)
   const { record: records = [], request: requests = [], program: programs = [] } = flags

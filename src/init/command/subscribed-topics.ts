@@ -18,6 +18,7 @@ const SUBSCRIPTIONS: Readonly<Record<string, readonly (string | number)[]>> = {
   KafkaConsumer: [0, 1, 2, 3],
   AIOKafkaConsumer: [0, 1, 2, 3],
   subscriber: [0, 1, 2, 3],
+  agent: ['channel', 0],
   stream: [0],
   ConsumeTopics: [0, 1, 2, 3],
   ConsumePartition: [0],
@@ -58,6 +59,8 @@ export function topicsOf(
     if (is === 'operation') return text === '+' ? [] : each(items).slice(0, 1)
     if (is === 'list' || LIST_MAKERS.includes(calleeOf(expression))) return each(items)
     if (is === 'call' && of!.text.toLowerCase() === 'split') return each([of!.text === 'split' ? of!.of : items[0]])
+    // Faust's agents take `app.topic('orders')`.
+    if (is === 'call' && calleeOf(expression) === 'topic') return each(items)
     // A call may read a property, as in `settings.getProperty("orders.topic")`.
     if (is === 'call') return [propertyAt(properties, code.constantOf(items[0]) ?? '')?.value ?? []].flat()
     if (is !== 'name' && is !== 'member') return []

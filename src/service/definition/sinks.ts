@@ -132,9 +132,12 @@ export function resultTopicsOf(definition: WithSinks): readonly string[] {
   return definition.writes.flatMap(({ name }) => (sinks.of(sinkName('topic', name)).role === 'result' ? name : []))
 }
 
-/** Whether a topic is internal to Kafka, or to Kafka Streams, which keeps its state and intermediate records there. */
+/**
+ * Whether a topic is internal to Kafka, to Kafka Streams, which keeps its state and intermediate records there, or to
+ * Faust, which elects its leader by the assignment of an empty topic.
+ */
 export const isOwnTopic = (name: string, groups: Iterable<string>): boolean =>
-  name.startsWith('__') || isStreamsTopic(name, groups)
+  name.startsWith('__') || name.endsWith('-__assignor-__leader') || isStreamsTopic(name, groups)
 
 /** Selects the dead-letter sinks by their role, or by their name if roles are guessed. */
 export function namedDeadLetters(definition: WithSinks, names: readonly string[]): readonly string[] {

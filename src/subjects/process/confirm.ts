@@ -27,7 +27,7 @@ const RUNS = 5
 const LOWERING_MS = 60_000
 
 /** The part of a run that its report needs. It is plain data if the run comes from another thread. */
-export type ReportedRun = Pick<ProcessRun, 'plan' | 'result' | 'baseline' | 'references'>
+export type ReportedRun = Pick<ProcessRun, 'plan' | 'result' | 'baseline' | 'references' | 'relay'>
 
 export interface Confirmed<Run = ProcessRun> extends Candidate {
   /** The smallest run that has failed. */
@@ -42,6 +42,8 @@ export interface Confirmed<Run = ProcessRun> extends Candidate {
   readonly cutShort?: 'interrupt' | 'time'
   /** It has not been shown yet that the same input passes without the faults and the conditions. */
   readonly mayNeedOnlyInput?: boolean
+  /** The run has stalled, so it had no reference runs that could have explained the finding. */
+  readonly isOfStalledRun?: boolean
   /** The path of the report that was written when the failure was first seen. */
   readonly firstReport?: string | undefined
   /** Only of a risk: see `Risk.require`. */
@@ -73,7 +75,8 @@ export interface Confirming {
 
 /** Returns a failure as it stands before any repetition, with the experiments that have led up to it. */
 export function unconfirmed(run: ProcessRun, finding: Finding, shrinks = true): Confirmed {
-  return { ...candidatesOf(run, finding, shrinks).at(-1)!, run, finding, failed: 0, runs: 0, mayNeedOnlyInput: true }
+  const candidate = candidatesOf(run, finding, shrinks).at(-1)!
+  return { ...candidate, run, finding, failed: 0, runs: 0, mayNeedOnlyInput: true, isOfStalledRun: hasStalled(run) }
 }
 
 /** Shrinks and repeats a failure. After an interrupt or the deadline, the result is the smallest failure so far. */
@@ -95,6 +98,7 @@ class Confirmation {
   isTold = false
   private smallest: Confirmed
   private mayNeedOnlyInput = true
+  private hasNoRelay = false
   private readonly found: ProcessRun
   private readonly candidates: readonly Candidate[]
   private readonly how: Confirming
@@ -117,7 +121,7 @@ class Confirmation {
 
   get deadline(): number {
     const { deadline = Infinity, shrinksUntil = Infinity } = this.how
-    const isDecided = this.smallest.failed > 0 && !this.mayNeedOnlyInput
+    const isDecided = this.smallest.failed > 0 && !(this.mayNeedOnlyInput && this.smallest.input !== undefined)
     return isDecided ? Math.min(deadline, shrinksUntil) : deadline
   }
 
@@ -129,13 +133,15 @@ class Confirmation {
       // Only generated values, or a race between instances, could cause the failure without the fault.
       if (suspected.input !== undefined || suspected.instances > 1)
         await this.failsWithOneOf(candidates.slice(0, candidates.indexOf(suspected)))
-    } else if (!(await this.failsWithOneOf(candidates.filter(one => one !== suspected)))) this.count(0, 1)
+    } else if (!(await this.failsWithOneOf(candidates.filter(one => one !== suspected))))
+      this.smallest = { ...this.smallest, runs: 1 }
   }
 
   private async run(candidate: Candidate, comparison?: Shortcuts['comparison']): Promise<ProcessRun> {
-    const { deadline, found } = this
+    const { deadline } = this
     if (Date.now() >= deadline) throw INTERRUPTED
-    return this.how.run(candidate, { deadline, comparison, ...(found.relay === 'ruled-out' && { relayWait: 'none' }) })
+    this.hasNoRelay ||= this.smallest.run.relay === 'ruled-out'
+    return this.how.run(candidate, { deadline, comparison, relayWait: this.hasNoRelay ? 'none' : 'full' })
   }
 
   async shrink(): Promise<void> {
@@ -243,6 +249,8 @@ class Confirmation {
     for (const candidate of candidates) {
       const run = await this.run(candidate)
       const finding = this.sameFailureIn(run)
+      // All candidates together count as one repetition, also if the deadline leaves some of them out.
+      if (this.smallest.runs === 0 && hasFaults(candidate)) this.count(0, 1)
       if (finding === undefined) continue
       this.smallest = { ...candidate, input: run.input, run, finding, failed: 1, runs: 1 }
       return true

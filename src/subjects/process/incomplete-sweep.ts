@@ -40,8 +40,8 @@ export function whyIncomplete(
   return [
     ...(required?.unfired(tried) ?? []).map(unfired),
     ...(isTimeOver ? whyTooShort(tried, waiting) : []),
-    ...(isTimeOver && unreplayed?.includes(ended.name) === true
-      ? [coded('ended-early', '--time was too short both for the replay of an earlier failure and for the whole sweep')]
+    ...(unreplayed?.includes(ended.name) === true
+      ? [coded('ended-early', 'half of --time was too short to replay an earlier failure. Run once without --time')]
       : []),
     ...(hasWrites && wantsFaults && !tried.some(({ experiment, isInjected }) => isInjected && experiment.length > 0)
       ? [unfired('no fault was injected, since no injection point of the chosen faults was reached in time')]

@@ -264,9 +264,11 @@ export class LiveCluster extends LiveSimulation implements LiveSession, Observer
         const { program } = this.instances.get(host)!
         if (isKafka) instance.hasConnected = true
         else this.queriedAt = this.now
-        if (!isKafka) this.startOrders.get(host)?.queries(bytes, this.now)
+        const messages = named(reader.request(bytes))
+        const isWrite = messages.some(({ kind }) => kind === 'write')
+        if (!isKafka) this.startOrders.get(host)?.queries(bytes, this.now, isWrite)
         if (wire.protocol === 'postgres' && program !== undefined) this.databaseNames.read(program, bytes)
-        return this.pass('before', named(reader.request(bytes)), place)
+        return this.pass('before', messages, place)
       },
       response: bytes => this.pass('after', named(reader.response(bytes)), place),
     }

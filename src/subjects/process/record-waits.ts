@@ -130,7 +130,9 @@ export class RecordWaits {
     await this.until('writes that are missing', () => lacking().length === 0 || !this.canGoOn || isOver())
     const inVain = this.canGoOn ? awaited() : []
     for (const id of inVain) this.notRelayed.add(id)
-    if (cluster.attribution.pollsResults) this.relay = undefined
+    const isLeftOut = (id: number): boolean => !this.notRelayed.has(id) && awaitsRelay(this, id, 'full')
+    if (this.relayWait === 'if-suspected' && lacking().some(isLeftOut)) this.relay = 'not-awaited'
+    else if (cluster.attribution.pollsResults) this.relay = undefined
     else if (inVain.length > 0) {
       this.relay = inVain.every(id => expected.isSentAtOnce(id)) ? 'ruled-out' : 'not-seen'
       this.relayWait = 'if-suspected'

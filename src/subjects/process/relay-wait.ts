@@ -17,12 +17,13 @@ export type RelayWait = 'full' | 'if-suspected' | 'none'
 
 /**
  * The result of a whole wait that has brought neither the send nor any polling. A relay is `ruled-out` if, in addition,
- * the baseline shows the send before the record's commit or response.
+ * the baseline shows the send before the record's commit or response. A run is `not-awaited` if it has left out a wait
+ * because of an earlier one, so that its loss counts only after a repetition with the whole wait.
  */
-export type MissingRelay = 'not-seen' | 'ruled-out'
+export type MissingRelay = 'not-seen' | 'ruled-out' | 'not-awaited'
 
-export function awaitsRelay(waits: RecordWaits, id: number): boolean {
-  const { cluster, expected, relayWait } = waits
+export function awaitsRelay(waits: RecordWaits, id: number, relayWait = waits.relayWait): boolean {
+  const { cluster, expected } = waits
   const { pollsResults } = cluster.attribution
   if (relayWait === 'none' && !pollsResults) return false
   if (expected.isHandedOver(id, pollsResults) && seemsToPoll(waits, id)) return true

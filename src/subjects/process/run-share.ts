@@ -83,7 +83,7 @@ export function shareRunner(workload: Workload): ShareRunner {
     const last = experimentText(finished.at(-1)!.experiment)
     const unknownReason = { reason: `a run in another thread, which ended with '${last}', ${reason}`, reasonCode }
     const suspect = (failure && experimentOf(run, failure)) ?? finished.length - 1
-    const plain = { plan: run.plan, result, baseline: run.baseline }
+    const plain = { plan: run.plan, result, baseline: run.baseline, relay: run.relay }
     const seen = failure && !share.seeksRisks ? { ...unconfirmed(run, failure), run: plain } : undefined
     return { tried: [], connections, unknownReason, suspect, failure: seen }
   }

@@ -12,8 +12,11 @@ import { MAX_FAILED_STARTS, scaledTimeout, START_MS, STARTING_MS } from './wait-
 /** A program that is ready may still be migrating. The next statement of a migration comes within this time. */
 const MIGRATING_MS = 500
 const MAX_WORDS = 10_000
-/** A byte of the message's length may stand before the word. A needless match only costs the time of a start. */
-const CHANGES_DATABASE = /(?:create(?:Indexes)?|alter|drop|truncate|insert|upsert|merge|copy|call)$/i
+/**
+ * Changes of the schema count as no writes, so their keywords are looked for. A byte of the message's length may stand
+ * before the word. A needless match only costs the time of a start.
+ */
+const CHANGES_SCHEMA = /(?:create(?:Indexes)?|alter|drop|truncate|grant)$/i
 
 export interface FirstInstance extends Pick<Instance, 'heardAt' | 'ends'> {
   /** Whether the instance reads its topics, listens for requests, or has written its `ready` line. */
@@ -38,6 +41,8 @@ export function mayMigrate(definition: ServiceDefinition, isStartReadOnly = fals
 export class StartOrder {
   /** Whether the further instances may start. It never changes back. */
   isReleased = false
+  /** Whether the first instance has changed rows before that. */
+  private hasWritten = false
   /** The words of all statements so far. A migration brings new words, while a poll or a health check repeats them. */
   private readonly words = new Set<string>()
   private newStatementAt: Micros | undefined = undefined
@@ -52,11 +57,14 @@ export class StartOrder {
   /** Whether the first instance has started without creating tables or rows. */
   get isReadOnly(): boolean {
     const { isReleased, words } = this
-    return isReleased && words.size <= MAX_WORDS && ![...words].some(word => CHANGES_DATABASE.test(word))
+    return (
+      isReleased && !this.hasWritten && words.size <= MAX_WORDS && ![...words].some(word => CHANGES_SCHEMA.test(word))
+    )
   }
 
   /** Notes the bytes that the first instance sends to a database. */
-  queries(bytes: Uint8Array, now: Micros): void {
+  queries(bytes: Uint8Array, now: Micros, isWrite = false): void {
+    this.hasWritten ||= isWrite && !this.isReleased
     const { words } = this
     const known = words.size
     if (this.isReleased || known > MAX_WORDS) return

@@ -157,8 +157,9 @@ export class SweepFailures {
           isSameExperiment(experiment, failure.experiments.at(-1)!) &&
           isDeepStrictEqual(conditions, failure.conditions),
       )
-      if (!isRepeated && scheduler.isNew(kind) && whyNoFailure(failure) === undefined)
-        this.add({ ...failure, cutShort: 'time', firstReport: this.pending.get(kind) }, scheduler)
+      if (isRepeated || !scheduler.isNew(kind) || whyNoFailure(failure) !== undefined) continue
+      this.options.warn?.(`${kind} was seen in a parallel cluster. If instances share files, run with --jobs 1`)
+      this.add({ ...failure, cutShort: 'time', firstReport: this.pending.get(kind) }, scheduler)
     }
   }
 
@@ -190,7 +191,14 @@ function whyNoFailure(failure: Failure): UnknownReason | undefined {
       'ended-early',
       `the sweep ended before a run without faults could show whether this is intended: ${finding.title}`,
     )
-  if (failed === 0 && runs > 0 && (mayTakeOtherPath || dependsOnClock(finding)))
+  const mayBeRelayed = run.relay === 'not-awaited' && finding.anomaly === 'never-handled'
+  if (mayBeRelayed && runs === 0)
+    return coded('ended-early', `the sweep ended before a run could wait for a relay: ${finding.title}`)
+  if (
+    failed === 0 &&
+    runs > 0 &&
+    (mayTakeOtherPath || mayBeRelayed || failure.isOfStalledRun || dependsOnClock(finding))
+  )
     return coded(
       'not-reproduced',
       `${finding.anomaly} was seen once, but in none of ${count(runs, 'more run')}: ${finding.title}`,

@@ -85,7 +85,8 @@ describe('the confirmation of a loss', () => {
 
   it.each([
     ['ruled-out', 'none'],
-    ['not-seen', undefined],
+    ['not-seen', 'full'],
+    ['not-awaited', 'full'],
   ] as const)('after a relay was %s waits: %s', async (relay, relayWait) => {
     const found = { ...runLosing([5]), relay }
     const waits = new Set<string | undefined>()

@@ -33,12 +33,20 @@ function sweep(isLate: boolean) {
 it.each([
   { name: 'a loss at the deadline', finding: LOSS, isLate: true },
   { name: 'a loss that does not recur', finding: LOSS },
+  { name: 'a send that was not awaited', finding: LOSS, relay: 'not-awaited' as const, unknown: 'not-reproduced' },
+  {
+    name: 'such a send at the deadline',
+    finding: LOSS,
+    relay: 'not-awaited' as const,
+    isLate: true,
+    unknown: 'ended-early',
+  },
   { name: 'a wrong total at the deadline', finding: WRONG_TOTAL, isLate: true },
   { name: 'a wrong total that does not recur', finding: WRONG_TOTAL, unknown: 'not-reproduced' },
   { name: 'a generated record at the deadline', finding: LOSS, input: GENERATED, isLate: true, unknown: 'ended-early' },
-])('describes $name first, and then decides', async ({ finding, input, isLate = false, unknown }) => {
+])('describes $name first, and then decides', async ({ finding, input, relay, isLate = false, unknown }) => {
   const { events, scheduler, failures } = sweep(isLate)
-  const run = runWith(finding, input)
+  const run = { ...runWith(finding, input), relay }
   const start = async () => {
     events.push('run')
     return runWith(undefined)
@@ -72,9 +80,9 @@ it.each([
   expect(scheduler.failures).toBe(times)
 })
 
-it('lets no shortened sweep pass while an earlier failure has not been replayed', () => {
+it('lets no sweep pass while an earlier failure has not been replayed', () => {
   const planned = { allTried: [{ experiment: KILL, isInjected: true }] }
-  const ended = { name: 'a', scheduler: sweep(true).scheduler, planned, points: [], isTimeOver: true }
+  const ended = { name: 'a', scheduler: sweep(true).scheduler, planned, points: [], isTimeOver: false }
   const reasons = (...unreplayed: string[]) => whyIncomplete({ faults: [], unreplayed } as never, ended as never)
   expect([reasons('a'), reasons('b')]).toMatchObject([[{ reasonCode: 'ended-early' }], []])
 })

@@ -76,8 +76,10 @@ describe.skipIf(process.platform === 'win32')('a real process whose host keeps f
     const { code, stderr, failures, folder, passes } = await run(env, {}, ...flags)
     expect(code).toBe(1)
     // The duplicate is announced at once all the same.
-    expect(stderr.match(/(?<=^found )\S+/gm)).toEqual(['handled-twice', 'never-handled'])
-    expect(stderr.match(/(?<= replay )r\d-\S+/g)).toEqual(failures.map(({ token }) => token).toReversed())
+    expect(stderr.match(/(?<=^UNCONFIRMED )\S+/gm)).toEqual(['handled-twice', 'never-handled'])
+    const tokens = stderr.match(/(?<= replay )r\d-\S+/g)!
+    expect(tokens.map(token => readExperimentToken(token).anomaly)).toEqual(['handled-twice', 'never-handled'])
+    for (const { report } of failures) expect(stderr).toContain(report)
     expect(passes[0].tried.at(-1)).toMatchObject({ round: REFUSAL, verdict: 'invalid' })
     expect(failures).toMatchObject([
       { anomaly: 'never-handled', repetition: { round: REFUSAL }, causes: [{ code: 'swallowed-error' }] },

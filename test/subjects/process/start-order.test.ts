@@ -44,7 +44,7 @@ it.each([
   [[], 'select 1', true],
 ])('with the migrations %j, a start with %j may migrate: %s', (migrations, statement, expected) => {
   const order = new StartOrder(ms => ms)
-  order.queries(Buffer.from(statement), 0)
+  order.queries(Buffer.from(statement), 0, statement.startsWith('INSERT'))
   order.update({ isReady: true, heardAt: 0, ends: 0 }, msToUs(1_000))
   expect(mayMigrate({ name: 'a', postgres: { migrations } } as never, order.isReadOnly)).toBe(expected)
 })

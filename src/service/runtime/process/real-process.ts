@@ -187,7 +187,9 @@ export class RealProcess implements RealHalf, Caller {
     for (const port of this.machine.servedPorts) void this.served.awaitListener(port, () => this.isKilled)
     let reason = await running
     const isByItself = !this.isKilled && this.stopSignal === undefined
-    const fallsBack = unpacked !== undefined && jar!.ended(isByItself)
+    const fallsBack = unpacked !== undefined && jar!.ended(isByItself || !this.mayHaveInput)
+    if (fallsBack && !isByItself && !this.mayHaveInput)
+      this.tell('kafka-trial: this process ran from an unpacked copy of its jar. A command with `sh -c` prevents that')
     // The exit of a process that may have had input is never hidden. Its successor gets the user's command.
     if (fallsBack && isByItself && !this.mayHaveInput) reason = await this.execute({ ...options, wrapper })
     const closed = Promise.all([...this.relays.values()].map(relay => relay.closed))

@@ -68,11 +68,11 @@ export class UnpackedJar {
   }
 
   /**
-   * Notes the end of a process of the unpacked jar. The jar works if its first process runs until the trial ends it.
+   * Notes the end of a process of the unpacked jar. Only the first one decides whether that jar works.
    * @returns whether the user's command applies from now on
    */
-  ended(isByItself: boolean): boolean {
-    if (this.state === 'untried') this.state = isByItself ? 'failed' : 'works'
+  ended(hasFailed: boolean): boolean {
+    if (this.state === 'untried') this.state = hasFailed ? 'failed' : 'works'
     return this.state === 'failed'
   }
 }

@@ -21,7 +21,9 @@ case "$2" in -jar) step=extract ;; app.jar) step=original ;; *) step=unpacked ;;
 echo $step >> steps
 [ $step = "$FAILS" ] && exit 1
 [ $step = extract ] && exec cp "$3" "$6"
-echo running; exec sleep 600`
+exec "$NODE" -e "const [host, port] = process.env.KAFKA_BROKERS.split(',')[0].split(':')
+  const apiVersions = Buffer.from('0000000a0012000000000001ffff', 'hex')
+  require('net').connect(+port, host).once('data', () => console.log('running')).write(apiVersions)"`
 
 it.skipIf(process.platform === 'win32').each([
   ['nothing', TOOL, 'extract unpacked unpacked'],
@@ -32,7 +34,7 @@ it.skipIf(process.platform === 'win32').each([
   const folder = emptyFolder()
   writeFileSync(join(folder, 'java'), JAVA, { mode: 0o755 })
   writeFileSync(join(folder, 'app.jar'), Buffer.concat([JAR, Buffer.from(tool)]))
-  const definition = { command: ['./java', '-jar', 'app.jar'], env: { FAILS }, instances: 1 }
+  const definition = { command: ['./java', '-jar', 'app.jar'], env: { FAILS, NODE: process.execPath }, instances: 1 }
   for (let run = 0; run < 2; run++)
     await withSession(
       definition,
