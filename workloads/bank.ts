@@ -12,7 +12,7 @@ import type { ConsumerRecord } from '../src/kafka/client/completed-fetch.ts'
 import { Consumer } from '../src/kafka/client/consumer.ts'
 import { DEFAULT_CONSUMER_CONFIG } from '../src/config/client.ts'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
-import { waitUntil } from './clients/client-script.ts'
+import { runAdmin, waitUntil } from './clients/client-script.ts'
 import type { ClientContext, ClientRecorder, Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
 import { plainName, plainPayload } from './clients/records.ts'
@@ -179,7 +179,10 @@ export const bank: Workload = {
   property: 'transfers never change the total of all accounts',
   describes: 'transfers between accounts on several partitions, each in a transaction: the total never changes',
   draw,
-  client: context => (context.spec.kind === 'app' ? runTeller(context) : runReader(context)),
+  client: context => {
+    if (context.spec.kind === 'admin') return runAdmin(context)
+    return context.spec.kind === 'app' ? runTeller(context) : runReader(context)
+  },
   *drain(context) {
     const ledger = new Ledger()
     const seen = new Set<string>()

@@ -8,8 +8,15 @@ import type { Task } from '../src/base/task.ts'
 import { partitionName } from '../src/base/partition-name.ts'
 import { Admin } from '../src/kafka/client/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../src/config/client.ts'
-import type { ClientSpec, OperationDraft, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
-import { waitUntil } from './clients/client-script.ts'
+import {
+  ADMINISTRATOR_HOST,
+  type ClientSpec,
+  type OperationDraft,
+  type PlanOperation,
+  type WorkloadDraft,
+  type WorkloadShape,
+} from '../src/config/workload.ts'
+import { runAdmin, waitUntil } from './clients/client-script.ts'
 import { commitInTransactions, offsetKey } from './clients/commit-in-transactions.ts'
 import type { ClientContext, Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
@@ -23,6 +30,7 @@ import {
   topicSpec,
   transactionalApp,
 } from './draft-parts.ts'
+import { finish } from './clients/finish-operation.ts'
 
 const TOPIC = 'orders'
 const GROUPS = ['analytics', 'billing']
@@ -104,14 +112,35 @@ function withTransactions(shape: WorkloadShape, plain: WorkloadDraft): WorkloadD
   }
 }
 
-function* run({ env, spec, recorder, operations, stop }: ClientContext): Task<void> {
+type Deletion = Extract<PlanOperation, { f: 'delete-offset' | 'delete-group' }>
+
+/** In the history, a deletion commits null to each register that it empties. */
+function* deleteOffsets({ recorder, topics }: ClientContext, admin: Admin, deletion: Deletion): Task<void> {
+  const { group, topic } = deletion
+  const count = topics.find(({ name }) => name === topic)?.partitions ?? 0
+  const partitions = deletion.f === 'delete-offset' ? [deletion.partition] : Array.from({ length: count }, (_, n) => n)
+  const values = partitions.map(partition => [offsetKey({ group, topic, partition }), null])
+  const commits = values.map(value => ({ value, invoked: recorder.invoke('commit', value) }))
+  const [result] = yield* deletion.f === 'delete-offset'
+    ? admin.groups.deleteOffsets(group, [deletion])
+    : admin.groups.delete([group])
+  for (const { value, invoked } of commits) {
+    if (result?.ok === true) invoked.ok(value)
+    else finish(invoked, result)
+  }
+}
+
+function* run(context: ClientContext): Task<void> {
+  const { env, spec, recorder, operations, stop } = context
   if (spec.kind !== 'admin') return
   const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, clientId: spec.host, ...spec.config })
   const begin = env.now()
   for (const operation of operations) {
-    if (operation.f !== 'commit-offset' && operation.f !== 'fetch-offset') continue
     yield* waitUntil(env, begin, operation.at)
     if (stop.isSettled) return
+    if (operation.f === 'delete-offset' || operation.f === 'delete-group')
+      yield* deleteOffsets(context, admin, operation)
+    if (operation.f !== 'commit-offset' && operation.f !== 'fetch-offset') continue
     const { group, topic, partition } = operation
     const key = offsetKey(operation)
     if (operation.f === 'commit-offset') {
@@ -136,7 +165,10 @@ export const offsets: Workload = {
     'clients that commit and fetch group offsets without joining the group, also in transactions: each offset is a ' +
     'linearizable register',
   draw,
-  client: context => (context.spec.kind === 'app' ? commitInTransactions(context) : run(context)),
+  client: context => {
+    if (context.spec.host === ADMINISTRATOR_HOST) return runAdmin(context)
+    return context.spec.kind === 'app' ? commitInTransactions(context) : run(context)
+  },
   drain: context => drainTopics(context, plainName),
   checkers: ['kafka-log', 'committed-offsets'],
   requires: ['no-loss', 'read-stays'],

@@ -14,7 +14,13 @@ import type { Acknowledgement, ShareRecord } from '../src/kafka/client/share/sha
 import { DEFAULT_SHARE_CONSUMER_CONFIG } from '../src/config/client.ts'
 import type { ShareConsumerConfig } from '../src/config/client.ts'
 import { shareSettings } from '../src/config/share.ts'
-import type { ClientSpec, OperationDraft, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
+import {
+  ADMINISTRATOR_HOST,
+  type ClientSpec,
+  type OperationDraft,
+  type WorkloadDraft,
+  type WorkloadShape,
+} from '../src/config/workload.ts'
 import type { Env } from '../src/sim-api/env.ts'
 import type { Json } from '../src/history/operation.ts'
 import { runClient } from './clients/client-script.ts'
@@ -174,6 +180,8 @@ interface Worker {
   readonly limit: number
   readonly workUs: number
   readonly lockMs: number
+  /** It commits its acknowledgements at once, instead of sending them with the next fetch. */
+  readonly commitsEach?: boolean | undefined
   /** `partition@offset` of all records delivered to any worker. */
   readonly delivered: Set<string>
   /** Partitions with a confirmed acknowledgement of any worker. */
@@ -182,7 +190,7 @@ interface Worker {
 
 /** Processes jobs until `isDone`, which gets the number of records of the last poll. */
 function* work(
-  { env, recorder, name, config, limit, workUs, lockMs, delivered, begun }: Worker,
+  { env, recorder, name, config, limit, workUs, lockMs, commitsEach, delivered, begun }: Worker,
   isDone: (polled: number) => boolean,
 ): Task<void> {
   const acknowledged = new RecordedAcknowledgements(recorder, { group: config.groupId, member: name, limit })
@@ -236,6 +244,7 @@ function* work(
     acknowledged.begin(decided)
     if (config.shareAcknowledgementMode !== 'implicit')
       for (const [record, type] of decided) consumer.acknowledge(record, type)
+    if (commitsEach === true) yield* consumer.commitSync(lockMs)
   }
   // Closing alone would release the jobs of the last poll.
   if (config.shareAcknowledgementMode === 'implicit') yield* consumer.commitSync(CLOSE_MS)
@@ -275,6 +284,7 @@ function* runWorker({ env, spec, recorder, operations, stop, outside }: ClientCo
       config: spec.config,
       limit: spec.deliveryLimit,
       workUs: run.workUs ?? 0,
+      commitsEach: run.commitsEach,
       lockMs: spec.lockMs,
       delivered: DELIVERED.of(outside),
       begun: BEGUN_PARTITIONS.of(outside),
@@ -325,7 +335,8 @@ function* drain(context: DrainContext): Task<DrainResult> {
 
 function runAnyClient(context: ClientContext): Task<void> {
   if (context.spec.kind === 'share') return runWorker(context)
-  return context.spec.kind === 'admin' ? growQueue(context, GROUP) : runClient(context, plainPayload)
+  const growsQueue = context.spec.kind === 'admin' && context.spec.host !== ADMINISTRATOR_HOST
+  return growsQueue ? growQueue(context, GROUP) : runClient(context, plainPayload)
 }
 
 export const shareQueue: Workload = {

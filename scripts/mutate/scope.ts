@@ -14,7 +14,7 @@ const LEFT_OUT_FILES = /zookeeper|\/observe-[^/]*$|-observer\.ts$/
 const OBSERVING_CALLEE = /(^|\.)(observe|mark)$|(^|\.)observer\??\.\w+$|\bobservations\.push$/
 const ASSERTIONS = new Set(['invariant', 'unreachable', 'defined', 'InvariantError'])
 /** What a condition reads to follow a choice of the plan or of the harness, and not a rule of Kafka. */
-const SWITCHES = /\b(defects|fixes|buggify|isTraced|stallsAt|newestRequests|zookeeper)\b/
+const SWITCHES = /\b(defects|fixes|buggify|isForced|isTraced|stallsAt|newestRequests|zookeeper)\b/
 /** Conditions that are false in every default trial. */
 const OFF = /^[\w.]*\b((defects|fixes)\.has\(.*\)|isTraced|metadata === 'zookeeper'|includes\('zookeeper'\))$/
 

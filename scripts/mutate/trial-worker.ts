@@ -46,7 +46,8 @@ async function run({ index, follows }: Order): Promise<Ending> {
       bad.length > 0
         ? { ...failureOf(bad), ...(failure?.followed && { isFollowed: true }) }
         : { by: 'unknown', what: whyUnknown(result)?.reason ?? '' }
-    ending = { name, digest: result.digests.events, ...(result.verdict === 'valid' ? {} : { failed }) }
+    const known = [...new Set(result.findings.flatMap(finding => finding.known?.mend ?? []))]
+    ending = { name, digest: result.digests.events, known, ...(result.verdict === 'valid' ? {} : { failed }) }
   } catch (error) {
     ending = { name, digest: '', failed: { by: 'crash', what: `the harness failed: ${String(error)}`.slice(0, 240) } }
   }

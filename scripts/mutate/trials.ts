@@ -26,6 +26,8 @@ export interface Ending {
   readonly name: string
   readonly digest: string
   readonly failed?: Failed
+  /** The ids of the known issues that explain findings of the trial. */
+  readonly known?: readonly string[]
 }
 
 export interface Outcome extends Ending {

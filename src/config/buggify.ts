@@ -4,6 +4,8 @@
  * with all of them enabled. Rare choices that are plain configuration (tiny segments, blocks of three producer ids) are
  * drawn as configuration instead.
  */
+import { INTERMITTENT_SITE_IDS, INTERMITTENT_SITES, type IntermittentSite } from './intermittent-sites.ts'
+
 export interface Site {
   readonly id: string
   readonly describes: string
@@ -37,7 +39,10 @@ const sites = [
   },
 ] as const satisfies readonly Site[]
 
-export type BuggifySite = (typeof sites)[number]['id']
-export const BUGGIFY_SITES: readonly Site[] = sites
+export type BuggifySite = (typeof sites)[number]['id'] | IntermittentSite
+export const BUGGIFY_SITES: readonly Site[] = [
+  ...sites,
+  ...INTERMITTENT_SITE_IDS.map(id => ({ id, describes: INTERMITTENT_SITES[id].describes, isDrawnApart: true })),
+]
 export type Buggify = ReadonlySet<BuggifySite>
 export const NO_BUGGIFY: Buggify = new Set()

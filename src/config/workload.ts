@@ -60,6 +60,20 @@ export interface TransactedSend {
   readonly key: string | null
 }
 
+/** Calls of the admin client that change nothing. */
+export const INSPECTIONS = [
+  'quorum',
+  'log-dirs',
+  'partitions',
+  'reassignments',
+  'config-resources',
+  'quotas',
+  'groups',
+  'transactions',
+  'producers',
+] as const
+export type Inspection = (typeof INSPECTIONS)[number]
+
 export type Deployment = 'running' | 'first'
 
 /** An operation of a client. `at` counts from when the topics exist. */
@@ -109,12 +123,16 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
     | { readonly f: 'probe'; readonly topic: string; readonly everyUs: Micros; readonly bursts: readonly Period[] }
     /** Seeks the assigned partitions of the topic back to the beginning, so that they are read again. */
     | { readonly f: 'rewind'; readonly topic: string }
+    /** Pauses the assigned partitions of the topic while it goes on polling, asks for their positions, and resumes. */
+    | { readonly f: 'pause'; readonly topic: string; readonly forUs: Micros }
+    /** Closes the producer, waiting at most `forUs` for its records, and goes on with a new one. */
+    | { readonly f: 'close-producer'; readonly forUs: Micros }
     /**
      * Runs the named script, and runs it again when its process restarts after a crash.
      *
      * Times in microseconds: `forUs` until the client leaves, `workUs` to process the records of one poll.
-     * `commitsEach`: commits after each record. `failsEach`: one in this many transactions is aborted, because
-     * processing fails.
+     * `commitsEach`: commits after each record, or in a share group after each poll. `failsEach`: one in this many
+     * transactions is aborted, because processing fails.
      */
     | {
         readonly f: 'run'
@@ -127,6 +145,14 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly busy?: Period
         /** The application subscribes to another topic instead of its input. */
         readonly elsewhere?: Period
+        /** The application polls, but has paused its partitions. */
+        readonly paused?: Period
+        /** The application unsubscribes, and then subscribes again with the same consumer. */
+        readonly unsubscribed?: Period
+        /** The application subscribes with a regular expression. */
+        readonly usesPattern?: true
+        /** The application does not wait for its commits, if it promises only at-least-once delivery. */
+        readonly commitsAsync?: true
         /** An empty topic that the application subscribes to beside its input. */
         readonly alsoSubscribes?: string
         /**
@@ -153,6 +179,10 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly openUs: Micros
         /** Number of sends that happen only after that time; absent: none. */
         readonly late?: number
+        /** Its last record exceeds max.request.size, so the producer refuses it. */
+        readonly isTooLarge?: true
+        /** Instead of an abort, the application closes its producer, which must then abort the transaction. */
+        readonly closes?: true
       }
     /** Transfers money between two accounts in one transaction. Each account is a key of a topic. */
     | { readonly f: 'transfer'; readonly from: string; readonly to: string; readonly amount: number }
@@ -191,9 +221,21 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly protocol: 'classic' | 'consumer'
         readonly everyUs: Micros
       }
+    /** Deletes a committed offset, or the whole group with its offsets of this topic. */
+    | { readonly f: 'delete-offset'; readonly group: string; readonly topic: string; readonly partition: number }
+    | { readonly f: 'delete-group'; readonly group: string; readonly topic: string }
+    | { readonly f: 'fence-producer'; readonly transactionalId: string }
+    | { readonly f: 'inspect'; readonly what: Inspection }
     | { readonly f: 'create-topic'; readonly spec: TopicSpec }
     | { readonly f: 'delete-topic'; readonly topic: string }
-    | { readonly f: 'alter-config'; readonly topic: string; readonly name: string; readonly value: string }
+    | {
+        readonly f: 'alter-config'
+        readonly topic: string
+        readonly name: string
+        readonly value: string
+        /** Uses the older AlterConfigs, which resets all other settings of the topic. */
+        readonly replacesAll?: true
+      }
     /** Deletes a topic of the plan by its id and creates it again: a new log with the same name. */
     | { readonly f: 'recreate-topic'; readonly topic: string }
     /** `count`: new total number of partitions. */
@@ -306,6 +348,9 @@ export interface Period {
 
 /** Names of the import job that some plans of `rebalance` have. */
 export const IMPORT = { topic: 'imports', group: 'importers', script: 'import' } as const
+
+/** Administers the cluster beside the clients of any built-in workload. */
+export const ADMINISTRATOR_HOST = 'client-administrator'
 
 /** Adds partitions to the topics of a user's service, and resets its offsets. */
 export const SERVICE_OPERATOR_HOST = 'client-service-operator'

@@ -15,6 +15,9 @@ const OF_ADMINISTRATOR: ReadonlySet<PlanOperation['f']> = new Set([
   'delete-records',
   'reassign',
   'elect-leader',
+  'delete-offset',
+  'delete-group',
+  'fence-producer',
 ])
 
 /** Removes the results of shrinking the settings, which no longer hold once the plan is changed. */

@@ -20,6 +20,14 @@ export interface Timer {
   cancel(): void
 }
 
+/** Decides when intermittent buggify sites act. Node code uses it through force.ts. */
+export interface Forcing {
+  /** True once the faults have healed. */
+  readonly isOver: boolean
+  /** Returns one of `amounts` if the site acts at this visit. Visits are counted for each subject, such as an API. */
+  visit(node: string, site: string, subject: string, amounts: readonly number[]): number | undefined
+}
+
 export interface Env {
   /** Host name of the machine, also its network address: `broker-1`, `controller-101`, `client-2`. */
   readonly node: string
@@ -45,6 +53,7 @@ export interface Env {
   readonly newestRequests: Map<string, number>
   /** Enabled buggify sites: rare but legal choices that are forced in this trial. */
   readonly buggify: Buggify
+  readonly forcing?: Forcing | undefined
   /** What faults make the dependencies of services return on this machine. */
   readonly injectedErrors?: InjectedErrors
 

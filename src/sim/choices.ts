@@ -4,7 +4,7 @@
  *
  * Keys: `purpose:from>to:api[.response]:n` for the n-th frame of an API on a directed path, `interleave:node:label:n`
  * for the n-th visit of a pause point, `lossy:host:path:crash` for what a file or directory lost in the n-th machine
- * crash.
+ * crash, `force:node:site:subject:n` for the n-th visit of an intermittent buggify site.
  */
 import type { Micros } from '../base/time.ts'
 import type { ChoiceModel, FiredChoice } from './options.ts'
@@ -30,8 +30,11 @@ export function frameIndex(apiKey: number, isResponse: boolean): number {
   return apiKey * 2 + (isResponse ? 1 : 0)
 }
 
+/** API and direction as a part of a key. */
+export const frameKind = (index: number): string => `${index >>> 1}${(index & 1) === 1 ? '.response' : ''}`
+
 export function frameKey(purpose: FramePurpose, from: string, to: string, index: number, nth: number): string {
-  return `${purpose}:${from}>${to}:${index >>> 1}${(index & 1) === 1 ? '.response' : ''}:${nth}`
+  return `${purpose}:${from}>${to}:${frameKind(index)}:${nth}`
 }
 
 export class Choices {

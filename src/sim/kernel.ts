@@ -18,6 +18,7 @@ import { Digest, DigestKind } from './digest.ts'
 import type { ProcessCrash, SimulationOptions } from './options.ts'
 import type { RunningTask } from './running-task.ts'
 import type { TraceSink } from '../trace/trace.ts'
+import { ForcedChoices } from './forced-choices.ts'
 
 /**
  * Maximum number of steps at one instant. More steps mean an endless loop. The largest trials, with 10 000 partitions,
@@ -65,6 +66,7 @@ export class Kernel {
   readonly options: SimulationOptions
   readonly digest: Digest
   readonly choices: Choices
+  readonly forcing: ForcedChoices = new ForcedChoices(this)
   readonly trace: TraceSink | undefined
   readonly wiretap: Wiretap | undefined
   readonly crashes: ProcessCrash[] = []

@@ -3,14 +3,16 @@
  * the n-th frame of that API on this path, so other traffic does not change them.
  */
 import { below, mix, mixString } from '../base/random.ts'
-import type { Micros } from '../base/time.ts'
-import { type FramePurpose, frameCode, frameKey, type PathChoices } from './choices.ts'
+import { type Micros, msToUs } from '../base/time.ts'
+import { type FramePurpose, frameCode, frameKey, frameKind, type PathChoices } from './choices.ts'
 import type { Kernel } from './kernel.ts'
 import type { Machine } from './machine.ts'
 import type { MessageHolds } from './message-holds.ts'
 import { PathLatency } from './path-latency.ts'
 import type { Stream } from './stream.ts'
 
+/** Delays of the buggify site `late-message`. */
+const FORCED_DELAYS_MS = [5, 5, 20, 20, 80, 300]
 /** A draw is a uniform 32-bit number, so `draw < p * TWO_32` is true with probability p. */
 const TWO_32 = 0x100000000
 
@@ -41,6 +43,7 @@ export class Path {
   private readonly seed: number
   private readonly latencies: PathLatency
   private readonly explicit: PathChoices | undefined
+  private readonly hasLateMessages: boolean
   private counters = new Int32Array(256)
 
   constructor(kernel: Kernel, from: Machine, to: Machine, holds: MessageHolds) {
@@ -51,6 +54,7 @@ export class Path {
     // 0x70617468 is `path` in ASCII. It keeps these draws independent of other draws from the root key.
     this.seed = mixString(mixString(mix(kernel.rootKey, 0x70617468), from.host), to.host)
     this.latencies = new PathLatency(kernel.options.network, this.seed)
+    this.hasLateMessages = kernel.options.buggify?.has('late-message') === true
     this.explicit = kernel.choices.onPath(from.host, to.host)
   }
 
@@ -98,6 +102,7 @@ export class Path {
 
   /** Draws or looks up whether this frame gets a long delay or breaks its connection. */
   fate(index: number, nth: number): number {
+    if (this.hasLateMessages && this.isForcedLate(index)) return FrameFate.Delayed
     const { choices } = this.kernel
     const { model } = choices
     if (model.mode === 'explicit') return this.explicit === undefined ? FrameFate.Normal : this.explicitFate(index, nth)
@@ -139,6 +144,12 @@ export class Path {
     }
     if (value > 0) this.fire('late', index, nth, value)
     return value
+  }
+
+  private isForcedLate(index: number): boolean {
+    const delayMs = this.kernel.forcing.visit(this.from.host, 'late-message', frameKind(index), FORCED_DELAYS_MS)
+    if (delayMs !== undefined) this.delayUs = msToUs(delayMs)
+    return delayMs !== undefined
   }
 
   private explicitFate(index: number, nth: number): number {

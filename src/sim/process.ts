@@ -9,7 +9,7 @@ import { type Buggify, NO_BUGGIFY } from '../config/buggify.ts'
 import type { Defects } from '../config/defects.ts'
 import type { Fixes } from '../config/known-issues/known-issues.ts'
 import { type Disk, DiskError } from '../sim-api/disk.ts'
-import type { Env, Timer } from '../sim-api/env.ts'
+import type { Env, Forcing, Timer } from '../sim-api/env.ts'
 import type { Observation } from '../sim-api/observation.ts'
 import { DigestKind } from './digest.ts'
 import { type Kernel, KernelEvent, wholeDelay } from './kernel.ts'
@@ -150,6 +150,10 @@ export class SimProcess implements Env {
     if (delay > 0) return this.sleep(delay).wait()
     this.kernel.freePause()
     return NO_PAUSE
+  }
+
+  get forcing(): Forcing {
+    return this.kernel.forcing
   }
 
   get injectedErrors(): Machine['injectedErrors'] {

@@ -117,7 +117,12 @@ export class Simulation {
     return this.kernel.asConsequence(change)
   }
 
-  /** From now on frames are not delayed or broken at random. Latencies and interleavings do not change. */
+  /** From now on, until `calm`, the intermittent buggify sites of the plan act. */
+  startForcing(): void {
+    this.kernel.forcing.haveFaultsBegun = true
+  }
+
+  /** Ends random delays, broken connections and intermittent sites. Latencies and interleavings do not change. */
   calm(): void {
     this.kernel.choices.isActive = false
   }

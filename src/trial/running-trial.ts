@@ -167,6 +167,7 @@ export class RunningTrial {
     })
     this.world.observeFault = (phase, id, fault, text, recorded): void => {
       this.recorder.fault(phase, id, recorded)
+      this.simulation.startForcing()
       const hosts = this.nemesis?.injected.hostsOf(id) ?? []
       const hitsOnlyClients = hosts.length > 0 && hosts.every(host => this.world.clients.includes(host))
       const targets = { ...(hosts.length > 0 && { hosts }), ...(hitsOnlyClients && { hitsOnlyClients }) }

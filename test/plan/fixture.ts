@@ -144,9 +144,9 @@ export function problemsOf(plan: Plan): string[] {
         ? kind
         : operation.f === 'transact' || operation.f === 'transfer'
           ? 'app'
-          : operation.f === 'send'
+          : operation.f === 'send' || operation.f === 'close-producer'
             ? 'producer'
-            : operation.f === 'consume' || operation.f === 'rewind'
+            : operation.f === 'consume' || operation.f === 'rewind' || operation.f === 'pause'
               ? 'consumer'
               : 'admin'
     expect(kind === needed, `${where} is one of a ${needed}, ${operation.client} is a ${kind}`)
@@ -158,7 +158,7 @@ export function problemsOf(plan: Plan): string[] {
       operation.f === 'run'
     )
       return
-    if (operation.f === 'transfer' || operation.f === 'watch-offsets' || operation.f === 'request') return
+    if (operation.f !== 'transact' && !('topic' in operation)) return
     const places = operation.f === 'transact' ? operation.sends : [operation]
     for (const { topic } of places) expect(partitions.get(topic) !== undefined, `${where} names no topic`)
     if (operation.f === 'transact') {

@@ -174,6 +174,7 @@ describe('what the user fixes', () => {
           .filter(({ swarm }) => !swarm.includes('end offset watched'))
           // Coincidences and bad requests come on top, except at the low rate.
           .filter(({ swarm }) => faultRate === 'low' || !swarm.some(word => /^(coincidences|bad requests)$/.test(word)))
+          .filter(({ swarm }) => !swarm.includes('an administrator'))
           // Nor do stalls, interrupted restarts and the faults around them.
           .filter(
             ({ faults }) =>

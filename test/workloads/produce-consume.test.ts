@@ -25,7 +25,7 @@ describe('drawing', () => {
   it('names only clients and topics of the plan, or topics that nobody writes to', LONG, () => {
     for (const plan of plans) {
       const hosts = plan.clients.map(({ host }) => host)
-      const topics = [...plan.topics.map(({ name }) => name), 'spare-1', 'spare-2']
+      const topics = [...plan.topics.map(({ name }) => name), 'spare-1', 'spare-2', 'scratch']
       for (const operation of plan.operations) {
         expect(hosts).toContain(operation.client)
         expect(operation.at).toBeLessThanOrEqual(plan.timing.chaosUs)
@@ -39,13 +39,16 @@ describe('drawing', () => {
     const kinds = new Set(plans.flatMap(({ operations }) => operations.map(({ f }) => f)))
     expect([...kinds].sort()).toEqual([
       'alter-config',
+      'close-producer',
       'consume',
       'create-partitions',
       'create-topic',
       'delete-records',
       'delete-topic',
       'elect-leader',
+      'inspect',
       'list-offsets',
+      'pause',
       'reassign',
       'recreate-topic',
       'rewind',

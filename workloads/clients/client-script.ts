@@ -18,6 +18,10 @@ import { RecordedPolls } from './recorded-polls.ts'
 import { watchOffsets } from './watch-offsets.ts'
 import { watchProducers } from './watch-producers.ts'
 import { RecordedProducer } from './recorded-producer.ts'
+import { ApiError } from '../../src/kafka/protocol/api-error.ts'
+import { errorName } from '../../src/kafka/protocol/errors.ts'
+import { inspect } from './inspect.ts'
+import { recordInit } from './recorded-fencing.ts'
 
 /** Waits until `at` microseconds after `begin` on this machine's monotonic clock. */
 export function* waitUntil(env: Env, begin: number, at: number): Task<void> {
@@ -41,10 +45,15 @@ export function* runClient(context: ClientContext, payload: PayloadOf): Task<voi
 
 function* runProducer(context: ClientContext, payload: PayloadOf): Task<void> {
   const { env } = context
-  const producer = new RecordedProducer(context, payload)
+  let producer = new RecordedProducer(context, payload)
   const begin = env.now()
   const open: Future<boolean>[] = []
   for (const operation of context.operations) {
+    if (operation.f === 'close-producer') {
+      yield* waitUntil(env, begin, operation.at)
+      yield* producer.close(Math.ceil(operation.forUs / US_PER_MS))
+      producer = new RecordedProducer(context, payload, `/${operation.id}`)
+    }
     if (operation.f !== 'send') continue
     yield* waitUntil(env, begin, operation.at)
     if (context.isAsked === undefined || (yield* context.isAsked(operation.id))) open.push(producer.send(operation))
@@ -88,10 +97,33 @@ function* runConsumer(context: ClientContext, payload: PayloadOf): Task<void> {
       )
       for (const { topic, partition } of again) consumer.seekToBeginning(topic, partition)
       invoked.ok(null)
+    } else if (operation.f === 'pause') {
+      const paused = assigned.filter(({ topic }) => topic === operation.topic)
+      for (const { topic, partition } of paused) consumer.pause(topic, partition)
+      yield* pollUntil(context, polls, env.now() + operation.forUs, assigned.length > 0)
+      for (const { topic, partition } of paused) {
+        if (!context.stop.isSettled) yield* recordPosition(context, consumer, topic, partition)
+        consumer.resume(topic, partition)
+      }
     }
   }
   yield* pollUntil(context, polls, Number.POSITIVE_INFINITY, assigned.length > 0)
   consumer.close()
+}
+
+function* recordPosition(
+  { recorder }: ClientContext,
+  consumer: Consumer,
+  topic: string,
+  partition: number,
+): Task<void> {
+  const invoked = recorder.invoke('position', { topic, partition })
+  try {
+    invoked.ok({ topic, partition, offset: yield* consumer.position(topic, partition) })
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error
+    invoked.fail(errorName(error.code))
+  }
 }
 
 const POLL_MS = 100
@@ -115,7 +147,7 @@ function isolationOf({ spec }: ClientContext): { readonly [key: string]: Json } 
     : {}
 }
 
-function* runAdmin(context: ClientContext): Task<void> {
+export function* runAdmin(context: ClientContext): Task<void> {
   const { env, spec } = context
   if (spec.kind !== 'admin') return
   const config = { ...DEFAULT_ADMIN_CONFIG, clientId: spec.host, ...spec.config }
@@ -162,17 +194,22 @@ function* runAdminOperation(context: ClientContext, admin: Admin, operation: Pla
       return
     }
     case 'alter-config': {
-      const invoked = recorder.invoke('alter-config', {
-        topic: operation.topic,
-        name: operation.name,
-        value: operation.value,
-      })
-      const [result] = yield* admin.incrementalAlterConfigs([
-        { topic: operation.topic, entries: [{ name: operation.name, value: operation.value }] },
-      ])
+      const { topic, name, value, replacesAll } = operation
+      const invoked = recorder.invoke('alter-config', { topic, name, value })
+      const [result] = yield* replacesAll
+        ? admin.alterConfigs([{ topic, configs: { [name]: value } }])
+        : admin.incrementalAlterConfigs([{ topic, entries: [{ name, value }] }])
       finish(invoked, result)
       return
     }
+    case 'fence-producer': {
+      const { transactionalId } = operation
+      // The coordinator sees a new producer with this id.
+      const invoked = recordInit(recorder, `${context.spec.host}/${operation.id}`, { transactionalId })
+      return finish(invoked, (yield* admin.transactions.fenceProducers([transactionalId]))[0])
+    }
+    case 'inspect':
+      return yield* inspect(context, admin, operation.what)
     default:
       return yield* runPartitionOperation(context, admin, operation)
   }

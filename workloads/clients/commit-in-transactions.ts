@@ -17,7 +17,7 @@ type Commit = Extract<PlanOperation, { readonly f: 'commit-offset' }>
 type Fetch = Extract<PlanOperation, { readonly f: 'fetch-offset' }>
 
 /** The name of a committed offset in the history. */
-export function offsetKey({ group, topic, partition }: Commit | Fetch): string {
+export function offsetKey({ group, topic, partition }: Pick<Fetch, 'group' | 'topic' | 'partition'>): string {
   return `${group}/${partitionName(topic, partition)}`
 }
 

@@ -1,5 +1,5 @@
 /**
- * Completes a recorded operation of an admin. A definite failure has changed nothing (`fail`). After any other failure
+ * Completes a recorded commit or admin call. A definite failure has changed nothing (`fail`). After any other failure
  * the cluster may still have made the change (`info`).
  */
 import type { OpenOperation } from '../contract.ts'

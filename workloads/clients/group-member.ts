@@ -15,6 +15,8 @@ import type { Json } from '../../src/history/operation.ts'
 import type { ClientRecorder } from '../contract.ts'
 import { RecordedMembership } from './recorded-membership.ts'
 import { type PayloadOf, valueOf } from './records.ts'
+import { forcedStall } from '../../src/sim-api/force.ts'
+import { finish } from './finish-operation.ts'
 
 export interface MemberListener {
   /** Called after partitions were assigned, before their records are polled. */
@@ -38,6 +40,8 @@ export class GroupMember {
   private readonly name: string
   private readonly listener: MemberListener
   private readonly requests: RecordedMembership | undefined
+  private readonly usesPattern: boolean
+  private readonly maxPollIntervalMs: number
 
   /** `name`: unique among the members of a trial. */
   constructor(
@@ -49,6 +53,7 @@ export class GroupMember {
       topics,
       payload,
       listener = {},
+      usesPattern = false,
       groupSessionTimeoutMs,
     }: {
       readonly name: string
@@ -56,6 +61,7 @@ export class GroupMember {
       readonly topics: readonly string[]
       readonly payload: PayloadOf
       readonly listener?: MemberListener
+      readonly usesPattern?: boolean | undefined
       /** See `ClientSpec`. */
       readonly groupSessionTimeoutMs?: number | undefined
     },
@@ -66,6 +72,8 @@ export class GroupMember {
     this.name = name
     this.listener = listener
     const settings = { ...DEFAULT_CONSUMER_CONFIG, ...config }
+    this.usesPattern = usesPattern
+    this.maxPollIntervalMs = settings.maxPollIntervalMs
     this.consumer = new Consumer(env, settings)
     this.requests =
       groupSessionTimeoutMs === undefined ? undefined : this.recordRequests(settings, groupSessionTimeoutMs)
@@ -81,16 +89,18 @@ export class GroupMember {
 
   /** Replaces the subscription. */
   subscribe(topics: readonly string[]): void {
-    const { listener } = this
+    const { listener, env, maxPollIntervalMs } = this
     this.topics = topics
     const record = (change: 'assign' | 'revoke', partitions: readonly TopicPartition[]): void =>
       this.record(change, partitions)
-    this.consumer.subscribe(topics, {
+    this.consumer.subscribe(this.usesPattern ? new RegExp(topics.join('|')) : topics, {
       *onPartitionsAssigned(partitions): Task<void> {
         record('assign', partitions)
+        yield* forcedStall(env, 'slow-rebalance', 'onPartitionsAssigned', maxPollIntervalMs) ?? []
         if (listener.onAssigned !== undefined) yield* listener.onAssigned(partitions)
       },
       *onPartitionsRevoked(partitions): Task<void> {
+        yield* forcedStall(env, 'slow-rebalance', 'onPartitionsRevoked', maxPollIntervalMs) ?? []
         if (listener.onRevoked !== undefined) yield* listener.onRevoked(partitions)
         record('revoke', partitions)
       },
@@ -196,8 +206,12 @@ export class GroupMember {
 export function* commitRecorded(member: GroupMember, offsets: readonly OffsetToCommit[]): Task<CommitOutcome> {
   const invoked = member.recordCommit(offsets)
   const outcome = yield* member.consumer.commitSync(offsets)
-  if (outcome.ok) invoked.ok(null)
-  else if (outcome.definite) invoked.fail(outcome.error)
-  else invoked.info(outcome.error)
+  finish(invoked, outcome)
   return outcome
+}
+
+/** As `commitRecorded`, but a later call of the consumer records the outcome. */
+export function commitRecordedAsync(member: GroupMember, offsets: readonly OffsetToCommit[]): void {
+  const invoked = member.recordCommit(offsets)
+  member.consumer.commitAsync(offsets, outcome => finish(invoked, outcome))
 }

@@ -24,14 +24,15 @@ export class RecordedProducer {
   private sequence = 0
   private readonly repeats: Future<void>[] = []
 
-  constructor(context: ClientContext, payload: PayloadOf) {
+  /** `suffix` distinguishes the producers of one process, because order is guaranteed only within each. */
+  constructor(context: ClientContext, payload: PayloadOf, suffix = '') {
     const { env, spec } = context
     invariant(spec.kind === 'producer', 'only producers send records')
     this.context = context
     this.payload = payload
     const config = { ...DEFAULT_PRODUCER_CONFIG, clientId: spec.host, ...spec.config }
     this.producer = new UpstreamProducer(env, config, context.outside, topic => isCompacted(topic, context.topics))
-    this.name = env.incarnation === 0 ? spec.host : `${spec.host}#${env.incarnation}`
+    this.name = (env.incarnation === 0 ? spec.host : `${spec.host}#${env.incarnation}`) + suffix
   }
 
   /** The result says whether the send has succeeded. */
@@ -80,9 +81,9 @@ export class RecordedProducer {
     })
   }
 
-  *close(): Task<void> {
+  *close(timeoutMs = 0): Task<void> {
     yield* all(this.repeats)
-    yield* this.producer.close(0)
+    yield* this.producer.close(timeoutMs)
   }
 
   private partitionOf({ topic, partition, isInAddedPartition }: SendOperation): Pick<ProducerRecord, 'partition'> {

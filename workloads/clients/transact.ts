@@ -28,6 +28,8 @@ type TransactOperation = Extract<PlanOperation, { f: 'transact' }>
 const RETRY_MS = 50
 /** Delay before a fenced instance restarts, which in turn fences the other instance. */
 const RESTART_MS = 400
+/** Time for a closing producer to abort its open transaction. */
+const CLOSE_MS = 500
 
 /** Values are unique in a trial: plain sends use the ids of their operations, which are smaller. */
 export function transactedValue(operation: number, index: number): number {
@@ -69,7 +71,7 @@ export interface Transacted {
   readonly headers: readonly RecordHeader[]
 }
 
-export interface PlannedTransaction {
+export interface PlannedTransaction extends Pick<TransactOperation, 'isTooLarge' | 'closes'> {
   readonly sends: readonly Transacted[]
   readonly end: TransactOperation['end']
   /** Pause before the transaction ends; 0: none. */
@@ -145,10 +147,10 @@ export class TransactionalInstance {
     yield* this.context.env.sleep(RESTART_MS * US_PER_MS).wait()
   }
 
-  *close(): Task<void> {
+  *close(timeoutMs = 0): Task<void> {
     const producer = this.current
     this.current = undefined
-    if (producer !== undefined) yield* producer.close(0)
+    if (producer !== undefined) yield* producer.close(timeoutMs)
   }
 }
 
@@ -156,7 +158,7 @@ export class TransactionalInstance {
 export function* transact(
   { env, recorder, stop, topics }: ClientContext,
   instance: TransactionalInstance,
-  { sends, end, openUs, late = 0 }: PlannedTransaction,
+  { sends, end, openUs, late = 0, isTooLarge, closes }: PlannedTransaction,
   payload: PayloadOf,
 ): Task<'ok' | 'fail' | 'info'> {
   const { producer } = instance
@@ -173,7 +175,10 @@ export function* transact(
       topic,
       partition,
       key: record.key,
-      value: record.value,
+      value:
+        isTooLarge && value === sends.at(-1)!.value
+          ? new Uint8Array(DEFAULT_PRODUCER_CONFIG.maxRequestSize)
+          : record.value,
       headers: [...record.headers, ...headers],
     })
   }
@@ -184,6 +189,11 @@ export function* transact(
     yield* sleepUnless(env, stop, openUs)
   }
   sent.push(...sends.slice(early).map(send))
+  if (end === 'abort' && closes) {
+    invoked.fail('aborted')
+    yield* instance.close(CLOSE_MS)
+    return 'fail'
+  }
   // An intended abort is handled like a failure that requires one.
   if (end === 'abort')
     return yield* giveUp(instance, invoked, { ok: false, error: 'aborted', remedy: 'abort', definite: true }, false)

@@ -98,6 +98,8 @@ function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<voi
     workUs: run.workUs ?? 0,
     commitsEach: run.commitsEach === true,
     failsEach: run.failsEach ?? 0,
+    commitsAsync: run.commitsAsync,
+    usesPattern: run.usesPattern,
     alsoSubscribes: run.alsoSubscribes,
     interruptions,
     groupSessionTimeoutMs: spec.groupSessionTimeoutMs,

@@ -13,6 +13,7 @@ import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
 import {
+  commitProcessed,
   inputKey,
   type Instance,
   positionsAfter,
@@ -48,7 +49,7 @@ export function deliverySink(instance: Instance): PipelineSink {
         return 'on'
       }
       yield* workOn(records)
-      if (consumer.enableAutoCommit !== true) yield* commitRecorded(member, positionsAfter(records))
+      if (consumer.enableAutoCommit !== true) yield* commitProcessed(instance, member, records)
       return 'on'
     },
   }

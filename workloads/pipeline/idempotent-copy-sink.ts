@@ -8,8 +8,15 @@ import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import { Producer } from '../../src/kafka/client/producer.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import { encodeOutput, nextOutputId } from './copy-sink.ts'
-import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
-import { type Instance, positionsAfter, recordOutputs, type PipelineSink, type PipelineStep, work } from './pipeline.ts'
+import type { GroupMember } from '../clients/group-member.ts'
+import {
+  commitProcessed,
+  type Instance,
+  recordOutputs,
+  type PipelineSink,
+  type PipelineStep,
+  work,
+} from './pipeline.ts'
 
 export function idempotentCopySink(
   instance: Instance,
@@ -42,7 +49,7 @@ export function idempotentCopySink(
       // Outputs without an acknowledgement must be written again.
       if (results.some(({ ok }) => !ok)) return 'rewind'
       yield* work(instance)
-      yield* commitRecorded(member, positionsAfter(records))
+      yield* commitProcessed(instance, member, records)
       return 'on'
     },
 

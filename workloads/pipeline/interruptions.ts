@@ -1,4 +1,4 @@
-/** Periods in which an instance of an application does not read its input: it is busy, or subscribed elsewhere. */
+/** Periods in which an application reads no input: it is busy, paused, unsubscribed or subscribed elsewhere. */
 import type { Task } from '../../src/base/task.ts'
 import type { Micros } from '../../src/base/time.ts'
 import type { Period } from '../../src/config/workload.ts'
@@ -11,31 +11,44 @@ const OTHER_TOPIC = 'not-created-yet'
 /** How often any instance has changed its subscription. */
 const CHANGES = new OutsideKey('subscription changes', () => 0)
 
+type Periods = { readonly [name in 'busy' | 'elsewhere' | 'paused' | 'unsubscribed']?: Period }
+
 export class Interruptions {
   private readonly env: Env
   private readonly outside: Outside
   private readonly begin: Micros
-  private readonly busy: Period | undefined
-  private readonly elsewhere: Period | undefined
+  private readonly periods: Periods
 
   /** The periods count from now. */
-  constructor(
-    env: Env,
-    outside: Outside,
-    { busy, elsewhere }: { readonly busy?: Period; readonly elsewhere?: Period },
-  ) {
+  constructor(env: Env, outside: Outside, periods: Periods) {
     this.env = env
     this.outside = outside
     this.begin = env.now()
-    this.busy = busy
-    this.elsewhere = elsewhere
+    this.periods = periods
+  }
+
+  /** Called when all polled records are processed, because a consumer that unsubscribes may commit its positions. */
+  *beforePoll(member: GroupMember): Task<void> {
+    const { consumer } = member
+    const { paused, unsubscribed } = this.periods
+    if (this.restOf(unsubscribed) > 0) {
+      yield* consumer.unsubscribe()
+      yield* this.env.sleep(this.restOf(unsubscribed)).wait()
+      member.subscribe(member.topics)
+    }
+    if (paused === undefined) return
+    const isPaused = this.restOf(paused) > 0
+    for (const { topic, partition } of consumer.assignment) {
+      if (isPaused) consumer.pause(topic, partition)
+      else consumer.resume(topic, partition)
+    }
   }
 
   /** Called between a poll and the work on its records. `topics`: the usual subscription. */
   *afterPoll(member: GroupMember, topics: readonly string[]): Task<void> {
-    const busyUs = this.restOf(this.busy)
+    const busyUs = this.restOf(this.periods.busy)
     if (busyUs > 0) yield* this.stayBusy(busyUs)
-    const wanted = this.restOf(this.elsewhere) > 0 ? [OTHER_TOPIC] : topics
+    const wanted = this.restOf(this.periods.elsewhere) > 0 ? [OTHER_TOPIC] : topics
     if (member.topics.join() === wanted.join()) return
     CHANGES.set(this.outside, this.changes + 1)
     member.subscribe(wanted)

@@ -17,7 +17,7 @@ import type { Env } from '../../src/sim-api/env.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { ApiError } from '../../src/kafka/protocol/api-error.ts'
 import type { ClientRecorder, DrainContext, OpenOperation } from '../contract.ts'
-import { GroupMember } from '../clients/group-member.ts'
+import { commitRecorded, commitRecordedAsync, GroupMember } from '../clients/group-member.ts'
 import type { PayloadOf } from '../clients/records.ts'
 import type { Interruptions } from './interruptions.ts'
 import type { Outside } from '../outside.ts'
@@ -48,6 +48,8 @@ export interface Instance {
   readonly commitsEach: boolean
   /** One of this many transactions is aborted because the work fails; 0: none. */
   readonly failsEach: number
+  readonly commitsAsync?: boolean | undefined
+  readonly usesPattern?: boolean | undefined
   /** An empty topic in the subscription. */
   readonly alsoSubscribes?: string | undefined
   /** See `ClientSpec`. */
@@ -107,6 +109,16 @@ export function positionsAfter(records: readonly ConsumerRecord[]): OffsetToComm
   return [...last.values()]
 }
 
+/** Commits the positions after records that are processed already, so that a failed commit can only repeat them. */
+export function* commitProcessed(
+  instance: Instance,
+  member: GroupMember,
+  records: readonly ConsumerRecord[],
+): Task<void> {
+  if (instance.commitsAsync === true) commitRecordedAsync(member, positionsAfter(records))
+  else yield* commitRecorded(member, positionsAfter(records))
+}
+
 /** Runs until `isOver`, and restarts the instance after errors that it cannot handle. */
 export function* runInstance(
   instance: Instance,
@@ -135,6 +147,7 @@ function* runOnce(
     config,
     topics,
     payload,
+    usesPattern: instance.usesPattern,
     groupSessionTimeoutMs: instance.groupSessionTimeoutMs,
     listener: {
       *onAssigned(partitions) {
@@ -147,6 +160,7 @@ function* runOnce(
   })
   let over = false
   while (step !== 'restart' && !over) {
+    if (instance.interruptions !== undefined) yield* instance.interruptions.beforePoll(member)
     const records = yield* member.poll(POLL_MS)
     if (instance.interruptions !== undefined) yield* instance.interruptions.afterPoll(member, topics)
     if (records.length > 0) env.observe({ kind: 'mark', name: 'member-begins-work' })

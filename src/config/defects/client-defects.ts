@@ -208,4 +208,13 @@ export const CLIENT_DEFECTS = {
       'Each new producer snapshot deletes the older ones. After a truncation or an unclean start below the newest ' +
       'snapshot, the broker has none to start from and forgets producers whose batches were removed by retention.',
   },
+  'KAFKA-9279': {
+    area: 'transaction',
+    depth: 2,
+    oracle: 'S',
+    fixedIn: '3.2.0',
+    mechanism:
+      'When the producer itself refuses a record, for example because it is too large, only the future of that send ' +
+      'fails. The transaction can still be committed, without the record.',
+  },
 } as const satisfies DefectDetailsById

@@ -310,4 +310,13 @@ export const CLUSTER_DEFECTS = {
       'A quorum leader that has been removed from the voters still counts itself for the high watermark, so it ' +
       'commits records that no majority of the voters has. It was fixed before a release could change its voters.',
   },
+  'KAFKA-6975': {
+    area: 'replication',
+    depth: 3,
+    oracle: 'L',
+    fixedIn: '1.0.2',
+    mechanism:
+      'DeleteRecords can move the log start offset into the middle of a batch. A replica that begins at this offset ' +
+      'refuses the batch, because it starts below the end of its own log. The replica never catches up.',
+  },
 } as const satisfies DefectDetailsById

@@ -74,6 +74,8 @@ export const DEFECT_IDS = [
   'zab-without-stored-epoch',
   'lost-watch',
   'KAFKA-16530',
+  'KAFKA-9279',
+  'KAFKA-6975',
 ] as const
 export type DefectId = (typeof DEFECT_IDS)[number]
 

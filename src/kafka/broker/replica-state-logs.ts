@@ -12,8 +12,11 @@ import { DelayedProduce, pendingAppend } from './delayed-produce.ts'
 import type { Partition } from './replication/partition.ts'
 import type { Purgatory } from './purgatory.ts'
 import type { Replicas } from './replication/replicas.ts'
+import { cutShort } from '../../sim-api/force.ts'
+import type { Env } from '../../sim-api/env.ts'
 
 export interface StateLogsHost {
+  readonly env: Env
   readonly replicas: Pick<Replicas, 'requireNamed'>
   readonly delayedProduce: Purgatory
   readonly delayedFetch: Purgatory
@@ -103,7 +106,11 @@ export class ReplicaStateLogs implements StateLogs {
     const pending = pendingAppend(offset + 1, check)
     const key = this.find(topic, partition)?.key
     const operation = new DelayedProduce([pending], () => settled.complete(pending.errorCode))
-    this.host.delayedProduce.completeElseWatch(operation, key === undefined ? [] : [key], timeoutMs)
+    // Most heartbeats have nothing to wait for, and would use up the actions of the site.
+    const limitMs = operation.isSatisfied()
+      ? timeoutMs
+      : cutShort(this.host.env, 'coordinator-write-timeout', topic, timeoutMs)
+    this.host.delayedProduce.completeElseWatch(operation, key === undefined ? [] : [key], limitMs)
     return settled
   }
 

@@ -21,6 +21,8 @@ import { Backoff } from './backoff.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
 import type { BrokerNode, ClusterMetadata } from './cluster-metadata.ts'
 import { Turns } from './turns.ts'
+import { cutShort } from '../../sim-api/force.ts'
+import { apiName } from '../protocol/api-keys.ts'
 
 /** `definite`: certainly nothing was changed. */
 export type AdminResult<T = null> =
@@ -95,7 +97,8 @@ export class AdminCaller {
 
   /** A result for each item, in order. */
   *run<Item, Value>(call: AdminCall<ApiName, Item, Value>, items: readonly Item[]): Task<AdminResult<Value>[]> {
-    const deadline = this.env.now() + msToUs(this.config.defaultApiTimeoutMs)
+    const limitMs = cutShort(this.env, 'call-timeout', apiName(call.apiKey), this.config.defaultApiTimeoutMs)
+    const deadline = this.env.now() + msToUs(limitMs)
     const all: Pending<Item, Value>[] = items.map(item => ({
       item,
       name: call.nameOf(item),

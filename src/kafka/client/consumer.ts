@@ -31,6 +31,7 @@ import type { RebalanceListener } from './group/subscription.ts'
 import { PositionResolver } from './position-resolver.ts'
 import { Wakeup } from './wakeup.ts'
 import { isRegExp } from '../../base/kinds.ts'
+import { cutShort } from '../../sim-api/force.ts'
 
 export interface PollResult {
   readonly records: readonly ConsumerRecord[]
@@ -140,7 +141,7 @@ export class Consumer {
 
   /** Leaves the group and drops the assignment. */
   *unsubscribe(): Task<void> {
-    yield* this.group?.unsubscribe(this.apiDeadline()) ?? nothing()
+    yield* this.group?.unsubscribe(this.deadlineOf('unsubscribe')) ?? nothing()
     this.assigned.replace([])
   }
 
@@ -155,7 +156,7 @@ export class Consumer {
     // Handle arrived responses first: they may change the state of the rebalance, on which the commit depends. With
     // defect KAFKA-19242 this happens only between two reads of that state (ClassicMember#commitIdentity).
     if (!this.env.defects.has('KAFKA-19242')) this.client.poll()
-    return yield* commits.commitSync(offsets ?? this.assigned.allConsumed(), this.apiDeadline())
+    return yield* commits.commitSync(offsets ?? this.assigned.allConsumed(), this.deadlineOf('commitSync'))
   }
 
   /** Tries once to commit. A later call of this consumer runs `onDone`, in order. */
@@ -165,7 +166,7 @@ export class Consumer {
 
   /** Committed offset of each partition, by partition name; null where nothing is committed. @throws ApiError */
   *committed(partitions: readonly TopicPartition[]): Task<ReadonlyMap<string, CommittedOffset | null>> {
-    return yield* this.requireGroup('committed').committed.committed(partitions, this.apiDeadline())
+    return yield* this.requireGroup('committed').committed.committed(partitions, this.deadlineOf('committed'))
   }
 
   /**
@@ -187,6 +188,9 @@ export class Consumer {
   private *pollUntil(timeoutMs: Millis): Task<PollResult> {
     const deadline = this.env.now() + msToUs(timeoutMs)
     for (;;) {
+      const { maxPollIntervalMs, requestTimeoutMs } = this.config
+      const stall = this.client.stallBeforePoll(this.env, this.group?.isMember ? maxPollIntervalMs : requestTimeoutMs)
+      if (stall !== undefined) yield* stall
       this.client.poll()
       const checkGroupAt = this.group === undefined ? Infinity : yield* this.group.poll()
       let hasCommitted = !this.commitsUnreturnedRecords && this.commitIfDue()
@@ -228,7 +232,7 @@ export class Consumer {
    */
   *position(topic: string, partition: number): Task<number> {
     const state = this.stateOf(topic, partition)
-    const deadline = this.env.now() + msToUs(this.config.defaultApiTimeoutMs)
+    const deadline = this.deadlineOf('position')
     for (;;) {
       const next = this.update()
       if (state.hasValidPosition) return state.position!.offset
@@ -294,7 +298,7 @@ export class Consumer {
    * (KafkaConsumer#close).
    */
   *shutDown(timeoutMs: Millis): Task<void> {
-    yield* this.group?.close(this.env.now() + msToUs(timeoutMs)) ?? nothing()
+    yield* this.group?.close(this.deadlineOf('close', timeoutMs)) ?? nothing()
     this.close()
   }
 
@@ -313,8 +317,8 @@ export class Consumer {
     return this.group
   }
 
-  private apiDeadline(): Micros {
-    return this.env.now() + msToUs(this.config.defaultApiTimeoutMs)
+  private deadlineOf(call: string, timeoutMs: Millis = this.config.defaultApiTimeoutMs): Micros {
+    return this.env.now() + msToUs(cutShort(this.env, 'call-timeout', call, timeoutMs))
   }
 
   private takeResets(): PositionReset[] {

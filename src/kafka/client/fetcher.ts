@@ -33,6 +33,7 @@ import type { ConsumerRecord, EpochChange, FetchReadOptions } from './completed-
 import type { ConsumerContext } from './consumer-context.ts'
 import type { FetchState } from './fetch-state.ts'
 import type { PositionResolver } from './position-resolver.ts'
+import { asReceived } from '../rpc/corrupt-fetch.ts'
 
 const CONSUMER_REPLICA_ID = -1
 
@@ -242,7 +243,8 @@ export class Fetcher {
         const key = partitionName(topic, data.partitionIndex)
         keys.push(key)
         const target = session.target(key)
-        if (target !== undefined) fetches.push(new CompletedFetch(target, topicData.topicId, data, options))
+        if (target !== undefined)
+          fetches.push(new CompletedFetch(target, topicData.topicId, asReceived(this.env, topic, data), options))
       }
     }
     if (!session.accept(response, keys)) {

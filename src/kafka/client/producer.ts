@@ -32,6 +32,7 @@ import { DONE, PendingOutcome } from './transaction/transaction-outcome.ts'
 import type { TransactionOutcome } from './transaction/transaction-outcome.ts'
 import { TransactionManager } from './transaction/transactions.ts'
 import { Wakeup } from './wakeup.ts'
+import { cutShort, isForced } from '../../sim-api/force.ts'
 
 export interface ProducerRecord {
   readonly topic: string
@@ -143,7 +144,7 @@ export class Producer {
    */
   *initTransactions(): Task<TransactionOutcome> {
     const transactions = this.transactional('initTransactions')
-    const outcome = yield* this.await(transactions.initTransactions())
+    const outcome = yield* this.await('initTransactions', transactions.initTransactions())
     if (outcome.ok) transactions.sessionStarted()
     return outcome
   }
@@ -159,7 +160,9 @@ export class Producer {
    */
   *sendOffsetsToTransaction(offsets: readonly OffsetToCommit[], group: GroupMetadata): Task<TransactionOutcome> {
     const transactions = this.transactional('sendOffsetsToTransaction')
-    return offsets.length === 0 ? DONE : yield* this.await(transactions.sendOffsets(offsets, group))
+    return offsets.length === 0
+      ? DONE
+      : yield* this.await('sendOffsetsToTransaction', transactions.sendOffsets(offsets, group))
   }
 
   /** Sends all pending records and commits. An error before the commit was sent is definite: nothing is committed. */
@@ -167,7 +170,7 @@ export class Producer {
     const transactions = this.transactional('commitTransaction')
     const last = this.pending[this.pending.length - 1]
     if (last !== undefined) yield* last.taken.wait()
-    return yield* this.await(transactions.commit())
+    return yield* this.await('commitTransaction', transactions.commit())
   }
 
   *abortTransaction(): Task<TransactionOutcome> {
@@ -178,7 +181,7 @@ export class Producer {
       reject(send, -1, 'TRANSACTION_ABORTED')
       send.taken.complete()
     }
-    return yield* this.await(transactions.abort())
+    return yield* this.await('abortTransaction', transactions.abort())
   }
 
   /**
@@ -228,11 +231,12 @@ export class Producer {
   }
 
   /** Outcome of the call's request, or TIMEOUT after max.block.ms. */
-  private *await(pending: PendingOutcome | TransactionOutcome): Task<TransactionOutcome> {
+  private *await(call: string, pending: PendingOutcome | TransactionOutcome): Task<TransactionOutcome> {
     if (!(pending instanceof PendingOutcome)) return pending
     this.senderWakeup.wake()
     const first = new Future<void>()
-    const timer = this.env.timer(msToUs(this.config.maxBlockMs), () => first.complete())
+    const timeoutMs = cutShort(this.env, 'call-timeout', call, this.config.maxBlockMs)
+    const timer = this.env.timer(msToUs(timeoutMs), () => first.complete())
     pending.future.onSettled(() => first.complete())
     yield* first.wait()
     timer.cancel()
@@ -277,7 +281,7 @@ export class Producer {
 
   /** As in the Java client, a rejected record fails the transaction. */
   private failSend(send: PendingSend, partition: number, errorCode: number, error: string): true {
-    this.transactions?.state.sendFailed(errorCode, error)
+    if (!this.env.defects.has('KAFKA-9279')) this.transactions?.state.sendFailed(errorCode, error)
     return reject(send, partition, error)
   }
 
@@ -309,6 +313,8 @@ export class Producer {
     if (size > this.config.maxRequestSize || size > this.config.bufferMemory) {
       return this.failSend(send, record.partition ?? -1, ErrorCode.MESSAGE_TOO_LARGE, 'MESSAGE_TOO_LARGE')
     }
+    if (isForced(this.env, 'full-buffer', record.topic))
+      return this.failSend(send, -1, ErrorCode.REQUEST_TIMED_OUT, 'TIMEOUT')
     const choices: PartitionChoices = {
       count: topic.partitions.length,
       available: () => this.metadata.partitionsWithLeader(record.topic),

@@ -34,6 +34,7 @@ import { TransactionSender } from './transaction/transaction-sender.ts'
 import { TransactionManager } from './transaction/transactions.ts'
 import { Turns } from './turns.ts'
 import type { Wakeup } from './wakeup.ts'
+import { cutShort } from '../../sim-api/force.ts'
 
 /** What the sender needs of its producer. */
 export interface SenderContext {
@@ -98,6 +99,9 @@ export class Sender {
         (this.closing === 'when-done' && !this.accumulator.hasIncomplete && this.transactions?.mayEnd() !== false)
       )
         return
+      const { deliveryTimeoutMs, transactionTimeoutMs } = this.config
+      const stall = this.client.stallBeforePoll(this.env, Math.min(deliveryTimeoutMs, transactionTimeoutMs))
+      if (stall !== undefined) yield* stall
       const next = this.runOnce()
       if (next > this.env.now()) {
         turns.rest()
@@ -160,7 +164,7 @@ export class Sender {
       error => this.abort(error, 'undrained'),
     )
     if (busy !== undefined) return busy
-    this.expireBatches(now)
+    this.expireBatches(now + this.forcedAgeUs())
     const ready = this.accumulator.ready(now)
     if (ready.hasUnknownLeader) this.metadata.requestUpdate()
     let next = Math.min(ready.nextCheck, this.nextExpiry())
@@ -351,6 +355,16 @@ export class Sender {
       this.fail(batch, ErrorCode.NONE, 'TIMEOUT', false)
       if (batch.inRetry) this.sequences?.markUnresolved(batch)
     }
+  }
+
+  /** The buggify site `delivery-timeout` makes all batches older at once, so that they still expire in order. */
+  private forcedAgeUs(): Micros {
+    if (!this.env.buggify.has('delivery-timeout')) return 0
+    const sent = this.accumulator.incompleteBatches().find(batch => batch.onTheWire || batch.inRetry)
+    if (sent === undefined || sent.createdAt === this.env.now()) return 0
+    const { deliveryTimeoutMs } = this.config
+    const subject = sent.inRetry ? 'retry' : 'first-attempt'
+    return msToUs(deliveryTimeoutMs - cutShort(this.env, 'delivery-timeout', subject, deliveryTimeoutMs))
   }
 
   /** Time at which `expireBatches` must run next. */

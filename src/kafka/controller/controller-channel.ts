@@ -16,6 +16,8 @@ import type { ApiKey, RequestOf, ResponseOf } from '../protocol/api-keys.ts'
 import type { Draft } from '../protocol/codec.ts'
 import { RpcClient } from '../rpc/rpc-client.ts'
 import { saysNotController } from './controller-apis.ts'
+import { cutShort } from '../../sim-api/force.ts'
+import { apiName } from '../protocol/api-keys.ts'
 
 /** Wait time when this server knows no active controller. */
 const NO_CONTROLLER_BACKOFF_MS = 100
@@ -36,7 +38,7 @@ export type ControllerReply<Response = object> =
 interface Queued {
   readonly apiKey: ApiKey
   readonly body: object
-  readonly createdMs: Millis
+  readonly deadlineMs: Millis
   readonly reply: Future<ControllerReply>
 }
 
@@ -80,7 +82,8 @@ export class ControllerChannel {
   /** Queues a request. The future always completes and never fails. */
   send<K extends ApiKey>(apiKey: K, body: Draft<RequestOf<K>>): Future<ControllerReply<ResponseOf<K>>> {
     const reply = new Future<ControllerReply<ResponseOf<K>>>()
-    this.queue.push({ apiKey, body, createdMs: this.nowMs(), reply })
+    const timeoutMs = cutShort(this.env, 'controller-retries', apiName(apiKey), this.retryTimeoutMs)
+    this.queue.push({ apiKey, body, deadlineMs: this.nowMs() + timeoutMs, reply })
     this.arrivals.notifyAll()
     return reply
   }
@@ -93,7 +96,7 @@ export class ControllerChannel {
         if (this.isCaching && this.controller() === undefined)
           this.env.timer(msToUs(NO_CONTROLLER_BACKOFF_MS), () => this.arrivals.notifyAll())
         yield* this.arrivals.wait()
-      } else if (this.nowMs() - next.createdMs >= this.retryTimeoutMs) {
+      } else if (this.nowMs() >= next.deadlineMs) {
         this.queue.shift()
         next.reply.complete({ ok: false, reason: 'timeout' })
       } else {

@@ -27,6 +27,7 @@ import type { Quorum } from './quorum.ts'
 import { errorForLeader, isOfOtherCluster, leaderEndpoints } from './request-checks.ts'
 import type { Leader } from './roles.ts'
 import { LISTENER_NAME, type Voter, type VoterSet } from './voter-set.ts'
+import { cutShort } from '../../sim-api/force.ts'
 
 /** A new voter must have fetched within the last hour (LeaderState#isReplicaCaughtUp). */
 const HOUR_US = 3_600_000_000
@@ -69,7 +70,7 @@ export class VoterChanges {
       request,
       role,
       resigns: false,
-      expiresAt: this.quorum.env.now() + msToUs(this.quorum.options.config.quorumRequestTimeoutMs),
+      expiresAt: this.deadlineOf('AddRaftVoter'),
       offset: undefined,
     }
     this.pending = pending
@@ -93,10 +94,15 @@ export class VoterChanges {
       request,
       role,
       resigns: !voters.isVoter(this.quorum.self),
-      expiresAt: this.quorum.env.now() + msToUs(this.quorum.options.config.quorumRequestTimeoutMs),
+      expiresAt: this.deadlineOf('RemoveRaftVoter'),
       offset: undefined,
     }
     return this.append(this.pending, voters)
+  }
+
+  private deadlineOf(api: string): Micros {
+    const { env, options } = this.quorum
+    return env.now() + msToUs(cutShort(env, 'voter-change-timeout', api, options.config.quorumRequestTimeoutMs))
   }
 
   /**

@@ -15,9 +15,10 @@ import { Future } from '../../base/task.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { Env, Timer } from '../../sim-api/env.ts'
 import type { Connection, Frame } from '../../sim-api/network.ts'
-import { apiDescription, ApiKey, type RequestOf, type ResponseOf } from '../protocol/api-keys.ts'
+import { apiDescription, ApiKey, type RequestOf, type ResponseOf, apiName } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { Draft } from '../protocol/codec.ts'
+import { cutShort } from '../../sim-api/force.ts'
 
 /** By API key: limits below the newest versions, as inter.broker.protocol.version sets them. */
 export type HighestVersions = ReadonlyMap<number, number>
@@ -83,10 +84,7 @@ interface Destination {
   backoffUntil: number
   reconnect: Timer | undefined
   setup: Timer | undefined
-  /**
-   * Fires no later than the earliest deadline of the queued and in-flight requests. It may fire earlier and find no
-   * timeout.
-   */
+  /** Fires no later than the earliest deadline of the queued and in-flight requests, and may find no timeout. */
   alarm: Timer | undefined
   alarmAt: Micros
 }
@@ -117,7 +115,8 @@ export class RpcClient {
     options: SendOptions = {},
   ): Future<RpcResult<ResponseOf<K>>> {
     const destination = this.destination(host, port)
-    const deadline = this.env.now() + msToUs(options.timeoutMs ?? this.options.requestTimeoutMs)
+    const timeoutMs = options.timeoutMs ?? this.options.requestTimeoutMs
+    const deadline = this.env.now() + msToUs(cutShort(this.env, 'request-timeout', apiName(apiKey), timeoutMs))
     const pending = pendingRequest(apiKey, body, options, deadline)
     this.setAlarm(destination, deadline)
     destination.queue.push(pending)

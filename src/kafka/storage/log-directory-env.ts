@@ -25,6 +25,7 @@ export class LogDirectoryEnv implements Env {
   readonly fixes: Fixes
   readonly newestRequests: Map<string, number>
   readonly buggify: Buggify
+  readonly forcing: Env['forcing']
   private readonly env: Env
 
   constructor(env: Env, disk: Disk) {
@@ -38,6 +39,7 @@ export class LogDirectoryEnv implements Env {
     this.fixes = env.fixes
     this.newestRequests = env.newestRequests
     this.buggify = env.buggify
+    this.forcing = env.forcing
   }
 
   get isAlive(): boolean {

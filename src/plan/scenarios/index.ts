@@ -4,8 +4,11 @@
  */
 import { drawClientFaults } from './client-faults.ts'
 import { drawAbsence } from './cluster/absence.ts'
+import { drawAdministration } from './cluster/administration.ts'
+import { drawClientCalls } from './cluster/client-calls.ts'
 import { drawBadRequests, drawCoincidences } from './cluster/coincidences.ts'
 import { drawExpiry } from './cluster/expiry.ts'
+import { drawForcedPaths } from './cluster/forced-paths.ts'
 import { drawInternalLogs } from './cluster/internal-logs.ts'
 import { drawOverdue } from './cluster/overdue.ts'
 import { drawQuotas } from './cluster/quotas.ts'
@@ -79,6 +82,15 @@ const takesTransactions: Condition = bounds =>
 const testsCluster: Condition = bounds =>
   bounds.basis.options.profile === 'any' &&
   [hasPlainClients, isPipeline, isTransactional, isShareQueue, workloadIn('offsets')].some(fits => fits(bounds))
+
+/** A prelude must run undisturbed, and so must the faults of a scenario that has replaced the general schedule. */
+const takesRarePaths: Condition = bounds =>
+  testsCluster(bounds) &&
+  hasRoom(bounds) &&
+  bounds.others.length > 0 &&
+  [...bounds.earlier.values()].every(({ prelude }) => prelude === undefined) &&
+  bounds.schedule.faults.every(fault => bounds.others.includes(fault))
+const takesRareCalls: Condition = bounds => takesRarePaths(bounds) && mayAddOperations(bounds)
 
 const takesAdmins: Condition = bounds =>
   mayAddOperations(bounds) && (hasPlainClients(bounds) || isPipeline(bounds) || workloadIn('compacted-table')(bounds))
@@ -210,6 +222,9 @@ export const SCENARIOS: readonly Scenario[] = [
     when: bounds => hasRoom(bounds) && testsCluster(bounds),
   },
   { stream: 'unusual-settings', draw: drawUnusualSettings, when: testsCluster },
+  { stream: 'client-calls', draw: drawClientCalls, when: takesRareCalls },
+  { stream: 'administration', draw: drawAdministration, faults: 'unlimited', when: takesRareCalls },
+  { stream: 'forced-paths', draw: drawForcedPaths, when: takesRarePaths },
 
   { stream: 'client-faults', draw: drawClientFaults, faults: 'unlimited', when: isOwnWorkload },
   { stream: 'services', draw: drawServices, faults: 'unlimited' },

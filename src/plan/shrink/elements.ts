@@ -241,27 +241,15 @@ function withBootstrap<T extends { readonly bootstrapServers?: readonly string[]
 
 /** The operation without topics and partitions that no longer exist; empty when nothing is left. */
 function fitOperation(operation: PlanOperation, partitionCounts: ReadonlyMap<string, number>): PlanOperation[] {
-  if (operation.f === 'create-topic' || operation.f === 'run' || operation.f === 'transfer') return [operation]
-  if (operation.f === 'watch-offsets' || operation.f === 'request') return [operation]
   if (operation.f === 'transact') {
     const sends = operation.sends.filter(({ topic, partition }) => partition < (partitionCounts.get(topic) ?? 0))
     return sends.length === 0 && operation.sends.length > 0 ? [] : [{ ...operation, sends }]
   }
+  if (!('topic' in operation)) return [operation]
   // `delete-topic` and `alter-config` may name a topic that a `create-topic` creates during the trial.
   const count = partitionCounts.get(operation.topic)
   if (count === undefined) return operation.f === 'delete-topic' || operation.f === 'alter-config' ? [operation] : []
-  if (operation.f === 'send' && operation.partition !== null && operation.partition >= count) return []
-  if (
-    (operation.f === 'list-offsets' ||
-      operation.f === 'delete-records' ||
-      operation.f === 'elect-leader' ||
-      operation.f === 'watch-producers' ||
-      operation.f === 'reassign' ||
-      operation.f === 'commit-offset' ||
-      operation.f === 'fetch-offset') &&
-    operation.partition >= count
-  )
-    return []
+  if ('partition' in operation && operation.partition !== null && operation.partition >= count) return []
   if (operation.f !== 'consume') return [operation]
   const partitions = operation.partitions.filter(partition => partition < count)
   return partitions.length === 0 ? [] : [{ ...operation, partitions }]

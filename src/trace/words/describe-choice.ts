@@ -3,6 +3,7 @@
  * affected, the value how.
  */
 import { apiName } from '../../kafka/protocol/api-keys.ts'
+import { INTERMITTENT_SITES, isIntermittentSite } from '../../config/intermittent-sites.ts'
 
 /** API key under which packets without content are counted. */
 const NO_API = 0x7f
@@ -13,6 +14,12 @@ export function describeChoice({ key, value }: { readonly key: string; readonly 
   switch (purpose) {
     case 'interleave':
       return `${where} is preempted for ${time(value)} at its ${ordinal(nth)} pause '${what}'`
+    case 'force': {
+      const [site = '', subject = ''] = what.split(':')
+      if (!isIntermittentSite(site)) break
+      const name = site === 'late-message' ? frameName(subject, nth) : subject
+      return `${where} ${INTERMITTENT_SITES[site].action(value, name)} (buggify site ${site})`
+    }
     case 'lossy':
       return `the ${ordinal(nth)} power cut of ${where} leaves ${value === 0 ? 'nothing' : `${value} ${what.endsWith('/') ? 'changes' : 'bytes or changes'}`} of what was unsynced in ${what}`
   }

@@ -145,6 +145,7 @@ const RANDOM_EVENTS: Readonly<Record<string, string>> = {
   late: 'a message is very late',
   drop: 'a message is blocked',
   interleave: 'is preempted',
+  force: 'takes a rare path',
   lossy: 'loses unsynced data',
 }
 

@@ -24,7 +24,7 @@ import { isDefectId } from '../../config/defects.ts'
 import { BROKEN_KINDS } from '../../config/feeding.ts'
 import { isKnownIssueId } from '../../config/known-issues/known-issues.ts'
 import { isServerConfig } from '../../config/server-checks.ts'
-import type { PlanOperation } from '../../config/workload.ts'
+import { INSPECTIONS, type PlanOperation } from '../../config/workload.ts'
 import { CLUSTER_FAMILIES, isFault } from '../../nemesis/fault.ts'
 import { isConditions } from '../../plan/conditions/named-conditions.ts'
 import { loadData } from '../../../workloads/user/input/stored-data.ts'
@@ -121,6 +121,8 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Va
   },
   consume: { topic: isText, partitions: isListOf(isPartition), from: isOneOf('earliest', 'latest') },
   rewind: { topic: isText },
+  pause: { topic: isText, forUs: isTime },
+  'close-producer': { forUs: isTime },
   probe: { topic: isText, everyUs: isPeriod, bursts: isListOf(isShaped({ at: isTime, forUs: isTime })) },
   request: { route: isText, isOfModule: isTrueOrAbsent, input: isStoredInput },
   run: {
@@ -136,6 +138,10 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Va
     isSpare: isTrueOrAbsent,
     version: isOptional(isText),
     busy: isOptional(isShaped({ at: isTime, forUs: isTime })),
+    paused: isOptional(isShaped({ at: isTime, forUs: isTime })),
+    unsubscribed: isOptional(isShaped({ at: isTime, forUs: isTime })),
+    usesPattern: isTrueOrAbsent,
+    commitsAsync: isTrueOrAbsent,
     elsewhere: isOptional(isShaped({ at: isTime, forUs: isTime })),
   },
   transact: {
@@ -143,6 +149,8 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Va
     end: isOneOf('commit', 'abort'),
     openUs: isTime,
     late: isOptional(isCount),
+    isTooLarge: isTrueOrAbsent,
+    closes: isTrueOrAbsent,
   },
   transfer: { from: isText, to: isText, amount: isCount },
   read: { topic: isText },
@@ -173,7 +181,11 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Va
   'delete-records': { topic: isText, partition: isPartition, before: isWholeWithin(-1) },
   reassign: { topic: isText, partition: isPartition, replicas: isNullOr(isListOf(isCount)) },
   'elect-leader': { topic: isText, partition: isPartition, election: isOneOf('preferred', 'unclean') },
-  'alter-config': { topic: isText, name: isText, value: isString },
+  'alter-config': { topic: isText, name: isText, value: isString, replacesAll: isTrueOrAbsent },
+  'delete-offset': { group: isText, topic: isText, partition: isPartition },
+  'delete-group': { group: isText, topic: isText },
+  'fence-producer': { transactionalId: isText },
+  inspect: { what: isOneOf(...INSPECTIONS) },
 }
 const isOperationName = isOneOf(...(Object.keys(OPERATIONS) as PlanOperation['f'][]))
 export const isOperation = isShapedBy(({ f }) =>

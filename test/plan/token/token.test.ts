@@ -92,7 +92,7 @@ describe('a token', () => {
     const lengths = WORKLOADS.flatMap(workload =>
       ['a', 'b', 'c'].map(seed => encodeToken({ plan: small(seed, workload), ...digests }).length),
     ).sort((a, b) => a - b)
-    expect(lengths[lengths.length >> 1]).toBeLessThan(700)
+    expect(lengths[lengths.length >> 1]).toBeLessThan(750)
     expect(lengths.at(-1)).toBeLessThan(1_100)
   })
 

@@ -7,6 +7,7 @@ import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { DelayedDeleteRecords, deleteRecordsOnLeader, NO_LOW_WATERMARK } from '../delayed-delete-records.ts'
 import type { Deletion } from '../delayed-delete-records.ts'
+import { cutShort } from '../../../sim-api/force.ts'
 
 interface Outcome {
   readonly topic: string
@@ -33,7 +34,7 @@ export function* handleDeleteRecords(context: BrokerContext, request: RpcRequest
   context.delayedDeleteRecords.completeElseWatch(
     new DelayedDeleteRecords(context.image, deletions, () => respond(request, outcomes)),
     keys,
-    body.timeoutMs,
+    cutShort(context.env, 'replication-timeout', 'DeleteRecords', body.timeoutMs),
   )
 }
 

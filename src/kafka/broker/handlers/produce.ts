@@ -40,6 +40,7 @@ import type { PendingAppend } from '../delayed-produce.ts'
 import type { Partition } from '../replication/partition.ts'
 import { NOTHING_TO_VERIFY, produceError, verifyForProduce } from '../verify-transaction.ts'
 import type { TransactionalBatches, Verdicts } from '../verify-transaction.ts'
+import { cutShort } from '../../../sim-api/force.ts'
 
 /** Size of a frame's length field, which is not part of the request size. */
 const LENGTH_SIZE = 4
@@ -100,7 +101,7 @@ export function* handleProduce(context: BrokerContext, request: RpcRequest<'Prod
     context.delayedProduce.completeElseWatch(
       new DelayedProduce(appends, () => respond(context, request, outcomes)),
       keys,
-      body.timeoutMs,
+      cutShort(env, 'replication-timeout', 'Produce', body.timeoutMs),
     )
   else respond(context, request, outcomes)
   yield* env.pause('produce-wake-others')

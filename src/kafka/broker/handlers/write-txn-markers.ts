@@ -18,6 +18,7 @@ import type { BrokerContext } from '../broker-context.ts'
 import { DelayedProduce, pendingAppend } from '../delayed-produce.ts'
 import type { PendingAppend } from '../delayed-produce.ts'
 import type { Partition } from '../replication/partition.ts'
+import { cutShort } from '../../../sim-api/force.ts'
 
 type Marker = WriteTxnMarkersRequestWritableTxnMarker
 
@@ -60,7 +61,7 @@ export function* handleWriteTxnMarkers(context: BrokerContext, request: RpcReque
     operation,
     written.map(({ partition }) => partition!.key),
     // Kafka waits for request.timeout.ms, which has the same default as replica.socket.timeout.ms.
-    context.cluster.server.replicaSocketTimeoutMs,
+    cutShort(env, 'replication-timeout', 'WriteTxnMarkers', context.cluster.server.replicaSocketTimeoutMs),
   )
   for (const { partition, highWatermarkAdvanced } of written) {
     if (highWatermarkAdvanced === true) context.delayedProduce.checkAndComplete(partition!.key)

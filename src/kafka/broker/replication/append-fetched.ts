@@ -22,7 +22,7 @@ export function appendFetched(env: Env, state: ReplicaFetchState, data: FetchRes
   const { records } = data
   observeUncheckedRecords(env, state, data.logStartOffset)
   if (records !== null && records.length > 0) {
-    makeRoomForCutBatch(log, records)
+    makeRoomForCutBatch(env, log, records)
     log.appendAsFollower(records, state.leaderEpoch)
   }
   const previous = log.highWatermark
@@ -63,10 +63,11 @@ function observeUncheckedRecords(env: Env, state: ReplicaFetchState, leaderStart
  * (Partition#appendRecordsToFollowerOrFutureReplica).
  */
 export function makeRoomForCutBatch(
+  env: Env,
   log: Pick<HostedLog, 'logStartOffset' | 'logEndOffset' | 'truncateFullyAndStartAt'>,
   records: Uint8Array,
 ): void {
-  if (!isWholeBatchAt(records, 0)) return
+  if (!isWholeBatchAt(records, 0) || env.defects.has('KAFKA-6975')) return
   const end = log.logEndOffset
   if (end === log.logStartOffset && baseOffsetOf(records, 0) < end && lastOffsetOf(records, 0) >= end) {
     log.truncateFullyAndStartAt(baseOffsetOf(records, 0))

@@ -25,12 +25,15 @@ import { makeRoomForCutBatch } from './append-fetched.ts'
 import { divergence } from './partition-reads.ts'
 import type { Partition } from './partition.ts'
 import { truncationPoint } from './truncation-point.ts'
+import { forcedStall } from '../../../sim-api/force.ts'
 
 /**
  * Time between two copy steps; each step copies at most one chunk. Models the speed of a disk, and is not a Kafka
  * setting.
  */
 const COPY_MS = 2
+/** About as long as replica.alter.log.dirs.io.max.bytes.per.second may hold a copy up. */
+const THROTTLE_MS = 2_000
 
 interface Move {
   readonly partition: Partition
@@ -101,7 +104,8 @@ export class LogDirMoves {
       const [move] = this.moves.values()
       if (move === undefined) break
       yield* this.work(move)
-      yield* this.env.sleep(msToUs(COPY_MS)).wait()
+      const throttled = forcedStall(this.env, 'slow-replica-move', move.partition.topic, THROTTLE_MS)
+      yield* throttled ?? this.env.sleep(msToUs(COPY_MS)).wait()
     }
     this.isRunning = false
   }
@@ -151,7 +155,7 @@ export class LogDirMoves {
     if (isBehind) {
       // `true`: read at least one batch, even if it is larger than the limit.
       const records = log.read(copy.logEndOffset, this.server.replicaFetchMaxBytes, log.logEndOffset, true)
-      makeRoomForCutBatch(copy, records)
+      makeRoomForCutBatch(this.env, copy, records)
       copy.appendAsFollower(records, partition.leaderEpoch)
     }
     copy.updateHighWatermark(log.highWatermark)

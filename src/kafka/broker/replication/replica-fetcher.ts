@@ -26,6 +26,7 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, NO_OFFSET } from './partition-rea
 import { reachesRung } from './truncation-ladder.ts'
 import { truncationPoint } from './truncation-point.ts'
 import type { EpochEndOffset } from './truncation-point.ts'
+import { asReceived } from '../../rpc/corrupt-fetch.ts'
 
 export interface ReplicaFetcherOptions {
   readonly leader: LeaderEndpoint
@@ -218,7 +219,7 @@ export class ReplicaFetcher {
       return
     }
     try {
-      const appended = appendFetched(this.env, state, data)
+      const appended = appendFetched(this.env, state, asReceived(this.env, partition.topic, data))
       if (appended.highWatermarkChanged) this.newHighWatermarks.push(partition.key)
       if (appended.nextOffset > state.fetchOffset) {
         this.moveToEnd(movedTo(state, appended.nextOffset, epochAfterAppend(this.env.defects, partition.log)))

@@ -25,11 +25,12 @@ import type { SharePartitionId } from '../../coordinator/share/share-partition-k
 import type { ReadResult, SharePersister, SummaryResult } from '../../coordinator/share/share-persister.ts'
 import type { Env } from '../../../sim-api/env.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { ApiKey, type ApiName, type KeyOf } from '../../protocol/api-keys.ts'
+import { ApiKey, type ApiName, type KeyOf, apiName } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { ReadShareGroupStateResponse, ReadShareGroupStateSummaryResponse } from '../../protocol/generated/types.ts'
 import { RpcClient } from '../../rpc/rpc-client.ts'
 import type { TopicCreation } from '../topic-creation.ts'
+import { cutShort } from '../../../sim-api/force.ts'
 
 const RECONNECT_BACKOFF_MS = 50
 const FIRST_BACKOFF_MS = 2_000
@@ -180,7 +181,7 @@ export class RemoteSharePersister implements SharePersister {
       const broker = yield* this.findCoordinator(key)
       if (broker === undefined) return { partition, errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE }
       const response = yield* this.sendOnce(broker, partition, apiKey, body)
-      if (!isRetriable(response.errorCode) || attempt === MAX_ATTEMPTS) return response
+      if (!isRetriable(response.errorCode) || attempt > this.maxRetries(apiName(apiKey))) return response
       yield* this.backOff(key, attempt)
     }
   }
@@ -191,9 +192,13 @@ export class RemoteSharePersister implements SharePersister {
       if (topic === undefined) this.topics.create(SHARE_GROUP_TOPIC)
       const broker = this.image.brokers.get(topic?.partitions.get(partitionForId(key, this.partitions))?.leader ?? -1)
       if (broker !== undefined && !broker.fenced) return broker
-      if (attempt === MAX_ATTEMPTS) return undefined
+      if (attempt > this.maxRetries('FindCoordinator')) return undefined
       yield* this.backOff(key, attempt)
     }
+  }
+
+  private maxRetries(api: string): number {
+    return cutShort(this.env, 'share-state-retries', api, MAX_ATTEMPTS - 1)
   }
 
   private *backOff(key: string, attempt: number): Task<void> {

@@ -16,10 +16,14 @@ import { nameOf } from '../topic-partition.ts'
 import type { ClassicMembership } from './classic-member.ts'
 import { decodeSubscription, encodeAssignment, encodeSubscription } from '../../protocol/consumer-protocol.ts'
 import type { Generation } from './generation.ts'
+import { forcedStall } from '../../../sim-api/force.ts'
+import type { Task } from '../../../base/task.ts'
 
 export type JoinOutcome =
   | { readonly ok: true; readonly assignment: Uint8Array }
   | { readonly ok: false; readonly errorCode: number }
+
+type Assignments = readonly { readonly memberId: string; readonly assignment: Uint8Array }[]
 
 const PROTOCOL_TYPE = 'consumer'
 /**
@@ -73,7 +77,7 @@ export class ClassicJoin {
       // A static leader has restarted: all members keep their partitions. The call notes the partition counts, so
       // that the leader rejoins when they change.
       member.topics.countsForAssignment()
-      return this.sendSyncGroup([])
+      return this.sync([])
     }
     const assignor = member.assignors.find(({ name }) => name === leaderResponse.protocolName)
     if (assignor === undefined) return this.end(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
@@ -91,9 +95,7 @@ export class ClassicJoin {
       })),
       owned: members.flatMap(({ ownedPartitions }) => ownedPartitions.map(nameOf)),
     })
-    this.sendSyncGroup(
-      [...shares].map(([memberId, partitions]) => ({ memberId, assignment: encodeAssignment(partitions) })),
-    )
+    this.sync([...shares].map(([memberId, partitions]) => ({ memberId, assignment: encodeAssignment(partitions) })))
   }
 
   private protocols(): { readonly name: string; readonly metadata: Uint8Array }[] {
@@ -132,7 +134,7 @@ export class ClassicJoin {
           protocolName: response.protocolName,
         }
         member.heartbeat.enable()
-        if (response.leader !== response.memberId) return this.sendSyncGroup([])
+        if (response.leader !== response.memberId) return this.sync([])
         this.leaderResponse = response
         member.topics.watch([...new Set(membersOf(response).flatMap(({ topics }) => topics))])
         return this.assignAsLeader()
@@ -149,7 +151,25 @@ export class ClassicJoin {
     }
   }
 
-  private sendSyncGroup(assignments: readonly { readonly memberId: string; readonly assignment: Uint8Array }[]): void {
+  private sync(assignments: Assignments): void {
+    const { env, config } = this.member.context
+    const stall = forcedStall(env, 'slow-rebalance', 'SyncGroup', config.maxPollIntervalMs)
+    if (stall === undefined) this.sendSyncGroup(assignments)
+    else env.spawn('late-sync-group', this.syncAfter(stall, assignments))
+  }
+
+  /**
+   * Heartbeats keep the session alive meanwhile, so only the coordinator's timeout for SyncGroup ends the wait. The
+   * protocol allows this, although the Java client sends SyncGroup from its handler of JoinGroup.
+   */
+  private *syncAfter(stall: Task<void>, assignments: Assignments): Task<void> {
+    yield* stall
+    if (this.member.state === 'completing') this.sendSyncGroup(assignments)
+    else this.end(ErrorCode.REBALANCE_IN_PROGRESS)
+    this.member.context.wakeup.wake()
+  }
+
+  private sendSyncGroup(assignments: Assignments): void {
     const {
       context: { client, config, coordinator, requests },
       generation,

@@ -24,6 +24,7 @@ import { ShareConsumeRequestManager } from './share-consume-request-manager.ts'
 import { type AcquiredRecord, recordKey, ShareFetchBuffer } from './share-fetch-buffer.ts'
 import { ShareMembership } from './share-member.ts'
 import type { AcknowledgeOutcome, Acknowledgement, SharePollResult, ShareRecord } from './share-record.ts'
+import { cutShort } from '../../../sim-api/force.ts'
 
 const MAX_IN_FLIGHT = 100
 
@@ -154,7 +155,7 @@ export class ShareConsumer {
    * results.
    */
   *commitSync(timeoutMs: Millis = this.config.defaultApiTimeoutMs): Task<void> {
-    const deadline = this.env.now() + msToUs(timeoutMs)
+    const deadline = this.env.now() + msToUs(cutShort(this.env, 'call-timeout', 'commitSync', timeoutMs))
     this.acceptIfImplicit()
     this.passOnDecided()
     this.requests.commit(deadline)
@@ -179,7 +180,7 @@ export class ShareConsumer {
    * implicit mode the records of the last poll are released, too: only a poll or a commit accepts them.
    */
   *shutDown(timeoutMs: Millis): Task<void> {
-    const deadline = this.env.now() + msToUs(timeoutMs)
+    const deadline = this.env.now() + msToUs(cutShort(this.env, 'call-timeout', 'close', timeoutMs))
     this.requests.closeSessions()
     this.passOnDecided()
     this.requests.commit(deadline)

@@ -1,0 +1,16 @@
+/** Enables a random subset of the intermittent buggify sites (src/config/intermittent-sites.ts). */
+import type { Random } from 'fast-check'
+import { INTERMITTENT_SITE_IDS } from '../../../config/intermittent-sites.ts'
+import { FaultChain } from '../fault-chain.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
+
+/** The percentage of eligible plans with such sites, and the possible percentages of sites that a plan enables. */
+const SHARE = 45
+const SHARES_OF_SITES = [20, 35, 60]
+
+export function drawForcedPaths(bounds: ScenarioBounds, random: Random): ScenarioParts {
+  const dice = new FaultChain(bounds, random)
+  if (!dice.isDrawn(SHARE)) return {}
+  const share = dice.oneOf(SHARES_OF_SITES)
+  return { buggify: INTERMITTENT_SITE_IDS.filter(() => dice.isDrawn(share)) }
+}
