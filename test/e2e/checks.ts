@@ -1,6 +1,7 @@
 /** The checks of the project `e2e`, each with its program. docs/internals/scripts.md describes them. */
 export const CHECKS: Readonly<Record<string, string>> = {
   campaign: 'scripts/campaign.mjs',
+  'known-issues': 'test/e2e/known-issues/check-rates.ts',
   porcupine: 'test/e2e/porcupine/check-porcupine.ts',
   wire: 'scripts/check-wire.mjs',
   fuzz: 'scripts/fuzz.mjs',
