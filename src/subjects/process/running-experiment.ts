@@ -278,7 +278,5 @@ export function stallText({ id, waitedMs, evidence, isRequest, refusal }: Stall)
   const fate = refusal === undefined ? 'still waits' : `ended with ${refusal}`
   const what = isRequest === true ? `did not accept request ${id}` : `record ${id} ${fate}`
   const text = `the service made no progress for ${timeSpan(waitedMs)}, and ${what}`
-  return evidence === undefined
-    ? `${text}. Set \`recoveryMs\` to say how long it may take`
-    : text
+  return evidence === undefined ? `${text}. Set \`recoveryMs\` to say how long it may take` : text
 }
