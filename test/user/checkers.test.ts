@@ -122,7 +122,7 @@ describe('checkers of recorded operations', () => {
 
   it('tell a cycle in the order of time, with the stale read as the decisive step', async () => {
     const workload = recording(STALE_LIST, { checkers: ['list-append'] })
-    const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, families: [], nodes: 3, chaosMs: 100 }, workload)
+    const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, families: [], chaosMs: 100 }, workload)
     const { story, result } = await traceRun({ plan, token: undefined }, workload)
     expect(story.map(({ operation, isDecisive }) => [result.history[operation!]!.value, isDecisive])).toEqual([
       [STALE_LIST[0]![1], undefined],
