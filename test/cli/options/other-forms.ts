@@ -232,6 +232,7 @@ export const TOOL_FORMS: readonly Form[] = [
     warns: '--allow-real-servers',
     nightly: [
       ['init --config new.mjs -- node in/note.cjs tried', { '--no-try': /^file noted/m }],
+      ['init --no-try --config new.mjs -- node in/note.cjs', { '--metadata zookeeper': /^file new.mjs .*zookeeper/m }],
       ['init --no-try --config new.mjs', { '--service in/commits-last.cjs': /^file new.mjs .*commits-last/m }],
       [
         'init --no-try --config new.mjs',
@@ -252,6 +253,7 @@ export const TOOL_FORMS: readonly Form[] = [
     nightly: [
       ['doctor simulated', { '--json': /"stages"/, '--out logs': /^file logs\//m }],
       ['doctor simulated', CONFIG_ACTS],
+      ['doctor simulated', { '--metadata zookeeper': /zookeeper/i }],
       [DOCTOR_OF_PROCESS, { '--isolate': /are not isolated/ }],
       // Without programs on the PATH, isolation is not available.
       [
