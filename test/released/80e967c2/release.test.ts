@@ -23,7 +23,7 @@ itRecognises(cwd, tokens.runs, { release: '80e967c2', recordingFormat: 6 })
 // These services fail with any input, so their anomalies alone would not show that the input has changed.
 for (const [name, expected] of Object.entries(received))
   it(`${name}.trial.json keeps its input`, LONG, async () => {
-    const { code, stderr } = await trial(cwd, 'replay', `${name}.trial.json`, '--exact', '--no-report')
+    const { code, stderr } = await trial(cwd, 'replay', `${name}.trial.json`, '--verbose', '--exact', '--no-report')
     // The order and the redeliveries depend on the timing of the cluster, which may change.
     expect([...new Set(stderr.match(/(?<= {2}received ).*/g))].sort()).toEqual(expected)
     expect(code).toBe(1)
