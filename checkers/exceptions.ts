@@ -104,7 +104,7 @@ export const STEP_EXCEPTIONS = {
     label: 'of an entity with a failed step',
     evidence: 'Another step of its entity was dead-lettered, refused or skipped, and the writes have no ids.',
     limit:
-      'The row of the entity is that of a reference run with or without the failed steps. Otherwise each number is ' +
+      'The row of the entity is as in a reference run with or without the failed steps. Otherwise each number is ' +
       'that of such a run, or lies between them if several steps failed, and other values are fields of a ' +
       'failed step. Its number of rows lies between those of these runs.',
     beyond: 'unknown, or `wrong-state` if the failed steps do not write that row',
@@ -113,7 +113,7 @@ export const STEP_EXCEPTIONS = {
     label: 'in an order that the writes do not show',
     evidence: 'The steps of an entity are requests or lie in several partitions, and the writes have no ids.',
     limit:
-      'The row of the entity is that of a reference run in another order, or has the values of a step that can ' +
+      'The row of the entity is as in a reference run in another order, or has the values of a step that can ' +
       'be last. A service may ignore version 1 after version 2, if that step has an id and is also ignored in ' +
       'this order without faults. It must then have written nothing. ' +
       'No row is missing or surplus in every order, and no value that the entities compete for is given out too often.',

@@ -15,7 +15,7 @@ export interface ReportedCycle {
 interface CycleTransaction {
   readonly name: string
   readonly process: string
-  /** The name of the client, if the history is that of a trial. */
+  /** The name of the client, if the history comes from a trial. */
   readonly client?: string | undefined
   /** The history index of its invocation, or null if that was not recorded. */
   readonly operation: number | null

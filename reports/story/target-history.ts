@@ -68,7 +68,7 @@ function ofRow(state: StateEvidence, run: ServiceRun): Replacement | undefined {
   const right = history.findLast(one => one !== replacing && one.effect === 'done' && leavesExpected(one, state))
   if (right === undefined || history.indexOf(right) > history.indexOf(replacing)) return undefined
   if (textsOf(right).join() === textsOf(replacing).join()) return undefined
-  // The writers of a row do not include the records before its last deletion, or those of a row that should be gone.
+  // A row's writers do not include the records before its last deletion, and a row that should be gone has none.
   const [first, second] = [right, replacing].map(write =>
     write.during.length > 0 && !isRemoval(write)
       ? write

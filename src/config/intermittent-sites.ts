@@ -57,7 +57,7 @@ export const INTERMITTENT_SITES = {
     action: (ms, step) => `delays ${step} by ${ms} ms`,
   },
   'late-message': {
-    describes: 'a message is late; unlike random delays, this mostly hits rare APIs, such as those of elections',
+    describes: 'a message is late; unlike random delays, this mostly hits rare APIs, such as election requests',
     action: (ms, message) => `sends ${message}, which is ${ms} ms late`,
   },
   'corrupt-fetch': {

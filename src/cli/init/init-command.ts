@@ -90,7 +90,7 @@ export async function tellCommand(
   return conclude({ ...learned, lacks }, { isReady, answer, main: found.main, facts, warnings }, request, output)
 }
 
-/** Runs the finished config as `trial doctor` would. Its sinks and topics differ from those of the last try. */
+/** Runs the finished config as `trial doctor` would. The last try had other sinks and topics. */
 async function examineConfig(draft: Draft, { place, switches, metadata }: PlacedRequest, output: CliOutput) {
   await keepDraft(draft, place)
   const { stop, ...listeners } = followOutput(`${draft.name}, the finished config`, output)

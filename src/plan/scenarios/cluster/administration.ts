@@ -57,7 +57,7 @@ const topicOf = ({ bounds }: FaultChain, { topic }: Focus): TopicSpec =>
 /** Moves a partition to other brokers, and sometimes cancels that. */
 const reassign: Action = (chain, focus, at) => {
   const { cluster, others } = chain.bounds
-  // The fault `move-leader` reorders the current replicas, and would keep those of an unfinished reassignment.
+  // The fault `move-leader` reorders the current replicas, including any that an unfinished reassignment added.
   if (others.some(({ action }) => action.kind === 'move-leader')) return []
   const ids = brokersOf(cluster).map(({ nodeId }) => nodeId)
   const first = ids.indexOf(chain.oneOf(ids))
