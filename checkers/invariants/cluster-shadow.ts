@@ -78,6 +78,10 @@ export class ClusterShadow {
     return hosts.join(', ') || 'none'
   }
 
+  get serverHosts(): string[] {
+    return [...this.hostToId.keys()]
+  }
+
   idOf(host: string): number | undefined {
     return this.hostToId.get(host)
   }

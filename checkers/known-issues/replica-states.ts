@@ -14,7 +14,7 @@ interface ReplicaState {
   partitionEpoch: number
   /** The ISR that the leader has proposed, until it learns a result. */
   proposed: readonly number[] | undefined
-  /** The latest epoch in which it follows, once its coordinators have been told too. Not known with ZooKeeper. */
+  /** The latest epoch in which it follows, once its coordinators have been told too. */
   resignedIn?: number
   /** When the log was last replaced by another log from a disk. */
   replacedAt: number
@@ -38,9 +38,10 @@ export class ReplicaStates {
     'broker-metadata-applied': ({ brokerId, offset }, node) => {
       this.hosts.set(brokerId, node)
       this.metadataOffsets.set(node, offset)
-      for (const state of this.states.get(node)?.values() ?? [])
-        if (state.role === 'follower') state.resignedIn = state.leaderEpoch
+      this.noteResignations(node)
     },
+    // In ZooKeeper mode a broker handles one such request at a time, so it has completed the earlier ones.
+    'control-request': (_event, node) => this.noteResignations(node),
     // The broker applies a snapshot as a whole, including what it has applied before.
     'raft-snapshot-loaded': (_event, node) => void this.metadataOffsets.delete(node),
     'log-loaded': (event, node, time) => {
@@ -89,8 +90,15 @@ export class ReplicaStates {
     return this.hosts.get(brokerId) ?? ''
   }
 
+  private noteResignations(node: string): void {
+    for (const state of this.states.get(node)?.values() ?? [])
+      if (state.role === 'follower') state.resignedIn = state.leaderEpoch
+  }
+
   private lead(event: ObservationOf<'became-leader' | 'isr-committed'>, node: string): void {
     const state = this.of(event, node)
+    // The epochs of a topic that is created again begin at 0.
+    if (event.leaderEpoch < (state.resignedIn ?? -1)) state.resignedIn = -1
     state.role = 'leader'
     state.leaderEpoch = event.leaderEpoch
     state.partitionEpoch = event.partitionEpoch

@@ -47,7 +47,12 @@ export type Observation =
   | SimulationObservation
   | FaultEffect
   /** A coverage mark: something rare has happened. Its occurrences are counted (`sometimes` assertion). */
-  | { readonly kind: 'mark'; readonly name: string }
+  | {
+      readonly kind: 'mark'
+      readonly name: string
+      /** The member of a group that it concerns, where a rule needs to know. */
+      readonly memberId?: string
+    }
 
 export type ObservationKind = Observation['kind']
 export type ObservationOf<K extends ObservationKind> = Extract<Observation, { readonly kind: K }>

@@ -70,7 +70,7 @@ function watchLogs(watch: Watch, broke: Broke, duty: LogDuty): void {
     const log = configs.has(event.topic) ? logs(node).get(keyOf(event)) : undefined
     if (log === undefined) return
     log.dueSince = event.offset < log.dueAtOffset ? Infinity : Math.min(log.dueSince, watch.now)
-    if (faults.mayHaveHarmedFiles || !faults.isOverdue(node, log.dueSince, duty.withinMs)) return
+    if (faults.mayHaveHarmedFilesOf(node) || !faults.isOverdue(node, log.dueSince, duty.withinMs)) return
     const { topic, partition } = log.replica
     broke(
       node,

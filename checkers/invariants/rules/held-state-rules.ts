@@ -18,6 +18,7 @@ import type { Micros } from '../../../src/base/time.ts'
 import { shareSettings } from '../../../src/config/share.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import type { ObservationOf } from '../../../src/sim-api/observation.ts'
+import type { Replica } from '../../../src/sim-api/observations/replica.ts'
 import { faultsView, isEarly, PREEMPTIONS_US, timeSince } from './faults.ts'
 import { quorumView } from './quorum-view.ts'
 import { replicaViews } from './replica-views.ts'
@@ -35,13 +36,20 @@ export const controllerFollowsQuorum: Rule = {
       watch.on(kind, ({ epoch }, node) =>
         Object.assign(claims(node), { isActive: kind === 'controller-active', epoch, since: watch.now }),
       )
-    watch.on('raft-high-watermark', (_event, node) => check(node))
+    // A leader becomes active only once it has committed a record of its own epoch.
+    const firstCommits = watch.perProcess(() => ({ epoch: -1, at: 0 }))
+    watch.on('raft-high-watermark', ({ epoch, asLeader }, node) => {
+      if (asLeader && epoch !== firstCommits(node).epoch) Object.assign(firstCommits(node), { epoch, at: watch.now })
+      check(node)
+    })
     watch.arrived('BrokerHeartbeat', ({ server }) => check(server))
+    watch.serverSettled(check)
     function check(node: string): void {
-      const [claim, { role, epoch, since }] = [claims(node), quorum.of(node)]
-      const isWrong = claim.isActive ? epoch > claim.epoch : role === 'leader' && epoch === claim.epoch
-      if (!isWrong || !faults.isOverdue(node, Math.max(claim.since, since), 0)) return
-      const state = `${claim.isActive ? 'still' : 'no longer'} the active controller of epoch ${claim.epoch}`
+      const [claim, commit, { role, epoch, since }] = [claims(node), firstCommits(node), quorum.of(node)]
+      const mustBeActive = role === 'leader' && (epoch === claim.epoch || epoch === commit.epoch)
+      const isWrong = claim.isActive ? epoch > claim.epoch : mustBeActive
+      if (!isWrong || !faults.isOverdue(node, Math.max(claim.since, commit.at, since), 0)) return
+      const state = claim.isActive ? `still the active controller of epoch ${claim.epoch}` : 'not the active controller'
       broke(node, `is ${state}, although it has been ${role} in epoch ${epoch} for ${timeSince(watch, since)}`)
     }
   },
@@ -83,19 +91,20 @@ const FINAL_EPOCH = -1
 
 /** Whether a broker may have had a cause to end the share session of a member at some time since `since`. */
 function shareSessionEnds(watch: Watch): (host: string, memberId: string | null, since: Micros) => boolean {
-  const hosts = watch.perProcess(() => ({ disconnectedAt: -Infinity, closedAt: new Map<string | null, Micros>() }))
+  /** By member: when the broker has last ended its session, at the latest. */
+  const endedAt = watch.perProcess(() => new Map<string | null, Micros>())
+  const noteEnd = (host: string, memberId: string | null, at: Micros): void =>
+    void endedAt(host).set(memberId, Math.max(at, endedAt(host).get(memberId) ?? -1))
   const open = SHARE_REQUESTS.map(api => watch.pending(api))
-  watch.on(
-    'mark',
-    ({ name }, node) => name === 'share-session-disconnected' && (hosts(node).disconnectedAt = watch.now),
-  )
+  watch.on('mark', ({ name, memberId = null }, node) => {
+    if (name === 'share-session-disconnected') noteEnd(node, memberId, watch.now + PREEMPTIONS_US)
+  })
   for (const api of SHARE_REQUESTS)
     watch.responded(api, ({ server, request }) => {
-      if (request.shareSessionEpoch === FINAL_EPOCH) hosts(server).closedAt.set(request.memberId, watch.now)
+      if (request.shareSessionEpoch === FINAL_EPOCH) noteEnd(server, request.memberId, watch.now)
     })
   return (host, memberId, since) =>
-    hosts(host).disconnectedAt + PREEMPTIONS_US >= since ||
-    (hosts(host).closedAt.get(memberId) ?? -1) >= since ||
+    (endedAt(host).get(memberId) ?? -1) >= since ||
     open.some(pending =>
       pending(host).some(({ request }) => request.memberId === memberId && request.shareSessionEpoch === FINAL_EPOCH),
     )
@@ -120,7 +129,20 @@ export const keepsShareSession: Rule = {
   },
 }
 
+/** When a broker may last have dropped the locks of a partition, or passed over them, without releasing them. */
+function lockDrops(watch: Watch): (host: string, replica: Replica) => Micros {
+  const hosts = watch.perProcess(() => ({ fencedAt: -1, changedAt: new Map<string, Micros>() }))
+  const keyOf = ({ topicId, partition }: Replica): string => `${topicId} ${partition}`
+  const note = (replica: Replica, node: string): void => void hosts(node).changedAt.set(keyOf(replica), watch.now)
+  for (const kind of ['became-leader', 'became-follower', 'log-start', 'log-deleted', 'replica-offline'] as const)
+    watch.on(kind, note)
+  watch.on('share-records', (event, node) => event.change === 'initialized' && note(event, node))
+  watch.on('mark', ({ name }, node) => name === 'share-partition-fenced' && (hosts(node).fencedAt = watch.now))
+  return (host, replica) => Math.max(hosts(host).fencedAt, hosts(host).changedAt.get(keyOf(replica)) ?? -1)
+}
+
 interface RecordLock {
+  readonly acquisition: ObservationOf<'share-records'>
   readonly memberId: string
   readonly since: Micros
   /** The broker has dropped its state during an earlier lock of the record, whose end may still be reported. */
@@ -157,7 +179,7 @@ export const holdsRecordLock: Rule = {
         const requests = open.flatMap(pending => pending(node).filter(({ request }) => request.memberId === memberId))
         const waiting = requests.flatMap(acknowledgementsOf).filter(one => one.key === key)
         for (const offset of offsetsOf(event)) {
-          const lock = { memberId, since: watch.now, isAmbiguous: locks.has(offset) }
+          const lock = { acquisition: event, memberId, since: watch.now, isAmbiguous: locks.has(offset) }
           locks.set(offset, waiting.some(one => one.offset === offset) ? { ...lock, wasOverdue: false } : lock)
         }
         return
@@ -176,6 +198,17 @@ export const holdsRecordLock: Rule = {
           : `takes offset ${offset} from ${memberId}`
         const evidence = { groupId, topic, partition }
         broke(node, `${what} after ${timeSince(watch, since)}, although its lock lasts ${lockMs} ms`, evidence)
+      }
+    })
+    const droppedAt = watch.view(lockDrops)
+    watch.serverSettled(host => {
+      for (const [offset, lock] of [...hosts(host).values()].flatMap(locks => [...locks])) {
+        const { acquisition, memberId, since } = lock
+        if (lock.isAmbiguous || lock.wasOverdue !== undefined || !faults.isOverdue(host, since, lockMs)) continue
+        if (droppedAt(host, acquisition) >= since || mayHaveEnded(host, memberId, since)) continue
+        const { groupId, topic, partition } = acquisition
+        const what = `still lets ${memberId} hold offset ${offset} after ${timeSince(watch, since)}`
+        broke(host, `${what}, although its lock lasts ${lockMs} ms`, { groupId, topic, partition })
       }
     })
   },

@@ -155,7 +155,7 @@ const flushesBeforeFetch: Rule = {
     watch.on('raft-recovered', ({ endOffset }, node) => {
       const offset = reported.get(node) ?? 0
       reported.delete(node)
-      if (endOffset < offset && !faults.mayHaveHarmedFiles)
+      if (endOffset < offset && !faults.mayHaveHarmedFilesOf(node))
         broke(
           node,
           `recovers the metadata log only up to offset ${endOffset}, although its fetch has reported it as ` +

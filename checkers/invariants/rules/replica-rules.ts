@@ -349,7 +349,7 @@ const reloadsLog: Rule = {
       // A running broker has moved the log to another directory, where its next process must find it.
       if (before === replicas.of(node, event)) return
       of(node).delete(id)
-      if (before === undefined || faults.mayHaveHarmedFiles) return
+      if (before === undefined || faults.mayHaveHarmedFilesOf(node)) return
       if (before.endsWithBatch && event.endOffset < before.end)
         broke(
           node,

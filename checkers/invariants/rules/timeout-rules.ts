@@ -1,7 +1,7 @@
 /**
  * Every timeout takes effect. A silent peer usually returns when the faults heal, so a timer that never fires leaves no
- * trace at the end of a trial. These rules look when the peer returns: by then it must have been given up.
- * `server-timeouts.ts` names the rule for each setting.
+ * trace at the end of a trial. These rules look when the peer returns: by then it must have been given up. They look
+ * again at the end, for peers that never return. `server-timeouts.ts` names the rule for each setting.
  */
 import { partitionForId } from '../../../src/base/java-hash.ts'
 import type { Micros } from '../../../src/base/time.ts'
@@ -23,28 +23,32 @@ const brokerSession: Rule = {
     const pending = watch.pending('BrokerHeartbeat')
     const activeAt = watch.perProcess(() => new Map<number, Micros>())
     watch.responded('BrokerHeartbeat', ({ server, request }) => activeAt(server).set(request.brokerId, watch.now))
+    const { brokerSessionTimeoutMs: sessionMs } = watch.setting.server
+    /** Describes the overdue session of a broker, if it has one. The request `arriving` comes too late to extend it. */
+    const overdueSession = (host: string, brokerId: number, arriving?: object): string | undefined => {
+      const { heardAt, fencedAt, registeredAt } = controllers.broker(host, brokerId)
+      const since = activeAt(host).get(brokerId) ?? watch.now
+      if (heardAt <= Math.max(fencedAt, registeredAt) || !faults.isOverdue(host, since, sessionMs)) return undefined
+      if (pending(host).some(({ request }) => request !== arriving && request.brokerId === brokerId)) return undefined
+      return (
+        `has not fenced broker ${brokerId} after ${timeSince(watch, since)} without a heartbeat, although ` +
+        `broker.session.timeout.ms is ${sessionMs}`
+      )
+    }
     const silent = new WeakMap<object, string>()
     watch.arrived('BrokerHeartbeat', ({ server, request }) => {
-      const { brokerId } = request
-      const { heardAt, fencedAt, registeredAt } = controllers.broker(server, brokerId)
-      const since = activeAt(server).get(brokerId) ?? watch.now
-      if (
-        heardAt <= Math.max(fencedAt, registeredAt) ||
-        !faults.isOverdue(server, since, watch.setting.server.brokerSessionTimeoutMs)
-      )
-        return
-      if (pending(server).filter(other => other.request.brokerId === brokerId).length === 1)
-        silent.set(request, timeSince(watch, since))
+      const what = overdueSession(server, request.brokerId, request)
+      if (what !== undefined) silent.set(request, what)
     })
     watch.responded('BrokerHeartbeat', ({ server, request, response }) => {
-      const { brokerId } = request
       if (silent.has(request) && response.errorCode === ErrorCode.NONE)
-        broke(
-          server,
-          `has not fenced broker ${brokerId} after ${silent.get(request)} without a heartbeat, although ` +
-            `broker.session.timeout.ms is ${watch.setting.server.brokerSessionTimeoutMs}`,
-          { brokerId },
-        )
+        broke(server, silent.get(request)!, { brokerId: request.brokerId })
+    })
+    watch.serverSettled(host => {
+      for (const brokerId of activeAt(host).keys()) {
+        const what = overdueSession(host, brokerId)
+        if (what !== undefined) broke(host, what, { brokerId })
+      }
     })
   },
 }
@@ -75,7 +79,16 @@ const quorumLeader: Rule = {
       watch.delivered(api, ({ client }) => check(client, 'follower', 1))
       watch.arrived(api, ({ server }) => check(server, 'leader', 1.5))
     }
+    watch.serverSettled(host => {
+      check(host, 'follower', 1)
+      check(host, 'leader', 1.5)
+    })
   },
+}
+
+interface Heartbeat {
+  readonly api: (typeof HEARTBEATS)[number]
+  readonly request: { readonly groupId: string; readonly memberId: string }
 }
 
 const memberSession: Rule = {
@@ -86,42 +99,53 @@ const memberSession: Rule = {
     const { server: settings } = watch.setting
     const apis = [...HEARTBEATS, 'JoinGroup', 'SyncGroup', 'OffsetCommit'] as const
     const open = apis.map(api => watch.pending(api))
-    const sessionMs = (api: (typeof apis)[number], groupId: string): number =>
+    const sessionMs = (api: Heartbeat['api'], groupId: string): number =>
       api === 'ConsumerGroupHeartbeat'
         ? settings.groupConsumerSessionTimeoutMs
         : api === 'ShareGroupHeartbeat'
           ? shareSettings(settings).groupShareSessionTimeoutMs
           : groups.timeoutsOf(groupId).mostSessionMs
-    for (const api of apis) {
+    const removed = new Set<string>()
+    watch.on('member-left', ({ memberId }) => removed.add(memberId))
+    /** Describes the overdue session of the heartbeat's sender, if it has one. */
+    const overdueSession = (host: string, { api, request }: Heartbeat): string | undefined => {
+      const { groupId, memberId } = request
+      const { heardAt, goneAt, activeAt } = groups.member(host, groupId, memberId)
+      if (heardAt < 0 || goneAt >= 0 || removed.has(memberId)) return undefined
+      // A new generation starts the sessions of all its members anew.
+      const since = Math.max(activeAt, groups.group(host, groupId).since)
+      if (!faults.isOverdue(host, since, sessionMs(api, groupId))) return undefined
+      const waiting = open.flatMap(pending => pending(host).map(other => other.request))
+      if (waiting.some(other => other !== request && other.memberId === memberId)) return undefined
+      return (
+        `has kept ${memberId} in group ${groupId} for ${timeSince(watch, since)} without a heartbeat, although ` +
+        `its session timeout is at most ${sessionMs(api, groupId)} ms`
+      )
+    }
+    for (const api of apis)
       watch.responded(
         api,
         ({ server, request }) => (groups.member(server, request.groupId, request.memberId).activeAt = watch.now),
       )
+    const silent = new WeakMap<object, string>()
+    const latest = watch.perProcess(() => new Map<string, Heartbeat>())
+    for (const api of HEARTBEATS) {
       watch.arrived(api, ({ server, request }) => {
-        const { groupId, memberId } = request
-        const { heardAt, goneAt, activeAt } = groups.member(server, groupId, memberId)
-        if (api === 'OffsetCommit' || heardAt < 0 || goneAt >= 0 || removed.has(memberId)) return
-        // A new generation starts the sessions of all its members anew.
-        const since = Math.max(activeAt, groups.group(server, groupId).since)
-        if (!faults.isOverdue(server, since, sessionMs(api, groupId))) return
-        if (open.flatMap(pending => pending(server).filter(other => other.request.memberId === memberId)).length === 1)
-          silent.set(request, timeSince(watch, since))
+        const what = overdueSession(server, { api, request })
+        if (what !== undefined) silent.set(request, what)
+      })
+      watch.responded(api, ({ server, request, response }) => {
+        latest(server).set(request.memberId, { api, request })
+        if (silent.has(request) && response.errorCode === ErrorCode.NONE)
+          broke(server, silent.get(request)!, { groupId: request.groupId })
       })
     }
-    for (const api of HEARTBEATS)
-      watch.responded(api, ({ server, request, response }) => {
-        const { groupId, memberId } = request
-        if (silent.has(request) && response.errorCode === ErrorCode.NONE)
-          broke(
-            server,
-            `has kept ${memberId} in group ${groupId} for ${silent.get(request)} without a heartbeat, although ` +
-              `its session timeout is at most ${sessionMs(api, groupId)} ms`,
-            { groupId },
-          )
-      })
-    const silent = new WeakMap<object, string>()
-    const removed = new Set<string>()
-    watch.on('member-left', ({ memberId }) => removed.add(memberId))
+    watch.serverSettled(host => {
+      for (const heartbeat of latest(host).values()) {
+        const what = overdueSession(host, heartbeat)
+        if (what !== undefined) broke(host, what, { groupId: heartbeat.request.groupId })
+      }
+    })
   },
 }
 
@@ -150,7 +174,7 @@ const watermarkCheckpoint: Rule = {
       const offset = Math.min(endOffset, due.get(node)?.get(`${topicId} ${partition}`) ?? 0)
       // A later load is a move to another directory, which does not read the checkpoint.
       due.get(node)?.delete(`${topicId} ${partition}`)
-      if (highWatermark < offset && !faults.mayHaveHarmedFiles)
+      if (highWatermark < offset && !faults.mayHaveHarmedFilesOf(node))
         broke(
           node,
           `loads ${topic}-${partition} with the high watermark ${highWatermark}, although it had reached ` +
@@ -171,11 +195,12 @@ const electionTimeout: Rule = {
     const [quorum, faults] = [watch.view(quorumView), watch.view(faultsView)]
     // Each election gets a random timeout between the setting and twice as much.
     const longestMs = 2 * watch.setting.server.quorumElectionTimeoutMs
-    watch.on('raft-role', (_event, node) => {
-      const { role, since } = quorum.of(node).previous!
+    const check = (node: string, { role, since }: { role: string | undefined; since: Micros }): void => {
       if ((role === 'prospective' || role === 'candidate') && faults.isOverdue(node, since, longestMs))
         broke(node, `was ${role} for ${timeSince(watch, since)}, although an election lasts at most ${longestMs} ms`)
-    })
+    }
+    watch.on('raft-role', (_event, node) => check(node, quorum.of(node).previous!))
+    watch.serverSettled(host => check(host, quorum.of(host)))
   },
 }
 
@@ -221,6 +246,7 @@ const transactionTimeout: Rule = {
       check(server, request.v3AndBelowTransactionalId)
       for (const { transactionalId } of request.transactions) check(server, transactionalId)
     })
+    watch.serverSettled(host => activeAt(host).forEach((_since, transactionalId) => check(host, transactionalId)))
   },
 }
 

@@ -187,6 +187,11 @@ export class Watch extends WireWatch {
     this.setting = setting
     this.cluster = cluster
   }
+
+  /** Like `settled`, once for each server. A stopped server has empty `perProcess` state. */
+  serverSettled(handler: (host: string) => void): void {
+    this.settled(() => this.cluster.serverHosts.forEach(host => handler(host)))
+  }
 }
 
 /** The value of a key, which is created if the map has none. */

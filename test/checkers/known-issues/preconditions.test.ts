@@ -38,6 +38,15 @@ const retention = configured('retention.ms', '1000')
 const leads = (leaderEpoch: number, isr = [1, 2]): Observation =>
   ({ ...elected(WHERE, 0, leaderEpoch), isr }) as Observation
 const follows: Observation = { kind: 'became-follower', ...WHERE, leaderEpoch: 1, leader: 2, logEndOffset: 0 }
+const controlled: Observation = {
+  kind: 'control-request',
+  api: 'UpdateMetadata',
+  controllerId: 2,
+  controllerEpoch: 1,
+  brokerEpoch: 1,
+  isLate: false,
+  partitions: [],
+}
 const appends = (offset: number): Observation => ({
   kind: 'log-append',
   ...WHERE,
@@ -138,6 +147,7 @@ const CASES: readonly (readonly [KnownIssueId, claim: Observed, real: Run, ...ot
     { kind: 'coordinator-read', ...WHERE, coordinatorEpoch: 0 },
     [applied(1), registration({ leaderEpoch: 1, leader: 2 }), follows],
     [applied(1), registration({ leaderEpoch: 1, leader: 2 }), follows, applied(2)],
+    [registration({ leaderEpoch: 1, leader: 2 }), follows, controlled],
     [applied(1), registration({ leaderEpoch: 1, leader: 1 })],
     [applied(1), registration({ leaderEpoch: 1, leader: -1 })],
   ],

@@ -26,7 +26,7 @@ export function closeShareSession(context: Context, connectionId: number): void 
   const groupId = shareSessions.forgetConnection(connectionId)
   if (sessions.length === 0 && groupId !== undefined) dropIfUnused(groupId)
   for (const session of sessions) {
-    env.observe({ kind: 'mark', name: 'share-session-disconnected' })
+    env.observe({ kind: 'mark', name: 'share-session-disconnected', memberId: session.memberId })
     env.spawn('share-session-end', end(session))
   }
 }

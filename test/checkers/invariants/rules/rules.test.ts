@@ -7,7 +7,7 @@ import { readPlanFile } from '../../../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../../workloads/produce-consume.ts'
 import { CLIENT_CASES } from './cases-clients.ts'
-import { FURTHER_CASES, HELD_STATE_CASES } from './cases-held-state.ts'
+import { FURTHER_CASES, HELD_STATE_CASES, TIMERS } from './cases-held-state.ts'
 import { SERVER_CASES } from './cases-servers.ts'
 import { Wire } from './wire-fixture.ts'
 
@@ -31,6 +31,19 @@ describe('the rules', () => {
   it.each(FURTHER_CASES)('%s fires when %s, and not for a near miss', (rule, _situation, run) => {
     expect(findingsOf(rule, true, { run })).toMatchObject([{ status: 'bad' }])
     expect(findingsOf(rule, false, { run })).toEqual([])
+  })
+
+  it.each(TIMERS)('%s fires at the end of a trial if it is overdue by then', (rule, start, end) => {
+    const findingsAfter = (ms: number, isBad: boolean): object[] => {
+      const run = (wire: Wire): void => {
+        start(wire)
+        if (!isBad) end(wire)
+        wire.wait(ms).settle()
+      }
+      return findingsOf(rule, isBad, { run })
+    }
+    expect(findingsAfter(100_000, true)).toMatchObject([{ status: 'bad' }])
+    expect([...findingsAfter(100_000, false), ...findingsAfter(100, true)]).toEqual([])
   })
 
   it('include those that the table of timeouts names', () => {

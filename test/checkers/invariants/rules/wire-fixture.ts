@@ -74,6 +74,11 @@ export class Wire {
     return this
   }
 
+  /** Ends the trial. */
+  settle(): void {
+    this.invariants.checkSettled(() => true, this.wait(1).time)
+  }
+
   seeAtOnce(...events: readonly Partial<Observation>[]): this {
     for (const event of events) this.invariants.observe(event as Observation, this.server, 0, this.time)
     return this
