@@ -68,6 +68,14 @@ export const INTERMITTENT_SITES = {
     describes: 'the copy of a replica to another log directory is throttled, so that the log changes meanwhile',
     action: (ms, topic) => `pauses its copy of ${topic} to another log directory for ${ms} ms`,
   },
+  'early-roll': {
+    describes: 'a replica starts a new segment early, as with segment.jitter.ms, so that replicas differ in segments',
+    action: (_, topic) => `starts a new segment of ${topic} early`,
+  },
+  'slow-flush': {
+    describes: 'the background flush of a finished segment is late, so that a crash or a truncation may come first',
+    action: (ms, topic) => `delays the flush of a finished segment of ${topic} by ${ms} ms`,
+  },
 } as const satisfies Readonly<Record<string, IntermittentSiteDetails>>
 
 export type IntermittentSite = keyof typeof INTERMITTENT_SITES

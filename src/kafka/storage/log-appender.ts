@@ -2,6 +2,7 @@
  * Appends batches to a log, as leader or follower, and rolls its segments (Kafka: UnifiedLog#append, #roll).
  */
 import type { TopicConfig } from '../../config/topic.ts'
+import { isForced } from '../../sim-api/force.ts'
 import { appended, appendedBefore, nothingAppended, UnexpectedAppendOffset, type AppendInfo } from './append-info.ts'
 import { validateReplicatedRecords } from './append-validation.ts'
 import { readBatchHeader, type BatchHeader } from './batch-header.ts'
@@ -41,7 +42,7 @@ export class LogAppender {
     this.observer = observer
     this.indexWrites = observer && new IndexWrites(log.env, observer)
     this.flushPolicy = new FlushPolicy(log.env, local, config)
-    this.rolledFlush = new RolledFlush(log.env, upTo => log.flush(upTo))
+    this.rolledFlush = new RolledFlush(log.env, log.topic, upTo => log.flush(upTo))
   }
 
   /** See Log#appendAsLeader. */
@@ -96,7 +97,7 @@ export class LogAppender {
     const first = headers[0]!
     // The same order as in Kafka: new epochs and a new segment remain even if the batch of a producer is then rejected.
     noteEpochs(log.env, log, headers)
-    if (local.shouldRoll(bytes.length, headers)) {
+    if (local.shouldRoll(bytes.length, headers) || isForced(log.env, 'early-roll', log.topic)) {
       if (origin === 'raft' && local.segments.active.isTooOld(first.maxTimestamp))
         log.env.observe({ kind: 'mark', name: 'metadata-log-rolled-by-age' })
       this.roll(first.baseOffset)

@@ -10,17 +10,23 @@
 import type { Task } from '../../base/task.ts'
 import type { File } from '../../sim-api/disk.ts'
 import type { Env } from '../../sim-api/env.ts'
+import { forcedStall } from '../../sim-api/force.ts'
+
+/** About the longest time for which the buggify site `slow-flush` keeps the background threads busy. */
+const BUSY_MS = 2_000
 
 export class RolledFlush {
   private readonly env: Env
+  private readonly topic: string
   private readonly flush: (upTo: number) => Task<void>
   private upTo = 0
   private snapshots: File[] = []
   private isDue = false
   private isUnderWay = false
 
-  constructor(env: Env, flush: (upTo: number) => Task<void>) {
+  constructor(env: Env, topic: string, flush: (upTo: number) => Task<void>) {
     this.env = env
+    this.topic = topic
     this.flush = flush
   }
 
@@ -36,6 +42,8 @@ export class RolledFlush {
   private *run(): Task<void> {
     while (this.isDue) {
       yield* this.env.pause('log.flush')
+      const stall = forcedStall(this.env, 'slow-flush', this.topic, BUSY_MS)
+      if (stall !== undefined) yield* stall
       this.isDue = false
       const { upTo, snapshots } = this
       this.snapshots = []
