@@ -6,6 +6,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import type { StoryInput } from './build-story.ts'
 import { withDecisiveStep } from './decisive-step.ts'
 import { faultSteps, repeatsFault } from './fault-steps.ts'
+import { forcedSteps } from './forced-steps.ts'
 import { namedInputSteps } from './input-steps.ts'
 import { relaySteps } from './relay-steps.ts'
 import type { ServiceRun } from './service-steps.ts'
@@ -23,7 +24,7 @@ export function completed(draft: readonly StoryStep[], run: StoryRun): StoryStep
   // The checker's steps are always kept. Other steps are dropped if a cause describes the same event.
   const own = draft.filter(step => !step.isAdded || (isNews(ofCauses)(step) && !repeatsFault(step, ofCauses, timeline)))
   const told = decided(inOrder(withoutRepeats([...own, ...ofCauses])), run)
-  const faults = faultSteps(finding, { ...run, story: told })
+  const faults = [faultSteps, forcedSteps].flatMap(stepsOf => stepsOf(finding, { ...run, story: told }))
   const ofSubject = isOfUser
     ? [...namedInputSteps(run, run.cause), ...relaySteps(run), ...(ofCauses.length === 0 ? lastReadSteps(run) : [])]
     : []
