@@ -5,6 +5,7 @@ import { afterAll, expect, it } from 'vitest'
 import type { Draft, Observed } from '../../src/init/draft.ts'
 import { lastTopicsLearner } from '../../src/init/learners/last-topics-learner.ts'
 import type { CommandSurvey } from '../../src/subjects/process/command-survey.ts'
+import { surveyOf } from '../../src/subjects/process/survey-command.ts'
 import { lastTopics } from '../../src/subjects/process/survey-last-topics.ts'
 import { SURVEY_CRASHES } from '../../src/subjects/process/wait-limits.ts'
 import { removeFolders, trial } from '../cli/run-cli.ts'
@@ -46,6 +47,17 @@ it.each<[string, Partial<Observed>, string[], boolean]>([
     async () => first,
   )
   expect(proposal?.draft.sinks).toEqual(isResult ? { 'topic sorted': 'result' } : undefined)
+})
+
+it.each([
+  ['valid', 30_000],
+  ['unknown', undefined],
+])('takes the late commits of a service that is %s for an interval of %s ms', (verdict, waitMs) => {
+  const topics = { reads: new Set(), lookedUp: new Set(), writes: new Set(), groups: new Set() }
+  const result = { findings: [], results: [] }
+  const run = { baseline: { commitMs: 30_000 }, result, topics, checkedRecords: [], outside: new Map() }
+  const subject = { sweep: { network: {} }, runs: [run], runner: { feeds: [] } }
+  expect(surveyOf(subject as never, { verdict } as never).rareCommits?.waitMs).toBe(waitMs)
 })
 
 const brokers = "process.env.KAFKA_BROKERS.split(',')"

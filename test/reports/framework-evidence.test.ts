@@ -1,4 +1,4 @@
-/** The log of a framework fills a released field of the evidence, and decides nothing else. */
+/** The client decides the advice of a cause. The log of a framework only fills a released field of the evidence. */
 import { expect, it } from 'vitest'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { withClientAdvice } from '../../reports/causes/client-advice.ts'
@@ -18,4 +18,15 @@ it('names a framework that has logged a skipped record only in the evidence', ()
     ...plain,
     evidence: { framework: 'Spring for Apache Kafka' },
   })
+})
+
+it.each([
+  ['apache-kafka-java', 'send', false],
+  ['apache-kafka-java', 'call', true],
+  ['librdkafka', 'send', true],
+])('advises a user of %s who does not await a %s to change the commits: %s', (name, kind, isAdvised) => {
+  const trace = { at: () => ({ type: 'observation', event: { kind: 'service-names-client', name } }) }
+  const scene = { timeline: { events: [{ kind: 'note' }] }, trace, attempts: [{ kind, place: 'a' }], isReal: true }
+  const { fix } = withClientAdvice(causeOf('write-not-awaited', '', { place: 'a' }), scene as unknown as Scene)
+  expect(fix.includes('enable.auto.')).toBe(isAdvised)
 })

@@ -102,7 +102,7 @@ export async function replayLibrary(
 }
 
 /** Such a token does not name its release, but no correction applies if this build has reported its failure. */
-const correctionsFor = (token: string, anomaly: string, out: string): readonly string[] =>
+export const correctionsFor = (token: string, anomaly: string, out: string): readonly string[] =>
   findShortId(shortIdOf(token), [out])?.build === buildId() ? [] : correctionNotes(anomaly)
 
 /** Creates the folder for reports, so that a wrong path fails before any process starts. */

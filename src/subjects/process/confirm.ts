@@ -13,11 +13,12 @@ import { type Candidate, candidatesOf, halvesOf, hasFaults, suspectedFault } fro
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { INTERRUPTED } from '../core/subject.ts'
 import { experimentWith, isOfWholeRun, isSharedRow, kindOf, listsAll, writersOf } from './run-findings.ts'
+import { isUndecided, type Violation } from './incomplete-checks.ts'
 import { commitsRarely } from './record-waits.ts'
 import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
 import { shrinkBatches } from './shrink-batches.ts'
 import { hasStalled } from './stalled-run.ts'
-import { failuresOf } from './sweep-results.ts'
+import { failuresOf, verdictOf } from './sweep-results.ts'
 import type { Conditions } from '../../config/conditions.ts'
 import { conditionNamed } from '../../plan/conditions/catalogue.ts'
 import { neededParts, partsOf, smallestValues } from '../../plan/conditions/needed-conditions.ts'
@@ -27,23 +28,15 @@ const RUNS = 5
 const LOWERING_MS = 60_000
 
 /** The part of a run that its report needs. It is plain data if the run comes from another thread. */
-export type ReportedRun = Pick<ProcessRun, 'plan' | 'result' | 'baseline' | 'references' | 'relay'>
+export type ReportedRun = Pick<ProcessRun, 'plan' | 'result' | 'baseline' | 'references' | 'relay' | 'crossesWindow'>
 
-export interface Confirmed<Run = ProcessRun> extends Candidate {
+export interface Confirmed<Run extends ReportedRun = ProcessRun> extends Violation {
   /** The smallest run that has failed. */
   readonly run: Run
-  readonly finding: Finding
-  /** The experiment has failed again in `failed` of `runs` repetitions. */
-  readonly failed: number
-  readonly runs: number
   /** As in `ShrunkFailure`. */
   readonly needsConditions?: boolean
   /** What has ended the confirmation early. */
   readonly cutShort?: 'interrupt' | 'time'
-  /** It has not been shown yet that the same input passes without the faults and the conditions. */
-  readonly mayNeedOnlyInput?: boolean
-  /** The run has stalled, so it had no reference runs that could have explained the finding. */
-  readonly isOfStalledRun?: boolean
   /** The path of the report that was written when the failure was first seen. */
   readonly firstReport?: string | undefined
   /** Only of a risk: see `Risk.require`. */
@@ -61,8 +54,8 @@ export interface Confirming {
   readonly input?: WorkloadInput | undefined
   /** The confirmation ends at this wall-clock time, also in the middle of a run. */
   readonly deadline?: number
-  /** An earlier deadline, which applies once the failure has recurred. */
-  readonly shrinksUntil?: number
+  /** An earlier deadline, for all runs that cannot change the verdict. */
+  readonly confirmsUntil?: number
   /** After this wall-clock time, the values of conditions are not lowered. */
   readonly lowersUntil?: number
   /** Whether the violation is only a risk, which needs to recur just once. */
@@ -76,7 +69,8 @@ export interface Confirming {
 /** Returns a failure as it stands before any repetition, with the experiments that have led up to it. */
 export function unconfirmed(run: ProcessRun, finding: Finding, shrinks = true): Confirmed {
   const candidate = candidatesOf(run, finding, shrinks).at(-1)!
-  return { ...candidate, run, finding, failed: 0, runs: 0, mayNeedOnlyInput: true, isOfStalledRun: hasStalled(run) }
+  const doubts = { isOfStalledRun: hasStalled(run), isPartlyCompared: run.comparison?.state?.isPartial === true }
+  return { ...candidate, run, finding, failed: 0, runs: 0, mayNeedOnlyInput: true, ...doubts }
 }
 
 /** Shrinks and repeats a failure. After an interrupt or the deadline, the result is the smallest failure so far. */
@@ -120,9 +114,8 @@ class Confirmation {
   }
 
   get deadline(): number {
-    const { deadline = Infinity, shrinksUntil = Infinity } = this.how
-    const isDecided = this.smallest.failed > 0 && !(this.mayNeedOnlyInput && this.smallest.input !== undefined)
-    return isDecided ? Math.min(deadline, shrinksUntil) : deadline
+    const { deadline = Infinity, confirmsUntil = Infinity } = this.how
+    return isUndecided(this.result) ? deadline : Math.min(deadline, confirmsUntil)
   }
 
   /** Looks for a smaller run that fails again, beginning with the suspected fault. */
@@ -234,6 +227,8 @@ class Confirmation {
 
   private count(failed: number, runs: number): void {
     const { smallest } = this
+    // The first repetitions have not failed with this input, so the input alone does not decide.
+    if (failed > 0) this.mayNeedOnlyInput = false
     this.smallest = { ...smallest, failed: smallest.failed + failed, runs: smallest.runs + runs }
   }
 
@@ -251,6 +246,8 @@ class Confirmation {
       const finding = this.sameFailureIn(run)
       // All candidates together count as one repetition, also if the deadline leaves some of them out.
       if (this.smallest.runs === 0 && hasFaults(candidate)) this.count(0, 1)
+      // The last candidate has all records that have led up to the failure.
+      if (candidate === this.candidates.at(-1) && verdictOf(run).verdict === 'valid') this.mayNeedOnlyInput = false
       if (finding === undefined) continue
       this.smallest = { ...candidate, input: run.input, run, finding, failed: 1, runs: 1 }
       return true

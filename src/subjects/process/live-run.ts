@@ -3,6 +3,7 @@
  * the runs of a sweep and its reference runs use this class.
  */
 import { INTERRUPTED } from '../core/subject.ts'
+import { untilDeadline } from '../core/until-deadline.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import { brokersOf, type MetadataMode } from '../../config/cluster.ts'
 import type { Observer } from '../../sim-api/observation.ts'
@@ -37,6 +38,8 @@ export interface LiveOptions {
   /** Whether a violation in this run is only a risk, which does not change the verdict. */
   readonly seeksRisks?: boolean | undefined
   readonly relayWait?: RelayWait
+  /** At this wall-clock time, the unpacking of a jar is given up, because no later start would gain from it. */
+  readonly unpacksUntil?: number
   /** Gets each line that a process writes. */
   readonly onOutput?: ((line: string) => void) | undefined
   readonly signal?: AbortSignal | undefined
@@ -103,12 +106,12 @@ export class LiveRun {
   /** @param work is called when the processes read their feeds */
   async serve(trial: RunningTrial, work: () => Promise<void>): Promise<void> {
     const { cluster, runner, real } = this
-    const { feeds, signal } = this.options
+    const { feeds, signal, unpacksUntil = Infinity } = this.options
     const interrupt = (): void => cluster.fail(INTERRUPTED)
     cluster.attach(trial)
     signal?.addEventListener('abort', interrupt)
     try {
-      await real.open(trial.outside)
+      await untilDeadline(unpacksUntil, signal, limited => real.open(trial.outside, limited))
       cluster.begin(() => real.turned())
       if (signal?.aborted === true) interrupt()
       if (this.backlog.length > 0) runner.feedBacklog(this.backlog)

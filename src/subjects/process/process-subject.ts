@@ -121,7 +121,7 @@ export class ProcessSubject implements Subject<Experiment> {
     this.withdrawDuplicate?.()
     for (const duplicate of this.duplicates.slice(0, MAX_DUPLICATES))
       if (scheduler.isNew(kindOf(duplicate.finding))) await this.confirm(duplicate)
-    if (scheduler.isTimeUp) this.failures.addUnrepeated(helpers.results, planned?.tried ?? [], scheduler)
+    this.failures.addUnrepeated(helpers.results, planned?.tried ?? [], scheduler)
     const points = baseline?.points ?? []
     const [reason] = [
       ...helpers.results.flatMap(({ unknownReason }) => unknownReason ?? []),
@@ -159,6 +159,7 @@ export class ProcessSubject implements Subject<Experiment> {
     const { service, options } = this
     this.began = performance.now()
     this.helpers.beginMeasuring()
+    this.runner.unpacksUntil = this.scheduler.deadline
     this.runner.network = await chooseNetwork(service, options.switches, sentence => options.warn?.(sentence))
     const { requests = [], entities = [], api } = service.definition
     if (this.runner.feeds.length + requests.length + entities.length === 0 && api === undefined) {

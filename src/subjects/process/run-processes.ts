@@ -71,6 +71,8 @@ export interface ProcessRun {
   readonly input: readonly Batch[] | undefined
   readonly topics: RequestedTopics
   readonly relay?: MissingRelay | undefined
+  /** Whether a window of the wall clock has ended during the run or its reference runs. */
+  readonly crossesWindow?: boolean | undefined
   readonly whyAlone: string | undefined
   /** The last lines of the process that has written most, and the statements that have failed. */
   readonly output: readonly string[]
@@ -84,8 +86,12 @@ export interface ProcessRun {
   readonly checkedRecords: readonly { readonly id: number; readonly topic: string }[]
 }
 
+/** Hours and days end at a multiple of five minutes in every time zone. A reference run reveals windows of a minute. */
+const currentWindow = (): number => Math.floor(Date.now() / (5 * 60_000))
+
 export async function runProcesses(workload: Workload, options: ProcessRunOptions): Promise<ProcessRun> {
   options.onPhase?.('starting')
+  const firstWindow = currentWindow()
   const service = commandOf(workload)!
   const planned = processPlan(service, { ...options, experiments: BASELINE_BATCHES + options.maxExperiments })
   const { plan: empty, batches } = planned
@@ -140,6 +146,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     topics: cluster.topics,
     whyAlone: runner.whyAlone,
     relay: runner.waits.relay,
+    crossesWindow: currentWindow() !== firstWindow,
     output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],
     outside,
     connections,

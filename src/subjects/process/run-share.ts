@@ -63,6 +63,7 @@ export function shareRunner(workload: Workload): ShareRunner {
     const run = await runProcesses(workload, {
       ...share,
       signal,
+      unpacksUntil: deadline,
       // The first run of a thread supplies the baseline for its state comparisons, which must have no broken records.
       references: share.conditions?.brokenRecords === undefined ? references : new ProcessReferences(workload),
       network: await chooseNetwork(service, share.switches, () => {}),
@@ -83,7 +84,7 @@ export function shareRunner(workload: Workload): ShareRunner {
     const last = experimentText(finished.at(-1)!.experiment)
     const unknownReason = { reason: `a run in another thread, which ended with '${last}', ${reason}`, reasonCode }
     const suspect = (failure && experimentOf(run, failure)) ?? finished.length - 1
-    const plain = { plan: run.plan, result, baseline: run.baseline, relay: run.relay }
+    const plain = { plan: run.plan, result, baseline: run.baseline, relay: run.relay, crossesWindow: run.crossesWindow }
     const seen = failure && !share.seeksRisks ? { ...unconfirmed(run, failure), run: plain } : undefined
     return { tried: [], connections, unknownReason, suspect, failure: seen }
   }

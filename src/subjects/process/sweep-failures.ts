@@ -4,24 +4,21 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Finding } from '../../../checkers/contract.ts'
-import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { Scheduler } from '../core/scheduler.ts'
 import { count } from '../../base/words.ts'
-import { hasStoredInput } from '../../config/input.ts'
 import { experimentText, isSameExperiment } from '../../plan/sweep/experiment.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
-import { sendsOf } from './batches.ts'
 import { confirm, type Confirmed, type ReportedRun, unconfirmed } from './confirm.ts'
-import { experimentOf, kindOf, withConfirmation, writersOf } from './run-findings.ts'
+import { experimentOf, kindOf, withConfirmation } from './run-findings.ts'
 import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
 import type { ShareResult } from './run-share.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
-import { type Candidate, hasFaults } from './candidates.ts'
-import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
+import type { Candidate } from './candidates.ts'
+import { whyNoFailure } from './incomplete-checks.ts'
 
 /** A finding that is not confirmed yet. */
 export interface Suspect {
@@ -113,7 +110,7 @@ export class SweepFailures {
       input: this.workload.input,
       shrinkBudget,
       deadline: scheduler.deadline,
-      shrinksUntil: began + (this.options.confirmMs ?? Infinity) - this.spentMs,
+      confirmsUntil: began + (this.options.confirmMs ?? Infinity) - this.spentMs,
       run: (candidate, shortcuts) => {
         const { experiments } = candidate
         const others = experiments.length > 1 ? `, and ${count(experiments.length - 1, 'more experiment')}` : ''
@@ -145,21 +142,19 @@ export class SweepFailures {
         await this.describe(failure)
   }
 
-  /**
-   * Counts the failures of other threads that the time limit has kept this thread from repeating. One that has not
-   * recurred here stays unknown, because parallel clusters may disturb each other, for example through a shared file.
-   */
-  addUnrepeated(results: readonly ShareResult[], tried: readonly ExperimentResult[], scheduler: Scheduler<unknown>) {
-    for (const failure of results.flatMap(one => one.failure ?? [])) {
-      const kind = kindOf(failure.finding)
-      const isRepeated = tried.some(
+  /** Counts the failures of other threads that have not recurred in this thread, or were not repeated. */
+  addUnrepeated(results: readonly ShareResult[], tried: ExperimentResult[], scheduler: Scheduler<unknown>): void {
+    for (const seen of results.flatMap(one => one.failure ?? [])) {
+      const kind = kindOf(seen.finding)
+      const at = tried.findIndex(
         ({ experiment, conditions }) =>
-          isSameExperiment(experiment, failure.experiments.at(-1)!) &&
-          isDeepStrictEqual(conditions, failure.conditions),
+          isSameExperiment(experiment, seen.experiments.at(-1)!) && isDeepStrictEqual(conditions, seen.conditions),
       )
-      if (isRepeated || !scheduler.isNew(kind) || whyNoFailure(failure) !== undefined) continue
-      this.options.warn?.(`${kind} was seen in a parallel cluster. If instances share files, run with --jobs 1`)
-      this.add({ ...failure, cutShort: 'time', firstReport: this.pending.get(kind) }, scheduler)
+      const failure = { ...seen, runs: Number(at >= 0), firstReport: this.pending.get(kind) }
+      if (scheduler.failures >= scheduler.maxFailures || !scheduler.isNew(kind) || whyNoFailure(failure)) continue
+      if (at >= 0) tried[at] = { ...tried[at]!, verdict: 'invalid', anomaly: seen.finding.anomaly }
+      this.options.warn?.(`${kind} was seen only in a parallel cluster. If instances share files, run with --jobs 1`)
+      this.add({ ...failure, ...(scheduler.isTimeUp && { cutShort: 'time' }) }, scheduler)
     }
   }
 
@@ -173,39 +168,3 @@ export class SweepFailures {
 }
 
 const reasonFor = ({ finding }: Failure, cause = 'an unknown cause'): string => `${kindOf(finding)} by ${cause}`
-
-/** A violation is a failure whether or not it has recurred. This returns the reason for the few exceptions. */
-function whyNoFailure(failure: Failure): UnknownReason | undefined {
-  const { run, finding, input = [], failed, runs, cutShort, mayNeedOnlyInput } = failure
-  // A generated record may take a path that the few records of the baseline did not take.
-  const mayTakeOtherPath =
-    hasStoredInput(sendsOf(input)) && finding.anomaly === 'never-handled' && 'missed' in serviceEvidence(finding)
-  if (mayTakeOtherPath && !hasFaults(failure) && run.plan.conditions === undefined)
-    return coded(
-      'unaccounted-record',
-      `without any fault, a generated record reaches fewer sinks than all records of the baseline, ` +
-        `which needs a \`check\` of your own if it is intended: ${finding.title}`,
-    )
-  if (mayTakeOtherPath && mayNeedOnlyInput && (cutShort !== undefined || runs === 0))
-    return coded(
-      'ended-early',
-      `the sweep ended before a run without faults could show whether this is intended: ${finding.title}`,
-    )
-  const mayBeRelayed = run.relay === 'not-awaited' && finding.anomaly === 'never-handled'
-  if (mayBeRelayed && runs === 0)
-    return coded('ended-early', `the sweep ended before a run could wait for a relay: ${finding.title}`)
-  if (
-    failed === 0 &&
-    runs > 0 &&
-    (mayTakeOtherPath || mayBeRelayed || failure.isOfStalledRun || dependsOnClock(finding))
-  )
-    return coded(
-      'not-reproduced',
-      `${finding.anomaly} was seen once, but in none of ${count(runs, 'more run')}: ${finding.title}`,
-    )
-  return undefined
-}
-
-/** A busy machine can exceed a timeout, and the end of an hour can make a state differ from that of a reference run. */
-const dependsOnClock = (finding: Finding): boolean =>
-  ['no-progress', 'not-converged'].includes(finding.anomaly) || writersOf(finding) !== undefined

@@ -25,7 +25,7 @@ export interface SweepOptions {
   readonly variant?: string | undefined
   /** Whether other workloads get the part of `--time` that this sweep leaves. */
   readonly sharesTime?: boolean | undefined
-  /** The time for all confirmations together. After it, a failure that has recurred gets no further run. */
+  /** The time for all confirmations together. After it, only an incomplete check gets a further run. */
   readonly confirmMs?: number | undefined
   /** The workloads with an earlier failure for whose replay `--time` was too short. */
   readonly unreplayed?: readonly string[] | undefined

@@ -38,6 +38,7 @@ export class SweepRuns {
   instances: number
   network!: NetworkChoice
   baseline: ProcessBaseline | undefined = undefined
+  unpacksUntil = Infinity
   private relayWait: RelayWait = 'full'
   private references: ProcessReferences
   private readonly ofVariants = new Map<string | undefined, SweepRuns>()
@@ -74,11 +75,11 @@ export class SweepRuns {
 
   /** @throws TrialError('config') if the definition has no such variant */
   forVariant(name: string | undefined): SweepRuns {
-    const { workload, options, ofVariants, instances, network, connections } = this
+    const { workload, options, ofVariants, instances, network, connections, relayWait, unpacksUntil } = this
     if (name === workload.variant) return this
     const runner = ofVariants.get(name) ?? new SweepRuns(inVariant(workload, name), options)
     ofVariants.set(name, runner)
-    return Object.assign(runner, { instances, network, connections, relayWait: this.relayWait })
+    return Object.assign(runner, { instances, network, connections, relayWait, unpacksUntil })
   }
 
   /** The first reference run, which has got its records one at a time. */
@@ -100,8 +101,9 @@ export class SweepRuns {
 
   private get common() {
     const { seed, signal, note, isSurvey, only, metadata = only?.metadata } = this.options
-    const { feeds, instances, baseline, network, references, relayWait } = this
-    return { seed, signal, note, isSurvey, metadata, feeds, instances, baseline, network, references, relayWait }
+    const { feeds, instances, baseline, network, references, relayWait, unpacksUntil } = this
+    const learned = { feeds, instances, baseline, network, references, relayWait }
+    return { ...learned, seed, signal, note, isSurvey, metadata, unpacksUntil }
   }
 
   /** The settings for runs in other threads, or undefined if the service cannot run there. */

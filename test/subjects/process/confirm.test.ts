@@ -75,7 +75,7 @@ describe('the confirmation of a loss', () => {
 
   it.each([
     [{ deadline: 0 }, { failed: 0, runs: 0, cutShort: 'time' }],
-    [{ shrinksUntil: 0 }, { failed: 1, runs: 1 }],
+    [{ confirmsUntil: 0 }, { failed: 0, runs: 0, cutShort: 'time' }],
   ])('with %j ends as %j', async (limits, ending) => {
     const [found, run] = [runLosing([1]), vi.fn(async () => runLosing([1]))]
     const how = { isDefaultCheck: true, shrinks: false, ...limits, run }

@@ -19,40 +19,47 @@ const GENERATED = [0, 1, 2].map(id => ({ records: [{ f: 'send', id, input: { val
 function runWith(finding: object | undefined, input?: unknown): ProcessRun {
   const findings = finding ? [{ ...finding, status: 'bad', isBuiltIn: true }] : []
   const finished = [{ experiment: KILL, ids: [1_000_001], isInjected: true }]
-  return { finished, input, instances: 2, result: { findings, results: [] }, plan: {}, outside: new Map() } as never
+  const result = { verdict: finding ? 'invalid' : 'valid', findings, results: [] }
+  return { finished, input, instances: 2, result, plan: {}, outside: new Map() } as never
 }
 
-function sweep(isLate: boolean) {
+function sweep(isLate: boolean, confirmMs = Infinity) {
   const events: string[] = []
   const workload = defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }] })
   const onSeen = async () => events.push('described') && 'report.html'
   const scheduler = new Scheduler({ name: 'a', capabilities: [], async run() {} }, { timeMs: isLate ? -1 : 0 })
-  return { events, scheduler, failures: new SweepFailures(workload, { onSeen } as never) }
+  return { events, scheduler, failures: new SweepFailures(workload, { onSeen, confirmMs } as never) }
 }
 
-it.each([
-  { name: 'a loss at the deadline', finding: LOSS, isLate: true },
-  { name: 'a loss that does not recur', finding: LOSS },
-  { name: 'a send that was not awaited', finding: LOSS, relay: 'not-awaited' as const, unknown: 'not-reproduced' },
-  {
-    name: 'such a send at the deadline',
-    finding: LOSS,
-    relay: 'not-awaited' as const,
-    isLate: true,
-    unknown: 'ended-early',
-  },
-  { name: 'a wrong total at the deadline', finding: WRONG_TOTAL, isLate: true },
-  { name: 'a wrong total that does not recur', finding: WRONG_TOTAL, unknown: 'not-reproduced' },
-  { name: 'a generated record at the deadline', finding: LOSS, input: GENERATED, isLate: true, unknown: 'ended-early' },
-])('describes $name first, and then decides', async ({ finding, input, relay, isLate = false, unknown }) => {
-  const { events, scheduler, failures } = sweep(isLate)
-  const run = { ...runWith(finding, input), relay }
+const NOT_AWAITED = { relay: 'not-awaited' }
+const STALLED = { finished: [{ experiment: KILL, ids: [1_000_001], isInjected: true, stall: {} }] }
+
+it.each<[string, object, object, 'at the deadline' | 'after half the time' | 'in time', string?]>([
+  ['a loss', LOSS, {}, 'at the deadline'],
+  ['a loss', LOSS, {}, 'after half the time'],
+  ['a loss', LOSS, {}, 'in time'],
+  ['a stall', { anomaly: 'no-progress' }, STALLED, 'in time'],
+  ['a stale copy', { anomaly: 'not-converged' }, {}, 'in time'],
+  ['a loss of a stalled run', LOSS, STALLED, 'in time', 'not-reproduced'],
+  ['a loss of a stalled run', LOSS, STALLED, 'at the deadline', 'ended-early'],
+  ['a send that was not awaited', LOSS, NOT_AWAITED, 'after half the time', 'not-reproduced'],
+  ['a send that was not awaited', LOSS, NOT_AWAITED, 'at the deadline', 'ended-early'],
+  ['a wrong total', WRONG_TOTAL, {}, 'in time'],
+  ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'after half the time', 'not-reproduced'],
+  ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'at the deadline'],
+  ['a partly compared total', WRONG_TOTAL, { comparison: { state: { isPartial: true } } }, 'in time', 'not-reproduced'],
+  ['a generated record', LOSS, { input: GENERATED }, 'in time'],
+  ['a generated record', LOSS, { input: GENERATED }, 'at the deadline', 'ended-early'],
+])('describes %s that does not recur, and then decides (%#)', async (_, finding, fields, when, unknown) => {
+  const { events, scheduler, failures } = sweep(when === 'at the deadline', when === 'in time' ? Infinity : 0)
+  const run = { ...runWith(finding), ...fields }
+  const isRepeated = when === 'in time' || unknown === 'not-reproduced'
   const start = async () => {
     events.push('run')
     return runWith(undefined)
   }
   await failures.confirm({ run, finding: failuresOf(run)[0]!, firstTried: 0 }, [], start, scheduler)
-  expect(events.slice(0, 2)).toEqual(isLate ? ['described'] : ['described', 'run'])
+  expect(events.slice(0, 2)).toEqual(isRepeated ? ['described', 'run'] : ['described'])
   expect(scheduler.unknownReason?.reasonCode).toBe(unknown)
   expect(failures.confirmed).toMatchObject(unknown ? [] : [{ failed: 0, firstReport: 'report.html' }])
 })
@@ -71,13 +78,12 @@ it('tries the suspected fault first, but does not blame it for what the input do
   expect([scheduler.failures, scheduler.unknownReason?.reasonCode]).toEqual([0, 'unaccounted-record'])
 })
 
-it.each([
-  [[], 1],
-  [[{ experiment: KILL, verdict: 'valid' }], 0],
-])("counts another thread's violation at the deadline, after the own results %j, %i times", (tried, times) => {
-  const [{ scheduler, failures }, run] = [sweep(true), runWith(LOSS)]
-  failures.addUnrepeated([{ tried: [], failure: unconfirmed(run, failuresOf(run)[0]!) }], tried as never, scheduler)
-  expect(scheduler.failures).toBe(times)
+it.each([0, 1])("counts another thread's violation after %i valid repetitions", runs => {
+  const [{ scheduler, failures }, run] = [sweep(runs === 0), runWith(LOSS)]
+  const tried = Array(runs).fill({ experiment: KILL, verdict: 'valid' })
+  failures.addUnrepeated([{ tried: [], failure: unconfirmed(run, failuresOf(run)[0]!) }], tried, scheduler)
+  expect(failures.confirmed).toMatchObject([{ failed: 0, runs }])
+  expect(tried).toMatchObject(Array(runs).fill({ verdict: 'invalid' }))
 })
 
 it('lets no sweep pass while an earlier failure has not been replayed', () => {

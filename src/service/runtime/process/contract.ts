@@ -70,7 +70,7 @@ export interface RealProcesses {
   /** Gets the observations of the simulation, such as those of pauses and of processes that end. */
   readonly observer: Observer
   /** Opens the ports, and leaves in `outside` what the runtime needs to start processes. Called before any starts. */
-  open(outside: Outside): Promise<void>
+  open(outside: Outside, stopsUnpacking?: AbortSignal): Promise<void>
   /** Called when virtual time has advanced, so that processes and ports can follow the state of the simulation. */
   turned(): void
   /** The last lines that the processes of this machine have written. */

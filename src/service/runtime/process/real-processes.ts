@@ -84,7 +84,7 @@ class Instances implements RealProcesses {
     this.session = session
   }
 
-  async open(outside: Outside): Promise<void> {
+  async open(outside: Outside, stopsUnpacking?: AbortSignal): Promise<void> {
     const { definition, programs, folder, network } = this.options
     const isIsolated = network.kind === 'isolated'
     try {
@@ -105,7 +105,7 @@ class Instances implements RealProcesses {
       for (const program of programs) {
         const bareHosts = network.bareHosts.get(program.name)
         const launch = new Launch(definition, program.definition, folder, { isIsolated, bareHosts })
-        for (const host of program.hosts) await this.addInstance(program, launch, host)
+        for (const host of program.hosts) await this.addInstance(program, launch, host, stopsUnpacking)
       }
     } catch (error) {
       await this.close()
@@ -163,7 +163,7 @@ class Instances implements RealProcesses {
     return (running[this.turns++ % running.length] ?? all[0]!).machine.network.connect(port)
   }
 
-  private async addInstance(program: Program, launch: Launch, host: string): Promise<void> {
+  private async addInstance(program: Program, launch: Launch, host: string, signal?: AbortSignal): Promise<void> {
     const { brokers, definition } = this.options
     const { network, addresses } = await addInstance(
       this.network!,
@@ -184,7 +184,7 @@ class Instances implements RealProcesses {
       nextArguments: () => this.options.argumentsOf?.(program.name) ?? [],
       isChecked: this.options.isChecked ?? (() => false),
       archive: await ClassArchive.for(program.definition.command!, options),
-      jar: await UnpackedJar.for(options),
+      jar: await UnpackedJar.for(options, signal),
       secrets: projectSecrets(definition, this.options.folder),
       responses: new Responses(definition.responses),
       addressOf(nodeId) {

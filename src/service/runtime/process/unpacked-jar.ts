@@ -4,7 +4,6 @@
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { CommandOptions } from '../../../backend/processes/process-group.ts'
 import { manifestOf } from '../../../backend/processes/jar-manifest.ts'
 import { jvmFolderKeeper } from './jvm-folder.ts'
@@ -21,8 +20,11 @@ export class UnpackedJar {
   private readonly file: string
   private state: 'untried' | 'works' | 'failed' = 'untried'
 
-  /** @returns undefined unless the command is `java -jar` with a jar that Spring's tool has unpacked */
-  static async for(options: CommandOptions): Promise<UnpackedJar | undefined> {
+  /**
+   * @param signal ends the unpacking, which a later call may begin again
+   * @returns undefined unless the command is `java -jar` with a jar that Spring's tool has unpacked
+   */
+  static async for(options: CommandOptions, signal?: AbortSignal): Promise<UnpackedJar | undefined> {
     const { command, cwd } = options
     const at = command.indexOf('-jar')
     if (basename(command[0] ?? '') !== 'java' || at < 0) return undefined
@@ -31,25 +33,32 @@ export class UnpackedJar {
       // The user may rebuild the jar while the harness runs.
       const { ctimeMs, size } = statSync(jar)
       const key = JSON.stringify([jar, ctimeMs, size])
-      if (!jars.has(key)) jars.set(key, UnpackedJar.unpack(jar, options))
-      return await jars.get(key)
+      if (!jars.has(key)) jars.set(key, UnpackedJar.unpack(jar, options, signal))
+      const unpacked = await jars.get(key)
+      if (unpacked === undefined && signal?.aborted === true) jars.delete(key)
+      return unpacked
     } catch {
       // If the jar cannot be read, the user's own command says so.
       return undefined
     }
   }
 
-  private static async unpack(jar: string, { command, cwd, env }: CommandOptions): Promise<UnpackedJar | undefined> {
+  private static async unpack(jar: string, { command, cwd, env }: CommandOptions, signal?: AbortSignal) {
     const bytes = readFileSync(jar)
     // Any other jar could ignore `jarmode`, and start the service outside the trial's network.
     if (manifestOf(bytes).get('main-class') !== LAUNCHER || !bytes.includes(TOOL)) return undefined
     const keeper = await jvmFolderKeeper()
+    if (signal?.aborted === true) return undefined
     const folder = mkdtempSync(join(keeper.folder, 'jar-'))
     const extract = [command[0]!, '-Djarmode=tools', '-jar', jar, 'extract', '--destination', folder]
     // The variables that add options to a JVM could start the user's agents.
     const tool = keeper.start({ command: extract, cwd, env: { ...env, JAVA_TOOL_OPTIONS: '', JDK_JAVA_OPTIONS: '' } })
-    void sleep(UNPACK_MS, undefined, { ref: false }).then(() => tool.signal('SIGKILL'))
+    const kill = (): void => tool.signal('SIGKILL')
+    const timer = setTimeout(kill, UNPACK_MS)
+    signal?.addEventListener('abort', kill)
     const { reason } = await tool.ended
+    clearTimeout(timer)
+    signal?.removeEventListener('abort', kill)
     const file = join(folder, basename(jar))
     if (reason === 'exit code 0' && existsSync(file)) return new UnpackedJar(file)
     rmSync(folder, { recursive: true, force: true })

@@ -98,7 +98,7 @@ function howOftenOf({ failed, runs, cutShort }: Failure, stage: Stage): string {
   if (runs > 0) return `it failed once. That is unconfirmed: it did not recur in ${count(runs, 'more run')}`
   if (cutShort === undefined) return 'it failed once'
   const limit = cutShort === 'time' ? '--time' : 'an interrupt'
-  return `it failed once. That is unconfirmed, because ${limit} ended the sweep`
+  return `it failed once. That is unconfirmed, because ${limit} has prevented its repetition`
 }
 
 /** Reports a failure with the result of its repetitions so far. All reports of one failure have the same path. */

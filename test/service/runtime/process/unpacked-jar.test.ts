@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it, vi } from 'vitest'
+import { UnpackedJar } from '../../../../src/service/runtime/process/unpacked-jar.ts'
 import { emptyFolder, removeFolders } from '../../../cli/run-cli.ts'
 import { LONG } from '../../../long.ts'
 import { withSession } from './session.ts'
@@ -20,10 +21,30 @@ const JAVA = `#!/bin/sh
 case "$2" in -jar) step=extract ;; app.jar) step=original ;; *) step=unpacked ;; esac
 echo $step >> steps
 [ $step = "$FAILS" ] && exit 1
+[ $step = "$HANGS" ] && exec sleep 600
 [ $step = extract ] && exec cp "$3" "$6"
 exec "$NODE" -e "const [host, port] = process.env.KAFKA_BROKERS.split(',')[0].split(':')
   const apiVersions = Buffer.from('0000000a0012000000000001ffff', 'hex')
   require('net').connect(+port, host).once('data', () => console.log('running')).write(apiVersions)"`
+
+function project(tool: string): string {
+  const folder = emptyFolder()
+  writeFileSync(join(folder, 'java'), JAVA, { mode: 0o755 })
+  writeFileSync(join(folder, 'app.jar'), Buffer.concat([JAR, Buffer.from(tool)]))
+  return folder
+}
+
+it.skipIf(process.platform === 'win32')('gives up unpacking at a signal, and lets a later run try again', async () => {
+  const options = { command: ['./java', '-jar', 'app.jar'], cwd: project(TOOL), env: { PATH: process.env['PATH']! } }
+  expect(await UnpackedJar.for(options, AbortSignal.abort())).toBeUndefined()
+  const stop = new AbortController()
+  const hanging = UnpackedJar.for({ ...options, env: { ...options.env, HANGS: 'extract' } }, stop.signal)
+  await vi.waitUntil(() => readdirSync(options.cwd).includes('steps'), 60_000)
+  stop.abort()
+  expect(await hanging).toBeUndefined()
+  expect(await UnpackedJar.for(options)).toBeDefined()
+  expect(await UnpackedJar.for(options, stop.signal)).toBeDefined()
+})
 
 it.skipIf(process.platform === 'win32').each([
   ['nothing', TOOL, 'extract unpacked unpacked'],
@@ -31,9 +52,7 @@ it.skipIf(process.platform === 'win32').each([
   ['unpacked', TOOL, 'extract unpacked original original'],
   ['nothing', 'no tool', 'original original'],
 ])('if %s fails, two runs of a jar with %s take the steps: %s', LONG, async (FAILS, tool, steps) => {
-  const folder = emptyFolder()
-  writeFileSync(join(folder, 'java'), JAVA, { mode: 0o755 })
-  writeFileSync(join(folder, 'app.jar'), Buffer.concat([JAR, Buffer.from(tool)]))
+  const folder = project(tool)
   const definition = { command: ['./java', '-jar', 'app.jar'], env: { FAILS, NODE: process.execPath }, instances: 1 }
   for (let run = 0; run < 2; run++)
     await withSession(
