@@ -172,7 +172,12 @@ it('a pass shows its unreached bounds, its excused steps, its risks and that it 
     },
   ])
   expect(code).toBe(0)
-  const lines = [/^PASS shop.*recordAge/m, /sent +55 .*46 refused/, /not checked .*refunds/, /strict: true/]
+  const lines = [
+    /^PASS shop.*recordAge/m,
+    /sent +55 .*46 refused/,
+    /not checked .*refunds.*if others write/,
+    /strict: true/,
+  ]
   for (const line of [...lines, /risk +7 records.*trial replay s0/, /deadLetters: 0/]) expect(stdout).toMatch(line)
 })
 

@@ -87,7 +87,7 @@ export class EarlierFailures implements TrialListener {
   /** @returns a trial for each failure that has recurred */
   private async replayAll(thread: ReplayThread, signal: AbortSignal): Promise<TrialSummary[]> {
     const { request, failures, output } = this
-    const deadline = Date.now() + (request.timeMs || Infinity) / 2
+    const [began, timeMs] = [Date.now(), request.timeMs || Infinity]
     const failed: TrialSummary[] = []
     // As in a campaign, the commands of `setup` run before any thread starts.
     for (const workload of new Set(failures.map(one => one.workload))) {
@@ -96,7 +96,10 @@ export class EarlierFailures implements TrialListener {
       await workload.prepare!().finally(() => workload.ended?.())
     }
     for (const [at, one] of failures.entries()) {
-      if (signal.aborted || Date.now() > deadline || failed.length >= (request.maxFailures || Infinity)) break
+      if (signal.aborted || failed.length >= (request.maxFailures || Infinity)) break
+      if ((supports(one.workload, 'random-trials') ? Date.now() - began : this.replayMs) > timeMs / 2) continue
+      // A running replay may finish. Otherwise a slow one would keep every campaign with this --time from passing.
+      const deadline = Date.now() + timeMs - this.replayMs
       output.progress(`replaying earlier failure ${at + 1} of ${failures.length}`, true)
       const result = await this.replay(one, thread, signal, deadline).catch(errorText)
       const { verdict, failure, reason, reasonCode, hasMissedFaults }: Partial<ReplaySummary> =

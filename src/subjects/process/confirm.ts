@@ -13,7 +13,7 @@ import { type Candidate, candidatesOf, halvesOf, hasFaults, suspectedFault } fro
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { INTERRUPTED } from '../core/subject.ts'
 import { experimentWith, isOfWholeRun, isSharedRow, kindOf, listsAll, writersOf } from './run-findings.ts'
-import { isUndecided, type Violation } from './incomplete-checks.ts'
+import { isUndecided, mayBeRelayed, type Violation } from './incomplete-checks.ts'
 import { commitsRarely } from './record-waits.ts'
 import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
 import { shrinkBatches } from './shrink-batches.ts'
@@ -28,7 +28,7 @@ const RUNS = 5
 const LOWERING_MS = 60_000
 
 /** The part of a run that its report needs. It is plain data if the run comes from another thread. */
-export type ReportedRun = Pick<ProcessRun, 'plan' | 'result' | 'baseline' | 'references' | 'relay' | 'crossesWindow'>
+export type ReportedRun = Pick<ProcessRun, 'result' | 'baseline' | 'references'> & Violation['run']
 
 export interface Confirmed<Run extends ReportedRun = ProcessRun> extends Violation {
   /** The smallest run that has failed. */
@@ -62,6 +62,8 @@ export interface Confirming {
   readonly isRisk?: boolean
   /** @throws INTERRUPTED at the deadline */
   run(candidate: Candidate, shortcuts: Shortcuts): Promise<ProcessRun>
+  /** Receives the failure of each smaller run, at once. */
+  onRecurred?(failure: Confirmed): Promise<void>
   /** Receives the smallest failure once it has recurred, if further runs follow. Those runs change only its counts. */
   onConfirmed?(failure: Confirmed): Promise<void>
 }
@@ -82,14 +84,14 @@ export async function confirm(found: ProcessRun, finding: Finding, how: Confirmi
     return confirmation.result
   } catch (error) {
     // A user who has read the failure may already be rebuilding the program.
-    if (error instanceof TrialError && error.code === 'config' && confirmation.isTold) return confirmation.result
+    if (error instanceof TrialError && error.code === 'config' && how.isRisk !== true) return confirmation.result
     if (error !== INTERRUPTED) throw error
     return { ...confirmation.result, cutShort: Date.now() >= confirmation.deadline ? 'time' : 'interrupt' }
   }
 }
 
 class Confirmation {
-  isTold = false
+  private isTold = false
   private smallest: Confirmed
   private mayNeedOnlyInput = true
   private hasNoRelay = false
@@ -133,7 +135,7 @@ class Confirmation {
   private async run(candidate: Candidate, comparison?: Shortcuts['comparison']): Promise<ProcessRun> {
     const { deadline } = this
     if (Date.now() >= deadline) throw INTERRUPTED
-    this.hasNoRelay ||= this.smallest.run.relay === 'ruled-out'
+    this.hasNoRelay ||= this.smallest.run.relay === 'ruled-out' && !mayBeRelayed(this.smallest)
     return this.how.run(candidate, { deadline, comparison, relayWait: this.hasNoRelay ? 'none' : 'full' })
   }
 
@@ -240,16 +242,23 @@ class Confirmation {
     return same ?? (callEvidenceOf(finding) && failures.find(callEvidenceOf))
   }
 
+  /** A run with fewer instances, or with a part of an experiment, may be unable to show the failure. */
+  private isRepetition({ instances, experiments }: Candidate): boolean {
+    const { found } = this
+    return instances === found.instances && found.finished.some(({ experiment }) => experiments.includes(experiment))
+  }
+
   private async failsWithOneOf(candidates: readonly Candidate[]): Promise<boolean> {
     for (const candidate of candidates) {
       const run = await this.run(candidate)
       const finding = this.sameFailureIn(run)
       // All candidates together count as one repetition, also if the deadline leaves some of them out.
-      if (this.smallest.runs === 0 && hasFaults(candidate)) this.count(0, 1)
+      if (this.smallest.runs === 0 && this.isRepetition(candidate)) this.count(0, 1)
       // The last candidate has all records that have led up to the failure.
       if (candidate === this.candidates.at(-1) && verdictOf(run).verdict === 'valid') this.mayNeedOnlyInput = false
       if (finding === undefined) continue
       this.smallest = { ...candidate, input: run.input, run, finding, failed: 1, runs: 1 }
+      await this.how.onRecurred?.(this.result)
       return true
     }
     return false

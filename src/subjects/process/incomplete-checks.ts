@@ -3,17 +3,18 @@
  * names the checks that need a further run, because a correct service could show the same violation.
  */
 import type { Finding } from '../../../checkers/contract.ts'
-import { serviceEvidence } from '../../../checkers/evidence/evidence.ts'
+import { builtInEvidence, serviceEvidence } from '../../../checkers/evidence/evidence.ts'
 import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
 import { count } from '../../base/words.ts'
 import { hasStoredInput } from '../../config/input.ts'
+import { isDuplicate } from '../../trial/duplicates.ts'
 import { sendsOf } from './batches.ts'
 import { type Candidate, hasFaults } from './candidates.ts'
 import { writersOf } from './run-findings.ts'
 import type { ProcessRun } from './run-processes.ts'
 
 export interface Violation extends Candidate {
-  readonly run: Pick<ProcessRun, 'plan' | 'relay' | 'crossesWindow'>
+  readonly run: Pick<ProcessRun, 'plan' | 'notAwaited' | 'crossesWindow'>
   readonly finding: Finding
   /** The experiment has failed again in `failed` of `runs` repetitions. */
   readonly failed: number
@@ -32,8 +33,15 @@ const mayTakeOtherPath = ({ input = [], finding }: Violation): boolean =>
 
 const lacksControlRun = (one: Violation): boolean => mayTakeOtherPath(one) && one.mayNeedOnlyInput === true
 
-const mayStillWrite = ({ run, finding, failed, isOfStalledRun = false }: Violation): boolean =>
-  failed === 0 && finding.anomaly === 'never-handled' && (run.relay === 'not-awaited' || isOfStalledRun)
+/** Whether the finding may be about a send for whose relay the run has not waited. */
+export function mayBeRelayed({ run: { notAwaited = [] }, finding }: Violation): boolean {
+  const { id } = builtInEvidence(finding)
+  if (isDuplicate(finding) || finding.anomaly === 'no-progress') return false
+  return id === undefined ? notAwaited.length > 0 : notAwaited.includes(id)
+}
+
+const mayStillWrite = (one: Violation): boolean =>
+  one.failed === 0 && (mayBeRelayed(one) || (one.isOfStalledRun === true && one.finding.anomaly === 'never-handled'))
 
 /** A total for each hour differs from its reference run if the hour has ended in between. */
 const mayDifferHarmlessly = ({ run, finding, failed, isPartlyCompared = false }: Violation): boolean =>

@@ -41,7 +41,7 @@ export function whyIncomplete(
     ...(required?.unfired(tried) ?? []).map(unfired),
     ...(isTimeOver ? whyTooShort(tried, waiting) : []),
     ...(unreplayed?.includes(ended.name) === true
-      ? [coded('ended-early', 'half of --time was too short to replay an earlier failure. Run once without --time')]
+      ? [coded('ended-early', '--time was too short to replay an earlier failure. Run once without --time')]
       : []),
     ...(hasWrites && wantsFaults && !tried.some(({ experiment, isInjected }) => isInjected && experiment.length > 0)
       ? [unfired('no fault was injected, since no injection point of the chosen faults was reached in time')]

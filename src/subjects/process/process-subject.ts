@@ -15,7 +15,6 @@ import { whyUnknown } from '../../trial/trial-result.ts'
 import { hasConditions } from '../../config/conditions.ts'
 import { chooseNetwork } from '../../service/runtime/process/network/choose-network.ts'
 import { sweepRemarks } from './sweep-remarks.ts'
-import { projectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
 import { type CommandService, commandOf } from '../../service/workload/command-workload.ts'
 import { hasGeneratedValues } from './batches.ts'
 import { SweepConditions } from './conditions/sweep-conditions.ts'
@@ -30,7 +29,6 @@ import type { ProcessBaseline } from './process-baseline.ts'
 import { kindOf, triedIn } from './run-findings.ts'
 import type { ProcessRun } from './run-processes.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
-import { inBaseline } from './stored-names.ts'
 import { type RunRequest, type Suspect, SweepFailures } from './sweep-failures.ts'
 import { SweepHelpers } from './sweep-helpers.ts'
 import type { SweepOptions } from './sweep-options.ts'
@@ -93,6 +91,10 @@ export class ProcessSubject implements Subject<Experiment> {
   /** @throws TrialError('config'), for example if the processes could reach real servers and are not allowed to */
   async run(scheduler: Scheduler<Experiment>): Promise<void> {
     this.scheduler = scheduler
+    await this.step(scheduler).catch(error => this.failures.keepDespite(error, scheduler))
+  }
+
+  private async step(scheduler: Scheduler<Experiment>): Promise<void> {
     const canGoOn = await (this.runs.length === 0 ? this.begin() : this.search())
     await this.failures.describeOthers(this.helpers.results, scheduler)
     if (this.runs.length === 0 && scheduler.isTimeUp) return
@@ -123,9 +125,11 @@ export class ProcessSubject implements Subject<Experiment> {
       if (scheduler.isNew(kindOf(duplicate.finding))) await this.confirm(duplicate)
     this.failures.addUnrepeated(helpers.results, planned?.tried ?? [], scheduler)
     const points = baseline?.points ?? []
+    // A sweep without experiments is complete at once, even if the deadline has prevented its only checked run.
+    const isTimeOver = ended === 'time' || (this.runs.length === 0 && scheduler.isTimeUp)
     const [reason] = [
       ...helpers.results.flatMap(({ unknownReason }) => unknownReason ?? []),
-      ...whyIncomplete(options, { name: this.name, scheduler, planned, pinned, points, isTimeOver: ended === 'time' }),
+      ...whyIncomplete(options, { name: this.name, scheduler, planned, pinned, points, isTimeOver }),
       ...(service.definition.severities.suspectBaseline === 'warning' || options.isSurvey
         ? []
         : whyProgramUnchecked(baseline).map(text => coded('no-side-effects', text))),
@@ -297,7 +301,8 @@ export class ProcessSubject implements Subject<Experiment> {
     }
     if (runs.length === 0 && this.runner.dropsFeeds(run)) return this.startOver()
     if (run.baseline !== undefined) this.plan(run.baseline)
-    if (onlyLearns && run.baseline !== undefined) return this.search()
+    const failsAtDeadline = Date.now() >= this.scheduler.deadline && verdictOf(run).verdict === 'invalid'
+    if (onlyLearns && run.baseline !== undefined && !failsAtDeadline) return this.search()
     await this.check(run)
     // The rest of a sequence with stored input would get the wrong records in a new run.
     const needed = only?.input === undefined ? 1 : only.experiments.length
@@ -352,7 +357,8 @@ export class ProcessSubject implements Subject<Experiment> {
     const { outageMs } = this.service.definition
     this.runner.baseline = baseline
     this.reserve.recordMs = baseline.recordMs ?? 0
-    this.pinned = only && new PinnedExperiments({ ...only, experiments: this.resolved(only.experiments) }, points, warn)
+    this.pinned =
+      only && new PinnedExperiments({ ...only, experiments: this.runner.resolved(only.experiments) }, points, warn)
     const experiments = this.pinned?.first() ?? (scenario && [scenario])
     const plan = experiments
       ? { experiments, firstTier: [], singles: [] }
@@ -363,12 +369,6 @@ export class ProcessSubject implements Subject<Experiment> {
     if (planned > 0 && experiments === undefined)
       note?.(`${count(planned, 'experiment')}; a record has these injection points: ${moments.join(', ')}`)
     return this.planned
-  }
-
-  private resolved(stored: readonly Experiment[]): readonly Experiment[] {
-    const { definition, folder } = this.service
-    const secrets = projectSecrets(definition, folder)
-    return inBaseline(stored, this.runner.baseline?.points ?? [], secrets, this.runner.baseline?.rules?.endpoints)
   }
 
   private next(baseline: ProcessBaseline, finished: readonly FinishedExperiment[], instances: number) {
@@ -388,7 +388,7 @@ export class ProcessSubject implements Subject<Experiment> {
   private async confirm(suspect: Suspect): Promise<void> {
     const { only } = this.options
     if (only !== undefined && this.pinned?.isMoved !== true) {
-      const pinned = { ...only, experiments: this.resolved(only.experiments) }
+      const pinned = { ...only, experiments: this.runner.resolved(only.experiments) }
       return this.failures.add({ ...pinned, ...suspect, failed: 1, runs: 1 }, this.scheduler)
     }
     await this.helpers.stop()

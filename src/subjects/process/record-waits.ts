@@ -42,6 +42,8 @@ export class RecordWaits {
   knownLateMs: Millis = 0
   relayWait: RelayWait = 'full'
   relay: MissingRelay | undefined = undefined
+  /** The records whose wait for a relay was left out, because an earlier wait has shown none. */
+  readonly notAwaited = new Set<number>()
   /** The records that have had their whole wait for a relay. */
   private readonly notRelayed = new Set<number>()
   readonly cluster: LiveCluster
@@ -131,8 +133,9 @@ export class RecordWaits {
     const inVain = this.canGoOn ? awaited() : []
     for (const id of inVain) this.notRelayed.add(id)
     const isLeftOut = (id: number): boolean => !this.notRelayed.has(id) && awaitsRelay(this, id, 'full')
-    if (this.relayWait === 'if-suspected' && lacking().some(isLeftOut)) this.relay = 'not-awaited'
-    else if (cluster.attribution.pollsResults) this.relay = undefined
+    if (this.relayWait === 'if-suspected') for (const id of lacking().filter(isLeftOut)) this.notAwaited.add(id)
+    for (const id of this.notAwaited) if (!expected.isLacking(id) || this.notRelayed.has(id)) this.notAwaited.delete(id)
+    if (cluster.attribution.pollsResults) this.relay = undefined
     else if (inVain.length > 0) {
       this.relay = inVain.every(id => expected.isSentAtOnce(id)) ? 'ruled-out' : 'not-seen'
       this.relayWait = 'if-suspected'

@@ -17,10 +17,9 @@ export type RelayWait = 'full' | 'if-suspected' | 'none'
 
 /**
  * The result of a whole wait that has brought neither the send nor any polling. A relay is `ruled-out` if, in addition,
- * the baseline shows the send before the record's commit or response. A run is `not-awaited` if it has left out a wait
- * because of an earlier one, so that its loss counts only after a repetition with the whole wait.
+ * the baseline shows the send before the record's commit or response.
  */
-export type MissingRelay = 'not-seen' | 'ruled-out' | 'not-awaited'
+export type MissingRelay = 'not-seen' | 'ruled-out'
 
 export function awaitsRelay(waits: RecordWaits, id: number, relayWait = waits.relayWait): boolean {
   const { cluster, expected } = waits

@@ -71,6 +71,8 @@ export interface ProcessRun {
   readonly input: readonly Batch[] | undefined
   readonly topics: RequestedTopics
   readonly relay?: MissingRelay | undefined
+  /** As in `RecordWaits`. */
+  readonly notAwaited?: readonly number[] | undefined
   /** Whether a window of the wall clock has ended during the run or its reference runs. */
   readonly crossesWindow?: boolean | undefined
   readonly whyAlone: string | undefined
@@ -146,6 +148,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     topics: cluster.topics,
     whyAlone: runner.whyAlone,
     relay: runner.waits.relay,
+    notAwaited: [...runner.waits.notAwaited],
     crossesWindow: currentWindow() !== firstWindow,
     output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],
     outside,

@@ -15,6 +15,7 @@ import { feedsNamed } from './learned-feeds.ts'
 import type { ProcessBaseline } from './process-baseline.ts'
 import { ProcessReferences } from './process-references.ts'
 import { experimentOf, triedIn } from './run-findings.ts'
+import type { RelayWait } from './relay-wait.ts'
 import { runProcesses } from './run-processes.ts'
 import { type ExperimentResult, failuresOf, verdictOf } from './sweep-results.ts'
 import type { Conditions } from '../../config/conditions.ts'
@@ -34,6 +35,7 @@ export interface Share {
   readonly feeds: readonly string[]
   readonly baseline: ProcessBaseline
   readonly metadata: MetadataMode | undefined
+  readonly relayWait: RelayWait
   /** No experiment begins after this time of the wall clock. */
   readonly deadline: number
 }
@@ -84,7 +86,8 @@ export function shareRunner(workload: Workload): ShareRunner {
     const last = experimentText(finished.at(-1)!.experiment)
     const unknownReason = { reason: `a run in another thread, which ended with '${last}', ${reason}`, reasonCode }
     const suspect = (failure && experimentOf(run, failure)) ?? finished.length - 1
-    const plain = { plan: run.plan, result, baseline: run.baseline, relay: run.relay, crossesWindow: run.crossesWindow }
+    const { plan, baseline, notAwaited, crossesWindow } = run
+    const plain = { plan, result, baseline, notAwaited, crossesWindow }
     const seen = failure && !share.seeksRisks ? { ...unconfirmed(run, failure), run: plain } : undefined
     return { tried: [], connections, unknownReason, suspect, failure: seen }
   }

@@ -7,6 +7,7 @@ import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { groupBy } from '../../base/group-by.ts'
 import type { Scheduler } from '../core/scheduler.ts'
+import { TrialError } from '../../base/trial-error.ts'
 import { count } from '../../base/words.ts'
 import { experimentText, isSameExperiment } from '../../plan/sweep/experiment.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
@@ -18,7 +19,7 @@ import type { ShareResult } from './run-share.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 import type { Candidate } from './candidates.ts'
-import { whyNoFailure } from './incomplete-checks.ts'
+import { mayBeRelayed, whyNoFailure } from './incomplete-checks.ts'
 
 /** A finding that is not confirmed yet. */
 export interface Suspect {
@@ -80,10 +81,10 @@ export class SweepFailures {
     return found
   }
 
-  /** Describes a failure before its confirmation, unless an equal one is already waiting for that. */
+  /** Describes a failure before its confirmation, unless an equal one waits for that or a relay may repair it. */
   async describe(failure: Failure): Promise<void> {
     const kind = kindOf(failure.finding)
-    if (this.options.onSeen === undefined || this.pending.has(kind)) return
+    if (this.options.onSeen === undefined || this.pending.has(kind) || mayBeRelayed(failure)) return
     this.described.push(failure.run)
     this.pending.set(kind, await this.options.onSeen(failure))
   }
@@ -97,8 +98,7 @@ export class SweepFailures {
   ): Promise<void> {
     const { onConfirmed, causeOf, shrinks = true, shrinkBudget, note, onExperiment } = this.options
     await this.describe(unconfirmed(run, finding, shrinks))
-    const firstReport = this.pending.get(kindOf(finding))
-    this.pending.delete(kindOf(finding))
+    const kind = kindOf(finding)
     const began = Date.now()
     let phase = `confirming ${finding.anomaly}`
     let cause: Promise<string | undefined> | undefined
@@ -117,13 +117,16 @@ export class SweepFailures {
         onExperiment?.(`${phase}: ${experimentText(experiments[0] ?? [])}${others}`)
         return start({ ...requestFor(candidate), ...shortcuts, note: sentence => note?.(`${phase}: ${sentence}`) })
       },
+      onRecurred: async failure => (kindOf(failure.finding) === kind ? this.describe(failure) : undefined),
       onConfirmed: async smallest => {
         phase = `repeating ${finding.anomaly}`
         if (!whyNoFailure(smallest) && scheduler.isNew(reasonFor(smallest, await causeIn(smallest))))
-          await onConfirmed?.({ ...smallest, firstReport })
+          await onConfirmed?.({ ...smallest, firstReport: this.pending.get(kind) })
       },
     })
     this.spentMs += Date.now() - began
+    const firstReport = this.pending.get(kind)
+    this.pending.delete(kind)
     const unknown = whyNoFailure(confirmed)
     const { length } = run.finished
     const failing = unknown === undefined ? confirmed.experiments : []
@@ -131,7 +134,8 @@ export class SweepFailures {
     const suspect = experimentOf(run, finding) ?? length - 1
     const earlier = this.confirmed.map(one => one.finding.anomaly)
     tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
-    if (unknown !== undefined) return scheduler.unknown(unknown)
+    const where = firstReport === undefined ? '' : `\n  report  ${firstReport}`
+    if (unknown !== undefined) return scheduler.unknown({ ...unknown, reason: unknown.reason + where })
     this.add({ ...confirmed, firstReport }, scheduler, await causeIn(confirmed))
   }
 
@@ -156,6 +160,13 @@ export class SweepFailures {
       this.options.warn?.(`${kind} was seen only in a parallel cluster. If instances share files, run with --jobs 1`)
       this.add({ ...failure, ...(scheduler.isTimeUp && { cutShort: 'time' }) }, scheduler)
     }
+  }
+
+  /** A user who has read a failure may rebuild the program while the sweep goes on. @throws any other error */
+  keepDespite(error: unknown, scheduler: Scheduler<unknown>): void {
+    if (scheduler.failures === 0 || !(error instanceof TrialError) || error.code !== 'config') throw error
+    this.options.warn?.(`the sweep ends early: ${error.message}`)
+    scheduler.giveUp()
   }
 
   add(confirmed: Failure, scheduler: Scheduler<unknown>, cause?: string): void {

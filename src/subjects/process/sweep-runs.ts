@@ -8,9 +8,11 @@ import { inVariant } from '../../../workloads/in-variant.ts'
 import { masked } from '../../base/secrets/secrets.ts'
 import type { Millis } from '../../base/time.ts'
 import type { Conditions } from '../../config/conditions.ts'
+import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { FedTopicDefinition } from '../../service/definition/definition.ts'
 import type { Connections } from '../../service/runtime/process/contract.ts'
 import type { NetworkChoice } from '../../service/runtime/process/network/choose-network.ts'
+import { projectSecrets } from '../../service/runtime/process/secrets/project-secrets.ts'
 import { type CommandService, commandOf } from '../../service/workload/command-workload.ts'
 import { withMaskedErrors } from '../../trial/users/masked-run.ts'
 import { INTERRUPTED } from '../core/subject.ts'
@@ -21,6 +23,7 @@ import type { ProcessBaseline } from './process-baseline.ts'
 import { processPlan } from './process-plan.ts'
 import { ProcessReferences } from './process-references.ts'
 import { type ProcessRun, runProcesses } from './run-processes.ts'
+import { inBaseline } from './stored-names.ts'
 import type { RunRequest } from './sweep-failures.ts'
 import { canRunTwice } from './sweep-helpers.ts'
 import type { SweepOptions } from './sweep-options.ts'
@@ -109,9 +112,10 @@ export class SweepRuns {
   /** The settings for runs in other threads, or undefined if the service cannot run there. */
   get forThreads() {
     const { seed, only, conditions, metadata, switches } = this.options
-    const { service, instances, network } = this
+    const { service, instances, network, relayWait } = this
     if ((only ?? service.varied) !== undefined || instances < 2 || !canRunTwice(service, network)) return undefined
-    return { seed, conditions, metadata, switches, feeds: this.feeds.map(({ name }) => name), baseline: this.baseline! }
+    const feeds = this.feeds.map(({ name }) => name)
+    return { seed, conditions, metadata, switches, feeds, relayWait, baseline: this.baseline! }
   }
 
   /** Makes a run without input, and uses the topics that the service reads in that run as the feeds. */
@@ -135,6 +139,13 @@ export class SweepRuns {
     if (!isLearned || feeds.length === 0 || feeds.length === this.feeds.length) return false
     this.feeds = feeds
     return true
+  }
+
+  /** Gives the experiments of a token the names that their injection points have in the baseline. */
+  resolved(stored: readonly Experiment[]): readonly Experiment[] {
+    const { definition, folder } = this.service
+    const { points = [], rules } = this.baseline ?? {}
+    return inBaseline(stored, points, projectSecrets(definition, folder), rules?.endpoints)
   }
 
   forgetBaseline(): void {

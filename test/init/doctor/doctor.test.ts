@@ -223,7 +223,7 @@ it('names the program that has ended at a removed request version', NIGHTLY, asy
   expect(result).toMatchObject({ code: 2, reason: expect.stringContaining('legacy'), advice: [{ field: 'metadata' }] })
 })
 
-it('leaves a text of a missing row to the user, since the service may read it as an enum', LONG, async () => {
+it('leaves a text of a missing row to the user, since the service may read it as an enum', NIGHTLY, async () => {
   const handler = `if ((await pool.query('SELECT * FROM labels WHERE id = $1', [record.parcelId])).rowCount) ${INSERT}`
   const tables = WITH_TABLES('CREATE TABLE labels (id int PRIMARY KEY, status text NOT NULL)')
   expect((await doctor(project({ before: POOL, handler }, tables))).lines[0]).toContain("status: 'VALUE'")

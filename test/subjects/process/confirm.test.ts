@@ -84,11 +84,12 @@ describe('the confirmation of a loss', () => {
   })
 
   it.each([
-    ['ruled-out', 'none'],
-    ['not-seen', 'full'],
-    ['not-awaited', 'full'],
-  ] as const)('after a relay was %s waits: %s', async (relay, relayWait) => {
-    const found = { ...runLosing([5]), relay }
+    ['ruled-out', 'none', false],
+    ['not-seen', 'full', false],
+    ['ruled-out', 'full', true],
+  ] as const)('after a relay was %s waits: %s', async (relay, relayWait, isLeftOut) => {
+    const losing = runLosing([5])
+    const found = { ...losing, relay, notAwaited: isLeftOut ? losing.finished[0]!.ids : [] }
     const waits = new Set<string | undefined>()
     await confirm(found, failuresOf(found)[0]!, {
       isDefaultCheck: true,

@@ -1,7 +1,11 @@
 /** What becomes of a violation of real processes, depending on its repetitions and on the time that is left. */
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { TrialError } from '../../../src/base/trial-error.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { Scheduler } from '../../../src/subjects/core/scheduler.ts'
+import { runSubjects } from '../../../src/subjects/core/run-subjects.ts'
+import { INTERRUPTED } from '../../../src/subjects/core/subject.ts'
+import { ProcessSubject } from '../../../src/subjects/process/process-subject.ts'
 import { untilDeadline } from '../../../src/subjects/core/until-deadline.ts'
 import { unconfirmed } from '../../../src/subjects/process/confirm.ts'
 import { whyIncomplete } from '../../../src/subjects/process/incomplete-sweep.ts'
@@ -23,15 +27,17 @@ function runWith(finding: object | undefined, input?: unknown): ProcessRun {
   return { finished, input, instances: 2, result, plan: {}, outside: new Map() } as never
 }
 
+const workload = defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }] })
+const REBUILDING = new TrialError('config', 'the program does not exist')
+
 function sweep(isLate: boolean, confirmMs = Infinity) {
   const events: string[] = []
-  const workload = defineService({ name: 'a', command: ['node'], feeds: [{ name: 'orders' }] })
   const onSeen = async () => events.push('described') && 'report.html'
   const scheduler = new Scheduler({ name: 'a', capabilities: [], async run() {} }, { timeMs: isLate ? -1 : 0 })
   return { events, scheduler, failures: new SweepFailures(workload, { onSeen, confirmMs } as never) }
 }
 
-const NOT_AWAITED = { relay: 'not-awaited' }
+const NOT_AWAITED = { notAwaited: [1_000_001] }
 const STALLED = { finished: [{ experiment: KILL, ids: [1_000_001], isInjected: true, stall: {} }] }
 
 it.each<[string, object, object, 'at the deadline' | 'after half the time' | 'in time', string?]>([
@@ -42,8 +48,7 @@ it.each<[string, object, object, 'at the deadline' | 'after half the time' | 'in
   ['a stale copy', { anomaly: 'not-converged' }, {}, 'in time'],
   ['a loss of a stalled run', LOSS, STALLED, 'in time', 'not-reproduced'],
   ['a loss of a stalled run', LOSS, STALLED, 'at the deadline', 'ended-early'],
-  ['a send that was not awaited', LOSS, NOT_AWAITED, 'after half the time', 'not-reproduced'],
-  ['a send that was not awaited', LOSS, NOT_AWAITED, 'at the deadline', 'ended-early'],
+  ['a loss beside a send that was not awaited', LOSS, { notAwaited: [1_000_002] }, 'at the deadline'],
   ['a wrong total', WRONG_TOTAL, {}, 'in time'],
   ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'after half the time', 'not-reproduced'],
   ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'at the deadline'],
@@ -62,6 +67,52 @@ it.each<[string, object, object, 'at the deadline' | 'after half the time' | 'in
   expect(events.slice(0, 2)).toEqual(isRepeated ? ['described', 'run'] : ['described'])
   expect(scheduler.unknownReason?.reasonCode).toBe(unknown)
   expect(failures.confirmed).toMatchObject(unknown ? [] : [{ failed: 0, firstReport: 'report.html' }])
+})
+
+it.each<[string, object, object, string, string?]>([
+  ['a send that was not awaited', LOSS, NOT_AWAITED, 'fails described stops'],
+  ['a send that a relay makes', LOSS, NOT_AWAITED, 'passes passes stops', 'not-reproduced'],
+  ['a send that an own check misses', { anomaly: 'unbilled' }, NOT_AWAITED, 'stops', 'ended-early'],
+  ['a loss in a program that is being rebuilt', LOSS, {}, 'described throws'],
+  ['a rare loss of a generated record', LOSS, { input: GENERATED }, 'described passes passes passes fails stops'],
+  ['a race that one instance cannot repeat', WRONG_TOTAL, { crossesWindow: true }, 'described passes stops'],
+])('follows %s through its repetitions', async (_, finding, fields, steps, unknown) => {
+  const { events, scheduler, failures } = sweep(false)
+  const run = { ...runWith(finding), ...fields }
+  const outcomes = steps.split(' ').filter(step => step !== 'described')
+  const start = async () => {
+    const outcome = outcomes.shift()!
+    events.push(outcome)
+    if (outcomes.length === 0) throw outcome === 'stops' ? INTERRUPTED : REBUILDING
+    return runWith(outcome === 'fails' ? finding : undefined, run.input)
+  }
+  await failures.confirm({ run, finding: failuresOf(run)[0]!, firstTried: 0 }, [], start, scheduler)
+  expect([events.join(' '), scheduler.unknownReason?.reasonCode]).toEqual([steps, unknown])
+  expect(failures.confirmed).toMatchObject(unknown ? [] : [{ firstReport: 'report.html' }])
+})
+
+/** Runs a whole sweep whose first run is given. Its program is missing in all later runs. */
+async function verdictAfter(first: ProcessRun, options: object, timeMs = 0) {
+  const subject = new ProcessSubject(workload, { seed: 'a', faults: [], jobs: 1, switches: {}, ...options })
+  const points = [{ name: KILL[0].point, protocol: 'kafka', kind: 'write' }]
+  const baseline = { points, startMs: 1, lateMs: 0, commitMs: 0, usualWrites: new Map(), groupTimeoutsMs: [] }
+  const start = vi.spyOn(subject.runner, 'start').mockRejectedValue(REBUILDING)
+  start.mockImplementationOnce(async () => {
+    await new Promise(done => setTimeout(done, (subject.runner.firstRunMs = 5)))
+    return { ...first, baseline, topics: { writes: new Set() } } as never
+  })
+  return (await runSubjects([subject], { timeMs }))[0]!.verdict
+}
+
+it.each([
+  [undefined, 'unknown'],
+  [LOSS, 'invalid'],
+])('with time only for learning a baseline that shows %j, is %s', async (finding, verdict) => {
+  expect(await verdictAfter({ ...runWith(finding), finished: [] }, { conditions: { latency: 1 } }, 1)).toBe(verdict)
+})
+
+it('keeps a duplicate if the user rebuilds the program while the sweep goes on', async () => {
+  expect(await verdictAfter(runWith({ ...LOSS, anomaly: 'handled-twice' }), { faults: ['kill'] })).toBe('invalid')
 })
 
 it('tries the suspected fault first, but does not blame it for what the input does alone', async () => {

@@ -69,9 +69,9 @@ it.each([
   expect(Math.round(waits.cluster.now / SECOND)).toBe(seconds)
 })
 
-it('marks a run that has left out the wait because of an earlier one', async () => {
+it('notes a record whose wait was left out because of an earlier one', async () => {
   const waits = afterKill({ relayAt: 80 })
   waits.relayWait = 'if-suspected'
   await waits.forWrites([2])
-  expect(waits.relay).toBe('not-awaited')
+  expect([...waits.notAwaited]).toEqual([2])
 })
