@@ -218,8 +218,7 @@ class Confirmation {
     // A run that may still decide the verdict gets its own reference runs.
     const needsNoReferences =
       smallest.failed > 0 && [this.found, smallest.run].every(run => failsByIdsAlone(run, smallest.finding))
-    const comparison = needsNoReferences ? { baseline: smallest.run.comparison!.baseline, exceptions: {} } : undefined
-    return this.run({ ...smallest, experiments }, comparison)
+    return this.run({ ...smallest, experiments }, needsNoReferences ? baselineOf(smallest.run) : undefined)
   }
 
   private get isEnough(): boolean {
@@ -248,9 +247,17 @@ class Confirmation {
     return instances === found.instances && found.finished.some(({ experiment }) => experiments.includes(experiment))
   }
 
+  /** Whether smaller runs need no reference runs: their records have the form that the first check has covered. */
+  private get lacksOnlyId(): boolean {
+    const { found, result } = this
+    const isPlain = (found.input ?? found.plan.conditions ?? found.plan.variant) === undefined
+    const isLoss = result.finding.anomaly === 'never-handled'
+    return isPlain && isLoss && !isUndecided(result) && failsByIdsAlone(found, result.finding)
+  }
+
   private async failsWithOneOf(candidates: readonly Candidate[]): Promise<boolean> {
     for (const candidate of candidates) {
-      const run = await this.run(candidate)
+      const run = await this.run(candidate, this.lacksOnlyId ? baselineOf(this.found) : undefined)
       const finding = this.sameFailureIn(run)
       // All candidates together count as one repetition, also if the deadline leaves some of them out.
       if (this.smallest.runs === 0 && this.isRepetition(candidate)) this.count(0, 1)
@@ -281,6 +288,8 @@ class Confirmation {
     return true
   }
 }
+
+const baselineOf = ({ comparison }: ProcessRun) => ({ baseline: comparison!.baseline, exceptions: {} })
 
 /** Whether the ids alone show the failure, and reference runs have excused no record (as they would for a filter). */
 function failsByIdsAlone({ comparison }: ProcessRun, finding: Finding): boolean {

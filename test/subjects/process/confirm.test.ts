@@ -70,7 +70,7 @@ describe('the confirmation of a loss', () => {
         return losing(experiments.length)
       },
     })
-    expect(needs).toEqual([true, isNeeded])
+    expect(needs).toEqual([isNeeded, isNeeded])
   })
 
   it.each([
