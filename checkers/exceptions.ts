@@ -96,8 +96,11 @@ export const STEP_EXCEPTIONS = {
     label: 'ignored by the service',
     evidence:
       'The feed has `filtered: true`, and no step with the same content has a side effect without faults. For a ' +
-      'step of an input variant, it suffices that the step has none in the reference run.',
-    limit: 'The service got the step, and has no error for it without faults. Another step of its feed has a result.',
+      'step of an input variant, it suffices that the step has none in the reference run. ' +
+      'For a whole feed beside a relay, a run without the feed has the same results.',
+    limit:
+      'The service got the step, and has no error for it without faults. Another step of its feed has a result. ' +
+      'Beside a relay, a step of other input suffices, unless the feed states `checked: true`.',
     beyond: '`never-handled`, or unknown if the service rejects the input of the variant',
   },
   'incomplete-entity': {

@@ -90,11 +90,14 @@ export function stepWrites(run: Pick<RunObservation, 'steps' | 'intervals'>, wri
   return { of, deferred: afterStart.filter(write => !owned.has(write)) }
 }
 
-/** Returns when a record or a call was sent. A row has no such time. */
+/** Returns when a record or a call was sent. A row has no such time, nor has a record without a response. */
 export function sentAt({ position, time }: SideEffect, writes: readonly SinkWrite[]): Micros | undefined {
   if (time !== undefined || position === undefined) return time
-  return writes.findLast(({ stored }) => stored?.partition === position.partition && stored.offset <= position.offset)
-    ?.time
+  const { partition, offset } = position
+  return writes.findLast(
+    ({ stored, recordCount = Infinity }) =>
+      stored?.partition === partition && stored.offset <= offset && offset < stored.offset + recordCount,
+  )?.time
 }
 
 /** Returns the steps that may have sent a record or a call that has no id. */

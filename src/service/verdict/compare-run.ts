@@ -52,7 +52,6 @@ async function compare(
   stateCheck: StateCheck,
   assumed: Pick<ServiceBaseline, 'topicsWithoutRole'>,
 ): Promise<ServiceComparison> {
-  const { allowed } = definition
   const faultFree = [await runs.baseline(), ...(trial.realTime ? [faultFreePart(trial)] : [])] as const
   let baseline = { ...learnBaseline(definition, faultFree, learnEndpoints([faultFree[0], trial])), ...assumed }
   if (!trial.gotInput) return { baseline, exceptions: {} }
@@ -66,7 +65,7 @@ async function compare(
     baseline = { ...learnBaseline(definition, [...faultFree, unseen], endpoints), ...assumed }
     sinks = new Sinks(definition, baseline)
   }
-  let exceptions = stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks, allowed)
+  let exceptions = stateCheck === 'unconfirmed-ids' ? {} : await findExceptions(references, baseline, sinks, definition)
   if (stateCheck !== 'unconfirmed-ids' && sinks.areDeclared && trial.steps.some(({ follows }) => follows)) {
     const { ignored, overtaken } = await findOvertaking(
       checkIds(trial, { baseline, exceptions }, sinks),

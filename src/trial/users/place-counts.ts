@@ -190,7 +190,9 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
       ...part('', allowed, ' (remove it from `allowed`)'),
       ...part('feed ', unchecked, ' (remove `checked: false`)'),
       ...part('', unfedTopics(counts), ` (${UNFED}: if others write to it, add it to \`feeds\`)`),
+      ...part('ignored input of ', Object.keys(counts.filtered ?? {}), ' (it changes no compared value)'),
       ...uncomparedParts(state),
+      ...part('a loss that a repeat hides in ', sinksWithoutIds(counts), ' (write the id of the input there)'),
       ...(uncomparedRecords === undefined
         ? []
         : [`values for ${uncomparedRecords} of ${inputsOf(counts)} (${UNCOMPARED_TRIALS})`]),

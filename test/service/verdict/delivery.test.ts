@@ -85,12 +85,13 @@ it('finds a loss behind the copies of a record that differs only in its generate
 
 const UNCHECKED_LOSS = { outcome: 'valid', warnings: [{ kind: 'sink', sink: 'topic out' }] }
 
-it.each([1, 2])('warns that %i copies may hide a loss among equal records', async copies => {
+it.each([1, 2])('warns that %i later copies may hide a loss among equal records', async copies => {
   const handle: Handler = ({ id, fault }, world) => {
     world.claim('inbox', id)
     if (fault !== 'no send') world.send('out', { cents: 1 })
   }
-  expect(await verdictOf(atLeastOnce(handle), [...SIX, ...upTo(copies), [6, 'no send']])).toMatchObject(UNCHECKED_LOSS)
+  expect(await verdictOf(atLeastOnce(handle), [...SIX, [6, 'no send'], ...upTo(copies)])).toMatchObject(UNCHECKED_LOSS)
+  expect(await outcomeOf(atLeastOnce(handle), [...SIX, ...upTo(copies), [6, 'no send']])).toBe('never-handled')
 })
 
 it.each([

@@ -1,6 +1,7 @@
 /** A repeat does not make up for a loss among equal rows, records or calls, if anything in the run tells them apart. */
 import { expect, it } from 'vitest'
-import { type Delivery, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
+import { checkedParts } from '../../../src/trial/users/place-counts.ts'
+import { type Delivery, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
 const CANCELLING: readonly Delivery[] = [...upTo(6), 2, [6, 'loss']]
 
@@ -14,15 +15,58 @@ function writing(write: (world: World, event: number, id: number) => void): Mode
   }
 }
 
+const storedIds = writing((world, event) => world.send('out', { event }))
+const newIds = writing(world => world.send('out', { event: world.random() }))
 const inTransaction = (world: World, transaction: number): World => Object.assign(world, { transaction })
 
 it.each([
-  ['the generated ids of records', writing((world, event) => world.send('out', { event }))],
-  ['the generated ids of calls', writing((world, event) => world.call('http://mail.test/', { event }))],
+  ['the times of records with stored ids', storedIds],
+  ['the times of records with new ids', newIds],
+  ['the times of records without any id', writing(world => world.send('out', { cents: 5 }))],
+  ['the times of calls', writing(world => world.call('http://mail.test/', { event: world.random() }))],
   ['the transactions of rows', writing((world, _, id) => inTransaction(world, id).put('ledger', { cents: 5 }))],
 ])('%s show a loss behind a repeat', async (_, model) => {
   expect(await outcomeOf(model, CANCELLING)).toBe('never-handled')
   expect(await outcomeOf(model, [1, 0, 3, 2, 5, 4])).toBe('valid')
+})
+
+it('finds a loss behind an earlier repeat if further steps follow, and names the step', async () => {
+  const { findings } = await verdictOf(newIds, [...CANCELLING, 7, 8])
+  expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: idOf(6) } }])
+})
+
+it('names the sink as not checked if a repeat follows a loss, because a late send looks the same', async () => {
+  const deliveries: readonly Delivery[] = [...upTo(6), [6, 'loss'], 2]
+  const postpones: Model['handle'] = ({ id, fault }, world) => {
+    if (world.claim('inbox', id)) world.memory.push(world.random())
+    if (fault !== 'loss') world.memory.splice(0).forEach(() => world.send('out', { event: world.random() }))
+  }
+  const faulty = await verdictOf(newIds, deliveries)
+  const correct = await verdictOf({ ...newIds, handle: postpones }, deliveries)
+  expect(faulty.compared.run).toEqual(correct.compared.run)
+  expect(correct.outcome).toBe('valid')
+  expect(checkedParts(faulty.counts).notChecked.join()).toMatch(/repeat.*topic out/)
+  expect((await verdictOf(storedIds, deliveries)).warnings).toMatchObject([{ sink: 'topic out' }])
+})
+
+it.each<[string, Model['handle'], Partial<Model>]>([
+  [
+    'only the first step of an entity sends',
+    ({ n }, world) => void (world.claim('seen', n >> 1) && world.send('out', { cents: 5 })),
+    {},
+  ],
+  [
+    'it has stored the id of the step from an earlier copy',
+    newIds.handle,
+    { step: n => n === 5 && { deliveries: [9e6] } },
+  ],
+  [
+    'the step was sent twice',
+    (_, world) => world.send('out', { cents: 5 }),
+    { step: n => n === 5 && { deliveries: [9e6], repeatedBy: 'upstream' } },
+  ],
+])('demands no send after the delivery of a step if %s', async (_, handle, more) => {
+  expect(await outcomeOf({ strict: true, handle, ...more }, [0, 1, 2, 3, 5, 4])).toBe('valid')
 })
 
 it('finds a loss behind repeats that are allowed', async () => {
@@ -45,6 +89,7 @@ it.each<[string, readonly Delivery[]]>([
   ['the id of a flush, or a time', [2, 6, [7, 'shared']]],
   ['the id of a batch', [6, 2, [7, 'batch']]],
   ['a fallback', [[6, 'outage'], 2, [7, 'outage']]],
+  ['a fallback that looks like an id', [6, 2, [7, 'shared']]],
 ])('accepts two events that share %s', async (_, deliveries) => {
   const sharesInBatch = deliveries.flat().includes('batch')
   const handle: Model['handle'] = ({ id, fault }, world) => {
@@ -54,6 +99,19 @@ it.each<[string, readonly Delivery[]]>([
   }
   for (const sink of [{}, { delivery: 'at-least-once' }] as const)
     expect(await outcomeOf({ sinks: { 'topic out': sink }, handle }, [...upTo(6), ...deliveries])).toBe('valid')
+})
+
+it.each([
+  ['the sink', { allowed: ['handled-twice'] }, {}],
+  ['the service', {}, { allowed: ['handled-twice'] }],
+] as const)('accepts a shared fallback beside a copy if %s allows all repeats', async (_, ofSink, ofService) => {
+  const handle: Model['handle'] = ({ id, n, fault }, world) => {
+    if (world.claim('inbox', id)) world.memory[n] = fault === 'outage' ? world.memory[0]! : world.random()
+    if (fault !== 'loss') world.send('out', { event: world.memory[n] })
+  }
+  const model: Model = { handle, sinks: { 'topic out': { delivery: 'at-least-once', ...ofSink } }, ...ofService }
+  expect(await outcomeOf(model, [...upTo(6), 2, [6, 'outage']])).toBe('valid')
+  expect(await outcomeOf(model, [0, ...CANCELLING])).toBe('never-handled')
 })
 
 it.each([

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { stepWrites } from '../../../src/service/observation/step-writes.ts'
 import { compareRun } from '../../../src/service/verdict/compare-run.ts'
+import { checkedParts } from '../../../src/trial/users/place-counts.ts'
 import { runModel, type Handler, idOf, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
 const TWELVE = upTo(12)
@@ -154,11 +155,11 @@ describe("a filtered type of record that is counted in a timer's table", () => {
   })
 })
 
-describe('a second feed beside a relay that sends no ids', () => {
+describe('a second feed with `checked: true` beside a relay that sends no ids', () => {
   const relay = (world: World): void => world.memory.splice(0).forEach(n => world.send('out', { n }))
   const withRefunds = (refund: Handler, period = 5): Model => ({
     strict: true,
-    feeds: [{ name: 'orders' }, { name: 'refunds' }],
+    feeds: [{ name: 'orders' }, { name: 'refunds', checked: true }],
     handle(record, world) {
       if (record.n % 2 === 1) return refund(record, world)
       world.put('plans', { key: record.id })
@@ -212,10 +213,26 @@ describe('a second feed beside a relay that sends no ids', () => {
     })
   })
 
-  it('gets a warning if it only fills a cache', async () => {
-    const model = withRefunds((_, world) => void world.claim('cache', 'rates'))
-    const verdict = await verdictOf({ ...model, sinks: { 'table cache': { role: 'bookkeeping' } } }, TWELVE)
-    expect(verdict).toMatchObject({ outcome: 'valid', warnings: [{ kind: 'sink', amount: 6 }] })
+  describe.each<[string, Handler]>([
+    ['an inbox', ({ id }, world) => void world.claim('inbox', id)],
+    ['a cache in memory', ({ n }, world) => void Object.assign(world, { rate: n })],
+  ])('that fills only %s', (_, refund) => {
+    const model: Model = { ...withRefunds(refund), sinks: { 'table inbox': { role: 'bookkeeping' } } }
+    const unstated = { ...model, feeds: [{ name: 'orders' }, { name: 'refunds' }] }
+
+    it('is lost', async () => expect(await outcomeOf(model, TWELVE)).toBe('never-handled'))
+
+    it('passes without that setting, and is named as not checked', async () => {
+      const { outcome, warnings, counts } = await verdictOf(unstated, TWELVE)
+      expect([outcome, counts.steps]).toEqual(['valid', { checked: 6, filtered: 6 }])
+      expect(warnings).toMatchObject([{ sink: 'topic refunds', text: expect.stringContaining('`checked: true`') }])
+      expect(checkedParts(counts).notChecked.join()).toContain('refunds')
+    })
+
+    it('must be delivered even without that setting', async () => {
+      const { findings } = await verdictOf({ ...unstated, step: n => n === 3 && { deliveries: [] } }, TWELVE)
+      expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: idOf(3) } }])
+    })
   })
 
   it('gets a warning if a timer writes only its rate', async () => {
@@ -261,6 +278,20 @@ describe("a filtered type of record that changes only an uncompared column of a 
       incomplete: { reasonCode: 'unaccounted-record' },
     })
   })
+})
+
+it('a filtered record whose uncompared effect only a timer writes is named as not checked', async () => {
+  const timer = (world: World) => world.put('workers', { key: 'plans', token: world.memory[0]! })
+  const renews = (world: World) => void (world.memory[0] = world.random())
+  const model: Model = {
+    ...filtered((record, world) => (isView(record.n) ? renews(world) : ignoresViews(record, world))),
+    start: renews,
+    timer: (world, count) => void (count % 5 === 0 && timer(world)),
+    end: timer,
+  }
+  const { outcome, counts } = await verdictOf(model, [...upTo(11), [11, 'drop']])
+  expect([outcome, checkedParts(counts).notChecked.join()]).toEqual(['valid', expect.stringContaining('orders')])
+  expect(await outcomeOf({ ...model, step: n => n === 11 && { deliveries: [] } }, TWELVE)).toBe('never-handled')
 })
 
 it('an ignored type of record needs no reference run in the order of the trial', async () => {

@@ -93,10 +93,13 @@ export function sinkWarnings(checked: CheckedRun, comparison: ServiceComparison)
 function uncheckedLosses({ steps }: CheckedRun, { exceptions, state }: ServiceComparison): readonly Note[] {
   const unconfirmed = steps.filter(({ id }) => exceptions.unconfirmed?.includes(id))
   const ofSources = [...groupBy(unconfirmed, ({ source }) => source)].map(([source, own]): Note => {
-    const text =
-      `The trial could not check whether the service drops input of ${source} even without faults, because a timer ` +
-      "may have made the writes. Put the id of the input into its result, or give the timer's sink the role " +
-      "'bookkeeping' if it holds no results."
+    const isIgnored = own.every(({ exception, hasResult }) => exception === 'filtered' && hasResult)
+    const text = isIgnored
+      ? `The input of ${source} was not checked, because the results are the same without it. Give it ` +
+        '`checked: true` to fail on this, or `checked: false` if it only fills a cache.'
+      : `The trial could not check whether the service drops input of ${source} even without faults, because a timer ` +
+        "may have made the writes. Put the id of the input into its result, or give the timer's sink the role " +
+        "'bookkeeping' if it holds no results."
     return { kind: 'sink', sink: own[0]!.request ? source : sinkName('topic', source), amount: own.length, text }
   })
   const ofSinks = (state?.indistinguishable ?? []).map(({ sink, amount }): Note => {

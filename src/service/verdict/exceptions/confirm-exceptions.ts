@@ -10,11 +10,12 @@
  */
 import { groupBy } from '../../../base/group-by.ts'
 import type { ServiceBaseline } from '../../baseline/baseline.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
 import { contentOfStep, isInProgress, stepWrites, unnamedWritesDuring } from '../../observation/step-writes.ts'
 import { filteredContents, resultChanges } from '../../observation/steps-without-effect.ts'
-import type { SinkWrite } from '../../operation-log.ts'
+import { routeNames } from '../../requests/http-messages.ts'
 import type { IdExceptions } from '../comparison.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { ControlRuns, type Effect } from './control-runs.ts'
@@ -25,6 +26,7 @@ type Steps = readonly ObservedStep[]
 interface Correction {
   readonly dropped?: Steps
   readonly handled?: Steps
+  readonly ignored?: Steps
   readonly unconfirmed?: Steps
   readonly mayBeDropped?: Steps
 }
@@ -34,6 +36,7 @@ export async function confirmExceptions(
   references: TrialReferences,
   { usedBy }: ServiceBaseline,
   sinks: Sinks,
+  definition: ResolvedService,
 ): Promise<IdExceptions> {
   const { ignored = {}, withoutId = [] } = exceptions
   const { effective } = references.selection
@@ -43,20 +46,30 @@ export async function confirmExceptions(
   const corrections = await checks.checkFiltered(filtered.filter(({ id }) => !withoutId.includes(id)))
   for (const [source, steps] of groupBy(effective, one => one.source))
     if (!(source in usedBy) && steps.some(({ id }) => withoutId.includes(id)))
-      corrections.push(await checks.checkFeed(steps))
+      corrections.push(await checks.checkFeed(steps, needsResult(source, definition)))
   const idsOf = (kind: keyof Correction) => corrections.flatMap(one => one[kind] ?? []).map(({ id }) => id)
   const [dropped, handled, unconfirmed] = [idsOf('dropped'), idsOf('handled'), idsOf('unconfirmed')]
   const mayBeDropped = idsOf('mayBeDropped')
   const corrected = new Set([...dropped, ...handled])
+  const added = idsOf('ignored').flatMap(id => (withoutId.includes(id) ? [[id, 'filtered'] as const] : []))
   return {
     ...exceptions,
     ...(unconfirmed.length > 0 && { unconfirmed }),
     ...(mayBeDropped.length > 0 && { mayBeDropped }),
-    ...(corrected.size > 0 && {
-      ignored: Object.fromEntries(Object.entries(ignored).filter(([id]) => !corrected.has(Number(id)))),
+    ...(corrected.size + added.length > 0 && {
+      ignored: Object.fromEntries([...added, ...Object.entries(ignored).filter(([id]) => !corrected.has(Number(id)))]),
       withoutId: [...withoutId.filter(id => !corrected.has(id)), ...handled],
     }),
   }
+}
+
+/**
+ * A feed may fill a cache for other input. If no result depends on that cache, the service does exactly what one does
+ * that drops the feed, so only the definition can tell them apart.
+ */
+function needsResult(source: string, { feeds, requests = [] }: ResolvedService): boolean {
+  const given = feeds.find(({ name }) => name === source) ?? requests[routeNames(requests).indexOf(source)]
+  return given?.checked === true
 }
 
 const isNone = ({ state, extraWrites, hasOtherValues }: Effect): boolean =>
@@ -147,7 +160,7 @@ class ExceptionChecks {
   }
 
   /** The writes during the steps of a feed whose ids are in no result may be late work for another feed. */
-  async checkFeed(steps: Steps): Promise<Correction> {
+  async checkFeed(steps: Steps, isResultStated: boolean): Promise<Correction> {
     const { baseline, references } = this
     const { source } = steps[0]!
     const ofBaseline = baseline.steps.filter(step => step.source === source)
@@ -166,11 +179,9 @@ class ExceptionChecks {
     const sent = new Set(steps.map(contentOfStep))
     const mayAllBeFiltered =
       steps.every(step => step.isVaried ?? step.mayBeFiltered) && ofBaseline.some(one => !sent.has(contentOfStep(one)))
-    // A feed may only fill a cache.
-    const isBookkeeping = ({ sink, hasChanged }: SinkWrite) => hasChanged && this.sinks.of(sink).role === 'bookkeeping'
-    const bookkeeping = stepWrites(whole, whole.writes.filter(isBookkeeping))
-    const mayNeedNoResult = mayAllBeFiltered || steps.some(step => bookkeeping.of(step).length > 0)
-    return isNone(effect) && !mayNeedNoResult ? { dropped: steps } : { unconfirmed: steps }
+    if (!isNone(effect) || mayAllBeFiltered) return { unconfirmed: steps }
+    const isOnlyInput = others.length === 0 && ofBaseline.length === baseline.steps.length
+    return isResultStated || isOnlyInput ? { dropped: steps } : { ignored: steps, unconfirmed: steps }
   }
 
   /**

@@ -15,6 +15,7 @@ import { isRequiredTopic, type ServiceBaseline } from '../../baseline/baseline.t
 import { missedTopics } from '../../baseline/intermediate-topics.ts'
 import { missedSinks, requiredSinks } from '../../baseline/required-sinks.ts'
 import { comparedRows, learnModel } from '../../baseline/sink-model.ts'
+import type { ResolvedService } from '../../definition/resolved-service.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import { locateSteps } from '../../observation/locate-steps.ts'
 import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
@@ -38,7 +39,7 @@ export async function findExceptions(
   references: TrialReferences,
   baseline: ServiceBaseline,
   sinks: Sinks,
-  allowed: readonly string[],
+  definition: ResolvedService,
 ): Promise<IdExceptions> {
   const { trial } = references
   invariant(trial.gotInput, 'only a service that got input can be excused for a step')
@@ -46,7 +47,7 @@ export async function findExceptions(
   const lacking = steps.filter(isLacking)
   let exceptions: IdExceptions = {}
   if (sinks.areDeclared) {
-    references.cachedTopics = await findCachedTopics(steps, references, sinks, allowed)
+    references.cachedTopics = await findCachedTopics(steps, references, sinks, definition.allowed)
     const cached = references.cachedTopics.map(({ topic }) => topic)
     const open =
       cached.length === 0
@@ -66,7 +67,7 @@ export async function findExceptions(
     exceptions = await withBatchedResults(exceptions, references, baseline, sinks)
   const checked = () => checkIds(trial, { baseline, exceptions }, sinks)
   exceptions = { ...exceptions, ...(await findIgnoredSteps(checked(), references, sinks)) }
-  exceptions = await confirmExceptions(exceptions, references, baseline, sinks)
+  exceptions = await confirmExceptions(exceptions, references, baseline, sinks, definition)
   const left = checked().filter(isLacking)
   // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
   const longer = left.length === 0 ? undefined : await references.longer()

@@ -37,7 +37,6 @@ export async function explainBatches(
   if (isUpdated || (!sharesRows && !mayHaveFewer)) return batchedColumns(compared, differences)
   const atOnce = await compared.atOnce()
   if (atOnce === undefined) return undefined
-  comparer.learnBatchIds(sink, atOnce)
   const hasFewer = comparer.rowsOf(atOnce, sink).length < comparer.rowsOf(serial, sink).length
   if (!sharesRows && !hasFewer) return batchedColumns(compared, differences)
   const isMerged = sharesRows || comparer.differences(sink, serial, atOnce).some(({ actual }) => actual)

@@ -86,7 +86,7 @@ class StateComparison {
     this.acceptsLoss = acceptsLoss
     this.hasFindings = reported.size > 0
     this.warnsOfTimes = severities.wrongTime !== severities.wrongState
-    this.comparer = new SinkComparer(sinks, trial, runs.baseline)
+    this.comparer = new SinkComparer(sinks, trial, runs.baseline, allowed)
     this.baseline = runs.baseline
     this.excused = new Set([
       ...selection.optional,

@@ -16,16 +16,10 @@ import {
 import type { Sinks } from '../../definition/sinks.ts'
 import { entityStepsIn } from '../../observation/entity-effects.ts'
 import type { RunObservation } from '../../observation/observation.ts'
-import { type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
-import {
-  countEqualRecords,
-  generatedIds,
-  hasRepeat,
-  oneMissing,
-  shortGroups,
-  rowsOfReplacedSteps,
-  stepsReplacedByRepeats,
-} from './equal-records.ts'
+import { contentOf, type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
+import { isStored } from '../../side-effects.ts'
+import { equalRecords, oneMissing, shortGroups, rowsOfReplacedSteps, stepsReplacedByRepeats } from './equal-records.ts'
+import { missingSends } from './missing-sends.ts'
 import { type RowDifference, rowDifferences } from './row-differences.ts'
 import { ClockTimes } from '../../baseline/clock-times.ts'
 import { textDifferences } from './text-differences.ts'
@@ -35,6 +29,7 @@ type Compared = readonly [expected: RunObservation, actual: RunObservation, diff
 
 export class SinkComparer {
   private readonly sinks: Sinks
+  private readonly allowed: readonly string[]
   private readonly runs: { readonly trial: RunObservation; readonly baseline: RunObservation }
   private readonly states = new Map<RunObservation, RunState>()
   private readonly pairs: (readonly [RunObservation, RunObservation])[] = []
@@ -44,7 +39,6 @@ export class SinkComparer {
    * For each sink that stores offsets or partitions, the pairs of runs that have the records at different positions.
    */
   private readonly moved = new Map<string, readonly RowsPair[]>()
-  private readonly atOnce = new Map<string, readonly StateRow[]>()
   private readonly excluded = new Map<string, UncomparedReason>()
   /** By sink, the columns with a date that has followed the trial's clock. */
   private readonly dates = new Map<string, readonly string[]>()
@@ -52,8 +46,9 @@ export class SinkComparer {
   /** Each stage of the comparison asks for the same differences again. They hold until the sink gets a new model. */
   private readonly compared = new Map<SinkModel, readonly Compared[]>()
 
-  constructor(sinks: Sinks, trial: RunObservation, baseline: RunObservation) {
+  constructor(sinks: Sinks, trial: RunObservation, baseline: RunObservation, allowed: readonly string[] = []) {
     this.sinks = sinks
+    this.allowed = allowed
     this.runs = { trial, baseline }
     for (const sink of trial.undeclared) this.excluded.set(sink, 'undeclared')
     for (const sink of trial.intermediate) this.excluded.set(sink, 'intermediate')
@@ -80,12 +75,6 @@ export class SinkComparer {
 
   learnBatches(sink: string, serial: RunObservation, atOnce: RunObservation): void {
     this.batched.set(sink, [[this.rowsOf(serial, sink), this.rowsOf(atOnce, sink)]])
-    this.models.delete(sink)
-  }
-
-  /** The id of a batch looks like the id of an event until a run gets all steps together. */
-  learnBatchIds(sink: string, atOnce: RunObservation): void {
-    this.atOnce.set(sink, this.rowsOf(atOnce, sink))
     this.models.delete(sink)
   }
 
@@ -169,14 +158,13 @@ export class SinkComparer {
     const rows = this.comparedRowsOf(reference, sink)
     if (rows.every(({ ids }) => ids.length > 0)) return 0
     if (this.isUpdated(sink)) return stepsReplacedByRepeats(sink, reference, trial).length
-    if (countEqualRecords(rows) === 0) return 0
-    const ids = this.eventIds(sink, reference)
-    if (ids.length > 0)
-      return this.shortOfIds(sink, ids, reference, trial).filter(one => !hasRepeat(one, ids, trial)).length
-    if (this.sinks.of(sink).delivery !== 'at-least-once') return 0
+    const skipped = this.incidentalColumns(sink, rows)
+    const { length } = shortGroups(equalRecords(rows), this.comparedRowsOf(trial, sink), skipped)
+    if (length > 0 || this.sinks.of(sink).delivery !== 'at-least-once') return length
     // An input variant sends one sample several times for an entity. That says nothing about the service's records.
     const variedIn = entityStepsIn(reference.steps.filter(({ isVaried }) => isVaried))
-    return countEqualRecords(rows.filter(({ source }) => variedIn(source).length === 0))
+    const given = rows.filter(({ source }) => variedIn(source).length === 0)
+    return equalRecords(given, ({ source }) => contentOf(source, skipped)).length
   }
 
   coverageOf(sink: string, runs: readonly RunObservation[]): SinkCoverage {
@@ -226,31 +214,27 @@ export class SinkComparer {
 
   /** @param rows the compared rows of the two runs */
   private hiddenLosses(sink: string, expected: RunObservation, actual: RunObservation, rows: RowsPair) {
-    const { delivery, ignore } = this.sinks.of(sink)
-    const { method, times = [] } = this.modelOf(sink)
+    const { delivery, allowed } = this.sinks.of(sink)
+    const { method } = this.modelOf(sink)
     // The items of a batch share the generated values of their record.
     if (method === 'items' || this.isUpdated(sink)) return []
-    // A surplus shows that some records are copies.
-    const besideCopies = (delivery === 'at-least-once' ? shortGroups(...rows, [...ignore, ...times]) : []).filter(
-      group => group.actual.flat().length > group.expected.length,
-    )
-    if (besideCopies.length > 0 || countEqualRecords(rows[0]) === 0)
-      return besideCopies.map(one => oneMissing(one.expected))
-    const ids = this.eventIds(sink, expected)
-    const byIds = this.shortOfIds(sink, ids, expected, actual).filter(group => hasRepeat(group, ids, actual))
-    if (byIds.length > 0 || rowDifferences(...rows).some(({ kind }) => kind !== 'repeated'))
-      return byIds.map(one => oneMissing(one.expected))
-    return rowsOfReplacedSteps(stepsReplacedByRepeats(sink, expected, actual), rows[0], expected)
+    // A surplus passes only because readers can discard equal records, so the distinct ones must suffice.
+    const discardsCopies = delivery === 'at-least-once' && ![...allowed, ...this.allowed].includes('handled-twice')
+    const short = discardsCopies ? shortGroups(...rows, this.incidentalColumns(sink, rows[0])) : []
+    const besideCopies = short.filter(group => group.actual.flat().length > group.expected.length)
+    if (besideCopies.length > 0) return besideCopies.map(one => oneMissing(one.expected))
+    if (equalRecords(rows[0]).length === 0 || rowDifferences(...rows).some(({ kind }) => kind !== 'repeated')) return []
+    if (isStored(sink)) return rowsOfReplacedSteps(stepsReplacedByRepeats(sink, expected, actual), rows[0], expected)
+    if (method !== 'rows') return []
+    const sentIn = (run: RunObservation) => ({ run, rows: this.comparedRowsOf(run, sink) })
+    const missing = missingSends(sentIn(this.runs.baseline), sentIn(expected), sentIn(actual), this.sinks)
+    return missing.map(oneMissing)
   }
 
-  private shortOfIds(sink: string, ids: readonly string[], expected: RunObservation, actual: RunObservation) {
-    const others = columnsOf(this.rowsOf(expected, sink)).filter(column => !ids.includes(column))
-    return shortGroups(this.comparedRowsOf(expected, sink), this.comparedRowsOf(actual, sink), others)
-  }
-
-  private eventIds(sink: string, reference: RunObservation): readonly string[] {
-    const runs = [...this.pairsOf(sink).flat(), this.rowsOf(reference, sink), this.atOnce.get(sink) ?? []]
-    return generatedIds(this.modelOf(sink), runs, reference.clocks !== undefined)
+  /** The columns in which a repeat may differ from its original, so that they do not tell events apart. */
+  private incidentalColumns(sink: string, [row]: readonly StateRow[]): readonly string[] {
+    const { times = [] } = this.modelOf(sink)
+    return [...this.sinks.of(sink).ignore, ...times, ...Object.keys(row?.source.generated ?? {})]
   }
 
   private isUpdated(sink: string): boolean {
