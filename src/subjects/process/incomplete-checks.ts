@@ -63,9 +63,9 @@ export function whyNoFailure(violation: Violation): UnknownReason | undefined {
     )
   if (lacksControlRun(violation))
     return coded('ended-early', `no run without faults could show whether this is intended: ${title}`)
-  if (mayStillWrite(violation) && runs === 0)
-    return coded('ended-early', `the sweep ended before a run could wait for a late write: ${title}`)
-  if (isUndecided(violation) && runs > 0)
-    return coded('not-reproduced', `${anomaly} was seen once, but in none of ${count(runs, 'more run')}: ${title}`)
-  return undefined
+  if (!isUndecided(violation)) return undefined
+  const doubt = mayStillWrite(violation) ? 'a late write' : 'a harmless difference'
+  return runs === 0
+    ? coded('ended-early', `the sweep ended before another run could rule out ${doubt}: ${title}`)
+    : coded('not-reproduced', `${anomaly} was seen once, but in none of ${count(runs, 'more run')}: ${title}`)
 }

@@ -51,7 +51,7 @@ it.each<[string, object, object, 'at the deadline' | 'after half the time' | 'in
   ['a loss beside a send that was not awaited', LOSS, { notAwaited: [1_000_002] }, 'at the deadline'],
   ['a wrong total', WRONG_TOTAL, {}, 'in time'],
   ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'after half the time', 'not-reproduced'],
-  ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'at the deadline'],
+  ['a wrong total in two windows', WRONG_TOTAL, { crossesWindow: true }, 'at the deadline', 'ended-early'],
   ['a partly compared total', WRONG_TOTAL, { comparison: { state: { isPartial: true } } }, 'in time', 'not-reproduced'],
   ['a generated record', LOSS, { input: GENERATED }, 'in time'],
   ['a generated record', LOSS, { input: GENERATED }, 'at the deadline', 'ended-early'],
@@ -75,7 +75,7 @@ it.each<[string, object, object, string, string?]>([
   ['a send that an own check misses', { anomaly: 'unbilled' }, NOT_AWAITED, 'stops', 'ended-early'],
   ['a loss in a program that is being rebuilt', LOSS, {}, 'described throws'],
   ['a rare loss of a generated record', LOSS, { input: GENERATED }, 'described passes passes passes fails stops'],
-  ['a race that one instance cannot repeat', WRONG_TOTAL, { crossesWindow: true }, 'described passes stops'],
+  ['a race of two instances', WRONG_TOTAL, { crossesWindow: true }, 'described passes stops', 'ended-early'],
 ])('follows %s through its repetitions', async (_, finding, fields, steps, unknown) => {
   const { events, scheduler, failures } = sweep(false)
   const run = { ...runWith(finding), ...fields }
