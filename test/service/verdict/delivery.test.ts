@@ -171,3 +171,17 @@ it('refuses another value, and a sink that is not a topic', () => {
   expect(defining('topic out', 'at-most-once')).toThrow(expect.objectContaining({ code: 'config' }))
   expect(defining('host pay.test', 'at-least-once')).toThrow(expect.objectContaining({ code: 'config' }))
 })
+
+it.each<[string, (world: World) => string | number, string[] | undefined]>([
+  ['a random value', world => world.random(), ['extra']],
+  ['a time', world => new Date(EPOCH_MS + world.now).toISOString(), undefined],
+  ['nothing else', () => 1, undefined],
+])('tells whether repeated rows without an id differ, if they have a new key and %s', async (_, extra, differsIn) => {
+  const handle: Handler = ({ id, n }, world) => {
+    world.claim('inbox', id)
+    world.put('vouchers', { key: world.random(), cents: n, extra: extra(world) })
+  }
+  const { evidence } = await verdictOf({ handle }, REPEATED)
+  const accept = differsIn ? '' : "'table vouchers': { allowed: ['handled-twice'] }"
+  expect({ differsIn: undefined, ...(evidence as object) }).toMatchObject({ difference: 'repeated', accept, differsIn })
+})

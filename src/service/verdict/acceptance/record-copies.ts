@@ -38,11 +38,11 @@ export function whyNotCopies(
  */
 export function differingTimes(
   records: readonly SideEffect[],
-  step: ObservedStep,
+  steps: ObservedStep | readonly ObservedStep[],
   { ignore }: Sink,
   { clocks = [] }: Pick<RunObservation, 'clocks'>,
 ): readonly string[] {
-  const [clock, input] = [new ClockTimes(...clocks), inputFields(step)]
+  const [clock, input] = [new ClockTimes(...clocks), [steps].flat().flatMap(inputFields)]
   // A random number may look like a time, so a number must lie within the run.
   const isTime = (cell: string): boolean =>
     Number.isNaN(Number(cell))

@@ -84,7 +84,7 @@ export function rowDifferences(expected: Rows, actual: Rows): readonly RowDiffer
     const [usual, all] = [originals.get(signatureOf(row))!, sources.get(signatureOf(row))!]
     const repeat = { effects: all.map(({ source }) => source), expected: usual.length }
     // The items of one batch share its fields, and no delivery repeats an item within a record.
-    const areSeparate = new Set(all.map(({ source }) => source.fields)).size === all.length
+    const areSeparate = new Set(all.map(({ source }) => source.row ?? source.fields)).size === all.length
     return { ...difference('repeated', usual[0], row), ...(areSeparate && { repeat }) }
   }
   return [

@@ -5,10 +5,17 @@
 import type { ChangedValue, RowWriter, StateEvidence } from '../../../../checkers/sinks.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import { ANY_VALUE, columnsOf } from '../../baseline/sink-model.ts'
+import type { Sink } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { cellsOf, inputFields } from '../../observation/rows.ts'
 import { sendersOf } from '../../observation/step-writes.ts'
-import { fieldsOfDifferingCopies, whyNotCopies } from '../acceptance/record-copies.ts'
+import { isStored } from '../../side-effects.ts'
+import {
+  differingTimes,
+  fieldsOfDifferingCopies,
+  type RepeatedRecords,
+  whyNotCopies,
+} from '../acceptance/record-copies.ts'
 import { driftOf, type SinkBehaviour } from '../acceptance/allowed-differences.ts'
 import { changedValues, type RowDifference } from './row-differences.ts'
 import type { SinkComparer } from './sink-comparer.ts'
@@ -53,6 +60,12 @@ function comesFromInput(
   return fields.some(field => field === expected || (field.length >= MIN_CONTAINED_LENGTH && expected?.includes(field)))
 }
 
+/** Two rows that differ only in the time of their insertion do not contradict each other. */
+function contradictingFields(repeat: RepeatedRecords, sink: Sink, trial: RunObservation): readonly string[] {
+  const times = isStored(repeat.effects[0]!.place) ? differingTimes(repeat.effects, trial.steps, sink, trial) : []
+  return fieldsOfDifferingCopies(repeat, { ...sink, ignore: [...sink.ignore, ...times] })
+}
+
 export function evidenceOf(
   place: string,
   difference: RowDifference,
@@ -82,8 +95,7 @@ export function evidenceOf(
   )
   const naming = key.length > 0 ? key : equal.slice(0, MAX_NAMING_COLUMNS)
   const sink = sinks.of(place)
-  const differsIn =
-    repeat && (sink.kind === 'topic' || sink.kind === 'call') ? fieldsOfDifferingCopies(repeat, sink) : []
+  const differsIn = repeat === undefined ? [] : contradictingFields(repeat, sink, trial)
   const sign = kind === 'changed' ? ' ' : kind === 'missing' ? '-' : '+'
   return {
     ...writers[0],
