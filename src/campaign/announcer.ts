@@ -40,7 +40,7 @@ export class Announcer {
       this.reasons.add(reason)
       this.announced.add(summary.index)
       this.printed.add(command)
-      this.output.warn(earlyLines(failure, workload, command, early?.causes))
+      this.output.warn(earlyLines(failure, workload, command, early?.causes, this.request.shrinkBudget > 0))
     }
     this.update(summary)
   }

@@ -49,7 +49,7 @@ describe("a user's workload that fails in each trial", LONG, () => {
     expect(hasWhatIf(failures[0]!.report!)).toBe(true)
     const [title, ...others] = String(warn.mock.calls[0]).split('\n')
     for (const part of ['doom', failures[0]!.seed, 'It had to be.']) expect(title).toContain(part)
-    expect(others).toHaveLength(1)
+    expect(others.map(line => line.trim().split(' ')[0])).toEqual(['note', 'replay'])
   })
 
   it('is announced once by runTrials, with a token that fails again', async () => {
