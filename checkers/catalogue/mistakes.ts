@@ -83,6 +83,11 @@ export const MISTAKES = {
       'Ids and timestamps are not in the order of commits. Let the relay select the rows that are not marked as ' +
       'sent, and mark or delete each row after its send.',
   },
+  'marked-without-send': {
+    harm: 'loss',
+    evidence: 'A relay marked or deleted rows of its outbox, and a row for which no send had succeeded was then gone.',
+    fix: 'Await each send first. Then mark or delete only the rows whose sends have succeeded, by their ids.',
+  },
   'swallowed-error': {
     harm: 'loss',
     evidence:

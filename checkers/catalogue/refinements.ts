@@ -5,7 +5,13 @@
 import type { CauseCode } from './mistakes.ts'
 
 /** The process had no reason to doubt its write, so no order of its work would have saved the result. */
-const LOST_BY_SERVICE = ['marked-done-before-work', 'commit-past-work', 'dual-write', 'dropped-at-sigterm'] as const
+const LOST_BY_SERVICE = [
+  'marked-done-before-work',
+  'commit-past-work',
+  'dual-write',
+  'dropped-at-sigterm',
+  'marked-without-send',
+] as const
 /** A process that keeps failing at a record also ends, stops its consumer or misses its heartbeats. */
 const AFTER_AN_ERROR = ['process-fails', 'handler-slower-than-session'] as const
 
@@ -18,7 +24,9 @@ const REFINES: Readonly<Partial<Record<CauseCode, readonly CauseCode[]>>> = {
   'marked-done-before-work': ['swallowed-error', 'dropped-at-sigterm'],
   'dual-write': ['swallowed-error'],
   // The row was stored before the response or the commit.
-  'cursor-skips-row': ['dropped-at-sigterm'],
+  'marked-without-send': ['dropped-at-sigterm'],
+  // The relay had passed the row before any mark.
+  'cursor-skips-row': ['marked-without-send'],
   'commit-past-work': ['swallowed-error', 'dropped-at-sigterm'],
   'call-without-timeout': ['swallowed-error'],
 

@@ -46,6 +46,7 @@ import {
 } from './told-by-finding.ts'
 import { uncommittedOutput } from './uncommitted-output.ts'
 import { unreadResult } from './unread-topics.ts'
+import { markedWithoutSend } from './unsent-rows.ts'
 import { waitingRecord } from './waiting-record.ts'
 import { stateCauses } from './wrong-state.ts'
 
@@ -65,6 +66,7 @@ const DETECTORS: readonly Detector[] = [
   lostSend,
   lostRequest,
   passedByCursor,
+  markedWithoutSend,
   lostWork,
   waitingRecord,
   repeatedInput,

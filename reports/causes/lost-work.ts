@@ -15,6 +15,7 @@ import { type Act, type Fact, factsOf, isSameProcess } from '../story/user-facts
 import { type Attempt, attemptText, withTransactionEnd } from '../story/attempts.ts'
 import { metMark } from './met-mark.ts'
 import { crashOf, writesWithoutCrash } from './needed-crash.ts'
+import { outboxOf } from './outbox-rounds.ts'
 import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
 import { attemptStep, claim, commitStep, endStep, faultStep, hasLines, isAutomatic } from './proofs.ts'
@@ -68,6 +69,8 @@ export const lostWork: Detector = scene => {
   // A user's own check may look for side effects without ids. These cannot be traced unless some writes carry an id.
   if (finding.anomaly !== 'never-handled' && !scene.attempts.some(({ isWrite, ids }) => isWrite && ids.length > 0))
     return []
+  // Once the row is in an outbox, the handler is right to commit its offset.
+  if (outboxOf(scene) !== undefined) return []
   const delivery = countedDelivery(told, scene)
   const samples = samplesBeside(told, scene)
   if (delivery === undefined) return failedEarlyCommit(told, samples, scene)

@@ -16,7 +16,7 @@ import type { Detector, Scene } from './scene.ts'
 const takesRows = ({ isWrite, query, ids }: Work): boolean => !isWrite || (query !== undefined && ids.length === 0)
 
 /** A read comes from a relay if it is on the table of the write, and returns record ids that it did not ask for. */
-const isRelayOf = (write: Work, read: Work): boolean =>
+export const isRelayOf = (write: Work, read: Work): boolean =>
   takesRows(read) &&
   idsFound(read).some(id => !read.ids.includes(id)) &&
   placesWritten(write).some(place => touchesSink(read, place))
@@ -52,7 +52,7 @@ function idsTaken(read: Work, works: readonly Work[]): readonly string[] {
  * Returns the most frequent source line of a statement. An execution that waited for a pooled connection is wrongly
  * attributed to the line that released the connection.
  */
-function usualSource({ step }: Work, works: readonly Work[]): string | null {
+export function usualSource({ step }: Work, works: readonly Work[]): string | null {
   const same = works.filter(one => one.step === step)
   return [...groupBy(same, ({ event }) => event.source)].sort(([, a], [, b]) => b.length - a.length)[0]![0]
 }

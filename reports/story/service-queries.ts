@@ -29,6 +29,7 @@ const SQL_VALUES = /'((?:[^']|'')*)'|\b(\d[\w.]*)/g
 const DOCUMENT_VALUES = /(?<=[:[]\s*)(?:"((?:[^"\\]|\\.)*)"|(-?\d[\w.]*))/g
 const UNCONFIRMED = 'gets no response to its COMMIT'
 const CHANGED_NONE = /^(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b|^0 rows changed/
+const CHANGED_COUNT = /^(?:UPDATE|DELETE|MERGE|n:|matched \d+, modified) (\d+)|^(\d+) rows? changed/
 
 type Statement = Query['data']
 
@@ -184,6 +185,12 @@ export const isCommit = ({ data }: Query): boolean =>
 
 export const changesNothing = ({ end }: Query): boolean =>
   end !== undefined && (end.data.isUnchanged ?? CHANGED_NONE.test(end.data.result))
+
+/** Returns how many rows or documents an update or a delete changed, or undefined if no response says so. */
+export function rowsChanged({ end }: Query): number | undefined {
+  const count = CHANGED_COUNT.exec(end?.data.result ?? '')
+  return count === null ? undefined : Number(count[1] ?? count[2])
+}
 
 /** Returns why the statement had no confirmed effect, or undefined if it had one. */
 function outcomeOf({ end }: Query, transaction: readonly Query[]): string | undefined {

@@ -25,8 +25,10 @@ export function completed(draft: readonly StoryStep[], run: StoryRun): StoryStep
   const own = draft.filter(step => !step.isAdded || (isNews(ofCauses)(step) && !repeatsFault(step, ofCauses, timeline)))
   const told = decided(inOrder(withoutRepeats([...own, ...ofCauses])), run)
   const faults = [faultSteps, forcedSteps].flatMap(stepsOf => stepsOf(finding, { ...run, story: told }))
+  // This cause has the read that matters, and any other would distract from it.
+  const ofRelay = isOfUser && run.cause?.code !== 'marked-without-send' ? relaySteps(run) : []
   const ofSubject = isOfUser
-    ? [...namedInputSteps(run, run.cause), ...relaySteps(run), ...(ofCauses.length === 0 ? lastReadSteps(run) : [])]
+    ? [...namedInputSteps(run, run.cause), ...ofRelay, ...(ofCauses.length === 0 ? lastReadSteps(run) : [])]
     : []
   // The story of a duplicate record already has a step for each send.
   const isTold = ({ code, operation }: StoryStep): boolean =>
