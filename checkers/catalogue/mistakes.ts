@@ -187,9 +187,7 @@ export const MISTAKES = {
   },
   'seeks-back': {
     evidence: 'The service called `seek` with an offset below the one that its group had committed.',
-    fix:
-      'Seek to a start position only in a partition for which the group has no committed offset. For a retry, ' +
-      'seek only to a record that is not committed.',
+    fix: 'Seek to a start position only in a partition for which the group has no committed offset.',
   },
   'never-resumed': {
     evidence: 'The owner of a stuck partition has paused it, has not resumed it, and has no request in progress.',
