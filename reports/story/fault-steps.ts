@@ -15,7 +15,7 @@ const FEW_FAULTS = 3
 const SOON_US = 1_000_000
 
 /** Its `story` has the steps that were found so far. */
-type FaultyRun = BrokenRun & { readonly isMinimal?: boolean }
+export type FaultyRun = BrokenRun & { readonly isMinimal?: boolean }
 
 /** The steps for those faults of the failure that the story lacks. */
 export function faultSteps(finding: Finding, run: FaultyRun): StoryStep[] {

@@ -1,4 +1,4 @@
-/** Tests which actions of buggify sites the story of an unshrunk plan shows. */
+/** Tests which actions of buggify sites a story shows. */
 import { expect, it } from 'vitest'
 import { buildStory } from '../../../reports/story/build-story.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
@@ -6,7 +6,7 @@ import { traceRun } from '../../../src/replay/failure-report.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 
-it('shows the action on the client of the failure, and leaves out many actions on other hosts', async () => {
+it('shows all actions of a shrunk plan, and otherwise leaves out many actions on other hosts', async () => {
   const { plan: shrunk } = readPlanFile('test/corpus/kafka-9279-commit-without-refused-record.trial.json')
   const needed = 'force:client-3:full-buffer:orders:1'
   const others = [2, 3, 4, 5].map(nth => `force:broker-5:early-roll:__cluster_metadata:${nth}`)
@@ -17,7 +17,10 @@ it('shows the action on the client of the failure, and leaves out many actions o
   expect(choicesFired).toHaveLength(fired.length)
 
   const finding = findings.find(({ anomaly }) => anomaly === 'torn-transaction')
-  const story = buildStory({ plan, finding, findings, timeline, trace, history, isShipped: true })
-  const shown = story.flatMap(({ event }) => (event === null ? [] : trace.at(timeline.events[event]!.row)))
-  expect(shown.filter(({ type }) => type === 'choice')).toMatchObject([{ key: needed }])
+  const shownKeys = (isMinimal: boolean): string[] =>
+    buildStory({ plan, finding, findings, timeline, trace, history, isShipped: true, isMinimal })
+      .flatMap(({ event }) => (event === null ? [] : trace.at(timeline.events[event]!.row)))
+      .flatMap(traced => (traced.type === 'choice' ? traced.key : []))
+  expect(shownKeys(false)).toEqual([needed])
+  expect(shownKeys(true).toSorted()).toEqual([...others, needed].toSorted())
 })
