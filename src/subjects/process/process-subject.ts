@@ -301,14 +301,15 @@ export class ProcessSubject implements Subject<Experiment> {
     }
     if (runs.length === 0 && this.runner.dropsFeeds(run)) return this.startOver()
     if (run.baseline !== undefined) this.plan(run.baseline)
-    const failsAtDeadline = Date.now() >= this.scheduler.deadline && verdictOf(run).verdict === 'invalid'
-    if (onlyLearns && run.baseline !== undefined && !failsAtDeadline) return this.search()
+    // A violation may not recur under the conditions. A token asks only about its experiment, if that can still run.
+    const fails = verdictOf(run).verdict === 'invalid' && (only === undefined || Date.now() >= this.scheduler.deadline)
+    const hasLearned = onlyLearns && run.baseline !== undefined
+    if (hasLearned && !fails) return this.search()
     await this.check(run)
     // The rest of a sequence with stored input would get the wrong records in a new run.
     const needed = only?.input === undefined ? 1 : only.experiments.length
     // The baseline is shared, so a service that does not work there gets no verdict in any later run.
-    const isHopeless = run.result.results.some(one => one.isHopeless === true)
-    return run.finished.length >= needed && !isHopeless
+    return (hasLearned || run.finished.length >= needed) && !run.result.results.some(one => one.isHopeless === true)
   }
 
   /** @param isAdded whether the run tries conditions, in addition to the planned experiments */

@@ -111,6 +111,11 @@ it.each([
   expect(await verdictAfter({ ...runWith(finding), finished: [] }, { conditions: { latency: 1 } }, 1)).toBe(verdict)
 })
 
+it.each(['never-handled', 'handled-twice'])('counts %s in the run that only learns the baseline', async anomaly => {
+  const first = { ...runWith({ ...LOSS, anomaly }), finished: [] }
+  expect(await verdictAfter(first, { conditions: { latency: 1 }, scenario: KILL })).toBe('invalid')
+})
+
 it('keeps a duplicate if the user rebuilds the program while the sweep goes on', async () => {
   expect(await verdictAfter(runWith({ ...LOSS, anomaly: 'handled-twice' }), { faults: ['kill'] })).toBe('invalid')
 })
