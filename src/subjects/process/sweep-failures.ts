@@ -16,10 +16,11 @@ import { confirm, type Confirmed, type ReportedRun, unconfirmed } from './confir
 import { experimentOf, kindOf, withConfirmation } from './run-findings.ts'
 import type { ProcessRun, ProcessRunOptions } from './run-processes.ts'
 import type { ShareResult } from './run-share.ts'
+import { hasStalled } from './stalled-run.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { type ExperimentResult, failuresOf } from './sweep-results.ts'
 import type { Candidate } from './candidates.ts'
-import { mayBeRelayed, whyNoFailure } from './incomplete-checks.ts'
+import { isUndecided, mayBeRelayed, whyNoFailure } from './incomplete-checks.ts'
 
 /** A finding that is not confirmed yet. */
 export interface Suspect {
@@ -135,8 +136,10 @@ export class SweepFailures {
     const earlier = this.confirmed.map(one => one.finding.anomaly)
     tried.splice(firstTried, length, ...withConfirmation(own, suspect, finding.anomaly, failing, earlier))
     const where = firstReport === undefined ? '' : `\n  report  ${firstReport}`
-    if (unknown !== undefined) return scheduler.unknown({ ...unknown, reason: unknown.reason + where })
-    this.add({ ...confirmed, firstReport }, scheduler, await causeIn(confirmed))
+    if (unknown === undefined) return this.add({ ...confirmed, firstReport }, scheduler, await causeIn(confirmed))
+    scheduler.unknown({ ...unknown, reason: unknown.reason + where })
+    const other = certainBeside(run, finding).find(one => scheduler.isNew(kindOf(one)))
+    if (other !== undefined) await this.confirm({ run, finding: other, firstTried }, tried, start, scheduler)
   }
 
   /** Describes the failures of other threads. A report replays its run, so this thread must be between two runs. */
@@ -179,3 +182,14 @@ export class SweepFailures {
 }
 
 const reasonFor = ({ finding }: Failure, cause = 'an unknown cause'): string => `${kindOf(finding)} by ${cause}`
+
+/** Lists what the check of an undecided finding has shown for certain. Duplicates are confirmed after the sweep. */
+function certainBeside(run: ProcessRun, finding: Finding): readonly Finding[] {
+  const isCertain = (one: Finding): boolean => !isUndecided(unconfirmed(run, one))
+  if (isCertain(finding)) return []
+  // Other anomalies may only follow from a write that was still to come.
+  const mayLackWrites = hasStalled(run) || (run.notAwaited ?? []).length > 0
+  const standsAlone = ({ anomaly }: Finding) =>
+    !mayLackWrites || anomaly === 'no-progress' || anomaly === 'never-handled'
+  return failuresOf(run).filter(one => !isDuplicate(one) && standsAlone(one) && isCertain(one))
+}

@@ -91,6 +91,18 @@ it.each<[string, object, object, string, string?]>([
   expect(failures.confirmed).toMatchObject(unknown ? [] : [{ firstReport: 'report.html' }])
 })
 
+it.each<[string, boolean, object, object]>([
+  ['a stall', true, STALLED, { anomaly: 'no-progress' }],
+  ['another loss', true, NOT_AWAITED, { ...LOSS, evidence: { id: 1_000_002 } }],
+  ['a stale copy', false, STALLED, { anomaly: 'not-converged' }],
+])('counts %s that follows an undecided loss in the same check: %s', async (_, counts, fields, other) => {
+  const { scheduler, failures } = sweep(true)
+  const findings = [LOSS, other].flatMap(one => failuresOf(runWith(one)))
+  const run = { ...runWith(LOSS), ...fields, result: { ...runWith(LOSS).result, findings } }
+  await failures.confirm({ run, finding: findings[0]!, firstTried: 0 }, [], () => Promise.reject(), scheduler)
+  expect(failures.confirmed).toMatchObject(counts ? [{ finding: other }] : [])
+})
+
 /** Runs a whole sweep whose first run is given. Its program is missing in all later runs. */
 async function verdictAfter(first: ProcessRun, options: object, timeMs = 0) {
   const subject = new ProcessSubject(workload, { seed: 'a', faults: [], jobs: 1, switches: {}, ...options })
