@@ -139,12 +139,12 @@ export class EarlierFailures implements TrialListener {
     const options = { configFile, out, writesReports, keepsTraces, switches }
     if (supports(workload, 'random-trials'))
       return thread.replay({ ...options, stored, workload: workload.name, startedAs: process.argv[1] ?? '' }, signal)
+    const began = Date.now()
     // The runtime for real processes takes a while to load.
     const { runCommand } = await import('../../subjects/process/campaign/run-command.ts')
     const { readExperimentToken } = await import('../../subjects/process/experiment-token.ts')
     const only = readExperimentToken(stored.token ?? '')
     const run = { ...options, seed: stored.seed, faults: [], only, words: commands.words }
-    const began = Date.now()
     const summary = await untilDeadline(deadline, signal, limited =>
       runCommand(workload, { ...run, signal: limited }, this.output),
     ).finally(() => (this.replayMs += Date.now() - began))

@@ -29,7 +29,12 @@ export function whyIncomplete(
   const { planned, pinned, points, isTimeOver } = ended
   const { waiting, shard } = ended.scheduler
   const { allTried: tried = [], own = [], plan } = planned ?? {}
-  if (isTimeOver && tried.length === 0) return [coded('ended-early', '--time was used up before the first experiment')]
+  const ofReplays =
+    unreplayed?.includes(ended.name) === true
+      ? [coded('ended-early', '--time was too short to replay an earlier failure. Run once without --time')]
+      : []
+  if (isTimeOver && tried.length === 0)
+    return [...ofReplays, coded('ended-early', '--time was used up before the first experiment')]
   const hasWrites = points.some(({ kind }) => kind === 'write')
   // A shard may have only experiments that are allowed to miss. `trial merge` checks that other shards tried the rest.
   const mayMiss = (one: Experiment): boolean => one.length > 1 || aimsAt(one, optionalPoints(points))
@@ -40,9 +45,7 @@ export function whyIncomplete(
   return [
     ...(required?.unfired(tried) ?? []).map(unfired),
     ...(isTimeOver ? whyTooShort(tried, waiting) : []),
-    ...(unreplayed?.includes(ended.name) === true
-      ? [coded('ended-early', '--time was too short to replay an earlier failure. Run once without --time')]
-      : []),
+    ...ofReplays,
     ...(hasWrites && wantsFaults && !tried.some(({ experiment, isInjected }) => isInjected && experiment.length > 0)
       ? [unfired('no fault was injected, since no injection point of the chosen faults was reached in time')]
       : []),

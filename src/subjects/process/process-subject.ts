@@ -33,7 +33,7 @@ import { type RunRequest, type Suspect, SweepFailures } from './sweep-failures.t
 import { SweepHelpers } from './sweep-helpers.ts'
 import type { SweepOptions } from './sweep-options.ts'
 import { SweepRuns } from './sweep-runs.ts'
-import { TimeReserve, warnIfTooShort } from './time-reserve.ts'
+import { isUsedUpByReplays, TimeReserve, warnIfTooShort } from './time-reserve.ts'
 import { cutShortBy, verdictOf, whyTooShort } from './sweep-results.ts'
 import { SweepVariants } from './variants/sweep-variants.ts'
 import { coded } from '../../../checkers/verdict.ts'
@@ -165,6 +165,7 @@ export class ProcessSubject implements Subject<Experiment> {
     this.helpers.beginMeasuring()
     this.runner.unpacksUntil = this.scheduler.deadline
     this.runner.network = await chooseNetwork(service, options.switches, sentence => options.warn?.(sentence))
+    if (isUsedUpByReplays(options, this.name, this.scheduler.deadline)) return false
     const { requests = [], entities = [], api } = service.definition
     if (this.runner.feeds.length + requests.length + entities.length === 0 && api === undefined) {
       const run = await this.runner.learnFeeds()

@@ -6,6 +6,7 @@ import type { Millis } from '../../base/time.ts'
 import { timeSpan } from '../../base/words.ts'
 import type { RunCosts } from './run-costs.ts'
 import type { FinishedExperiment } from './running-experiment.ts'
+import type { SweepOptions } from './sweep-options.ts'
 
 export type RunPhase = 'starting' | 'baseline' | 'checking'
 
@@ -57,6 +58,13 @@ export class TimeReserve {
     return starts * startMs + experimentMs + Math.max(workMs, checkMs * (1 + unchecked.length))
   }
 }
+
+/**
+ * A sweep makes its first run however short its time is, unless the replay of an earlier failure has run until the
+ * deadline. Such a sweep is given a single millisecond.
+ */
+export const isUsedUpByReplays = ({ unreplayed = [] }: SweepOptions, name: string, deadline: number): boolean =>
+  unreplayed.includes(name) && deadline - Date.now() <= 1
 
 /** Warns if the time that the baseline has left is too short for a kill, the restart and their check. */
 export function warnIfTooShort(costs: RunCosts, leftMs: Millis, warn?: (sentence: string) => void): void {

@@ -161,6 +161,13 @@ it('lets no sweep pass while an earlier failure has not been replayed', () => {
   expect([reasons('a'), reasons('b')]).toMatchObject([[{ reasonCode: 'ended-early' }], []])
 })
 
+it('starts no process after the replay of an earlier failure has used up the time', async () => {
+  const options = { seed: 'a', faults: [], jobs: 1, switches: {}, unreplayed: ['a'] }
+  const subject = new ProcessSubject(workload, options)
+  vi.spyOn(subject.runner, 'start').mockRejectedValue(new Error('started'))
+  expect(await runSubjects([subject], { timeMs: 1 })).toMatchObject([{ verdict: 'unknown', reasonCode: 'ended-early' }])
+})
+
 it('aborts work at its deadline', async () => {
   const deadline = Date.now() + 20
   await untilDeadline(
