@@ -100,7 +100,7 @@ export const STEP_EXCEPTIONS = {
       'For a whole feed beside a relay, a run without the feed has the same results.',
     limit:
       'The service got the step, and has no error for it without faults. Another step of its feed has a result. ' +
-      'Beside a relay, a step of other input suffices, unless the feed states `checked: true`.',
+      'Beside a relay, a step of other checked input suffices, unless the feed states `checked: true`.',
     beyond: '`never-handled`, or unknown if the service rejects the input of the variant',
   },
   'incomplete-entity': {

@@ -88,6 +88,8 @@ export interface SinkCoverage {
   readonly method?: 'rows' | 'rows-with-ids' | 'items' | 'latest' | 'sums'
   /** Why a result sink has another method than `rows`, or none. */
   readonly reason?: UncomparedReason
+  /** The sink has a total, or equal rows without an id, so a repeat may have hidden a loss. */
+  readonly canHideLoss?: true
   readonly compared: readonly string[]
   readonly uncompared: readonly { readonly column: string; readonly reason: UncomparedReason }[]
 }

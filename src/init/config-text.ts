@@ -101,6 +101,9 @@ function fieldsText(draft: Draft, root: string, here: string): string {
     // A trial does not vary records from a function, which may be the user's, unless the feed has `vary: true`.
     const isGuessed = records !== undefined && records.samples === undefined
     const flags = [...(isGuessed ? ['vary: true'] : []), ...(records?.isFiltered ? ['filtered: true'] : [])]
+    // Without this line, a trial must assume that a feed without results fills a cache for the other input.
+    const isRequired = !('checked' in fields) && (feeds.length > 1 || requests !== undefined)
+    if (isRequired) flags.push('checked: true')
     return block('', [`name: ${quoted(topic)}`, ...own(fields), ...flags], '{}', 2)
   }
   const migrations = (all: readonly DraftMigration[]): readonly string[] => {

@@ -42,6 +42,7 @@ const isSinkCoverage = isShaped({
   role: isRole,
   method: isOptional(isOneOf(...Object.keys(COMPARISON_METHODS))),
   reason: isOptional(isUncomparedReason),
+  canHideLoss: isOptional(isFlag),
   compared: isTexts,
   uncompared: isListOf(isShaped({ column: isString, reason: isUncomparedReason })),
 })

@@ -202,11 +202,8 @@ export function checkedParts(counts: PlaceCounts): { checked: string[]; notCheck
   }
 }
 
-/** The results that only the final state checks, because they need not have the id of a step. */
-function sinksWithoutIds({ places, state = [] }: PlaceCounts): readonly string[] {
-  const required = places.flatMap(({ place, isRequired }) => (isRequired ? place : []))
-  const compared = state.filter(one => one.role === 'result' && isCompared(one)).map(({ sink }) => hostOf(sink))
-  return [...new Set(compared)].filter(sink => !required.includes(sink))
+function sinksWithoutIds({ state = [] }: PlaceCounts): readonly string[] {
+  return [...new Set(state.flatMap(({ sink, canHideLoss }) => (canHideLoss ? sink : [])))]
 }
 
 /** A line for each sink, `table bills: 20 of 30 records, required; 10 late`, and indented lines about its values. */

@@ -41,7 +41,7 @@ function sortedGroups<T>(items: readonly T[], keyOf: (item: T) => string): T[][]
  */
 export function mergeCoverage(all: readonly SinkCoverage[]): SinkCoverage[] {
   return sortedGroups(all, ({ sink, role, method, reason }) => [sink, role, method, reason].join('\0')).map(same => ({
-    ...same[0]!,
+    ...(same.find(({ canHideLoss }) => canHideLoss) ?? same[0]!),
     compared: [...new Set(same.flatMap(({ compared }) => compared))].sort(),
     uncompared: sortedGroups(
       same.flatMap(({ uncompared }) => uncompared),

@@ -30,6 +30,50 @@ it.each([
   expect(await outcomeOf(model, [1, 0, 3, 2, 5, 4])).toBe('valid')
 })
 
+const sendsNewId = (world: World, more = {}): void => world.send('out', { event: world.random(), ...more })
+const isOdd = (id: number): boolean => (id - idOf(0)) % 2 === 1
+
+it.each<[string, Model]>([
+  [
+    'other steps send distinct values',
+    writing((world, _, id) => sendsNewId(world, { cents: isOdd(id) ? id % 97 : -1 })),
+  ],
+  [
+    'other steps send their ids',
+    writing((world, _, id) => (isOdd(id) ? world.send('out', { id }) : sendsNewId(world))),
+  ],
+  ['each step sends twice', writing(world => upTo(2).forEach(() => sendsNewId(world)))],
+  [
+    'a second feed sends nothing',
+    { ...writing((world, _, id) => void (isOdd(id) || sendsNewId(world))), feeds: [{ name: 'a' }, { name: 'b' }] },
+  ],
+])('finds a loss behind an earlier repeat if %s', async (_, model) => {
+  expect(await outcomeOf(model, [...CANCELLING, 7])).toBe('never-handled')
+  expect(await outcomeOf(model, [1, 0, 3, 2, 5, 4])).toBe('valid')
+})
+
+it('finds a loss behind a later repeat by the id that an outbox has for it, unless that is a fallback', async () => {
+  const handle: Model['handle'] = ({ id, fault }, world) => {
+    const event = fault === 'outage' ? world.get('outbox', idOf(0))!['event']! : world.random()
+    if (!world.get('outbox', id)) world.put('outbox', { key: id, event })
+    if (fault !== 'loss') world.send('out', { event: world.get('outbox', id)!['event'] })
+  }
+  const model: Model = { strict: true, sinks: { 'topic out': { delivery: 'at-least-once' } }, handle }
+  expect(await outcomeOf(model, [...upTo(6), [6, 'loss'], 2])).toBe('never-handled')
+  expect(await outcomeOf(model, [...upTo(6), [6, 'outage']])).toBe('valid')
+})
+
+it('names an endpoint without ids as not checked, even if another one of its host has ids', async () => {
+  const handle: Model['handle'] = ({ id }, world) => {
+    world.call('http://api.test/charges', { id })
+    world.call('http://api.test/mails', { template: 'thanks' })
+  }
+  const { counts } = await verdictOf({ strict: true, handle }, upTo(6))
+  expect(counts.state?.flatMap(({ sink, canHideLoss }) => (canHideLoss ? sink : []))).toEqual([
+    'POST http://api.test/mails',
+  ])
+})
+
 it('finds a loss behind an earlier repeat if further steps follow, and names the step', async () => {
   const { findings } = await verdictOf(newIds, [...CANCELLING, 7, 8])
   expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: idOf(6) } }])

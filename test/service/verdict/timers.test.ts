@@ -235,6 +235,17 @@ describe('a second feed with `checked: true` beside a relay that sends no ids', 
     })
   })
 
+  it.each<[string, Partial<Model>]>([
+    ['both feeds are ignored', { feeds: [{ name: 'orders' }, { name: 'refunds' }], handle() {}, end: uptime }],
+    ['only an unchecked feed has results', { feeds: [{ name: 'orders', checked: false }, { name: 'refunds' }] }],
+    [
+      'the ignored input is a route',
+      { feeds: [{ name: 'orders' }], hasRequests: n => n % 2 === 1, source: n => (n % 2 === 1 ? 'POST /' : 'orders') },
+    ],
+  ])('is not taken for a cache, even without that setting, if %s', async (_, changes) => {
+    expect(await outcomeOf({ ...withRefunds(() => {}), ...changes }, TWELVE)).toBe('never-handled')
+  })
+
   it('gets a warning if a timer writes only its rate', async () => {
     const end = (world: World) =>
       world.put('stats', { plans: world.rows.length, rate: world.memory.length / world.now })

@@ -7,6 +7,7 @@ import { emptyTotals } from '../../../src/subjects/totals.ts'
 import { isTotals } from '../../../src/campaign/fleet/result-checks.ts'
 import { addNotes, mergeNotes, warningTexts } from '../../../src/trial/users/notes.ts'
 import { addPlaceCounts, placeLines } from '../../../src/trial/users/place-counts.ts'
+import { mergeCoverage } from '../../../src/trial/users/sink-coverage.ts'
 
 const sink = 'table bills'
 const ROWS: SinkCoverage = { sink, role: 'result', method: 'rows', compared: ['amount', 'at'], uncompared: [] }
@@ -51,16 +52,16 @@ it('calls a sink unchecked only if its values were not compared either', () => {
 })
 
 it('names the sinks in which a repeat can hide a loss', () => {
-  const state = [sink, 'POST http://bank.test/pay', 'table totals'].map(name => ({ ...ROWS, sink: name }))
-  const places = [sink, 'host bank.test'].map(place => ({ place, reached: 3, isRequired: true }))
-  expect(placeLines({ records: 3, places, state }).at(-1)).toMatch(/: table totals$/)
+  const total = { ...ROWS, sink: 'table totals' }
+  const state = mergeCoverage([ROWS, total, { ...total, canHideLoss: true }])
+  expect(placeLines({ records: 3, places: [], state }).at(-1)).toMatch(/: table totals$/)
 })
 
 it('keeps wide tables and many endpoints short', () => {
   const names = Array.from({ length: 200 }, (_, index) => `n${index}`)
   const state = names.map((name, index) => ({ ...ROWS, sink: `host ${name}`, compared: names.slice(index) }))
   const lines = placeLines({ records: 1, places: [], state })
-  expect(lines).toHaveLength(8)
+  expect(lines).toHaveLength(7)
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThan(100)
 })
 

@@ -15,7 +15,6 @@ import type { Sinks } from '../../definition/sinks.ts'
 import { type ObservedStep, type RunObservation, writesById } from '../../observation/observation.ts'
 import { contentOfStep, isInProgress, stepWrites, unnamedWritesDuring } from '../../observation/step-writes.ts'
 import { filteredContents, resultChanges } from '../../observation/steps-without-effect.ts'
-import { routeNames } from '../../requests/http-messages.ts'
 import type { IdExceptions } from '../comparison.ts'
 import type { TrialReferences } from '../trial-references.ts'
 import { ControlRuns, type Effect } from './control-runs.ts'
@@ -46,7 +45,7 @@ export async function confirmExceptions(
   const corrections = await checks.checkFiltered(filtered.filter(({ id }) => !withoutId.includes(id)))
   for (const [source, steps] of groupBy(effective, one => one.source))
     if (!(source in usedBy) && steps.some(({ id }) => withoutId.includes(id)))
-      corrections.push(await checks.checkFeed(steps, needsResult(source, definition)))
+      corrections.push(await checks.checkFeed(steps, mayFillCache(source, definition)))
   const idsOf = (kind: keyof Correction) => corrections.flatMap(one => one[kind] ?? []).map(({ id }) => id)
   const [dropped, handled, unconfirmed] = [idsOf('dropped'), idsOf('handled'), idsOf('unconfirmed')]
   const mayBeDropped = idsOf('mayBeDropped')
@@ -67,9 +66,8 @@ export async function confirmExceptions(
  * A feed may fill a cache for other input. If no result depends on that cache, the service does exactly what one does
  * that drops the feed, so only the definition can tell them apart.
  */
-function needsResult(source: string, { feeds, requests = [] }: ResolvedService): boolean {
-  const given = feeds.find(({ name }) => name === source) ?? requests[routeNames(requests).indexOf(source)]
-  return given?.checked === true
+function mayFillCache(source: string, { feeds }: ResolvedService): boolean {
+  return feeds.some(({ name, checked }) => name === source && checked !== true)
 }
 
 const isNone = ({ state, extraWrites, hasOtherValues }: Effect): boolean =>
@@ -160,7 +158,7 @@ class ExceptionChecks {
   }
 
   /** The writes during the steps of a feed whose ids are in no result may be late work for another feed. */
-  async checkFeed(steps: Steps, isResultStated: boolean): Promise<Correction> {
+  async checkFeed(steps: Steps, mayBeCache: boolean): Promise<Correction> {
     const { baseline, references } = this
     const { source } = steps[0]!
     const ofBaseline = baseline.steps.filter(step => step.source === source)
@@ -180,8 +178,18 @@ class ExceptionChecks {
     const mayAllBeFiltered =
       steps.every(step => step.isVaried ?? step.mayBeFiltered) && ofBaseline.some(one => !sent.has(contentOfStep(one)))
     if (!isNone(effect) || mayAllBeFiltered) return { unconfirmed: steps }
-    const isOnlyInput = others.length === 0 && ofBaseline.length === baseline.steps.length
-    return isResultStated || isOnlyInput ? { dropped: steps } : { ignored: steps, unconfirmed: steps }
+    const isExcused = mayBeCache && (await this.hasResultsBeside(source))
+    return isExcused ? { ignored: steps, unconfirmed: steps } : { dropped: steps }
+  }
+
+  /** Whether other input that is checked has results. Otherwise a trial would pass without having checked any step. */
+  private async hasResultsBeside(source: string): Promise<boolean> {
+    const { baseline } = this
+    const checked = baseline.steps.filter(({ checks }) => checks === 'all')
+    const others = checked.filter(step => step.source !== source)
+    if (others.length === 0) return false
+    if ([...new Set(others.map(step => step.source))].some(one => this.isNamedIn(baseline, one))) return true
+    return showsWork(await this.controlsOf(baseline).effectOf(checked), others)
   }
 
   /**

@@ -1,11 +1,12 @@
 /**
  * Records that hold no id of an input, and are equal in the compared columns, are compared by their number. So are
  * rows and calls. A repeat of one could then make up for the loss of another. The transaction that has written a row
- * may show that, and so may the time of a send (missing-sends.ts).
+ * may show that, and so may a stored id of the event, or the time of a send (missing-sends.ts).
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import { idsOf } from '../../baseline/commit-order.ts'
+import { columnsOf } from '../../baseline/sink-model.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { contentOf, type StateRow } from '../../observation/rows.ts'
 import { type RowDifference, signatureOf } from './row-differences.ts'
@@ -38,6 +39,33 @@ export function shortGroups(expected: Rows, actual: Rows, skipped: readonly stri
     const rows = found.get(signature) ?? []
     if (equals.length === 1 || rows.length < equals.length || distinct(equals).length < equals.length) return []
     return distinct(rows).length < equals.length ? { expected: equals, actual: distinct(rows) } : []
+  })
+}
+
+/** The rows of all tables and other stores in a run, and the records or calls of one sink. */
+interface StoredAndSent {
+  readonly stored: readonly (readonly [sink: string, rows: Rows])[]
+  readonly sent: Rows
+}
+
+/**
+ * Whether the service has stored a value for an event, such as its id in an outbox, and has not sent it. That counts
+ * only for a column that has one value for each record without faults.
+ */
+export function lacksStoredValue(expected: StoredAndSent, actual: StoredAndSent): boolean {
+  const valuesOf = (rows: Rows, column: string) => new Set(rows.flatMap(({ cells }) => cells.get(column) ?? []))
+  const storedIn = (run: StoredAndSent, sink: string) => run.stored.find(([name]) => name === sink)?.[1] ?? []
+  return columnsOf(expected.sent).some(column => {
+    const [usual, sent] = [valuesOf(expected.sent, column), valuesOf(actual.sent, column)]
+    const isSource = (values: ReadonlySet<string>) =>
+      values.size === usual.size && [...values].every(one => usual.has(one))
+    if (usual.size < expected.sent.length) return false
+    return expected.stored.some(([sink, rows]) =>
+      columnsOf(rows).some(
+        name =>
+          isSource(valuesOf(rows, name)) && [...valuesOf(storedIn(actual, sink), name)].some(one => !sent.has(one)),
+      ),
+    )
   })
 }
 

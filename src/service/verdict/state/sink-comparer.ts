@@ -18,7 +18,14 @@ import { entityStepsIn } from '../../observation/entity-effects.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { contentOf, type RunState, stateOf, type StateRow } from '../../observation/rows.ts'
 import { isStored } from '../../side-effects.ts'
-import { equalRecords, oneMissing, shortGroups, rowsOfReplacedSteps, stepsReplacedByRepeats } from './equal-records.ts'
+import {
+  equalRecords,
+  lacksStoredValue,
+  oneMissing,
+  shortGroups,
+  rowsOfReplacedSteps,
+  stepsReplacedByRepeats,
+} from './equal-records.ts'
 import { missingSends } from './missing-sends.ts'
 import { type RowDifference, rowDifferences } from './row-differences.ts'
 import { ClockTimes } from '../../baseline/clock-times.ts'
@@ -185,9 +192,17 @@ export class SinkComparer {
       role,
       ...(method && { method }),
       ...(reason && { reason }),
+      ...(runs.some(run => this.canHideLoss(sink, run)) && { canHideLoss: true }),
       compared: reasons.flatMap(one => (one.reason === undefined ? one.column : [])),
       uncompared: reasons.flatMap(one => (one.reason === undefined ? [] : { ...one, reason: one.reason })),
     }
+  }
+
+  /** In a total, and among equal rows without an id, a repeat and a loss can cancel out. */
+  private canHideLoss(sink: string, run: RunObservation): boolean {
+    const rows = this.comparedRowsOf(run, sink)
+    const isTotal = this.isUpdated(sink) || this.modelOf(sink).method === 'sums'
+    return isTotal ? rows.some(({ ids }) => ids.length !== 1) : equalRecords(rows).length > 0
   }
 
   private pairsOf(sink: string): readonly RowsPair[] {
@@ -220,15 +235,28 @@ export class SinkComparer {
     if (method === 'items' || this.isUpdated(sink)) return []
     // A surplus passes only because readers can discard equal records, so the distinct ones must suffice.
     const discardsCopies = delivery === 'at-least-once' && ![...allowed, ...this.allowed].includes('handled-twice')
-    const short = discardsCopies ? shortGroups(...rows, this.incidentalColumns(sink, rows[0])) : []
-    const besideCopies = short.filter(group => group.actual.flat().length > group.expected.length)
-    if (besideCopies.length > 0) return besideCopies.map(one => oneMissing(one.expected))
+    const short = isStored(sink) ? [] : shortGroups(...rows, this.incidentalColumns(sink, rows[0]))
+    // Otherwise two events may rightly share a value, such as a fallback.
+    const lost = short.filter(
+      group =>
+        (discardsCopies && group.actual.flat().length > group.expected.length) ||
+        this.lacksStoredValue(sink, expected, actual),
+    )
+    if (lost.length > 0) return lost.map(one => oneMissing(one.expected))
     if (equalRecords(rows[0]).length === 0 || rowDifferences(...rows).some(({ kind }) => kind !== 'repeated')) return []
     if (isStored(sink)) return rowsOfReplacedSteps(stepsReplacedByRepeats(sink, expected, actual), rows[0], expected)
     if (method !== 'rows') return []
     const sentIn = (run: RunObservation) => ({ run, rows: this.comparedRowsOf(run, sink) })
     const missing = missingSends(sentIn(this.runs.baseline), sentIn(expected), sentIn(actual), this.sinks)
     return missing.map(oneMissing)
+  }
+
+  private lacksStoredValue(sink: string, expected: RunObservation, actual: RunObservation): boolean {
+    const rowsIn = (run: RunObservation) => ({
+      stored: [...this.stateOf(run)].filter(([name]) => isStored(name)),
+      sent: this.rowsOf(run, sink),
+    })
+    return lacksStoredValue(rowsIn(expected), rowsIn(actual))
   }
 
   /** The columns in which a repeat may differ from its original, so that they do not tell events apart. */
