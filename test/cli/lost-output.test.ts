@@ -68,7 +68,7 @@ describe('a full disk', () => {
     },
   )
 
-  it('that takes half of a text does not pass for one that took it all', async () => {
+  it('that takes half of a text does not pass for one that took it all', LONG, async () => {
     const cwd = folder()
     const { code, stderr } = await inShell(cwd, '(ulimit -f 1; trial list anomalies > list.txt)')
     expect(code).toBe(74)

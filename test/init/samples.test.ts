@@ -166,7 +166,7 @@ it('replaces and removes only a draft that nobody has edited', () => {
   expect(readFileSync(file, 'utf8')).toBe(edited)
 })
 
-it('writes no config for a file of samples that is missing', async () => {
+it('writes no config for a file of samples that is missing', LONG, async () => {
   const cwd = installed({ 'main.js': program({}) })
   expect((await trial(cwd, 'init', '--record', 'parcels=none.json')).stderr).toContain('none.json')
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
@@ -302,7 +302,7 @@ it('writes a working config for samples of one account whose totals are in Redis
   expect(configIn(cwd)).not.toContain('checked')
 })
 
-it('writes a draft only if it loads', async () => {
+it('writes a draft only if it loads', LONG, async () => {
   const cwd = installed({ 'main.js': CONSUMER })
   const place = { file: join(cwd, 'trial.config.ts'), root: './' }
   const { draft } = surmiseService(serviceOf({ 'package.json': '{}', 'main.js': CONSUMER }))

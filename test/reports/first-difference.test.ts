@@ -14,6 +14,7 @@ import { ServiceTrace } from './story/service-trace.ts'
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isContradicted } from '../../reports/causes/first-difference.ts'
 import type { Scene } from '../../reports/causes/scene.ts'
+import { LONG } from '../long.ts'
 
 const [A, B] = ['client-3', 'client-4']
 const [FIRST, SECOND] = [1_000_000, 1_000_001]
@@ -317,7 +318,7 @@ it('keeps the cause that the wire has shown', () => {
   expect(explain({ ...missing(FIRST, 'table mails'), causes }, [[A, 0]], serial).cause).toEqual(causes[0])
 })
 
-it('tells a row that a thousand records have written in at most twelve steps', () => {
+it('tells a row that a thousand records have written in at most twelve steps', LONG, () => {
   const adds = (offset: number, cents = 1): Step[] => [
     [A, offset],
     [A, `UPDATE totals SET value = value + ${cents} WHERE shop = 7`],

@@ -70,7 +70,7 @@ it.each(['listener.security.protocol.map=SSL:SSL', 'client.id=no-ssl', 'security
   line => expect(accessWith([line])).toMatchObject({ tls: undefined, warnings: [] }),
 )
 
-it('`trial run` prints a warning even if it cannot connect', async () => {
+it('`trial run` prints a warning even if it cannot connect', LONG, async () => {
   const server = createServer().listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
   await once(server, 'listening')

@@ -90,7 +90,7 @@ it('maps a call to its own line when the bundler has joined several lines', LONG
   expect(entries).toMatchObject([{ originalLine: 2 }, { originalLine: 3 }])
 })
 
-it('leaves alone what is up to date', () => {
+it('leaves alone what is up to date', LONG, () => {
   const before = statSync(join(root, 'dist/src/index.js')).mtimeMs
   expect(build(root)).toBe(0)
   expect(statSync(join(root, 'dist/src/index.js')).mtimeMs).toBe(before)

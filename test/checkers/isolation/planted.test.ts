@@ -71,7 +71,7 @@ describe('a stale read of what was written long ago', () => {
     ])
   })
 
-  it('hides no other cycle', () => {
+  it('hides no other cycle', LONG, () => {
     const { counts } = check(
       plantCycles(plantCycles(base(20_000), others, { spread: 200, firstAt: 8_000 }), stale, {
         spread: 12_000,

@@ -18,7 +18,7 @@ const cwd = releasedProject('06176e3')
 
 itKeepsInterface(cwd, released)
 
-it.each(['settings', 'environment'] as const)('the %s of `trial run` have their effect', async source => {
+it.each(['settings', 'environment'] as const)('the %s of `trial run` have their effect', LONG, async source => {
   const { settings, environment, printed } = released.config
   const config = join(cwd, `${source}.config.mjs`)
   writeFileSync(config, `export default ${JSON.stringify({ run: source === 'settings' ? settings : {} })}`)

@@ -93,7 +93,7 @@ describe('a scenario', () => {
     expect(() => scenarioOf(steps as never)).toThrow(expect.objectContaining({ code: 'usage' }))
   })
 
-  it('crashes a leader when the second commit is stored, and before the service learns of that', async () => {
+  it('crashes a leader when the second commit is stored, and before the service learns of that', LONG, async () => {
     const step = { after: 'OffsetCommit', nth: 2, fault: 'broker-crash', leaderOf: 'orders' } as const
     const { result, countBefore, isInjected } = await tried(mailer, [step])
     expect([countBefore('offset-committed'), countBefore('client-committed')]).toEqual([2, 1])

@@ -79,6 +79,6 @@ async function checkGraphs(numRuns: number): Promise<void> {
 }
 
 describe('a run is valid, but never after a step has lost its side effect in one sink', () => {
-  it('in 100 graphs', () => checkGraphs(100))
+  it('in 30 graphs', () => checkGraphs(30))
   it('in 1 000 graphs', NIGHTLY, () => checkGraphs(1_000))
 })

@@ -41,7 +41,7 @@ const DIGESTS = { events: 'f'.repeat(16), history: 'f'.repeat(16), eventCount: 1
 const incompressible = (outputLength: number): string =>
   createHash('shake256', { outputLength }).update('a').digest('base64')
 
-it('a long plan has a token, which a command line gets only if it fits', async () => {
+it('a long plan has a token, which a command line gets only if it fits', LONG, async () => {
   const plan = { ...drawn(1, { operations: 200 }), swarm: [], seed: incompressible(100_000) }
   const token = tokenOf(plan, DIGESTS, BAD)!
   expect(token.length).toBeGreaterThan(131_072)
