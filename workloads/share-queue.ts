@@ -9,6 +9,7 @@
 import fc, { type Arbitrary } from 'fast-check'
 import type { Task } from '../src/base/task.ts'
 import { US_PER_MS } from '../src/base/time.ts'
+import type { ConsumerRecord } from '../src/kafka/client/completed-fetch.ts'
 import { ShareConsumer } from '../src/kafka/client/share/share-consumer.ts'
 import type { Acknowledgement, ShareRecord } from '../src/kafka/client/share/share-record.ts'
 import { DEFAULT_SHARE_CONSUMER_CONFIG } from '../src/config/client.ts'
@@ -25,7 +26,7 @@ import type { Env } from '../src/sim-api/env.ts'
 import type { Json } from '../src/history/operation.ts'
 import { runClient } from './clients/client-script.ts'
 import type { ClientContext, ClientRecorder, DrainContext, DrainResult, Workload } from './contract.ts'
-import { drainTopics } from './clients/drain.ts'
+import { drainTopics, withoutDeleted } from './clients/drain.ts'
 import { BEGUN_PARTITIONS, growQueue } from './clients/grow-queue.ts'
 import { plainName, plainPayload, valueOf } from './clients/records.ts'
 import { RecordedAcknowledgements } from './clients/recorded-acknowledgements.ts'
@@ -297,11 +298,11 @@ function* drain(context: DrainContext): Task<DrainResult> {
   const { env, recorder, clients, bootstrapServers, outside } = context
   const spec = clients.find(one => one.kind === 'share')
   const isolation = spec?.kind === 'share' && spec.isReadCommitted ? 'read_committed' : 'read_uncommitted'
-  const records: (readonly [{ readonly topic: string; readonly partition: number }, Json])[] = []
+  const read: ConsumerRecord[] = []
   const missing = new Set<string>()
   const delivered = DELIVERED.of(outside)
   const result = yield* drainTopics(context, plainName, isolation, record => {
-    records.push([record, [record.offset, valueOf(record, plainPayload)]])
+    read.push(record)
     missing.add(`${record.topic}-${record.partition}@${record.offset}`)
   })
   if (spec?.kind === 'share') {
@@ -329,7 +330,9 @@ function* drain(context: DrainContext): Task<DrainResult> {
   const added = context.topics[0]?.partitions
   if ([...missing].some(key => key.startsWith(`${TOPIC}-${added}@`)))
     env.observe({ kind: 'mark', name: 'added-partition-records-skipped' })
-  recorder.invoke('in-log', { group: GROUP }).ok({ group: GROUP, records: byPartition(records) })
+  const kept = missing.size === 0 ? read : yield* withoutDeleted(context, read)
+  const records = byPartition(kept.map(record => [record, [record.offset, valueOf(record, plainPayload)]]))
+  recorder.invoke('in-log', { group: GROUP }).ok({ group: GROUP, records })
   return result
 }
 

@@ -27,6 +27,30 @@ export type IsolationLevel = ConsumerConfig['isolationLevel']
 const GIVE_UP_MS = 2_000
 const POLL_MS = 50
 
+const commonConfig = ({ clients, bootstrapServers }: DrainContext) => ({
+  ...clients[0]?.config,
+  clientId: 'drain',
+  bootstrapServers,
+  clientRack: null,
+})
+
+/**
+ * Leaves out the records that the plan asks to delete, and that are below the log start by now. A `DeleteRecords` that
+ * timed out can take effect after the drain, when the replica that had accepted it becomes leader again.
+ */
+export function* withoutDeleted(context: DrainContext, records: readonly ConsumerRecord[]): Task<ConsumerRecord[]> {
+  const deletions = context.operations.filter(operation => operation.f === 'delete-records')
+  let kept = [...records]
+  if (deletions.length === 0) return kept
+  const admin = new Admin(context.env, { ...DEFAULT_ADMIN_CONFIG, ...commonConfig(context) })
+  for (const { topic, partition, before } of deletions) {
+    const [start = 0] = (yield* listOffsets(admin, [{ topic, partition }], 'earliest')) ?? []
+    const end = before < 0 ? start : Math.min(start, before)
+    kept = kept.filter(record => record.topic !== topic || record.partition !== partition || record.offset >= end)
+  }
+  return kept
+}
+
 export function* drainTopics(
   context: DrainContext,
   nameOf: NameOf,
@@ -38,12 +62,7 @@ export function* drainTopics(
   const mayBeGone = topicsThatMayBeGone(context)
   /** True when the clients change neither topic ids nor partition counts, so that the drain need not request them. */
   const isFixed = mayBeGone.size === 0 && !operations.some(({ f }) => f === 'create-partitions')
-  const common = {
-    ...context.clients[0]?.config,
-    clientId: 'drain',
-    bootstrapServers: context.bootstrapServers,
-    clientRack: null,
-  }
+  const common = commonConfig(context)
   const admin = new Admin(env, {
     ...DEFAULT_ADMIN_CONFIG,
     ...common,
