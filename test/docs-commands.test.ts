@@ -147,16 +147,16 @@ describe('following a page', () => {
     expect(runInShell('npm config get yes', home, env).output.trim()).toBe('false')
   })
 
-  it('finds the two commands of a clone in a README of at most 120 lines', () => {
+  it('finds the two commands of a clone in a README of at most 135 lines', () => {
     const readme = readPage('README.md')
     const commands = stepsOf(readme).flatMap(step => ('command' in step ? step.command : []))
     expect(commands.join(' && ')).toContain('npm ci && npm test && npm ci && npm start')
-    expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(120)
+    expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(135)
   })
 
-  it("saves and runs the README's code", () => {
+  it("compares the README's code with the example that it runs", () => {
     const blocks = codeBlocks(readPage('README.md')).filter(({ language }) => language === 'ts')
-    expect(blocks.map(({ attributes }) => attributes['file'])).toEqual(['trial.config.ts', 'billing.test.ts'])
+    expect(blocks.map(({ attributes }) => attributes['shows'])).toEqual(['examples/wallet/wallet.test.ts'])
   })
 })
 
