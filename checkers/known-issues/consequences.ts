@@ -87,6 +87,7 @@ const CONSEQUENCES: Readonly<Record<KnownIssueId, readonly Harm[]>> = {
   ],
   'watermark-waits-for-write': [harm(onLastingState, ['no-progress'])],
   'late-heartbeat-unfences': [harm(onLastingState, ['inactive-broker-chosen'])],
+  'late-registration-replaces': [harm(onLastingState, ['no-progress'])],
   'KAFKA-15608': [
     harm(onDivergence, [
       'no-convergence',

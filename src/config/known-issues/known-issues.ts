@@ -1184,6 +1184,23 @@ const issues = [
         'and the reproducer still shows the issue on 4.4.0.',
     },
   },
+  {
+    id: 'late-registration-replaces',
+    only: 'kraft',
+    area: 'controller',
+    symptom: 'A restarted broker stays fenced until it is restarted again.',
+    mechanism:
+      'A broker sends its registration and ends, and its next process registers. A registration starts no session. ' +
+      "If the old request arrives before the new process's first heartbeat, it therefore replaces the new " +
+      'registration. The broker then gets STALE_BROKER_EPOCH for every heartbeat, and never registers again.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/metadata/src/main/java/org/apache/kafka/controller/ClusterControlManager.java',
+    methods: ['ClusterControlManager#registerBroker', 'BrokerLifecycleManager#sendBrokerHeartbeat'],
+    plans: ['known-late-registration-replaces'],
+    upstream: {
+      status: 'not-found',
+      searched: 'delayed BrokerRegistration of a previous incarnation, STALE_BROKER_EPOCH',
+    },
+  },
 ] as const satisfies readonly KnownIssue[]
 
 export type KnownIssueId = (typeof issues)[number]['id']

@@ -10,6 +10,8 @@ export type BrokerObservation =
       /** Epoch of the metadata quorum. */ readonly epoch: number
     }
   | { readonly kind: 'controlled-shutdown'; readonly brokerId: number }
+  /** Known issue late-registration-replaces: the controller refuses the heartbeats of a running broker as stale. */
+  | { readonly kind: 'broker-epoch-refused'; readonly brokerId: number; readonly brokerEpoch: number }
   /** The replica's log directory has failed or cannot be used, while others still work. */
   | (Replica & { readonly kind: 'replica-offline' })
   | (Replica & {

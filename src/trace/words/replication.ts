@@ -13,6 +13,7 @@ const ROLES: WordsFor<
         | 'broker-started'
         | 'broker-metadata-applied'
         | 'controlled-shutdown'
+        | 'broker-epoch-refused'
         | 'replica-offline'
         | 'became-leader'
         | 'became-follower'
@@ -36,6 +37,12 @@ const ROLES: WordsFor<
     weight: 2,
     text: 'begins a controlled shutdown, and asks the controller to move its leaderships',
     label: 'begins to shut down',
+  }),
+  'broker-epoch-refused': ({ brokerEpoch }) => ({
+    kind: 'fenced',
+    weight: 2,
+    text: `gets STALE_BROKER_EPOCH for its heartbeats, because its registration in broker epoch ${brokerEpoch} is gone`,
+    label: 'has a stale broker epoch',
   }),
   'replica-offline': event => ({
     kind: 'stopped',

@@ -72,6 +72,13 @@ const truncates: Observation = {
 const stalls: Observation = { kind: 'thread-stalled', point: 'produce-appended' }
 const unfenced = (brokerEpoch: number): Observation => ({ kind: 'broker-unfenced', brokerId: 1, brokerEpoch })
 const shutsDown: Observation = { kind: 'controlled-shutdown', brokerId: 1 }
+const starts: Observation = { kind: 'process-started', wiped: false }
+const registers = (brokerEpoch: number): Observation => ({
+  kind: 'broker-registered',
+  brokerId: 1,
+  brokerEpoch,
+  unclean: true,
+})
 const withElr = registration({ isr: [1], elr: [2] })
 const raftStart: Observation = { kind: 'raft-log-start', offset: 24, snapshotEnd: 24, segments: 0, snapshots: 1 }
 const raftLoad: Observation = { kind: 'raft-recovered', endOffset: 30, batches: new BatchColumns() }
@@ -122,6 +129,14 @@ const CASES: readonly (readonly [KnownIssueId, claim: Observed, real: Run, ...ot
     { kind: 'unfenced-after-shutdown', brokerId: 1, brokerEpoch: 5 },
     [ledIn(0), unfenced(5), shutsDown],
     [ledIn(0), unfenced(4), shutsDown, unfenced(5)],
+  ],
+  [
+    'late-registration-replaces',
+    { kind: 'broker-epoch-refused', brokerId: 1, brokerEpoch: 5 },
+    [ledIn(0), starts, starts, registers(5), registers(6)],
+    [ledIn(0), starts, starts, registers(4), registers(5)],
+    [ledIn(0), starts, starts, registers(6)],
+    [ledIn(0), starts, registers(5), registers(6)],
   ],
   [
     'watermark-waits-for-write',

@@ -265,6 +265,38 @@ const lateHeartbeat = defineScene({
   harmless: { leader: -1 },
 })
 
+const lateRegistration = defineScene({
+  id: 'late-registration-replaces',
+  does:
+    "The registration of a killed broker arrives between its successor's registration and first heartbeat. The " +
+    'controller then refuses every heartbeat.',
+  control: 'The registration never arrives.',
+  shape: PATIENT_LEADERS,
+  seconds: 90,
+  async play(stage, isControl) {
+    const [{ network }, server] = [stage, stage.cluster.server(1)]
+    await server.stop('SIGTERM')
+    const late = network.delay({ api: 'BrokerRegistration', from: 1 })
+    const retries = network.hold({ api: 'BrokerRegistration', from: 1 })
+    server.start()
+    await late.caught()
+    await server.stop('SIGKILL')
+    retries.drop()
+    const heartbeats = network.hold({ api: 'BrokerHeartbeat', from: 1 })
+    server.start()
+    await heartbeats.caught()
+    if (!isControl) mustSucceed('the late registration', await late.deliver())
+    const responses = network.watch({ api: 'BrokerHeartbeat', from: 1 })
+    heartbeats.release()
+    const { response } = await stage.until('five heartbeats', () => responses[4])
+    // Only a restart ends the harm, and the next scene needs the broker.
+    await server.stop('SIGKILL')
+    return { heartbeat: errorName(response.errorCode) }
+  },
+  harm: { heartbeat: 'STALE_BROKER_EPOCH' },
+  harmless: { heartbeat: 'NONE' },
+})
+
 export const ELECTION_SCENES = [
   elrOutlives,
   elrCleared,
@@ -273,4 +305,5 @@ export const ELECTION_SCENES = [
   pendingIsr,
   withoutBrokerEpoch,
   lateHeartbeat,
+  lateRegistration,
 ]

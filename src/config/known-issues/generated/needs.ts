@@ -1051,5 +1051,25 @@ export const ISSUE_NEEDS: Readonly<Record<string, IssueNeeds>> = {
       "leader-completeness",
       "unseen"
     ]
+  },
+  "late-registration-replaces": {
+    "settings": [
+      {
+        "name": "metadata.log.segment.bytes",
+        "value": "1500",
+        "standard": "1073741824"
+      }
+    ],
+    "actions": [
+      "delete-group",
+      "delete-offset",
+      "rolling-restart"
+    ],
+    "hasShortTimeouts": true,
+    "isFragile": true,
+    "plan": "known-late-registration-replaces",
+    "anomalies": [
+      "no-progress"
+    ]
   }
 }

@@ -223,6 +223,11 @@ export const SCENE_TEXTS: readonly SceneText[] = [
     "control": "The heartbeat never arrives."
   },
   {
+    "id": "late-registration-replaces",
+    "does": "The registration of a killed broker arrives between its successor's registration and first heartbeat. The controller then refuses every heartbeat.",
+    "control": "The registration never arrives."
+  },
+  {
     "id": "coordinator-reads-stale-watermark",
     "does": "A commit is acknowledged, and a follower is elected before it learns the new high watermark. Its `OffsetFetch` has no offset.",
     "control": "Its followers fetch before the request."

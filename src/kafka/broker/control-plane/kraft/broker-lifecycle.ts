@@ -69,6 +69,7 @@ export class BrokerLifecycle {
   private readonly o: BrokerLifecycleOptions
   private current: BrokerState = 'starting'
   private epoch = -1
+  private refusedEpoch = -1
   private isReadyToUnfence = false
   private isCommunicating = false
   /** True if a request became due while another was in flight: the next request then follows without delay. */
@@ -190,11 +191,20 @@ export class BrokerLifecycle {
       })
       .wait()
     this.isCommunicating = false
+    if (reply.ok && reply.body.errorCode === ErrorCode.STALE_BROKER_EPOCH) this.handleStaleEpoch()
     const response = successfulBody(reply)
     if (response === undefined) return this.scheduleAfterFailure()
     this.failedAttempts = 0
     for (const directoryId of offlineLogDirs) this.offlineDirs.set(directoryId, true)
     this.handleHeartbeat(response)
+  }
+
+  /** Kafka only logs the error, and repeats the heartbeat for ever. */
+  private handleStaleEpoch(): void {
+    if (this.refusedEpoch !== this.epoch)
+      this.env.observe({ kind: 'broker-epoch-refused', brokerId: this.o.spec.nodeId, brokerEpoch: this.epoch })
+    this.refusedEpoch = this.epoch
+    if (this.env.fixes.has('late-registration-replaces')) this.epoch = -1
   }
 
   private handleHeartbeat(response: BrokerHeartbeatResponse): void {
