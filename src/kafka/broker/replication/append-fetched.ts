@@ -6,6 +6,7 @@
 import type { Env } from '../../../sim-api/env.ts'
 import type { FetchResponsePartitionData } from '../../protocol/generated/types.ts'
 import { baseOffsetOf, isWholeBatchAt, lastOffsetOf } from '../../protocol/records/record-batch.ts'
+import { validateReplicatedRecords } from '../../storage/append-validation.ts'
 import type { ReplicaFetchState } from './fetch-state.ts'
 import type { HostedLog } from './partition-host.ts'
 
@@ -22,7 +23,7 @@ export function appendFetched(env: Env, state: ReplicaFetchState, data: FetchRes
   const { records } = data
   observeUncheckedRecords(env, state, data.logStartOffset)
   if (records !== null && records.length > 0) {
-    makeRoomForCutBatch(env, log, records)
+    makeRoomForCutBatch(env, log, records, state.leaderEpoch)
     log.appendAsFollower(records, state.leaderEpoch)
   }
   const previous = log.highWatermark
@@ -66,10 +67,12 @@ export function makeRoomForCutBatch(
   env: Env,
   log: Pick<HostedLog, 'logStartOffset' | 'logEndOffset' | 'truncateFullyAndStartAt'>,
   records: Uint8Array,
+  maxEpoch: number,
 ): void {
   if (!isWholeBatchAt(records, 0) || env.defects.has('KAFKA-6975')) return
   const end = log.logEndOffset
-  if (end === log.logStartOffset && baseOffsetOf(records, 0) < end && lastOffsetOf(records, 0) >= end) {
+  const isCut = end === log.logStartOffset && baseOffsetOf(records, 0) < end && lastOffsetOf(records, 0) >= end
+  // Kafka validates first. If the append failed after the truncation, the log would end before the fetch offset.
+  if (isCut && validateReplicatedRecords(records, maxEpoch).length > 0)
     log.truncateFullyAndStartAt(baseOffsetOf(records, 0))
-  }
 }
