@@ -381,8 +381,7 @@ export class ProcessSubject implements Subject<Experiment> {
     const canWait = suspicion === 'repeated' && this.scheduler.deadline < Infinity && !this.hasBasicFaults
     const isSuspect = suspicion !== undefined && !canWait && this.vain[suspicion] < MAX_FALSE_ALARMS[suspicion]
     const areBoundsDue = this.conditions?.awaitsFirstTier === true && !planned.isInFirstTier
-    const needsOtherRun = finished.length > 0 && (this.nextInstances !== instances || areBoundsDue)
-    if (isSuspect || needsOtherRun) return undefined
+    if (isSuspect || (finished.length > 0 && (this.nextInstances !== instances || areBoundsDue))) return undefined
     // While this run was starting, another thread may have returned experiments that need another number of instances.
     return planned.take(this.options.only === undefined && this.runner.instances > 1 ? instances === 1 : undefined)
   }
