@@ -4,9 +4,10 @@
  * again.
  *
  * A client that runs a user's own code (`isAsync`) is also started again when it has ended by itself. Scripts are
- * started again a few times. Services (`restartsAfter`) are started again as by the usual process supervisors: after a
- * pause that doubles each time, and is short again after a long uptime. When the faults have healed, the cause is no
- * longer outside, so a service that ends again and again is given up.
+ * started again a few times, and after any error of Kafka while faults last. Services (`restartsAfter`) are started
+ * again as by the usual process supervisors: after a pause that doubles each time, and is short again after a long
+ * uptime. When the faults have healed, the cause is no longer outside, so a service that ends again and again is given
+ * up.
  */
 import { replicaRange } from '../backend/plan-guarantees.ts'
 import { Future } from '../base/task.ts'
@@ -19,6 +20,7 @@ import type { ClientContext, LogEnd, Workload } from '../../workloads/contract.t
 import type { World } from '../backend/simulated/world.ts'
 import { recreatedTopics } from '../../workloads/clients/topic-incarnations.ts'
 import { Instances } from './instances.ts'
+import { isKafkaError } from './own-errors.ts'
 import { skewOf } from '../plan/conditions/catalogue/clock-skew.ts'
 
 const SHORTEST_PAUSE_US = 500 * US_PER_MS
@@ -122,6 +124,10 @@ export class ClientProcesses implements Observer {
   }
 
   private restartScript(host: string, incarnation: number): void {
+    const crash = this.world!.simulation.crashes.findLast(one => one.node === host && one.incarnation === incarnation)
+    // Each fault may end a correct client with an error of Kafka, and a plan may have any number of faults.
+    if (this.hadFault && !this.stop.isSettled && isKafkaError(crash?.error))
+      return this.restart(host, incarnation, SHORTEST_PAUSE_US)
     const phase = `${host} ${this.stop.isSettled ? 'after' : 'during'} the faults`
     const count = this.restarts.get(phase) ?? 0
     if (count === MAX_RESTARTS) return

@@ -17,6 +17,9 @@ import { withVerdict } from '../../checkers/verdict.ts'
 
 const textOf = (error: unknown): string => (isError(error) ? error.message : String(error))
 
+/** Checks the name, not the class: the config file may have loaded this package a second time. */
+export const isKafkaError = (error: unknown): boolean => isError(error) && error.name === 'KafkaError'
+
 /** The stack without paths of the machine on which the trial ran. */
 const stackOf = (error: unknown): string =>
   isError(error)
@@ -50,8 +53,7 @@ export function ownErrors(
 ): CheckResult {
   const found = crashes.map(({ node, incarnation, time, error }): Finding => {
     const place = isServer(node) ? undefined : thrownAt(error)
-    // Check the name, not the class: the config file may have loaded this package a second time.
-    const isOfKafka = isError(error) && error.name === 'KafkaError' && clients.cameBack(node, incarnation)
+    const isOfKafka = isKafkaError(error) && clients.cameBack(node, incarnation)
     return {
       anomaly: isServer(node) ? 'broker-assertion' : 'client-error',
       checker: 'broker-assertion',

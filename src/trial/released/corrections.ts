@@ -247,6 +247,11 @@ const CORRECTIONS: Corrections = {
       concerns: hasFix('lost-deliveries-count'),
       rule: 'the fix of lost-deliveries-count gives up the delivery limit for records that no member has released',
     },
+    {
+      anomaly: 'client-error',
+      concerns: plan => isUsers(plan) && (plan.faults.length > 0 || plan.nemesis !== undefined),
+      rule: 'while faults last, a client of your own is restarted after any number of errors of Kafka',
+    },
   ],
 }
 
