@@ -217,6 +217,9 @@ export class SendRecord {
   get transaction(): number {
     return this.table.transactions[this.number]!
   }
+  get isInTransaction(): boolean {
+    return this.table.log.isTransaction(this.transaction)
+  }
   /** The place of the completion that contains the send; -1: none. */
   get completed(): number {
     return (this.table.flags[this.number]! & ANSWERED) === 0 ? NONE : this.table.log.table.completion(this.transaction)

@@ -55,7 +55,15 @@ export class Story {
         ),
       )
     else if (send.outcome === 'unconfirmed' && this.timeline.error(send.completed) === undefined)
-      steps.push(this.step(send.completed, `The send of record ${record} succeeds, without an offset.`))
+      steps.push(
+        this.step(
+          send.completed,
+          // A transaction has one outcome. A faulty producer may commit it although it has refused this record.
+          send.isInTransaction
+            ? `The transaction succeeds, without an offset for record ${record}.`
+            : `The send of record ${record} succeeds, without an offset.`,
+        ),
+      )
     else if (send.completed !== -1)
       steps.push(
         this.step(

@@ -3,6 +3,7 @@
  * faults between them. It must be correct and short, and name the operations.
  */
 import { describe, expect, it } from 'vitest'
+import type { Json } from '../../../src/history/operation.ts'
 import { findingsOf, HistoryBuilder, checkLog } from '../history-fixture.ts'
 
 function only(build: (h: HistoryBuilder) => HistoryBuilder, anomaly: string) {
@@ -28,6 +29,20 @@ describe('an explanation', () => {
       anomaly,
     )
     expect(steps.flatMap(({ fact }) => (fact?.code === 'read' ? fact.client : []))).toEqual(['committed'])
+  })
+
+  it('of a committed transaction does not say that a send without an offset has succeeded', () => {
+    const txn = (a: Json, b: Json): Json => [
+      ['send', 'orders-0', a],
+      ['send', 'orders-0', b],
+    ]
+    const finding = only(
+      h => h.op(1, 'txn', txn('a', 'b'), txn([0, 'a'], [null, 'b'])).drain({ 'orders-0': '0:a' }),
+      'torn-transaction',
+    )
+    expect(texts(finding).filter(text => text.includes('succeeds'))).toEqual([
+      expect.stringMatching(/^The transaction /),
+    ])
   })
 
   it('of a lost record: sent, acknowledged, a fault, and what lies there instead', () => {
