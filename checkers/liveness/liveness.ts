@@ -6,6 +6,7 @@
  * What stays broken on purpose is allowed: replicas on machines that do not run, partitions without an electable
  * running replica, and a drain that waits only for transactions that lost their markers in an unclean election.
  */
+import { listed } from '../../src/base/words.ts'
 import type { CheckResult } from '../contract.ts'
 import type { Unrecovered } from '../evidence/of-monitors.ts'
 import { FindingCollector } from '../finding-collector.ts'
@@ -102,8 +103,9 @@ export function checkLiveness(input: LivenessInput, guarantees: GuaranteeSet): C
     const key = `${topic}-${partition}`
     const state = `${key}: leader ${leader ?? 'none'}, ISR [${isr.join(' ')}], expected ISR [${replicas.join(' ')}].`
     const absent = replicasOutsideIsr(unrecovered)
+    const areAbsent = `${listed(absent)} ${absent.length === 1 ? 'is' : 'are'}`
     if (leader === null) miss(`${key} has no leader.`, { isr, replicas }, state, key)
-    else miss(`${absent.join(', ')} is not back in the ISR of ${key}.`, { leader, isr, replicas }, state, key)
+    else miss(`${areAbsent} not back in the ISR of ${key}.`, { leader, isr, replicas }, state, key)
   }
   for (const client of input.clientsUnfinished)
     miss(`${client} never returned after all faults had ended.`, { client }, `A request of ${client} is still open.`)

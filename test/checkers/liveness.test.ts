@@ -38,7 +38,7 @@ const MISSING: readonly (readonly [string, Partial<LivenessInput>, string])[] = 
   [
     'several replicas that are not back',
     partition({ isr: ['broker-1'] }),
-    'broker-2, broker-3 is not back in the ISR of orders-0.',
+    'broker-2 and broker-3 are not back in the ISR of orders-0.',
   ],
   [
     'a client that still waits',

@@ -2,6 +2,7 @@
  * What a member of the metadata quorum promises (KIP-595, KIP-996). It handles one event at a time and responds within
  * it, so its state at a response is the state in which it has decided.
  */
+import { count } from '../../../src/base/words.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { faultsView } from './faults.ts'
 import { quorumView } from './quorum-view.ts'
@@ -98,7 +99,8 @@ const commitsByMajority: Rule = {
           `advances the high watermark of the metadata log to ${offset}, although ` +
             (offset <= start
               ? `that commits no record of its own epoch ${epoch}, which starts at offset ${start}`
-              : `${others} other voters have fetched that far and a majority needs ${quorum.othersNeeded(node)}`),
+              : `${count(others, 'other voter has', 'other voters have')} fetched that far and a majority needs ` +
+                `${quorum.othersNeeded(node)}`),
         )
     })
   },
