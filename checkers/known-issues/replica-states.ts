@@ -3,12 +3,15 @@
  * issue. Detectors use it to verify the precondition of an issue.
  */
 import type { ObservationOf } from '../../src/sim-api/observation.ts'
+import type { Replica } from '../../src/sim-api/observations/replica.ts'
 import { type Detectors, type InPartition, keyOf } from './detector.ts'
 
 /** A replica in the current process of its broker. */
 interface ReplicaState {
   /** Undefined until the broker has applied metadata for the replica. */
   role: 'leader' | 'follower' | undefined
+  /** The topic in which it has that role. */
+  topicId?: string
   leaderEpoch: number
   /** The latest partition epoch that the replica knows as leader. */
   partitionEpoch: number
@@ -55,12 +58,7 @@ export class ReplicaStates {
     'became-leader': (event, node) => this.lead(event, node),
     'isr-committed': (event, node) => this.lead(event, node),
     'isr-proposed': (event, node) => void (this.of(event, node).proposed = event.isr),
-    'became-follower': (event, node) => {
-      const state = this.of(event, node)
-      state.role = 'follower'
-      state.leaderEpoch = event.leaderEpoch
-      state.proposed = undefined
-    },
+    'became-follower': (event, node) => void this.takeRole('follower', event, node),
   }
 
   of(where: InPartition, node: string): ReplicaState {
@@ -96,12 +94,13 @@ export class ReplicaStates {
   }
 
   private lead(event: ObservationOf<'became-leader' | 'isr-committed'>, node: string): void {
+    this.takeRole('leader', event, node).partitionEpoch = event.partitionEpoch
+  }
+
+  private takeRole(role: ReplicaState['role'], event: Replica & { leaderEpoch: number }, node: string): ReplicaState {
     const state = this.of(event, node)
     // The epochs of a topic that is created again begin at 0.
-    if (event.leaderEpoch < (state.resignedIn ?? -1)) state.resignedIn = -1
-    state.role = 'leader'
-    state.leaderEpoch = event.leaderEpoch
-    state.partitionEpoch = event.partitionEpoch
-    state.proposed = undefined
+    if (event.topicId !== state.topicId) state.resignedIn = -1
+    return Object.assign(state, { role, topicId: event.topicId, leaderEpoch: event.leaderEpoch, proposed: undefined })
   }
 }

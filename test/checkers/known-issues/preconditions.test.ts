@@ -38,6 +38,7 @@ const retention = configured('retention.ms', '1000')
 const leads = (leaderEpoch: number, isr = [1, 2]): Observation =>
   ({ ...elected(WHERE, 0, leaderEpoch), isr }) as Observation
 const follows: Observation = { kind: 'became-follower', ...WHERE, leaderEpoch: 1, leader: 2, logEndOffset: 0 }
+const resigned: Run = [applied(1), registration({ leaderEpoch: 1, leader: 2 }), follows, applied(2)]
 const controlled: Observation = {
   kind: 'control-request',
   api: 'UpdateMetadata',
@@ -165,6 +166,12 @@ const CASES: readonly (readonly [KnownIssueId, claim: Observed, real: Run, ...ot
     [registration({ leaderEpoch: 1, leader: 2 }), follows, controlled],
     [applied(1), registration({ leaderEpoch: 1, leader: 1 })],
     [applied(1), registration({ leaderEpoch: 1, leader: -1 })],
+  ],
+  [
+    'deposed-coordinator-answers',
+    { kind: 'coordinator-read', ...WHERE, coordinatorEpoch: 0 },
+    [...resigned, { ...leads(0), topicId: 'recreated' } as Observation],
+    [...resigned, leads(0)],
   ],
   [
     'min-isr-applied-late',
