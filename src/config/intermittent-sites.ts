@@ -70,7 +70,7 @@ export const INTERMITTENT_SITES = {
   },
   'early-roll': {
     describes: 'a replica starts a new segment early, as with segment.jitter.ms, so that replicas differ in segments',
-    action: (_, topic) => `starts a new segment of ${topic} early`,
+    action: (_, topic) => `starts a new segment of ${topic} early, unless its active segment is empty`,
   },
   'slow-flush': {
     describes: 'the background flush of a finished segment is late, so that a crash or a truncation may come first',
