@@ -330,7 +330,9 @@ function* drain(context: DrainContext): Task<DrainResult> {
   const added = context.topics[0]?.partitions
   if ([...missing].some(key => key.startsWith(`${TOPIC}-${added}@`)))
     env.observe({ kind: 'mark', name: 'added-partition-records-skipped' })
-  const kept = missing.size === 0 ? read : yield* withoutDeleted(context, read)
+  const isMissing = ({ topic, partition, offset }: ConsumerRecord) => missing.has(`${topic}-${partition}@${offset}`)
+  const inLog = missing.size === 0 ? read : yield* withoutDeleted(context, read)
+  const kept = read.filter(record => !isMissing(record) || inLog.includes(record))
   const records = byPartition(kept.map(record => [record, [record.offset, valueOf(record, plainPayload)]]))
   recorder.invoke('in-log', { group: GROUP }).ok({ group: GROUP, records })
   return result

@@ -16,7 +16,6 @@ export function controllerMechanisms(registrations: PartitionRegistrations, minI
   const consistentAt = new Map<string, number>()
   return {
     ...lateHeartbeats(registrations),
-    ...lateRegistrations(registrations),
     'partition-registered': (event, node, time) => {
       const key = keyOf(event)
       const before = registered.get(`${node} ${key}`)
@@ -114,22 +113,26 @@ function lateHeartbeats(registrations: PartitionRegistrations): Detectors {
 }
 
 /**
- * The issue needs a broker that has restarted, and a registration of another incarnation after its own. The controller
- * reports only registrations of a new incarnation, and the running process is the latest, so that request was late.
+ * The issue needs a broker that has restarted, and a registration of another incarnation after its own, before it was
+ * ever unfenced. The controller reports only new incarnations, and the running process is the latest, so that request
+ * was late.
  */
-function lateRegistrations(registrations: PartitionRegistrations): Detectors {
+export function lateRegistrations(registrations: PartitionRegistrations): Detectors {
   /** By host. */
   const starts = new Map<string, number>()
   /** By broker: the epochs of its registrations. */
   const epochs = new Map<number, number[]>()
+  /** `brokerId brokerEpoch` */
+  const unfenced = new Set<string>()
   return {
+    'broker-unfenced': ({ brokerId, brokerEpoch }) => void unfenced.add(`${brokerId} ${brokerEpoch}`),
     'process-started': (_event, node) => void starts.set(node, (starts.get(node) ?? 0) + 1),
     'broker-registered': ({ brokerId, brokerEpoch }) =>
       void epochs.set(brokerId, [...(epochs.get(brokerId) ?? []), brokerEpoch]),
     'broker-epoch-refused': ({ brokerId, brokerEpoch }, node) => {
       const known = epochs.get(brokerId) ?? []
       const isReplaced = known.includes(brokerEpoch) && known.at(-1)! > brokerEpoch
-      if (!isReplaced || (starts.get(node) ?? 0) < 2) return undefined
+      if (!isReplaced || unfenced.has(`${brokerId} ${brokerEpoch}`) || (starts.get(node) ?? 0) < 2) return undefined
       return {
         issue: 'late-registration-replaces',
         until: { 'broker-unfenced': next => next.brokerId === brokerId && next.brokerEpoch > brokerEpoch },

@@ -1,7 +1,7 @@
 /** Records the mechanisms of known issues (known-issues.ts) that nodes report while a trial runs. */
 import type { Observation, ObservationKind, Observer } from '../../src/sim-api/observation.ts'
 import { brokerEpochMechanisms } from './broker-epoch-mechanisms.ts'
-import { controllerMechanisms } from './controller-mechanisms.ts'
+import { controllerMechanisms, lateRegistrations } from './controller-mechanisms.ts'
 import type { AnyDetector, Detection, Detectors } from './detector.ts'
 import { ensembleMechanisms } from './ensemble-mechanisms.ts'
 import { groupMechanisms } from './group-mechanisms.ts'
@@ -46,6 +46,7 @@ export class MechanismRecorder implements Observer {
       replicas.detectors,
       minIsr.detectors,
       controllerMechanisms(registrations, minIsr),
+      lateRegistrations(registrations),
       replicationMechanisms(cluster),
       watermarkMechanisms(cluster),
       quorumMechanisms(registrations),

@@ -65,7 +65,7 @@ export function progressOf(observed: Observed): number {
 /** True if the service runs and fetches records, so that only the content of the records may still be wrong. */
 export const isReading = ({ records }: Observed): boolean => records.length > 0
 
-/** True if some input has side effects, and so has every checked topic. (`checked` is only ever set to false.) */
+/** True if some input has side effects, and so has every checked topic. (A draft sets `checked` only to false.) */
 export const works = (draft: Draft, observed: Observed): boolean =>
   workingTopics(observed).length > 0 &&
   draft.feeds.every(({ topic, fields }) => 'checked' in fields || workingTopics(observed).includes(topic))

@@ -14,6 +14,7 @@ import { Consumer } from '../../src/kafka/client/consumer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG, type ConsumerConfig } from '../../src/config/client.ts'
 import type { DrainContext, DrainResult } from '../contract.ts'
 import { describeAtLast } from './metadata-operations.ts'
+import { UNCONFIRMED_DELETIONS } from './partition-operations.ts'
 import { readReplicas } from './read-replicas.ts'
 import type { NameOf } from './records.ts'
 import { RecordedPolls } from './recorded-polls.ts'
@@ -35,13 +36,13 @@ const commonConfig = ({ clients, bootstrapServers }: DrainContext) => ({
 })
 
 /**
- * Leaves out the records that the plan asks to delete, and that are below the log start by now. A `DeleteRecords` that
- * timed out can take effect after the drain, when the replica that had accepted it becomes leader again.
+ * Leaves out the records that an unconfirmed `DeleteRecords` has deleted by now. Such a request can take effect after
+ * the drain, when the replica that had accepted it becomes leader again.
  */
 export function* withoutDeleted(context: DrainContext, records: readonly ConsumerRecord[]): Task<ConsumerRecord[]> {
-  const deletions = context.operations.filter(operation => operation.f === 'delete-records')
+  const deletions = UNCONFIRMED_DELETIONS.in(context.outside)
   let kept = [...records]
-  if (deletions.length === 0) return kept
+  if (deletions.size === 0) return kept
   const admin = new Admin(context.env, { ...DEFAULT_ADMIN_CONFIG, ...commonConfig(context) })
   for (const { topic, partition, before } of deletions) {
     const [start = 0] = (yield* listOffsets(admin, [{ topic, partition }], 'earliest')) ?? []

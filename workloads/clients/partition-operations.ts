@@ -9,6 +9,7 @@ import type { Admin } from '../../src/kafka/client/admin.ts'
 import type { OperationDraft, PlanOperation, TopicSpec, WorkloadShape } from '../../src/config/workload.ts'
 import type { ClientContext } from '../contract.ts'
 import { finish } from './finish-operation.ts'
+import { OutsideKey } from '../outside.ts'
 
 const MAX_CREATIONS = 40
 const CREATION_BACKOFF_US = 50_000
@@ -100,6 +101,12 @@ function drawReassignments(shape: WorkloadShape, where: Arbitrary<Place>): Arbit
     })
 }
 
+/** The `DeleteRecords` requests that may still take effect. */
+export const UNCONFIRMED_DELETIONS = new OutsideKey(
+  'unconfirmed deletions',
+  () => new Set<Extract<PlanOperation, { f: 'delete-records' }>>(),
+)
+
 export function* runPartitionOperation(context: ClientContext, admin: Admin, operation: PlanOperation): Task<void> {
   const { recorder } = context
   switch (operation.f) {
@@ -112,7 +119,10 @@ export function* runPartitionOperation(context: ClientContext, admin: Admin, ope
     case 'delete-records': {
       const { topic, partition, before } = operation
       const invoked = recorder.invoke('delete-records', { topic, partition, before })
-      finish(invoked, (yield* admin.deleteRecords([{ topic, partition, beforeOffset: before }]))[0])
+      const unconfirmed = UNCONFIRMED_DELETIONS.of(context.outside).add(operation)
+      const [result] = yield* admin.deleteRecords([{ topic, partition, beforeOffset: before }])
+      if (result?.ok === true) unconfirmed.delete(operation)
+      finish(invoked, result)
       return
     }
     case 'reassign': {

@@ -73,7 +73,7 @@ const FIX_COSTS: Readonly<Record<KnownIssueId, FixCost>> = {
   'diverged-below-log-start': NOTHING,
   'watermark-waits-for-write': NOTHING,
   'late-heartbeat-unfences': NOTHING,
-  'late-registration-replaces': { givesUp: 'the exclusion of a running broker that has been unregistered' },
+  'late-registration-replaces': { givesUp: 'the exclusion of a running broker whose epoch the controller refuses' },
   'KAFKA-15608': NOTHING,
   'epoch-start-behind-gap': NOTHING,
   'unrecorded-join': NOTHING,

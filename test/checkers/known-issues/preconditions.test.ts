@@ -137,6 +137,7 @@ const CASES: readonly (readonly [KnownIssueId, claim: Observed, real: Run, ...ot
     [ledIn(0), starts, starts, registers(5), registers(6)],
     [ledIn(0), starts, starts, registers(4), registers(5)],
     [ledIn(0), starts, starts, registers(6)],
+    [ledIn(0), starts, starts, registers(5), unfenced(5), registers(6)],
     [ledIn(0), starts, registers(5), registers(6)],
   ],
   [

@@ -63,6 +63,14 @@ it('finds a loss behind a later repeat by the id that an outbox has for it, unle
   expect(await outcomeOf(model, [...upTo(6), [6, 'outage']])).toBe('valid')
 })
 
+it('accepts a fallback that two records have in place of their stored values', async () => {
+  const handle: Model['handle'] = ({ id, fault }, world) => {
+    world.put('outbox', { key: id, event: world.random() })
+    world.send('out', { event: fault === 'outage' ? 'unknown' : world.get('outbox', id)!['event'] })
+  }
+  expect(await outcomeOf({ handle }, [...upTo(6), [6, 'outage'], [7, 'outage']])).toBe('valid')
+})
+
 it('names an endpoint without ids as not checked, even if another one of its host has ids', async () => {
   const handle: Model['handle'] = ({ id }, world) => {
     world.call('http://api.test/charges', { id })

@@ -70,6 +70,8 @@ function mayFillCache(source: string, { feeds }: ResolvedService): boolean {
   return feeds.some(({ name, checked }) => name === source && checked !== true)
 }
 
+const isChecked = ({ checks }: ObservedStep): boolean => checks === 'all'
+
 const isNone = ({ state, extraWrites, hasOtherValues }: Effect): boolean =>
   state === 'same' && extraWrites <= 0 && !hasOtherValues
 
@@ -178,18 +180,21 @@ class ExceptionChecks {
     const mayAllBeFiltered =
       steps.every(step => step.isVaried ?? step.mayBeFiltered) && ofBaseline.some(one => !sent.has(contentOfStep(one)))
     if (!isNone(effect) || mayAllBeFiltered) return { unconfirmed: steps }
-    const isExcused = mayBeCache && (await this.hasResultsBeside(source))
+    const isExcused = mayBeCache && (await this.hasResultsBeside(source, whole))
     return isExcused ? { ignored: steps, unconfirmed: steps } : { dropped: steps }
   }
 
   /** Whether other input that is checked has results. Otherwise a trial would pass without having checked any step. */
-  private async hasResultsBeside(source: string): Promise<boolean> {
+  private async hasResultsBeside(source: string, whole: RunObservation): Promise<boolean> {
     const { baseline } = this
-    const checked = baseline.steps.filter(({ checks }) => checks === 'all')
+    const hasNamedResults = (run: RunObservation): boolean =>
+      [...groupBy(run.steps, step => step.source)].some(
+        ([other, steps]) => other !== source && steps.some(isChecked) && this.isNamedIn(run, other),
+      )
+    if (hasNamedResults(baseline) || hasNamedResults(whole)) return true
+    const checked = baseline.steps.filter(isChecked)
     const others = checked.filter(step => step.source !== source)
-    if (others.length === 0) return false
-    if ([...new Set(others.map(step => step.source))].some(one => this.isNamedIn(baseline, one))) return true
-    return showsWork(await this.controlsOf(baseline).effectOf(checked), others)
+    return others.length > 0 && showsWork(await this.controlsOf(baseline).effectOf(checked), others)
   }
 
   /**

@@ -61,10 +61,10 @@ export function lacksStoredValue(expected: StoredAndSent, actual: StoredAndSent)
       values.size === usual.size && [...values].every(one => usual.has(one))
     if (usual.size < expected.sent.length) return false
     return expected.stored.some(([sink, rows]) =>
-      columnsOf(rows).some(
-        name =>
-          isSource(valuesOf(rows, name)) && [...valuesOf(storedIn(actual, sink), name)].some(one => !sent.has(one)),
-      ),
+      columnsOf(rows).some(name => {
+        const stored = valuesOf(storedIn(actual, sink), name)
+        return isSource(valuesOf(rows, name)) && stored.size > sent.size && [...sent].every(one => stored.has(one))
+      }),
     )
   })
 }

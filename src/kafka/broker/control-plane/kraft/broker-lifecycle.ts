@@ -153,7 +153,8 @@ export class BrokerLifecycle {
       return
     }
     this.isCommunicating = true
-    this.env.spawn('broker-heartbeat', this.epoch === -1 ? this.register() : this.heartbeat())
+    const isRefused = this.refusedEpoch === this.epoch && this.env.fixes.has('late-registration-replaces')
+    this.env.spawn('broker-heartbeat', this.epoch === -1 || isRefused ? this.register() : this.heartbeat())
   }
 
   private *register(): Task<void> {
@@ -175,6 +176,7 @@ export class BrokerLifecycle {
     if (response === undefined) return this.scheduleAfterFailure()
     this.failedAttempts = 0
     this.epoch = response.brokerEpoch
+    this.refusedEpoch = -1
     this.schedule(0)
   }
 
@@ -204,7 +206,6 @@ export class BrokerLifecycle {
     if (this.refusedEpoch !== this.epoch)
       this.env.observe({ kind: 'broker-epoch-refused', brokerId: this.o.spec.nodeId, brokerEpoch: this.epoch })
     this.refusedEpoch = this.epoch
-    if (this.env.fixes.has('late-registration-replaces')) this.epoch = -1
   }
 
   private handleHeartbeat(response: BrokerHeartbeatResponse): void {
