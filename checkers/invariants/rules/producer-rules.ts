@@ -1,4 +1,5 @@
 /** What the reference producer promises about its requests, and about the results that it reports. */
+import type { ObservationOf } from '../../../src/sim-api/observation.ts'
 import { ErrorCode, errorName, isRetriable } from '../../../src/kafka/protocol/errors.ts'
 import {
   baseSequenceOf,
@@ -90,6 +91,41 @@ const repeatsOnlyFailed: Rule = {
           client,
           `sends sequence ${sequence} of producer ${producer} to ${target} again, although that batch was ` +
             'already acknowledged or refused as invalid',
+        )
+    })
+  },
+}
+
+/**
+ * The wire does not show this: a batch that has lost its place waits until it expires, and is rarely sent again. A
+ * producer reports only the batches that may be in a log, so the order of the others is not checked.
+ */
+const renumbersInOrder: Rule = {
+  id: 'renumbers-in-order',
+  says: 'A producer that renumbers the batches of a partition for a new epoch keeps them in the order of their sends',
+  watch(watch, broke) {
+    // A producer renumbers all batches at once. Later, another producer may have the same id and epoch.
+    const latest = watch.perProcess(() => ({ at: -1, batches: [] as ObservationOf<'client-renumbered'>[] }))
+    watch.on('client-renumbered', (batch, node) => {
+      const { topic, partition, producerId, fromEpoch, toEpoch, fromSequence, toSequence } = batch
+      const known = latest(node)
+      if (known.at !== watch.now) Object.assign(known, { at: watch.now, batches: [] })
+      const other = known.batches.find(
+        one =>
+          one.topic === topic &&
+          one.partition === partition &&
+          one.producerId === producerId &&
+          one.fromEpoch === fromEpoch &&
+          one.toEpoch === toEpoch &&
+          Math.sign(one.fromSequence - fromSequence) !== Math.sign(one.toSequence - toSequence),
+      )
+      known.batches.push(batch)
+      if (other !== undefined)
+        broke(
+          node,
+          `renumbers sequence ${fromSequence} of ${topic}-${partition} to ${toSequence} for epoch ${toEpoch} of ` +
+            `producer ${producerId}, although it has renumbered sequence ${other.fromSequence} to ${other.toSequence}`,
+          { topic, partition },
         )
     })
   },
@@ -266,6 +302,7 @@ const reportsOutcome: Rule = {
 
 export const PRODUCER_RULES: readonly Rule[] = [
   repeatsOnlyFailed,
+  renumbersInOrder,
   commitsWhole,
   writesInTransaction,
   stopsWhenFenced,

@@ -49,7 +49,7 @@ const acknowledgesCommitted: Rule = {
 }
 
 /** Bounds of the min.insync.replicas that any broker can have for a topic, however late it applies changes. */
-function minIsrBounds(watch: Watch): Map<string, { least: number; most: number }> {
+export function minIsrBounds(watch: Watch): Map<string, { least: number; most: number }> {
   const bounds = new Map<string, { least: number; most: number }>()
   const widen = (topic: string, least: number, most: number): void => {
     const known = entry(bounds, topic, () => ({ least, most }))
@@ -76,7 +76,7 @@ const keepsMinIsr: Rule = {
   id: 'keeps-min-isr',
   says: 'A leader commits and accepts writes with acks=all if and only if its ISR has min.insync.replicas members',
   watch(watch, broke) {
-    const [replicas, bounds] = [watch.view(replicaViews), minIsrBounds(watch)]
+    const [replicas, bounds] = [watch.view(replicaViews), watch.view(minIsrBounds)]
     watch.on('high-watermark', (event, node) => {
       if (!event.asLeader) return
       const { isr, key, names } = replicas.of(node, event)

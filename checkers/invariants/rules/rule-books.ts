@@ -22,13 +22,14 @@ import type { RuleBook } from './rule-monitor.ts'
 import { SHARE_RULES } from './share-rules.ts'
 import { TIMEOUT_RULES } from './timeout-rules.ts'
 import { TRANSACTION_RULES } from './transaction-rules.ts'
+import { commitsAfterIsrChange } from './watermark-rules.ts'
 
 const BOOKS: readonly RuleBook[] = [
   {
     name: 'replica-rules',
     describes: 'a broker acknowledges, serves and reloads only what its replica has, in its role and epoch',
     anomaly: 'replica-breaks-rule',
-    rules: [...REPLICA_RULES, ...FOLLOWER_RULES, coordinatorFollowsLeader],
+    rules: [...REPLICA_RULES, commitsAfterIsrChange, ...FOLLOWER_RULES, coordinatorFollowsLeader],
   },
   {
     name: 'quorum-rules',

@@ -8,10 +8,11 @@ import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../../workloads/produce-consume.ts'
 import { CLIENT_CASES } from './cases-clients.ts'
 import { FURTHER_CASES, HELD_STATE_CASES, TIMERS } from './cases-held-state.ts'
+import { FURTHER_ORDER_AND_PROGRESS_CASES, ORDER_AND_PROGRESS_CASES } from './cases-order-and-progress.ts'
 import { SERVER_CASES } from './cases-servers.ts'
 import { Wire } from './wire-fixture.ts'
 
-const CASES = { ...SERVER_CASES, ...CLIENT_CASES, ...HELD_STATE_CASES }
+const CASES = { ...SERVER_CASES, ...CLIENT_CASES, ...HELD_STATE_CASES, ...ORDER_AND_PROGRESS_CASES }
 const RULES = RULE_BOOKS.flatMap(({ name, anomaly, rules }) => rules.map(({ id }) => [id, name, anomaly] as const))
 
 function findingsOf(rule: string, isBad: boolean, { client = 'node-2', run = CASES[rule]! } = {}): object[] {
@@ -28,10 +29,13 @@ describe('the rules', () => {
     expect(findingsOf(rule, false)).toEqual([])
   })
 
-  it.each(FURTHER_CASES)('%s fires when %s, and not for a near miss', (rule, _situation, run) => {
-    expect(findingsOf(rule, true, { run })).toMatchObject([{ status: 'bad' }])
-    expect(findingsOf(rule, false, { run })).toEqual([])
-  })
+  it.each([...FURTHER_CASES, ...FURTHER_ORDER_AND_PROGRESS_CASES])(
+    '%s fires when %s, and not for a near miss',
+    (rule, _situation, run) => {
+      expect(findingsOf(rule, true, { run })).toMatchObject([{ status: 'bad' }])
+      expect(findingsOf(rule, false, { run })).toEqual([])
+    },
+  )
 
   it.each(TIMERS)('%s fires at the end of a trial if it is overdue by then', (rule, start, end) => {
     const findingsAfter = (ms: number, isBad: boolean): object[] => {

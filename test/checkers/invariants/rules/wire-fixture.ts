@@ -24,6 +24,7 @@ export class Wire {
   /** The node that reports observations and serves requests, and the node that sends them. */
   server = 'node-1'
   client = 'node-2'
+  connection = 1
   clientId: string | null = null
   isUnderWay = false
   private time = 0
@@ -93,7 +94,7 @@ export class Wire {
       apiVersion: max,
       clientId: this.clientId,
       correlationId: 0,
-      connection: 1,
+      connection: this.connection,
       client: this.client,
       server: this.server,
       port: api === 'QuorumFetch' ? CONTROLLER_PORT : BROKER_PORT,
