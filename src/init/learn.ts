@@ -60,6 +60,8 @@ export interface Learned {
   readonly hasSideEffects: boolean
   /** The topics whose last records have no side effects until further records arrive. */
   readonly bufferedTopics?: readonly string[]
+  /** The topics that get no records, because the service has failed on those that were tried. */
+  readonly failingTopics?: readonly string[]
   /** The topics and routes of which the service has lost some input without faults. */
   readonly lossyInputs?: readonly string[]
   /** The files of the user's samples that had no side effect. */
@@ -169,6 +171,7 @@ export async function learn(first: Draft, own: RuntimeLearners, learning: Learni
     observed: checks.withLateWork(observed),
     lossyInputs,
     bufferedTopics: checks.bufferedTopics,
+    failingTopics: checks.failingTopics,
     hasSideEffects: working.length + others.length > 0,
     failedSamples: [...new Set(failed.map(({ plans }) => plans[0]!.from))],
     assumes: told.flatMap(one => one.assumes ?? []),

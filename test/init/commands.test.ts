@@ -15,6 +15,7 @@ import { openProject } from '../../src/init/project.ts'
 import { feedOf } from '../../src/init/records/record-plan.ts'
 import type { CommandSurvey } from '../../src/subjects/process/command-survey.ts'
 import { ROW_WRITES } from '../../src/service/row-writes.ts'
+import { SERVICE_ACTIVITY } from '../../src/service/service-activity.ts'
 import { noRequestedTopics } from '../../src/service/traffic/requested-topics.ts'
 import type { Outside } from '../../workloads/outside.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
@@ -48,8 +49,8 @@ function learnerOf(files: Files, canIsolate = true, canSharePorts = true) {
       )
       return { ...surveyed(surveys.find(one => one.verdict !== 'valid') ?? surveys[0]!, draft), records }
     }
-    const { draft, observed } = await learnCommand(start, { run, given: NO_INPUT })
-    return { draft, survey: observed!.process, tries }
+    const { draft, observed, ...rest } = await learnCommand(start, { run, given: NO_INPUT })
+    return { ...rest, draft, survey: observed!.process, tries }
   }
   return { foreignAddress: start.foreignAddress, surmise: () => surmiseCommand(start, NO_INPUT), learn }
 }
@@ -117,6 +118,15 @@ it.each<[Files, string]>([
   [{ ...SPRING, 'stock/target/stock-1.jar': 'a jar without its dependencies' }, 'mvn -DskipTests package'],
 ])('names the command that builds what is not built (%#)', (files, command) => {
   expect(foundIn(files)).toMatchObject({ isBuilt: false, build: { command: expect.stringContaining(command) } })
+})
+
+it('tells a jar without its libraries from a program that was never built', () => {
+  const { 'stock/target/stock-1.jar': _, ...sources } = SPRING
+  expect(foundIn(sources)).toMatchObject({ isBuilt: false, jarWithoutLibraries: undefined })
+  expect(foundIn({ ...sources, 'stock/target/stock-1.jar': 'only its own classes' })).toMatchObject({
+    isBuilt: false,
+    jarWithoutLibraries: 'stock/target/stock-1.jar',
+  })
 })
 
 it.each<[string, Files, Partial<Draft>]>([
@@ -196,6 +206,28 @@ it("names a record's class as Spring's mapping does", () => {
   expect(draftOf(SPRING).feeds[0]!.fields['headers']).toBe("{ __TypeId__: 'placed' }")
 })
 
+const withListener = (parameter: string, body = ''): Files => ({
+  ...SPRING,
+  'stock/src/main/java/shop/Listener.java': `package shop;
+    class Listener {
+      @KafkaListener(topics = "sales") void on(${parameter}, OrderPlaced event) { ${body} }
+    }`,
+})
+
+const headersOf = ({ feeds: [feed] }: Draft): Record<string, string> =>
+  new Function('uuidOf', `return (${feed!.fields['headers']})(7)`)((id: number) => `uuid-${id}`)
+
+it.each([
+  ['@Header("x-once") String eventId', 'seen(UUID.fromString(eventId));', { 'x-once': 'uuid-7' }],
+  ['@Header(name = "x-once") UUID once', '', { 'x-once': 'uuid-7' }],
+  ['@Header String tenant', '', { tenant: 'tenant-7' }],
+  ['@Header("x-kind") String type', 'if (type.equals("sold")) sell();', { 'x-kind': 'sold' }],
+  ['@Header("x-shop") String name', '', { 'x-shop': 'x-shop-7' }],
+])('gives the header of the parameter %s a value that the listener can read', (parameter, body, headers) => {
+  const files = withListener(`${parameter}, @Header("x-other") String other`, body)
+  expect(headersOf(draftOf(files))).toEqual({ __TypeId__: 'placed', 'x-other': 'x-other-7', ...headers })
+})
+
 const idle: CommandSurvey = {
   verdict: 'unknown',
   reason: '',
@@ -233,6 +265,28 @@ it('corrects topic, tables and records by what its tries show', async () => {
   expect(tries).toBeLessThanOrEqual(6)
   expect(draft).toMatchObject({ writes: ['receipts'], postgres: { migrations: ['init.sql'] } })
   expect(recordOf(draft)).toMatchObject({ sale: { order_id: 'uuid-7' } })
+})
+
+it('tries a UUID in a header whose use the source does not show', async () => {
+  const { draft } = await learnerOf(withListener('@Header("x-once") String once')).learn(async tried =>
+    headersOf(tried)['x-once'] === 'uuid-7' ? { ...idle, verdict: 'valid', places: ['table stock'] } : idle,
+  )
+  expect(headersOf(draft)).toMatchObject({ 'x-once': 'uuid-7' })
+})
+
+it('names a topic on whose records the service fails, with the error that it has logged', async () => {
+  const files = withListener('String key', '} @KafkaListener(topics = "refunds") void off(OrderPlaced event) {')
+  const reads = ['sales', 'refunds']
+  const { draft, failingTopics, assumes } = await learnerOf(files).learn(async () => {
+    const outside: Outside = new Map()
+    const text = 'ERROR Invalid UUID string'
+    SERVICE_ACTIVITY.of(outside).loggedErrors.push({ text, time: 1 }, { text, time: 2 })
+    const history = [{ f: 'send', time: 0 }] as never
+    const run = { outside, history, isDrained: true, topics: { ...noRequestedTopics(), reads: new Set(reads) } }
+    return { ...idle, verdict: 'valid', reads, idle: ['refunds'], places: ['table stock'], run }
+  })
+  expect([draft.feeds.map(({ topic }) => topic), failingTopics]).toEqual([['sales'], ['refunds']])
+  expect(assumes.filter(line => line.includes('Invalid UUID string'))).toHaveLength(1)
 })
 
 it('gives a record the columns of the model that gets it whole', () => {

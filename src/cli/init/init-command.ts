@@ -43,11 +43,12 @@ export async function initCommand(
   const machine = { ...(await networkAbilities()), postgres: installedPostgres() }
   let best: readonly [CommandStart, Learned] | undefined
   for (const found of candidates.filter((one, at) => at === 0 || one.isConsumer).slice(0, MAX_PROGRAMS)) {
-    const { name, main, isBuilt, build } = found
+    const { name, main, isBuilt, build, jarWithoutLibraries: jar } = found
     if (best !== undefined && !(isBuilt && isTried)) break
     if (best !== undefined && !mayReplace(best[0].found, best[1].observed!, found)) break
     if (!isBuilt) {
-      const why = `it is not built. Run ${commandIn(build.command, build.folder)}, ${AGAIN}, or add -- COMMAND`
+      const state = jar === undefined ? 'it is not built' : `${jar} lacks the libraries that it needs to start`
+      const why = `${state}. Run ${commandIn(build.command, build.folder)}, ${AGAIN}, or add -- COMMAND`
       return refuse(name, main, why, request, output)
     }
     const start = new CommandStart(found, machine)
@@ -122,9 +123,13 @@ export function processTries(name: string, { place, switches, metadata }: Placed
   }
 }
 
-function factsOf({ tables, untriedMigration }: CommandStart, { draft, observed, assumes }: Learned): readonly string[] {
+function factsOf({ tables, untriedMigration }: CommandStart, learned: Learned): readonly string[] {
+  const { draft, observed, assumes, failingTopics = [] } = learned
   const survey = observed?.process
-  const unfed = draft.writes.filter(topic => survey?.reads.includes(topic) ?? draft.programs === undefined)
+  // A topic on whose records the service has failed has its own line, and would only fail again as a feed.
+  const unfed = draft.writes
+    .filter(topic => !failingTopics.includes(topic))
+    .filter(topic => survey?.reads.includes(topic) ?? draft.programs === undefined)
   // The user's setup commands may have taken the place of the migrations that were found.
   const { migrations = [] } = draft.postgres ?? draft.stores?.mysql ?? {}
   const hasTables =

@@ -121,8 +121,9 @@ function obstacleOf(programs: readonly SystemProgram[], hasServer: boolean): str
   const unbuilt = programs.filter(({ found }) => !found.isBuilt)
   if (unbuilt.length > 0) {
     const builds = new Set(unbuilt.map(({ found: { build } }) => commandIn(build.command, build.folder)))
+    const how = unbuilt.some(({ found }) => found.jarWithoutLibraries) ? ' with the libraries needed to start' : ''
     return (
-      `${namesOf(unbuilt)} ${unbuilt.length === 1 ? 'is' : 'are'} not built. Run ${[...builds].join(', ')}, ` +
+      `${namesOf(unbuilt)} ${unbuilt.length === 1 ? 'is' : 'are'} not built${how}. Run ${[...builds].join(', ')}, ` +
       'and run `trial init` again, or give each --program NAME=COMMAND'
     )
   }

@@ -90,6 +90,7 @@ export function findJvmPrograms(checkout: Checkout, needsClient: boolean): reado
         command: ['java', ...(started ?? [])],
         build: buildOf(checkout, folder, manifest),
         isBuilt: started !== undefined,
+        jarWithoutLibraries: started === undefined ? jarsOf(checkout, folder)[0] : undefined,
         isConsumer: isConsumer(project, reached),
         project,
       }
@@ -113,14 +114,18 @@ function mainClassOf({ project }: Checkout, main: string): string {
   return [sourceOf(project, main).package ?? [], name].flat().join('.')
 }
 
+const jarsOf = (checkout: Checkout, folder: string): readonly string[] =>
+  ['target', 'build/libs']
+    .flatMap(output => listed(checkout, posix.join(folder, output)))
+    .filter(file => /(?<!-sources|-javadoc|-tests)\.jar$/.test(file))
+
 /** Returns the arguments of `java`, or undefined if the program has not been built with its dependencies. */
 function startOf(checkout: Checkout, folder: string, mainClass: string): readonly string[] | undefined {
   const inside = (path: string) => listed(checkout, posix.join(folder, path)).map(one => wayFrom(folder, one))
   const quarkus = ['target', 'build'].map(one => `${one}/quarkus-app/quarkus-run.jar`)
   const runner = quarkus.find(jar => exists(checkout, folder, jar))
   if (runner !== undefined) return ['-jar', runner]
-  const jars = ['target', 'build/libs'].flatMap(inside).filter(file => /(?<!-sources|-javadoc|-tests)\.jar$/.test(file))
-  for (const jar of jars) {
+  for (const jar of jarsOf(checkout, folder).map(path => wayFrom(folder, path))) {
     // A jar can be searched without unpacking it, because a zip file stores its entry names as plain text.
     const bytes = readFileSync(join(checkout.root, folder, jar))
     if (bytes.includes('BOOT-INF/')) return ['-jar', jar]

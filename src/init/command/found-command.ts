@@ -44,6 +44,8 @@ export interface FoundCommand {
   /** The command that builds or installs the program. */
   readonly build: BuildCommand
   readonly isBuilt: boolean
+  /** If a build has run but its jar cannot be started, the path of that jar in the project. */
+  readonly jarWithoutLibraries?: string | undefined
   readonly isConsumer: boolean
   /** True if a container file or a Procfile names the program. */
   readonly isStarted?: boolean

@@ -31,7 +31,7 @@ import { type DataField, type DataType, dataTypesOf } from './data-types.ts'
 import { fieldUsesIn } from './field-uses.ts'
 import type { FoundCommand } from './found-command.ts'
 import { LISTS, plainTypeOf, refusesTextKeys, WRAPPERS } from './language-types.ts'
-import { decodedTypes, readHeaders } from './record-types.ts'
+import { decodedTypes, headerParameters, readHeaders } from './record-types.ts'
 import type { Property } from './settings.ts'
 import { isSameName, wordsIn } from './names.ts'
 
@@ -199,13 +199,21 @@ export class RecordShapes {
 
   private stringAt(path: Path): Field {
     const name = nameOf(path)
-    const [compared] = DISCRIMINATOR.test(wordsIn(name).join(' ')) ? this.comparedWith(name) : []
+    const [compared] = this.kindsIn(name)
     if (compared !== undefined) return constant(compared)
-    const isParsed = this.code
+    const column = this.columnType(name) ?? ''
+    return ofType(this.isParsedAsUuid(name) ? 'uuid' : /uuid|timestamp/.test(column) ? column : 'string', name)!
+  }
+
+  /** Returns the values that the code tells apart in a field such as `type` or `status`. */
+  private kindsIn(name: string): readonly string[] {
+    return DISCRIMINATOR.test(wordsIn(name).join(' ')) ? this.comparedWith(name) : []
+  }
+
+  private isParsedAsUuid(name: string): boolean {
+    return this.code
       .callsOf('UUID', 'fromString', 'Parse', 'MustParse')
       .some(call => dottedName(call).toLowerCase().includes('uuid') && this.reads(call.items[0], name))
-    const column = this.columnType(name) ?? ''
-    return ofType(isParsed ? 'uuid' : /uuid|timestamp/.test(column) ? column : 'string', name)!
   }
 
   /** Replaces a string that is too long for the column of the same name by the bare id, or by one letter. */
@@ -278,7 +286,16 @@ export class RecordShapes {
     }
     return readHeaders(this.code)
       .filter(name => !/retr|attempt|trace|auth|content/i.test(name))
-      .map(name => [pathOf('headers', name), this.stringAt(name)])
+      .map(name => [pathOf('headers', name), this.headerValue(name)])
+  }
+
+  /** The code knows a header by the parameter that receives it, so its type and its uses show the format. */
+  private headerValue(header: string): Field {
+    const parameters = headerParameters(this.code).flatMap(([name, parameter]) => (name === header ? parameter : []))
+    if (parameters.some(({ name, type }) => type?.name === 'UUID' || this.isParsedAsUuid(name)))
+      return ofType('uuid', header)!
+    const [compared] = parameters.flatMap(({ name }) => this.kindsIn(name))
+    return compared === undefined ? this.stringAt(header) : constant(compared)
   }
 
   /** Returns the names and strings that a property, an argument or an assignment gives for `key.deserializer`. */
@@ -322,11 +339,13 @@ export class RecordShapes {
     const ids = [...shape].flatMap(([path, field]) =>
       field.is === 'text' && isBelow(path, 'value') && isIdentity(path) ? [path] : [],
     )
-    const withIds = (field: (path: Path) => Field) =>
+    const withValues = (paths: readonly Path[], field: (path: Path) => Field) =>
       changed(
         shape,
-        ids.map(path => [path, field(path)]),
+        paths.map(path => [path, field(path)]),
       )
+    // A header's name says little of its format, and whoever takes any text there takes a UUID too.
+    const headers = [...shape].flatMap(([path, field]) => (field.is === 'text' && isBelow(path, 'headers') ? path : []))
     const kinds = [...shape.keys()].filter(path => DISCRIMINATOR.test(wordsIn(nameOf(path)).join(' ')))
     return [
       ...kinds.flatMap(path =>
@@ -334,8 +353,8 @@ export class RecordShapes {
           .slice(0, 3)
           .map(word => changed(shape, [[path, constant(word)]])),
       ),
-      withIds(path => ofType('uuid', nameOf(path))!),
-      withIds(() => (this.found.language === 'go' ? text(ID) : { is: 'id' })),
+      withValues([...ids, ...headers], path => ofType('uuid', nameOf(path))!),
+      withValues(ids, () => (this.found.language === 'go' ? text(ID) : { is: 'id' })),
     ]
   }
 }

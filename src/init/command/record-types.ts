@@ -10,6 +10,7 @@ import {
   dottedName,
   type Expression,
   type TypeUse,
+  type Variable,
 } from '../parsers/code/syntax.ts'
 import type { Property } from './settings.ts'
 import { topicsOf } from './subscribed-topics.ts'
@@ -104,6 +105,18 @@ export function decodedTypes(code: ProgramCode, properties: readonly Property[],
   return { decoded, surest: places.flatMap(({ names, isSure }) => (isSure ? names : [])) }
 }
 
+/** Returns the parameters that a framework fills from headers, each with the name of its header. */
+export function headerParameters(code: ProgramCode): readonly (readonly [header: string, parameter: Variable])[] {
+  const parameters = code.sources.flatMap(({ functions }) => functions.flatMap(one => one.parameters))
+  return parameters.flatMap(parameter => {
+    const annotation = annotationOf(parameter, 'Header')
+    const argument = argumentOf(annotation, 'name', 'value')
+    // Without a name, the header is called like the parameter.
+    const header = annotation && (argument === undefined ? parameter.name : code.constantOf(argument))
+    return header === undefined ? [] : [[header, parameter] as const]
+  })
+}
+
 export function readHeaders(code: ProgramCode): readonly string[] {
   const names = code.expressions.map(expression => {
     const { is, text, of, items } = expression
@@ -117,5 +130,6 @@ export function readHeaders(code: ProgramCode): readonly string[] {
       expression.source.variables.some(one => one.isItem && one.name === key!.of?.text && one.value?.text === 'Headers')
     return key?.text === 'Key' && isOfHeader() ? items[1] : undefined
   })
-  return [...new Set(names.flatMap(name => code.constantOf(name) ?? []))]
+  const ofParameters = headerParameters(code).map(([header]) => header)
+  return [...new Set([...names.flatMap(name => code.constantOf(name) ?? []), ...ofParameters])]
 }

@@ -2,9 +2,11 @@
  * Adapts the checks of a draft config to what the service does in a try (a short run without faults). `trial init`
  * stops checking topics without side effects, and notes repeated side effects, so that no trial blames faults for them.
  */
+import { masked } from '../../base/secrets/secrets.ts'
 import { timeSpan } from '../../base/words.ts'
 import type { CommandSurvey } from '../../subjects/process/command-survey.ts'
 import { quoted } from '../config-text.ts'
+import { errorsOfEveryRecord } from '../doctor/remarks.ts'
 import type { Draft, DraftFeed, Learner, Observed, ObservedRecord, Proposal } from '../draft.ts'
 import { hasSideEffects, isReading, named, workingTopics } from '../progress.ts'
 import { withRepeatsAllowed } from '../propose-sinks.ts'
@@ -21,7 +23,9 @@ export class ChecksLearner implements Learner {
   private readonly late = new Set<string>()
   /** The records that got their side effects only when further records arrived, by topic. */
   private readonly buffered = new Map<string, readonly ObservedRecord[]>()
-  private readonly unfed: string[] = []
+  readonly failingTopics: string[] = []
+  /** An error that the service has logged for each record of a topic that was then left out. */
+  private loggedError: string | undefined = undefined
   /** The result of the one longer try, which waits `PATIENT_MS` for late side effects. */
   private patient: Observed | undefined = undefined
   private readonly given: readonly GivenRecords[]
@@ -42,7 +46,7 @@ export class ChecksLearner implements Learner {
       const unknown = idleFeeds().filter(({ fields }) => 'checked' in fields)
       const isSome = unknown.length > 0 && unknown.length < draft.feeds.length
       const out = (isSome ? unknown : idleFeeds().slice(0, 1)).map(({ topic }) => topic)
-      return this.without(draft, out)
+      return this.without(draft, out, observed)
     }
     // A series of side effects may go on for longer than a try, too.
     const { times, duplicated } = repetitionsIn(observed)
@@ -64,6 +68,7 @@ export class ChecksLearner implements Learner {
       : this.without(
           draft,
           failing.map(({ topic }) => topic),
+          observed,
         )
   }
 
@@ -102,13 +107,14 @@ export class ChecksLearner implements Learner {
     }
     const out = draft.feeds.map(({ topic }) => topic).filter(topic => idle.includes(topic))
     const hasOthers = out.length < draft.feeds.length || workingTopics(observed).length > 0
-    return out.length > 0 && hasOthers ? this.without(draft, out) : undefined
+    return out.length > 0 && hasOthers ? this.without(draft, out, observed) : undefined
   }
 
-  private without(draft: Draft, topics: readonly string[]): Proposal | undefined {
+  private without(draft: Draft, topics: readonly string[], observed: Observed): Proposal | undefined {
     // A topic with the user's sample stays, so that its failure is shown.
     if (this.given.some(({ topic }) => topics.includes(topic!))) return undefined
-    this.unfed.push(...topics)
+    this.failingTopics.push(...topics)
+    this.loggedError ??= errorsOfEveryRecord(observed)[0]
     const feeds = draft.feeds.filter(({ topic }) => !topics.includes(topic))
     return {
       draft: { ...draft, feeds, writes: [...new Set([...draft.writes, ...topics])] },
@@ -171,12 +177,17 @@ export class ChecksLearner implements Learner {
   tell({ feeds }: Draft, observed: Observed) {
     const unchecked = feeds.filter(({ fields }) => 'checked' in fields).map(({ topic }) => topic)
     const { times } = this.repetitions(observed)
+    const logged = this.loggedError === undefined ? '' : ` (it logged "${masked(this.loggedError)}")`
     const line = (names: readonly string[], text: string) =>
       names.length > 0 ? [`unchecked ${names.join(', ')}: ${text}`] : []
     return {
       assumes: [
         ...line(unchecked, 'in the baseline run, not all records have a side effect'),
-        ...line(this.unfed, 'gets no records, since the service fails on those that were tried'),
+        ...line(
+          this.failingTopics,
+          `gets no records, since the service fails on those that were tried${logged}. ` +
+            'Give it a sample with --record TOPIC=FILE',
+        ),
         ...this.bufferedTopics.map(topic => `buffers   ${topic}: the last records have no result until others arrive`),
         ...[...times]
           .filter(([topic]) => feeds.some(feed => feed.topic === topic && 'times' in feed.fields))
