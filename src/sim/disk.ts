@@ -145,7 +145,8 @@ export class SimDisk implements FileSystem {
         ? fsyncMinUs + below(kernel.draw(this.key, 'fsync', name, nth), fsyncMaxUs - fsyncMinUs + 1)
         : fsyncMinUs
     const latency = drawn + this.extraSyncUs
-    if (this.extraSyncUs > 0) kernel.slowSyncsEndAt = Math.max(kernel.slowSyncsEndAt, kernel.now + latency)
+    if (this.extraSyncUs > 0)
+      kernel.slowSyncsEndAt.set(this.host, Math.max(kernel.slowSyncsEndAt.get(this.host) ?? -1, kernel.now + latency))
     const done = new Future<void>()
     const crash = this.crashes
     kernel.schedule(latency, () => {

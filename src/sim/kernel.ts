@@ -74,8 +74,8 @@ export class Kernel {
   readonly newestRequests = new Map<string, number>()
   /** A service has run in this event, and its promise jobs have not: see async-edge.ts. */
   hasJobs = false
-  /** When the last fsync ends that a fault has slowed down. It may outlast that fault. */
-  slowSyncsEndAt: Micros = -1
+  /** By host: when the last fsync ends that a fault has slowed down. It may outlast that fault. */
+  readonly slowSyncsEndAt = new Map<string, Micros>()
   private readonly observers: readonly Observer[]
   private readonly byKind = new Map<ObservationKind, readonly Observer[]>()
   private readonly wheel = new TimerWheel<KernelEvent>()

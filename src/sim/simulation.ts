@@ -102,8 +102,8 @@ export class Simulation {
     return this.kernel.schedule(delay, callback)
   }
 
-  get slowSyncsEndAt(): Micros {
-    return this.kernel.slowSyncsEndAt
+  slowSyncsEndAt(host: string): Micros {
+    return this.kernel.slowSyncsEndAt.get(host) ?? -1
   }
 
   /** Publishes observations of the harness itself (faults). */

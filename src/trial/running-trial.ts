@@ -256,7 +256,7 @@ export class RunningTrial {
         const { hasDrifted, hasStepped } = this.simulation.machine(host).clock
         return !hasDrifted && !hasStepped
       },
-      slowSyncsEndAt: () => this.simulation.slowSyncsEndAt,
+      slowSyncsEndAt: host => this.simulation.slowSyncsEndAt(host),
       isUnderWay: () => this.nemesis !== undefined,
       choices: () => this.simulation.choicesFired,
     }

@@ -230,3 +230,11 @@ describe('another disk', () => {
     ])
   })
 })
+
+it('notes the end of a slow fsync only for its own machine', () => {
+  const simulation = world(['slow', 'other'])
+  const { disk } = simulation.machine('slow')
+  disk.slowSync(10_000)
+  disk.sync('file', 'file', 1, () => {})
+  expect(['slow', 'other'].map(host => simulation.slowSyncsEndAt(host))).toEqual([10_500, -1])
+})

@@ -69,7 +69,7 @@ export function faultsView(watch: Watch): ObservedFaults {
     isOverdue: (host, since, timeoutMs) =>
       watch.now - since > 2 * timeoutMs * US_PER_MS + PREEMPTIONS_US + 10 * watch.setting.maxStepUs &&
       !wasHeld(host, since) &&
-      watch.setting.slowSyncsEndAt() < since &&
+      watch.setting.slowSyncsEndAt(host) < since &&
       watch.setting.hasSteadyClock(host),
   }
   watch.on('fault', ({ phase, id, fault, hosts = [ANY_HOST] }) => {

@@ -38,8 +38,8 @@ export interface Setting {
   readonly stray: string
   /** True if the clocks of this machine have kept true time until now. */
   readonly hasSteadyClock: (host: string) => boolean
-  /** When the last fsync ends that a fault has slowed down, which may be after that fault; -1: there was none. */
-  readonly slowSyncsEndAt: () => Micros
+  /** When the last slowed fsync of this machine ends, which may be after its fault; -1: there was none. */
+  readonly slowSyncsEndAt: (host: string) => Micros
   /** True once the cluster has started and clients may begin. */
   readonly isUnderWay: () => boolean
   /** The random events until now: delayed and lost messages, preemptions. */

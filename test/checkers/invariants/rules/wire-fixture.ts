@@ -27,6 +27,8 @@ export class Wire {
   connection = 1
   clientId: string | null = null
   isUnderWay = false
+  /** The host whose slow fsync never ends. */
+  slowHost: string | undefined = undefined
   private time = 0
   readonly invariants: Invariants
 
@@ -51,7 +53,7 @@ export class Wire {
           retryBackoffMs: () => 100,
           stray: 'stray',
           hasSteadyClock: () => true,
-          slowSyncsEndAt: () => -1,
+          slowSyncsEndAt: host => (host === this.slowHost ? Infinity : -1),
           isUnderWay: () => this.isUnderWay,
           choices: () => [],
         },
