@@ -23,8 +23,8 @@ import { faultsView, isEarly, PREEMPTIONS_US, timeSince } from './faults.ts'
 import { quorumView } from './quorum-view.ts'
 import { replicaViews } from './replica-views.ts'
 import type { Rule } from './rule-monitor.ts'
-import { acknowledgementsOf, offsetsOf, SHARE_REQUESTS, sharePartitionKey } from './share-rules.ts'
-import { entry, type Watch } from './watch.ts'
+import { acknowledgementsOf, offsetsOf, RENEW, SHARE_REQUESTS, sharePartitionKey } from './share-rules.ts'
+import { type Asked, entry, type Watch } from './watch.ts'
 
 export const controllerFollowsQuorum: Rule = {
   id: 'controller-follows-quorum',
@@ -149,6 +149,8 @@ interface RecordLock {
   readonly isAmbiguous: boolean
   /** Whether the lock should have expired before its first acknowledgement arrived. Absent: none has arrived. */
   wasOverdue?: boolean
+  /** When the lock has begun again, at the latest. Infinity: a decision about the record may still be pending. */
+  renewedAt?: Micros
 }
 
 export const holdsRecordLock: Rule = {
@@ -161,14 +163,24 @@ export const holdsRecordLock: Rule = {
     const { groupShareRecordLockDurationMs: lockMs } = shareSettings(watch.setting.server)
     const hosts = watch.perProcess(() => new Map<string, Map<number, RecordLock>>())
     const open = SHARE_REQUESTS.map(api => watch.pending(api))
-    for (const api of SHARE_REQUESTS)
-      watch.arrived(api, exchange => {
-        const { server, request } = exchange
-        for (const { key, offset } of acknowledgementsOf(exchange)) {
-          const lock = hosts(server).get(key)?.get(offset)
-          if (lock?.memberId === request.memberId) lock.wasOverdue ??= faults.isOverdue(server, lock.since, lockMs)
-        }
+    const locksIn = (exchange: Asked<(typeof SHARE_REQUESTS)[number]>): { lock: RecordLock; type: number }[] =>
+      acknowledgementsOf(exchange).flatMap(({ key, offset, type }) => {
+        const lock = hosts(exchange.server).get(key)?.get(offset)
+        return lock?.memberId === exchange.request.memberId ? { lock, type } : []
       })
+    for (const api of SHARE_REQUESTS) {
+      watch.arrived(api, exchange => {
+        for (const { lock } of locksIn(exchange))
+          lock.wasOverdue ??= faults.isOverdue(exchange.server, lock.since, lockMs)
+      })
+      watch.responded(api, exchange => {
+        // Only this response does not wait until the decisions are stored or undone.
+        const isAbandoned = exchange.response.errorCode === ErrorCode.UNKNOWN_SERVER_ERROR
+        for (const { lock, type } of locksIn(exchange))
+          if (isAbandoned) lock.renewedAt = Infinity
+          else if (type === RENEW) lock.renewedAt = Math.max(lock.renewedAt ?? 0, watch.now)
+      })
+    }
     watch.on('share-records', (event, node) => {
       const { change, groupId, topicId, topic, partition, memberId } = event
       if (change === 'initialized' || change === 'start') return
@@ -202,12 +214,13 @@ export const holdsRecordLock: Rule = {
     })
     const droppedAt = watch.view(lockDrops)
     watch.serverSettled(host => {
+      const waiting = new Set(open.flatMap(pending => pending(host).flatMap(locksIn)).map(({ lock }) => lock))
       for (const [offset, lock] of [...hosts(host).values()].flatMap(locks => [...locks])) {
-        const { acquisition, memberId, since } = lock
-        if (lock.isAmbiguous || lock.wasOverdue !== undefined || !faults.isOverdue(host, since, lockMs)) continue
+        const { acquisition, memberId, since, renewedAt = since } = lock
+        if (lock.isAmbiguous || waiting.has(lock) || !faults.isOverdue(host, renewedAt, lockMs)) continue
         if (droppedAt(host, acquisition) >= since || mayHaveEnded(host, memberId, since)) continue
         const { groupId, topic, partition } = acquisition
-        const what = `still lets ${memberId} hold offset ${offset} after ${timeSince(watch, since)}`
+        const what = `still lets ${memberId} hold offset ${offset} after ${timeSince(watch, renewedAt)}`
         broke(host, `${what}, although its lock lasts ${lockMs} ms`, { groupId, topic, partition })
       }
     })

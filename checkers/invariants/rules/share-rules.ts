@@ -10,6 +10,7 @@ import { type Asked, entry, type Watch } from './watch.ts'
 const { NONE } = ErrorCode
 /** Types of acknowledgements on the wire. */
 const [ACCEPT, RELEASE, REJECT] = [1, 2, 3]
+export const RENEW = 4
 /** States of records in the share coordinator. */
 const [ACKNOWLEDGED, ARCHIVED] = [2, 4]
 
