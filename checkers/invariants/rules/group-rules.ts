@@ -69,10 +69,10 @@ const checksMember: Rule = {
     const groups = watch.view(groupViews)
     onClaim(watch, ({ api, server, groupId, memberId, arrivedAt, errorCode }) => {
       if (groups.group(server, groupId).state === '') return
-      const { goneAt, heardAt } = groups.member(server, groupId, memberId)
+      const { goneAt, heardAt, replacement } = groups.member(server, groupId, memberId)
       const isWrong =
         errorCode === NONE
-          ? goneAt >= 0 && goneAt < arrivedAt
+          ? goneAt >= 0 && goneAt < arrivedAt && replacement !== 'perhaps-undone'
           : errorCode === ErrorCode.UNKNOWN_MEMBER_ID && heardAt >= 0 && heardAt < arrivedAt && !removed.has(memberId)
       if (isWrong)
         broke(

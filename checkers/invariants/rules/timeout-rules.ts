@@ -24,11 +24,22 @@ const brokerSession: Rule = {
     const activeAt = watch.perProcess(() => new Map<number, Micros>())
     watch.responded('BrokerHeartbeat', ({ server, request }) => activeAt(server).set(request.brokerId, watch.now))
     const { brokerSessionTimeoutMs: sessionMs } = watch.setting.server
+    const deleted = watch.perProcess(() => new Set<string>())
+    watch.on('topic-deleted', ({ topicId }, node) => deleted(node).add(topicId))
+    const hasSession = (host: string, brokerId: number): boolean => {
+      const { heardAt, fencedAt, registeredAt, epoch } = controllers.broker(host, brokerId)
+      if (heardAt > Math.max(fencedAt, registeredAt)) return true
+      if (fencedAt >= 0 || epoch >= 0) return false
+      // A new controller starts a session for each unfenced broker. Only its partitions show which those are.
+      return [...controllers.of(host).partitions.values()].some(
+        ({ now: { topicId, leader, isr, inactive } }) =>
+          leader >= 0 && isr.includes(brokerId) && !inactive.includes(brokerId) && !deleted(host).has(topicId),
+      )
+    }
     /** Describes the overdue session of a broker, if it has one. The request `arriving` comes too late to extend it. */
     const overdueSession = (host: string, brokerId: number, arriving?: object): string | undefined => {
-      const { heardAt, fencedAt, registeredAt } = controllers.broker(host, brokerId)
-      const since = activeAt(host).get(brokerId) ?? watch.now
-      if (heardAt <= Math.max(fencedAt, registeredAt) || !faults.isOverdue(host, since, sessionMs)) return undefined
+      const since = Math.max(activeAt(host).get(brokerId) ?? 0, controllers.of(host).since)
+      if (!faults.isOverdue(host, since, sessionMs) || !hasSession(host, brokerId)) return undefined
       if (pending(host).some(({ request }) => request !== arriving && request.brokerId === brokerId)) return undefined
       return (
         `has not fenced broker ${brokerId} after ${timeSince(watch, since)} without a heartbeat, although ` +
@@ -45,7 +56,8 @@ const brokerSession: Rule = {
         broke(server, silent.get(request)!, { brokerId: request.brokerId })
     })
     watch.serverSettled(host => {
-      for (const brokerId of activeAt(host).keys()) {
+      const inSync = [...controllers.of(host).partitions.values()].flatMap(({ now }) => now.isr)
+      for (const brokerId of new Set([...activeAt(host).keys(), ...inSync])) {
         const what = overdueSession(host, brokerId)
         if (what !== undefined) broke(host, what, { brokerId })
       }
@@ -86,9 +98,11 @@ const quorumLeader: Rule = {
   },
 }
 
-interface Heartbeat {
+/** A member, with the API of its heartbeats. */
+interface Member {
   readonly api: (typeof HEARTBEATS)[number]
-  readonly request: { readonly groupId: string; readonly memberId: string }
+  readonly groupId: string
+  readonly memberId: string
 }
 
 const memberSession: Rule = {
@@ -99,51 +113,68 @@ const memberSession: Rule = {
     const { server: settings } = watch.setting
     const apis = [...HEARTBEATS, 'JoinGroup', 'SyncGroup', 'OffsetCommit'] as const
     const open = apis.map(api => watch.pending(api))
-    const sessionMs = (api: Heartbeat['api'], groupId: string): number =>
+    const sessionMs = ({ api, groupId }: Member): number =>
       api === 'ConsumerGroupHeartbeat'
         ? settings.groupConsumerSessionTimeoutMs
         : api === 'ShareGroupHeartbeat'
           ? shareSettings(settings).groupShareSessionTimeoutMs
           : groups.timeoutsOf(groupId).mostSessionMs
-    const removed = new Set<string>()
-    watch.on('member-left', ({ memberId }) => removed.add(memberId))
-    /** Describes the overdue session of the heartbeat's sender, if it has one. */
-    const overdueSession = (host: string, { api, request }: Heartbeat): string | undefined => {
-      const { groupId, memberId } = request
-      const { heardAt, goneAt, activeAt } = groups.member(host, groupId, memberId)
-      if (heardAt < 0 || goneAt >= 0 || removed.has(memberId)) return undefined
+    /** When the session of a member has last begun, at the latest. Infinity: it may have none. */
+    const sessionStart = (host: string, { groupId, memberId }: Member, claimsMembership: boolean): Micros => {
+      const { heardAt, assignedAt, goneAt, activeAt } = groups.member(host, groupId, memberId)
       // A new generation starts the sessions of all its members anew.
-      const since = Math.max(activeAt, groups.group(host, groupId).since)
-      if (!faults.isOverdue(host, since, sessionMs(api, groupId))) return undefined
+      const since = Math.max(activeAt, assignedAt, groups.group(host, groupId).since)
+      if (Math.max(heardAt, assignedAt) > goneAt) return since
+      // A loaded member of a classic or share group shows only when the coordinator accepts its heartbeat.
+      return claimsMembership && goneAt < 0 ? Math.max(since, groups.loadedAt(host, groupId)) : Infinity
+    }
+    /** Describes the overdue session of a member, if it has one. The heartbeat `arriving` is too late to extend it. */
+    const overdueSession = (host: string, member: Member, arriving?: object): string | undefined => {
+      const isJoining = arriving !== undefined && 'memberEpoch' in arriving && arriving.memberEpoch === 0
+      const since = sessionStart(host, member, arriving !== undefined && !isJoining)
+      if (!faults.isOverdue(host, since, sessionMs(member))) return undefined
       const waiting = open.flatMap(pending => pending(host).map(other => other.request))
-      if (waiting.some(other => other !== request && other.memberId === memberId)) return undefined
+      if (waiting.some(other => other !== arriving && other.memberId === member.memberId)) return undefined
       return (
-        `has kept ${memberId} in group ${groupId} for ${timeSince(watch, since)} without a heartbeat, although ` +
-        `its session timeout is at most ${sessionMs(api, groupId)} ms`
+        `has kept ${member.memberId} in group ${member.groupId} for ${timeSince(watch, since)} without a heartbeat, ` +
+        `although its session timeout is at most ${sessionMs(member)} ms`
       )
     }
-    for (const api of apis)
-      watch.responded(
-        api,
-        ({ server, request }) => (groups.member(server, request.groupId, request.memberId).activeAt = watch.now),
+    /** By the view of a member, which ends with the loaded group. A later request may overtake the heartbeat. */
+    const silent = new WeakMap<object, { readonly request: object; readonly what: string }>()
+    for (const api of apis) {
+      watch.arrived(api, ({ server, request }) =>
+        silent.delete(groups.member(server, request.groupId, request.memberId)),
       )
-    const silent = new WeakMap<object, string>()
-    const latest = watch.perProcess(() => new Map<string, Heartbeat>())
+      watch.responded(api, ({ server, request, response }) => {
+        const given = 'memberId' in response ? response.memberId : null
+        for (const memberId of [request.memberId, given ?? request.memberId])
+          groups.member(server, request.groupId, memberId).activeAt = watch.now
+      })
+    }
+    const members = watch.perProcess(() => new Map<string, Member>())
+    const note = (host: string, member: Member): void =>
+      void members(host).set(`${member.groupId} ${member.memberId}`, member)
+    watch.on('member-assigned', ({ groupId, memberId, protocol }, node) => {
+      if (protocol === 'consumer') note(node, { api: 'ConsumerGroupHeartbeat', groupId, memberId })
+    })
     for (const api of HEARTBEATS) {
       watch.arrived(api, ({ server, request }) => {
-        const what = overdueSession(server, { api, request })
-        if (what !== undefined) silent.set(request, what)
+        const { groupId, memberId } = request
+        const what = overdueSession(server, { api, groupId, memberId }, request)
+        if (what !== undefined) silent.set(groups.member(server, groupId, memberId), { request, what })
       })
       watch.responded(api, ({ server, request, response }) => {
-        latest(server).set(request.memberId, { api, request })
-        if (silent.has(request) && response.errorCode === ErrorCode.NONE)
-          broke(server, silent.get(request)!, { groupId: request.groupId })
+        const { groupId, memberId } = request
+        note(server, { api, groupId, memberId })
+        const late = silent.get(groups.member(server, groupId, memberId))
+        if (late?.request === request && response.errorCode === ErrorCode.NONE) broke(server, late.what, { groupId })
       })
     }
     watch.serverSettled(host => {
-      for (const heartbeat of latest(host).values()) {
-        const what = overdueSession(host, heartbeat)
-        if (what !== undefined) broke(host, what, { groupId: heartbeat.request.groupId })
+      for (const member of members(host).values()) {
+        const what = overdueSession(host, member)
+        if (what !== undefined) broke(host, what, { groupId: member.groupId })
       }
     })
   },

@@ -10,6 +10,7 @@ import { CLIENT_CASES } from './cases-clients.ts'
 import { FURTHER_CASES, HELD_STATE_CASES, TIMERS } from './cases-held-state.ts'
 import { FURTHER_ORDER_AND_PROGRESS_CASES, ORDER_AND_PROGRESS_CASES } from './cases-order-and-progress.ts'
 import { SERVER_CASES } from './cases-servers.ts'
+import { TIMEOUT_CASES } from './cases-timeouts.ts'
 import { Wire } from './wire-fixture.ts'
 
 const CASES = { ...SERVER_CASES, ...CLIENT_CASES, ...HELD_STATE_CASES, ...ORDER_AND_PROGRESS_CASES }
@@ -29,7 +30,7 @@ describe('the rules', () => {
     expect(findingsOf(rule, false)).toEqual([])
   })
 
-  it.each([...FURTHER_CASES, ...FURTHER_ORDER_AND_PROGRESS_CASES])(
+  it.each([...FURTHER_CASES, ...FURTHER_ORDER_AND_PROGRESS_CASES, ...TIMEOUT_CASES])(
     '%s fires when %s, and not for a near miss',
     (rule, _situation, run) => {
       expect(findingsOf(rule, true, { run })).toMatchObject([{ status: 'bad' }])
