@@ -110,8 +110,12 @@ function batchesOfReplicas(seen: Mechanisms, logs: ProducerPreconditions): Detec
     },
     'sequence-rejected': (event, node) => {
       const batches = logs.batchesOf(event, node)
+      // A producer splits a batch after MESSAGE_TOO_LARGE, and Kafka does not recognise the first part as a repetition.
       const isHeld = batches.some(
-        batch => batch.producerEpoch === event.producerEpoch && batch.baseSequence === event.firstSequence,
+        ({ producerEpoch, baseSequence, lastSequence }) =>
+          producerEpoch === event.producerEpoch &&
+          baseSequence === event.firstSequence &&
+          lastSequence <= event.lastSequence,
       )
       // A broker that knows a later producer epoch fences all batches of this epoch, repeated batches too. That is no
       // wrong rejection.

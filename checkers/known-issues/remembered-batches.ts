@@ -8,7 +8,7 @@ import type { BatchSummary, ObservationOf } from '../../src/sim-api/observation.
 /** Number of batches that a leader keeps for each producer (ProducerStateEntry.NUM_BATCHES_TO_RETAIN). */
 export const BATCHES_TO_RETAIN = 5
 
-type RememberedBatch = Pick<BatchSummary, 'lastOffset' | 'producerEpoch' | 'baseSequence'>
+type RememberedBatch = Pick<BatchSummary, 'lastOffset' | 'producerEpoch' | 'baseSequence' | 'lastSequence'>
 
 export class RememberedBatches {
   /** By replica (`node topic-partition`) and producer. */
@@ -48,12 +48,17 @@ export class RememberedBatches {
   load(node: string, key: string, log: BatchColumns): void {
     const replica = this.replica(node, key)
     replica.clear()
-    const { count, last, producerId, producerEpoch, baseSequence } = log
+    const { count, last, producerId, producerEpoch, baseSequence, lastSequence } = log
     for (let i = count - 1; i >= 0; i--) {
       if (producerId[i]! < 0 || baseSequence[i]! < 0) continue
       const batches = replica.get(producerId[i]!)
       if (batches !== undefined && batches.length === BATCHES_TO_RETAIN) continue
-      const batch = { lastOffset: last[i]!, producerEpoch: producerEpoch[i]!, baseSequence: baseSequence[i]! }
+      const batch = {
+        lastOffset: last[i]!,
+        producerEpoch: producerEpoch[i]!,
+        baseSequence: baseSequence[i]!,
+        lastSequence: lastSequence[i]!,
+      }
       if (batches === undefined) replica.set(producerId[i]!, [batch])
       else batches.unshift(batch)
     }

@@ -28,5 +28,5 @@ it.each([
   const trace = { at: () => ({ type: 'observation', event: { kind: 'service-names-client', name } }) }
   const scene = { timeline: { events: [{ kind: 'note' }] }, trace, attempts: [{ kind, place: 'a' }], isReal: true }
   const { fix } = withClientAdvice(causeOf('write-not-awaited', '', { place: 'a' }), scene as unknown as Scene)
-  expect(fix.includes('enable.auto.')).toBe(isAdvised)
+  expect(fix?.includes('enable.auto.')).toBe(isAdvised)
 })

@@ -57,6 +57,7 @@ const issues = [
       'the duplicate.',
     inZooKeeperMode: CLIENTS_OF_4_3,
     link: 'https://issues.apache.org/jira/browse/KAFKA-14034',
+    notes: 'A batch that is split for a retry, because `max.message.bytes` was lowered, gets that error too.',
     plans: ['known-renumbered-after-fencing'],
     upstream: {
       status: 'reported',

@@ -184,6 +184,7 @@ export class LogObserver {
       producerId,
       producerEpoch,
       firstSequence,
+      lastSequence,
       expected: error.expectedSequence,
       errorCode: error.code,
     })

@@ -59,6 +59,7 @@ export type ProducerStateObservation =
       readonly producerId: number
       readonly producerEpoch: number
       readonly firstSequence: number
+      readonly lastSequence: number
       readonly expected: number
       readonly errorCode: number
     })

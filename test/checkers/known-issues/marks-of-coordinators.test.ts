@@ -50,6 +50,7 @@ const loaded = (logStartOffset: number, ...offsets: readonly number[]): Observat
 })
 const rejected = (firstSequence: number): Observation => ({
   kind: 'sequence-rejected',
+  lastSequence: 0,
   ...producer,
   firstSequence,
   expected: 9,

@@ -57,6 +57,7 @@ describe('a batch that a broker refused although it held it', () => {
 
   it.each<[string, (recorded: Recorded) => Recorded]>([
     ['was never there', recorded => recorded.refused(9)],
+    ['is only the first part of a batch', recorded => recorded.wrote(9, { lastSequence: 12 }).refused(9)],
     ['was of another epoch', recorded => recorded.refused(4, { producerEpoch: 1 })],
     [
       'was of an epoch that a later one fences',

@@ -61,6 +61,7 @@ export class Recorded extends MechanismRecorder {
       producerId: PRODUCER,
       producerEpoch: 0,
       firstSequence,
+      lastSequence: firstSequence,
       expected: 99,
       errorCode: 45,
       ...o,
