@@ -13,6 +13,7 @@ import { isMissing, type RecordCase } from '../story/service-steps.ts'
 import { stepAt, type StoryStep } from '../story/story.ts'
 import { type Act, type Fact, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type Attempt, attemptText, withTransactionEnd } from '../story/attempts.ts'
+import { droppingReset } from './dropping-reset.ts'
 import { metMark } from './met-mark.ts'
 import { crashOf, writesWithoutCrash } from './needed-crash.ts'
 import { outboxOf } from './outbox-rounds.ts'
@@ -280,10 +281,8 @@ function failureBefore(delivery: Delivery, samples: readonly Sample[], scene: Sc
   // A run that records source lines also records every request, so nothing needs to be inferred from faults.
   if (hasLines(scene)) return undefined
   // A real process's request that a fault drops never reaches the simulation, so the fault is its only trace.
-  const reset = faultsDuring(read.event.time, commit.event.time, scene.timeline).find(
-    ({ kind, involved = [] }) => kind === 'break' && involved.includes(read.event.host),
-  )
-  if (reset === undefined || writes.length > 0 || samples.length === 0 || isRelayed(told.id, scene)) return undefined
+  const reset = droppingReset(delivery, scene)
+  if (reset === undefined || samples.length === 0 || isRelayed(told.id, scene)) return undefined
   const text = `While it had ${told.name}, a connection of ${who} was reset before a request had arrived.`
   return { text, error: null, step: faultStep(reset, scene), isPresumed: true }
 }

@@ -3,13 +3,13 @@ import type { Finding } from '../../checkers/contract.ts'
 import { provesError } from '../../src/base/log-message.ts'
 import { loggedMessage } from '../../src/trace/words/services.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { FaultSpan, Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { WriterDelivery } from './deliveries.ts'
 import { isBaselineError } from './finding-fields.ts'
 import { placeOf, type Query } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
 import { stepAt, type StoryStep } from './story.ts'
-import { type Fact, factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
+import { type Act, type Fact, factsOf, idsIn, isSameProcess, processOf } from './user-facts.ts'
 import { RECORD_IDS } from '../../src/base/record-ids.ts'
 
 export interface Handling {
@@ -28,6 +28,16 @@ export const loggedErrors = ({ timeline, trace }: { readonly timeline: Timeline;
   factsOf('service-wrote', 'note', timeline, trace)
     .filter(({ data }) => provesError(data.line.split('\n', 1)[0]!))
     .map(one => ({ ...one, error: loggedMessage(one.data.line), isOfClient: OF_KAFKA_CLIENT.test(one.data.line) }))
+
+/** The faults that reset a connection of a process between two of its actions. */
+export const resetsBetween = (first: Pick<Act, 'event'>, last: Pick<Act, 'event'>, { faults }: Timeline): FaultSpan[] =>
+  faults.filter(
+    ({ kind, from, to, involved = [] }) =>
+      kind === 'break' &&
+      from <= last.event.time &&
+      (to ?? from) >= first.event.time &&
+      involved.includes(first.event.host),
+  )
 
 /**
  * Returns a step for the first statement that failed, such as a BEGIN or a lookup. A failure to connect leaves no

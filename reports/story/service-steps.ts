@@ -16,7 +16,7 @@ import { endInDeploy } from './deploy-steps.ts'
 import type { PartitionOffset, StorySubject } from './find-subject.ts'
 import { isHandedOn, isOfMissingResult } from './finding-fields.ts'
 import { commitAfter, commitFact, commitText, type ServiceCommit } from './service-commits.ts'
-import { failureStep } from './service-failures.ts'
+import { failureStep, resetsBetween } from './service-failures.ts'
 import { type Query, queriesFor } from './service-queries.ts'
 import { type ServiceWrite, writesFor } from './service-writes.ts'
 import type { StoryFact, StoryStep } from './story.ts'
@@ -229,6 +229,8 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
   // After an error that the service has swallowed, a later end of its process explains nothing.
   if (stop === undefined || (failure !== undefined && stop.time - failure.time! > SOON_US)) return steps
   const isLast = isEndOfTrial(end, run)
+  // Nor does the end of the trial, if the process has committed the record after it lost a connection.
+  if (isLast && commit?.mayCount === true && resetsBetween(read, commit, timeline).length > 0) return steps
   const isHalfDone = isMissing(told, run) && told.elsewhere.some(({ index }) => index > read.index && index < end)
   const isRepeated = (isHalfDone || (writes.length > 1 && hasWritten)) && commit?.isConfirmed !== true && isReadAgain
   if (!isLost && !isRepeated) return steps
@@ -259,11 +261,15 @@ function endOf({ row }: TimelineEvent, trace: ColumnarTrace): ObservationOf<'pro
   return traced.type === 'observation' && traced.event.kind === 'process-stopped' ? traced.event : undefined
 }
 
-/** When its trial is over, every process gets SIGTERM, and is not started again. */
-export function isEndOfTrial(index: number, { timeline: { events }, trace }: ServiceRun): boolean {
+/**
+ * When its trial is over, every process gets SIGTERM, and is not started again. The host of a real process does start
+ * again, since the simulation goes on to its checks, but nothing runs there.
+ */
+export function isEndOfTrial(index: number, { timeline: { events }, trace, isReal }: ServiceRun): boolean {
   const { host } = events[index]!
   const { reason } = endOf(events[index]!, trace)!
-  const isStartedAgain = events.some((event, at) => at > index && event.host === host && event.kind === 'started')
+  const isStartedAgain =
+    isReal !== true && events.some((event, at) => at > index && event.host === host && event.kind === 'started')
   return !isStartedAgain && reason === 'shutdown' && endInDeploy(events[index]!, trace) === undefined
 }
 

@@ -1,0 +1,30 @@
+/** Finds the reset of a connection that has cost a real process its work on a record. */
+import type { FaultSpan } from '../../src/trace/timeline/timeline.ts'
+import type { Attempt } from '../story/attempts.ts'
+import { resetsBetween } from '../story/service-failures.ts'
+import { type Query, restOfTransaction } from '../story/service-queries.ts'
+import type { Act } from '../story/user-facts.ts'
+import type { Scene } from './scene.ts'
+
+interface CommittedRecord {
+  readonly told: { readonly queries: readonly Query[] }
+  readonly read: Act
+  readonly commit: Pick<Act, 'event'>
+  readonly writes: readonly Attempt[]
+}
+
+/**
+ * Returns a reset before the commit of the offset that either kept the record's first write from arriving, or ended the
+ * transaction of its last one. A database rolls back such a transaction without any statement.
+ */
+export function droppingReset(
+  { told, read, commit, writes }: CommittedRecord,
+  { timeline }: Scene,
+): FaultSpan | undefined {
+  if (writes.length === 0) return resetsBetween(read, commit, timeline)[0]
+  const { query } = writes.at(-1)!
+  const answer = query && restOfTransaction(query, told.queries).at(-1)?.end
+  if (answer?.data.isOpen !== true) return undefined
+  const databases = new Set(timeline.events.flatMap(({ code, host }) => (code === 'database-statement' ? host : [])))
+  return resetsBetween(answer, commit, timeline).find(({ involved = [] }) => involved.some(one => databases.has(one)))
+}
