@@ -55,6 +55,8 @@ it.each<[RegExp, Partial<Sweep>, Partial<TrialRecord>?]>([
   ],
   [/^no experiment(?!.*valid).*--shard/, { planned: 0, tried: [], untried: [KILL.round], cutShort: 'shard' }],
   [/2 valid.*unknown/, {}, { verdict: 'unknown' }],
+  [/1 unknown \(.*failure\)/, { tried: [KILL, { ...CUT, verdict: 'unknown', isBesideFailure: true }] }],
+  [/1 unknown$/, { tried: [KILL, { ...CUT, verdict: 'unknown' }] }],
 ])('the last line of a sweep of real processes matches %s', async (expected, sweep, more) => {
   expect(screenOf(await merged([{ pass: { ...SWEEP, ...sweep }, ...more }])).at(-1)).toMatch(expected)
 })
@@ -72,6 +74,14 @@ it.each<[string, Partial<PlaceCounts>]>([
 ])('a pass says what was not checked: %s', async (what, counts) => {
   const { stdout } = await merged([{ sideEffects: { ...COUNTS, ...counts } }])
   expect(stdout).toMatch(new RegExp(`^PASS shop\n +checked .*table bills.*\n +not checked .*${what}`, 'm'))
+})
+
+it.each<[string, Partial<Sweep>]>([
+  ['raise --time', { planned: 3, isComplete: false, cutShort: 'time' }],
+  ['choose', {}],
+])('the remedy for a fault that was not tried is: %s', async (remedy, sweep) => {
+  const pass = { ...SWEEP, untried: ['delay before A'], ...sweep }
+  expect((await merged([{ pass, sideEffects: COUNTS }])).stdout).toContain(`delay: ${remedy}`)
 })
 
 it('a pass counts its risks in its first and its last line', async () => {

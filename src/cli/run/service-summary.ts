@@ -119,7 +119,7 @@ export function printFaults(
   output: CliOutput,
   errorPaths: ConditionTotals['errorPaths'] = {},
 ): void {
-  const { faults = [], rows = [] } = table ?? {}
+  const { faults = [], rows = [], cutShort } = table ?? {}
   const hasFired = (cell?: SweepCell): boolean => cell !== undefined && !['missed', 'not tried'].includes(cell.outcome)
   const fired = faults.filter((_, at) => rows.some(({ cells }) => hasFired(cells[at])))
   const points = rows.filter(({ cells }) => cells.some(hasFired)).length
@@ -139,7 +139,11 @@ export function printFaults(
     ...unfired.map(fault => (atWork?.[fault] ? `${fault} at injection points` : fault)),
     ...never.map(kind => (fired.some(fault => fault === kind) ? `${kind} while the service is busy` : kind)),
   ]
-  const remedy = atWork === undefined ? 'choose them with --faults' : 'raise --seeds without --faults or --scenario'
+  const limit = cutShort === 'time' || cutShort === 'rounds' ? `--${cutShort}` : undefined
+  const remedy =
+    limit === undefined && atWork === undefined
+      ? 'choose them with --faults'
+      : `raise ${limit ?? '--seeds'} without --faults or --scenario`
   printField('faults', tried.length === 0 ? ['none in a sweep'] : tried, output)
   if (output.verbose) printField('error paths', paths, output)
   if (untried.length > 0)

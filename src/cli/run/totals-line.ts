@@ -17,10 +17,10 @@ const LIMITS: Readonly<Record<NonNullable<Sweep['cutShort']>, string>> = {
 export const processSweeps = ({ passes = [] }: CampaignOutcome) => passes.filter(({ network }) => network !== undefined)
 
 /** The number of valid results is shown even if it is 0. */
-function counted(noun: string, counts: readonly (readonly [result: string, times: number])[]): string {
+function counted(noun: string, counts: readonly (readonly [result: string, times: number, why?: string])[]): string {
   const all = counts.reduce((sum, [, times]) => sum + times, 0)
   const shown = counts.filter(([result, times]) => times > 0 || result === 'valid')
-  return `${count(all, noun)}: ${shown.map(([result, times]) => `${times} ${result}`).join(', ')}`
+  return `${count(all, noun)}: ${shown.map(([result, times, why = '']) => `${times} ${result}${why}`).join(', ')}`
 }
 
 function experimentTotals(tried: readonly TriedExperiment[]): string {
@@ -28,10 +28,15 @@ function experimentTotals(tried: readonly TriedExperiment[]): string {
   const results = tried.map(one =>
     one.verdict === 'valid' && one.faults > 0 && !one.isInjected ? 'missed' : one.verdict,
   )
-  return counted(
-    'experiment',
-    ['valid', 'invalid', 'unknown', 'missed'].map(result => [result, results.filter(one => one === result).length]),
-  )
+  const times = (result: string): number => results.filter(one => one === result).length
+  const beside = tried.filter(one => one.verdict === 'unknown' && one.isBesideFailure).length
+  const why = beside === 0 ? '' : ` (${beside < times('unknown') ? `${beside} ` : ''}in the same run as a failure)`
+  return counted('experiment', [
+    ['valid', times('valid')],
+    ['invalid', times('invalid')],
+    ['unknown', times('unknown'), why],
+    ['missed', times('missed')],
+  ])
 }
 
 /** Empty for a complete sweep. */

@@ -17,6 +17,7 @@ export interface SweepTable {
   readonly rows: readonly { readonly point: string; readonly cells: readonly (SweepCell | undefined)[] }[]
   /** Notes on pairs of faults, on runs without faults, and on why the sweep ended early. */
   readonly notes: readonly string[]
+  readonly cutShort?: Sweep['cutShort']
 }
 
 interface SweepFailure {
@@ -76,6 +77,7 @@ export function sweepTable(workload: string, sweep: Sweep, failures: readonly Sw
       ...(inputs.length === 0 ? [] : [`without a fault: ${inputs.join('; ')}`]),
       ...(cutShort === undefined ? [] : [`${CUT_SHORT[cutShort]}; ${count(untried.length, 'fault')} not tried`]),
     ],
+    ...(cutShort !== undefined && { cutShort }),
   }
 }
 

@@ -10,6 +10,8 @@ export interface TriedExperiment {
   /** The fault may have hit a write that changes nothing or is overwritten, so that its loss would not show. */
   readonly isWeak?: boolean
   readonly verdict: 'valid' | 'invalid' | 'unknown'
+  /** The verdict is unknown because the check of its run, which had several experiments, has found a failure. */
+  readonly isBesideFailure?: boolean
   readonly seconds: number
   /** The anomaly that was found, if the experiment failed. */
   readonly anomaly?: string

@@ -75,6 +75,7 @@ export function triedIn(run: ProcessRun, verdict: ExperimentResult['verdict']): 
       isInjected,
       ...(isWeak && { isWeak }),
       verdict: located.length === 0 ? verdict : failure ? 'invalid' : areOthersValid ? 'valid' : 'unknown',
+      ...(!failure && located.length > 0 && !areOthersValid && { isBesideFailure: true }),
       seconds,
       ...(conditions && { conditions }),
       ...(conditions && experiment.length === 0 && { name: Object.keys(conditions).join(', ') }),
@@ -98,12 +99,14 @@ export function withConfirmation(
   failing: readonly Experiment[],
   confirmed: readonly string[] = [],
 ): readonly ExperimentResult[] {
-  return tried.map(({ anomaly: own, ...one }, index) => {
+  return tried.map(({ anomaly: own, isBesideFailure, ...one }, index) => {
     if (own !== undefined && own !== anomaly && confirmed.includes(own)) return tried[index]!
     const isFailing = failing.some(other => isSameExperiment(other, one.experiment))
     const isAlone = failing.length === 1 && (isFailing || (tried.length === 1 && one.experiment.length === 0))
     if (isAlone || (index === suspect && isFailing)) return { ...one, verdict: 'invalid', anomaly }
     const isDoubtful = index === suspect || (one.verdict === 'valid' && isFailing)
-    return isDoubtful ? { ...one, verdict: 'unknown' } : { ...one, ...(own !== undefined && { anomaly: own }) }
+    // If nothing has failed again, the sweep itself says why the suspect has no verdict.
+    const beside = (isBesideFailure === true || (isDoubtful && failing.length > 0)) && { isBesideFailure: true }
+    return { ...one, ...beside, ...(isDoubtful ? { verdict: 'unknown' } : own !== undefined && { anomaly: own }) }
   })
 }

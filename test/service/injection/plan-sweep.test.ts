@@ -186,6 +186,8 @@ it('shows a failure at the experiment that its confirmation has found', () => {
     ['unknown', 'invalid'],
     ['valid', 'unknown'],
   ])
+  const isBeside = [[kill], []].map(failing => withConfirmation(tried, 1, 'never-handled', failing)[1]!.isBesideFailure)
+  expect(isBeside).toEqual([true, undefined])
   for (const failing of [[cut], []])
     expect(withConfirmation(tried, 1, 'handled-twice', failing, ['never-handled'])).toEqual(tried)
 })
