@@ -107,8 +107,8 @@ const SETTINGS = {
     defaultAcks: 'all',
     advice: {
       commit:
-        'set `enable.auto.offset.store=false`, and store the offset of each record after its work ' +
-        '(`store_offsets(message)` in Python)',
+        'if commits stay automatic, set `enable.auto.offset.store=false`, and store the offset of each record after ' +
+        'its work (`store_offsets(message)` in Python)',
       start: 'set `auto.offset.reset=earliest`',
       send:
         'check the error in the delivery report of each record (`on_delivery` in Python), because `flush()` also ' +
