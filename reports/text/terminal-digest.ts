@@ -97,7 +97,7 @@ export function summaryMarkdown(model: ReportModel): string {
     '',
     ...verdict.whatHappened.map((step, index) => `${index + 1}. ${markdownText(withLine(step))}`),
     '',
-    ...(verdict.whyImpossible === '' ? [] : [`Why that is impossible: ${markdownText(verdict.whyImpossible)}`, '']),
+    ...(verdict.whyImpossible === '' ? [] : [`Why that is wrong: ${markdownText(verdict.whyImpossible)}`, '']),
     ...(verdict.program === undefined ? [] : [`**Program at fault:** ${markdownText(verdict.program.text)}`, '']),
     ...toldCauses(verdict.causes).flatMap(({ code, texts, fix, docs }) => [
       `**Cause** (\`${code}\`): ${markdownText(texts.join(' '))}`,

@@ -111,7 +111,7 @@ export function defineRun(command: Command): void {
     .option('--rounds <N>', 'experiments for a command; default: each fault at each injection point, and a few pairs')
     .option('--seeds <N>', 'number of simulated trials', '100')
     .option('--seed <SEED>', 'base seed: any text, or @git for the commit of this folder; default: random, and printed')
-    .option('--time <TIME>', 'start no more trials after this time, such as 10m')
+    .option('--time <TIME>', 'start no more trials or experiments after this time, such as 10m; running ones finish')
     .option('--until-failure', 'run until the first failure, or until --seeds or --time are spent')
     .option(
       '-x, --max-failures <N>',

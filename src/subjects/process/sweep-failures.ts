@@ -9,7 +9,7 @@ import { groupBy } from '../../base/group-by.ts'
 import type { Scheduler } from '../core/scheduler.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { count } from '../../base/words.ts'
-import { experimentText, isSameExperiment } from '../../plan/sweep/experiment.ts'
+import { type Experiment, experimentText, isSameExperiment } from '../../plan/sweep/experiment.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
 import { commandOf } from '../../service/workload/command-workload.ts'
 import { confirm, type Confirmed, type ReportedRun, unconfirmed } from './confirm.ts'
@@ -114,8 +114,7 @@ export class SweepFailures {
       confirmsUntil: began + (this.options.confirmMs ?? Infinity) - this.spentMs,
       run: (candidate, shortcuts) => {
         const { experiments } = candidate
-        const others = experiments.length > 1 ? `, and ${count(experiments.length - 1, 'more experiment')}` : ''
-        onExperiment?.(`${phase}: ${experimentText(experiments[0] ?? [])}${others}`)
+        onExperiment?.(`${phase}: ${experimentsText(experiments)}`)
         return start({ ...requestFor(candidate), ...shortcuts, note: sentence => note?.(`${phase}: ${sentence}`) })
       },
       onRecurred: async failure => (kindOf(failure.finding) === kind ? this.describe(failure) : undefined),
@@ -179,6 +178,14 @@ export class SweepFailures {
     this.confirmed.push(confirmed)
     scheduler.fail({ reason })
   }
+}
+
+function experimentsText([first = [], ...others]: readonly Experiment[]): string {
+  const text = experimentText(first)
+  if (others.length === 0) return text
+  return others.every(other => isSameExperiment(other, first))
+    ? `${text}, ${others.length + 1} times, to see how often it fails`
+    : `${text}, followed by ${count(others.length, 'other experiment')}`
 }
 
 const reasonFor = ({ finding }: Failure, cause = 'an unknown cause'): string => `${kindOf(finding)} by ${cause}`
