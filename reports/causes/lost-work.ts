@@ -16,7 +16,7 @@ import { type Attempt, attemptText, withTransactionEnd } from '../story/attempts
 import { droppingReset } from './dropping-reset.ts'
 import { metMark } from './met-mark.ts'
 import { crashOf, writesWithoutCrash } from './needed-crash.ts'
-import { outboxOf } from './outbox-rounds.ts'
+import { outboxOf } from './outbox.ts'
 import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
 import { attemptStep, claim, commitStep, endStep, faultStep, hasLines, isAutomatic } from './proofs.ts'

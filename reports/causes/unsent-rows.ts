@@ -1,17 +1,16 @@
 /**
  * Detects a relay that marked or deleted a row of its outbox without having sent it. The trace does not list the rows
- * that a statement changed, so the evidence is their number, and that the row was gone afterwards.
+ * that a statement changed, so the evidence is their number, and that nothing else can have removed the row.
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
-import { groupBy } from '../../src/base/group-by.ts'
 import { attemptText, hasSucceeded } from '../story/attempts.ts'
 import { idsFound } from '../story/relay-steps.ts'
-import { rowsChanged, valuesIn } from '../story/service-queries.ts'
+import { rowsChanged } from '../story/service-queries.ts'
 import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
-import { isSameProcess } from '../story/user-facts.ts'
+import { isSameProcess, processOf } from '../story/user-facts.ts'
 import { type Work, workLog } from '../story/work-log.ts'
 import { quoted } from './difference-text.ts'
-import { type Outbox, outboxOf, type Round } from './outbox-rounds.ts'
+import { type Outbox, outboxOf, runsOf } from './outbox.ts'
 import { endOfProcess } from './process-ends.ts'
 import { claim, endStep } from './proofs.ts'
 import { usualSource } from './relays.ts'
@@ -20,79 +19,77 @@ import type { Detector } from './scene.ts'
 /** A statement with a list of ids is the same for a batch of any size. */
 const kindOf = ({ step }: Work): string => step.replace(/\?(?:\s*,\s*\?)+/g, '?')
 
-/** Returns the statements that come just before or after the sends of most rounds. A cleanup job is not among them. */
-function usualMarks({ rounds, usual }: Outbox): ReadonlySet<string> {
-  const complete = [...rounds, ...usual].filter(
-    ({ sends, changes }) => sends.length > 0 && changes.length > 0 && sends.every(hasSucceeded),
-  )
-  const kinds = complete.flatMap(({ sends, changes }) => {
-    const next = changes.find(({ index }) => index > sends[0]!.index)
-    return [...new Set([changes[0]!, next ?? changes[0]!].map(kindOf))]
-  })
-  return new Set([...groupBy(kinds, String)].flatMap(([kind, all]) => (all.length > complete.length / 2 ? kind : [])))
+const textOf = ({ uncut, contents }: Work): string => uncut ?? contents[0]!
+
+const areAlike = (works: readonly Work[], keyOf: (work: Work) => string): boolean =>
+  new Set(works.map(keyOf)).size === 1
+
+/** Counts the sends to every sink, because a row need not contain an id. One call may hold several rows. */
+function countSent(works: readonly Work[], skipsRepeats: boolean): number {
+  const done = works.filter(one => one.isWrite && one.query === undefined && hasSucceeded(one))
+  const records = done.flatMap(({ place, contents }) => contents.map(content => `${place} ${content}`))
+  return Math.max(new Set(done.flatMap(({ ids }) => ids)).size, skipsRepeats ? new Set(records).size : records.length)
 }
 
-/** One call may hold the rows of several inputs, and one input may have several rows. */
-function countSent(sends: readonly Work[]): number {
-  const done = sends.filter(hasSucceeded)
-  return Math.max(new Set(done.flatMap(({ ids }) => ids)).size, done.flatMap(({ contents }) => contents).length)
-}
-
-/** Returns the mark with which the round has marked more rows than it has sent. */
-function surplusMark({ sends, changes }: Round, id: string): Work | undefined {
-  const named = changes.findLast(({ ids }) => ids.includes(id))
-  if (named !== undefined) return named
-  // A relay may claim its rows first. Only its last kind of statement then says that they are done.
-  const marks = changes.filter(one => one.ids.length === 0 && kindOf(one) === kindOf(changes.at(-1)!))
-  const firstBeyond = (sent: number): Work | undefined => {
-    let count = 0
-    return marks.find(({ query }) => (count += rowsChanged(query!) ?? 1) > sent)
+/**
+ * Whether more rows were marked than sent, both with this mark and in the end. Rounds may overlap, so the balance is
+ * that of a whole process.
+ * @param isBlind whether the mark is always the same statement, as with `WHERE NOT sent`. It then also marks the rows
+ * that other processes have sent, and marks a row once however often it was sent.
+ */
+function isSurplus(mark: Work, isBlind: boolean, works: readonly Work[], { id, isRead, isChange }: Outbox): boolean {
+  const relays = new Set((isBlind ? works.filter(isRead) : [mark]).map(processOf))
+  const own = works.filter(one => relays.has(processOf(one)))
+  const exceeds = (marksUntil: number, sendsUntil: number): boolean => {
+    const marks = own.filter(one => isChange(one) && one.ids.length === 0 && one.index <= marksUntil)
+    const before = own.filter(({ index }) => index < sendsUntil)
+    return marks.reduce((sum, { query }) => sum + (rowsChanged(query!) ?? 1), 0) > countSent(before, isBlind)
   }
-  const own = sends.find(({ ids }) => ids.includes(id))?.index ?? Infinity
-  return firstBeyond(countSent(sends)) && firstBeyond(countSent(sends.filter(({ index }) => index < own)))
+  // A relay may mark each row just before its send.
+  const next = own.find(one => one.index > mark.index && (isBlind || isRead(one) || one.ids.includes(id)))
+  return exceeds(mark.index, next?.index ?? Infinity) && exceeds(Infinity, Infinity)
 }
 
-/** Whether the statement does not depend on the rows that were read, as with `WHERE NOT sent`. */
-function ignoresRead(mark: Work, { read }: Round, all: readonly Round[]): boolean {
-  const isSame = ({ contents }: Work): boolean => contents[0] === mark.contents[0]
-  const others = all.filter(other => other.read.result !== read.result)
-  return !read.isWrite && (valuesIn(mark.query!.data).length === 0 || others.some(one => one.changes.some(isSame)))
-}
-
-function findMark(outbox: Outbox): { readonly round: Round; readonly mark: Work } | undefined {
-  const { id, row } = outbox
-  const kinds = usualMarks(outbox)
-  const rounds = outbox.rounds.map(one => ({ ...one, changes: one.changes.filter(it => kinds.has(kindOf(it))) }))
+/** @param send the last try to send the row */
+function findMark(outbox: Outbox, send: Work | undefined, runs: readonly (readonly Work[])[]): Work | undefined {
+  const { id, row, isRead, isChange } = outbox
+  const [works, changes] = [runs[0]!, runs.flat().filter(isChange)]
+  // A cursor, a lease or a cleanup job can remove a row too, and the trace does not show which of them did.
+  if (!areAlike(runs.flat().filter(isRead), textOf) || !areAlike(changes, kindOf)) return undefined
+  const reads = works.filter(isRead)
   const emptyAfter = ({ settled }: Work): Work | undefined =>
-    rounds.find(({ read }) => read.index > settled && hasSucceeded(read) && idsFound(read).length === 0)?.read
-  const taken = rounds.findLast(({ read }) => idsFound(read).includes(id))
-  const surplus = (taken ? [taken] : rounds).flatMap(round => {
-    const mark = surplusMark(round, id)
-    return mark && emptyAfter(mark) ? { round, mark } : []
-  })
-  if (taken !== undefined) return surplus[0]
-  // The trace keeps only the first rows of a result. The row went between its commit and the next empty read.
+    reads.find(read => read.index > settled && hasSucceeded(read) && idsFound(read).length === 0)
+  // The trace keeps only the first rows of a result, so a send may be the only sign that the row was read.
+  const taken =
+    reads.findLast(read => idsFound(read).includes(id)) ??
+    (send && reads.findLast(read => read.index < send.index && isSameProcess(read, send)))
+  const marks = works.filter(one => isChange(one) && emptyAfter(one) !== undefined)
+  // Without such a sign, the row went between its commit and the next empty read.
   const [from, until] = [(row.transaction?.queries.at(-1) ?? row).index, emptyAfter(row)?.index ?? -1]
-  const isInTime = (mark: Work): boolean => (mark.end ?? mark).index > from && mark.index < until
-  const blind = rounds.flatMap(round =>
-    round.changes.filter(mark => isInTime(mark) && ignoresRead(mark, round, rounds)).map(mark => ({ round, mark })),
+  const inTime = marks.filter(mark =>
+    taken === undefined
+      ? (mark.end ?? mark).index > from && mark.index < until && reads.some(read => isSameProcess(read, mark))
+      : mark.index >= taken.index && isSameProcess(mark, taken),
   )
-  const tried = surplus.find(({ round }) => round.sends.some(({ ids }) => ids.includes(id)))
-  return tried ?? surplus.find(({ mark }) => isInTime(mark)) ?? blind[0]
+  const isBlind = areAlike(changes, textOf)
+  return (
+    inTime.find(mark => [...mark.ids, ...idsFound(mark)].includes(id)) ??
+    inTime.find(mark => mark.ids.length === 0 && isSurplus(mark, isBlind, works, outbox))
+  )
 }
 
 export const markedWithoutSend: Detector = scene => {
   const outbox = outboxOf(scene)
   if (outbox === undefined) return []
-  const { id, row, rounds } = outbox
-  const sends = rounds.flatMap(one => one.sends).filter(({ ids }) => ids.includes(id))
-  const found = sends.some(hasSucceeded) ? undefined : findMark(outbox)
-  if (found === undefined) return []
-  const { round, mark } = found
+  const [{ id, row, places, isRead }, { works }] = [outbox, workLog(scene)]
+  const sends = works.filter(one => one.isWrite && places.includes(one.place) && one.ids.includes(id))
+  const mark = sends.some(hasSucceeded) ? undefined : findMark(outbox, sends.at(-1), runsOf(scene))
+  if (mark === undefined) return []
   const name = row.during.find(({ writer }) => writer.id === id)?.writer.name ?? id
-  const send = round.sends.findLast(one => sends.includes(one))
-  const isLast = rounds.every(({ read }) => read.index <= round.read.index || !isSameProcess(read, mark))
-  const end = isLast ? endOfProcess(mark, scene) : undefined
+  const reads = works.filter(one => isRead(one) && isSameProcess(one, mark))
+  const read = reads.findLast(({ index }) => index <= mark.index)
+  const send = sends.findLast(one => isSameProcess(one, mark))
+  const end = read === reads.at(-1) ? endOfProcess(mark, scene) : undefined
   const how =
     send === undefined
       ? 'without having sent that row'
@@ -103,14 +100,14 @@ export const markedWithoutSend: Detector = scene => {
     `The row for ${name} was stored in ${mark.place}. ${scene.nameOf(mark.event.host)} ran ` +
     `${quoted(mark.contents[0]!)} ${how}.${end ? ` Then it ${end.text}.` : ''} ` +
     'The relay never came back to the row.'
-  const source = usualSource(mark, workLog(scene).works)
+  const source = usualSource(mark, works)
   // A relay works for none of the records that its process happens to handle at that time.
   const relayStep = (work: Work) => accessStep({ ...work, during: [] }, scene)
   return [
     claim(
       causeOf('marked-without-send', text, { id: Number(id), place: mark.place }, source),
       { ...relayStep(mark), ...(source !== null && { source }) },
-      relayStep(round.read),
+      read && relayStep(read),
       ...[row, send].map(one => one && accessStep(one, scene)),
       // The response to the COMMIT may arrive after a mark that has seen the row.
       ...(row.settled < mark.index ? transactionEndSteps(row, scene) : []),

@@ -14,6 +14,10 @@ import { type Work, workLog } from './work-log.ts'
 
 export const idsFound = ({ result = '' }: Work): readonly string[] => idsIn(result)
 
+/** Unlike a handler, a relay or a timer also runs while no record is being processed. */
+export const stepsOfTimers = (works: readonly Work[]): ReadonlySet<string> =>
+  new Set(works.filter(({ during }) => during.length === 0).map(({ step }) => step))
+
 export function relaySteps(run: ServiceRun): StoryStep[] {
   const { finding } = run
   if (!isOfMissingResult(finding) && !isOfReordering(finding)) return []
@@ -25,8 +29,8 @@ function stepsOfRow(id: string, run: ServiceRun): StoryStep[] {
   const { missed = [], place: reached } = serviceEvidence(run.finding)
   const sinks = isMissing || reached === undefined ? missed : [reached]
   const { works } = workLog(run)
-  // A relay or a timer also runs while no record is being processed, and its statement contains no record id.
-  const ofTimers = new Set(works.filter(({ during }) => during.length === 0).map(({ step }) => step))
+  const ofTimers = stepsOfTimers(works)
+  // The statement of a relay or a timer contains no record id.
   const polls = works.filter(one => one.ids.length === 0 && one.result !== undefined && ofTimers.has(one.step))
   for (const stored of works) {
     if (!stored.isWrite || stored.effect !== 'done' || !stored.ids.includes(id)) continue
