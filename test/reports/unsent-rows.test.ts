@@ -40,7 +40,14 @@ function explain(own: readonly Step[], first = firstRound(), missed = 'topic bil
   const service = new ServiceTrace()
   if (offset === 0) service.write(0, 'client-1', 'orders', 0, `{"id":${ID}}`)
   steps.forEach((step, nth) => step(service, (nth + 1) * 10_000))
-  const common = { checker: SMALL.workload, title: '', contradiction: '', guarantee: null, steps: [], isUsers: true }
+  const common = {
+    checker: SMALL.workload,
+    title: '',
+    contradiction: '',
+    guarantee: null,
+    steps: [],
+    isUsers: true,
+  } as const
   const evidence = { id: ID, topic: 'orders', partition: 0, offset, missed: [missed] }
   const finding: Finding = { ...common, anomaly: 'never-handled', evidence, status: 'bad', isBuiltIn: true }
   const { trace } = service
