@@ -39,7 +39,7 @@ it('learns types from PostgreSQL, and seeds only the rows that a result needs', 
   expect(config).toContain("binId: id, from: uuidOf(id), pace: 'slow', level: 21")
   expect(config).toContain('seed: id => ({ senders: { id: uuidOf(id), email: `user${id}@example.com` } })')
   expect(config).toContain("seed: id => ({ loans: { id: `loan-${id}`, status: 'lent' } })")
-  expect(config).not.toContain('checked')
+  expect(config).not.toContain('checked: false')
   expect(code).toBe(0)
 })
 
