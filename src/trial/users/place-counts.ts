@@ -1,5 +1,4 @@
 /** Adds up, and puts into words, how many records of a service have reached each table, topic and called host. */
-import { hostOf } from '../../base/sink-name.ts'
 import type { CheckResult, PlaceCounts } from '../../../checkers/contract.ts'
 import type { AbsenceReason, SinkCoverage } from '../../../checkers/sinks.ts'
 import { groupBy } from '../../base/group-by.ts'
