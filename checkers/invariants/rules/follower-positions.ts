@@ -20,7 +20,7 @@ interface Connection {
   readonly positions: Map<string, (Position | undefined)[]>
 }
 
-export interface FollowerPosition {
+interface FollowerPosition {
   /** The leader counts the follower as having at least this end offset; -1: not known. */
   readonly offset: number
   /** The leader has recorded no fetch after this time. */
