@@ -18,7 +18,7 @@ it('starts a database again that ended by itself, although it had no operations 
     logEnds: () => [],
   })
   processes.startAll({
-    simulation: { now: 0 },
+    simulation: { now: 0, crashes: [] },
     machine: () => ({ isRunning: false }),
     schedule: (_us: number, then: () => void) => then(),
     runClient(host: string, run: (env: object) => Iterable<unknown>) {
