@@ -61,7 +61,7 @@ export class ClientProcesses implements Observer {
   private readonly instances: Instances
   private world: World | undefined = undefined
   private startedAt: Micros = 0
-  private hadFault = false
+  private faultCount = 0
 
   /**
    * `stop` completes when the clients must finish; `outside` is the state that their scripts keep outside the
@@ -109,7 +109,7 @@ export class ClientProcesses implements Observer {
   readonly cameBack = (host: string, incarnation: number): boolean => this.replaced.has(`${host}/${incarnation}`)
 
   observe(event: Observation, node: string, incarnation: number): void {
-    if (event.kind === 'fault') return void (this.hadFault = true)
+    if (event.kind === 'fault') return void this.faultCount++
     this.instances.stopped(node)
     if (!this.busy.delete(node) && node !== this.workload.database && !this.workload.stores?.includes(node)) return
     this.history.abandon(node, 'the client process died')
@@ -117,8 +117,8 @@ export class ClientProcesses implements Observer {
     if (event.kind !== 'process-stopped' || event.how !== 'halt' || this.workload.isAsync !== true) return
     const { restartsAfter } = this.workload
     if (restartsAfter === undefined) return this.restartScript(node, incarnation)
-    const { outside, hadFault, stop } = this
-    const faults = hadFault ? (stop.isSettled ? 'healed' : 'active') : 'none'
+    const { outside, faultCount, stop } = this
+    const faults = faultCount > 0 ? (stop.isSettled ? 'healed' : 'active') : 'none'
     if (restartsAfter({ host: node, reason: event.reason, time: this.world!.simulation.now, faults, outside }))
       this.restartService(node, incarnation)
   }
@@ -126,9 +126,8 @@ export class ClientProcesses implements Observer {
   private restartScript(host: string, incarnation: number): void {
     const crash = this.world!.simulation.crashes.findLast(one => one.node === host && one.incarnation === incarnation)
     // Each fault may end a correct client with an error of Kafka, and a plan may have any number of faults.
-    if (this.hadFault && !this.stop.isSettled && isKafkaError(crash?.error))
-      return this.restart(host, incarnation, SHORTEST_PAUSE_US)
-    const phase = `${host} ${this.stop.isSettled ? 'after' : 'during'} the faults`
+    const fault = isKafkaError(crash?.error) ? this.faultCount : 0
+    const phase = `${host} ${this.stop.isSettled ? 'after the faults' : `since fault ${fault}`}`
     const count = this.restarts.get(phase) ?? 0
     if (count === MAX_RESTARTS) return
     this.restarts.set(phase, count + 1)

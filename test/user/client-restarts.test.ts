@@ -38,6 +38,13 @@ it('fails a client that goes on failing after the faults', LONG, async () => {
   expect([verdict, findings[0]]).toMatchObject(['invalid', { anomaly: 'client-error', status: 'bad' }])
 })
 
+it('fails a client that fails more than five times after one fault, even if it recovers', LONG, async () => {
+  const fails = ({ incarnation }: ScriptContext): boolean => incarnation > 0 && incarnation < 15
+  const workload = workloadOf(context => (fails(context) ? failCommit() : consume(context)))
+  const { verdict, findings } = await runTrial(await isolations(), workload)
+  expect([verdict, findings[0]]).toMatchObject(['invalid', { anomaly: 'client-error', status: 'bad' }])
+})
+
 it('fails a client that fails more than five times without a fault', LONG, async () => {
   const workload = workloadOf(context => (context.incarnation < 6 ? failCommit() : consume(context)))
   const { verdict, findings } = await runTrial({ ...(await isolations()), faults: [] }, workload)

@@ -250,7 +250,7 @@ const CORRECTIONS: Corrections = {
     {
       anomaly: 'client-error',
       concerns: plan => isUsers(plan) && (plan.faults.length > 0 || plan.nemesis !== undefined),
-      rule: 'while faults last, a client of your own is restarted after any number of errors of Kafka',
+      rule: 'each fault allows a client of your own five restarts after errors of Kafka',
     },
   ],
 }
