@@ -1,14 +1,14 @@
 /**
- * Keeps stored offsets and partition numbers from failing the state comparison. A trial has its input records at other
- * positions than its reference run under some conditions, and after a record that the reference run leaves out, such as
- * a dead-lettered one. A further reference run with moved records shows which columns depend on the position.
+ * Keeps stored offsets and partition numbers from failing the state comparison. Under some conditions, a trial has its
+ * input records at other positions than its reference run. A further reference run with moved records shows which
+ * columns depend on the position.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { partitionName } from '../../../base/partition-name.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import type { InputMove } from '../../../config/workload.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
+import type { RunObservation } from '../../observation/observation.ts'
 import type { SinkComparer } from './sink-comparer.ts'
 import { hasFailed, type TrialReferences } from '../trial-references.ts'
 
@@ -20,11 +20,10 @@ export async function learnPositions(
   sinks: Sinks,
 ): Promise<void> {
   const { trial, runs } = references
-  const leavesGap = followsOmittedRecord(trial, references.selection.effective)
-  if (trial.hasConditions !== true && !leavesGap) return
+  if (trial.hasConditions !== true) return
   const quick = await references.quick()
   const partitions = new Map(quick.steps.map(({ id, record }) => [id, record?.partition]))
-  const move = (trial.hasConditions ? moveOf(trial, partitions) : undefined) ?? (leavesGap ? 'offsets' : undefined)
+  const move = moveOf(trial, partitions)
   if (move === undefined || hasFailed(quick)) return
   const order = references.order.map(step => {
     const partition = partitions.get(step.id)
@@ -46,17 +45,6 @@ export async function learnPositions(
     if (move === 'partitions' && comparer.rowsOf(quick, sink).some(({ ids }) => ids.length !== 1))
       comparer.exclude(sink, 'varies')
   }
-}
-
-/** Whether a record of the reference run comes after one that it leaves out, and so has a lower offset there. */
-function followsOmittedRecord({ steps }: RunObservation, effective: readonly ObservedStep[]): boolean {
-  const sent = new Set(effective.map(({ id }) => id))
-  const omitted = steps.flatMap(({ id, record }) => (sent.has(id) ? [] : (record ?? [])))
-  return effective.some(({ record }) =>
-    omitted.some(
-      one => one.topic === record?.topic && one.partition === record.partition && one.offset < record.offset,
-    ),
-  )
 }
 
 /**
