@@ -8,6 +8,7 @@ import { contextsOf } from './contexts.ts'
 import type { Parts } from './parts.ts'
 import { refusedModule, withRefusals } from './refused-module.ts'
 import { replacedModules } from './replaced-modules.ts'
+import { withoutWarnings } from './without-warnings.ts'
 
 const real = createRequire(import.meta.url)
 
@@ -82,15 +83,11 @@ const ANSWERS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
 
 /** Loads a real module quietly. Some modules warn on loading, and some cannot be loaded in a worker thread. */
 function exportsOf(name: string): Readonly<Record<string, unknown>> {
-  const { emitWarning } = process
-  process.emitWarning = () => {}
   try {
-    return real(`node:${name}`) as Readonly<Record<string, unknown>>
+    return withoutWarnings(() => real(`node:${name}`)) as Readonly<Record<string, unknown>>
   } catch (error) {
     if (isUnknown(error)) throw error
     return {}
-  } finally {
-    process.emitWarning = emitWarning
   }
 }
 

@@ -6,6 +6,7 @@ import * as realCrypto from 'node:crypto'
 import { types } from 'node:util'
 import type { RandomSource } from '../../../../sim-api/node/random.ts'
 import { bytesOf, CURVES, inverse, scalarOf } from './keys.ts'
+import { withoutWarnings } from './without-warnings.ts'
 
 const { KeyObject } = realCrypto
 
@@ -25,11 +26,12 @@ function curveKeyOf(given: Key): realCrypto.KeyObject | undefined {
   try {
     const isWrapped = typeof given === 'object' && 'key' in given
     const inner = (isWrapped ? given.key : given) as Key
+    // Node 24 warns if the service's key is not extractable.
     const key =
       inner instanceof KeyObject
         ? inner
         : types.isCryptoKey(inner)
-          ? KeyObject.from(inner)
+          ? withoutWarnings(() => KeyObject.from(inner))
           : realCrypto.createPrivateKey(given as string)
     const curve = key.asymmetricKeyDetails?.namedCurve ?? ''
     return key.type === 'private' && key.asymmetricKeyType === 'ec' && curve in ORDERS ? key : undefined
