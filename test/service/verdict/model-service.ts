@@ -32,6 +32,8 @@ type Row = Record<string, string | number | null>
 export type Delivery = number | readonly [n: number, fault: string]
 
 interface Delivered {
+  /** Absent in control runs. */
+  readonly offset?: number
   readonly n: number
   readonly id: number
   readonly fault: string | undefined
@@ -281,17 +283,20 @@ export function runModel(model: Model, deliveries: readonly Delivery[], hasSinks
   })
   const timed = deliveries.map((delivery, at): Timed => {
     const [n, fault] = typeof delivery === 'number' ? [delivery] : delivery
-    return { n, id: idOf(n), fault, at: (at + 1) * SECOND }
+    return { n, id: idOf(n), offset: n >> 1, fault, at: (at + 1) * SECOND }
   })
   const trialOf = (hasWaitedLong: boolean): RunObservation => {
     const run = observe(model, timed, 4, hasWaitedLong)
     const steps = run.steps.map(step => ({ ...step, ...model.step?.(step.id - FIRST_ID) }))
     return { ...run, steps, intervals: [], rowHistory: undefined, ...model.trial }
   }
-  const serial = (steps: readonly ReferenceStep[], variant: number, fault?: string) =>
+  const serial = (steps: readonly ReferenceStep[], variant: number, fault?: string, start = 0) =>
     observe(
       model,
-      steps.map(({ id, at }) => ({ id, n: id - FIRST_ID, fault, at: (variant % 2) * at })),
+      steps.map(({ id, at }, index) => {
+        const offset = start + steps.slice(0, index).filter(step => step.id % 2 === id % 2).length
+        return { id, n: id - FIRST_ID, offset, fault, at: (variant % 2) * at }
+      }),
       variant,
     )
   const baselineSteps = upTo(BASELINE_RECORDS).map(n => ({ id: idOf(n), partition: n % 2, at: 0 }))
@@ -301,10 +306,10 @@ export function runModel(model: Model, deliveries: readonly Delivery[], hasSinks
   const runs: ReferenceRuns = {
     baseline: async () => baseline,
     repeatedBaseline: async () => (repeated ??= serial(repeatedOrder(baseline, 0, SECOND / 4), 1)),
-    async serial(steps, pace) {
+    async serial(steps, pace, move) {
       paces.push(pace)
       return {
-        ...serial(steps, pace === 'as-trial' ? 3 : 2, pace === 'at-once' ? 'batch' : undefined),
+        ...serial(steps, pace === 'as-trial' ? 3 : 2, pace === 'at-once' ? 'batch' : undefined, move && 100),
         ...model.reference,
       }
     },
