@@ -58,6 +58,9 @@ export const REDUCED_CONDITIONS = new OutsideKey<{ [Name in ConditionName]?: num
 /** By `topic-partition`, the first offset of each log that does not begin at 0 when the clients start. */
 export const LOG_STARTS = new OutsideKey<ReadonlyMap<string, number>>('log-starts', () => new Map())
 
+/** By the id of a send, how many fillers precede its record. */
+export const FILLERS = optionalKey<ReadonlyMap<number, number>>('fillers')
+
 /** A condition asks for input in transactions, and the cluster supports them. */
 export const USES_TRANSACTIONS = new OutsideKey('uses-transactions', () => false)
 

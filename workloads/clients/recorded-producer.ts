@@ -13,7 +13,7 @@ import { acknowledgedLogName } from './topic-incarnations.ts'
 import { UpstreamProducer } from './upstream-producer.ts'
 import type { ProducerRecord } from '../../src/kafka/client/producer.ts'
 import type { SendResult } from '../../src/kafka/client/send-result.ts'
-import { CONDITIONS, UNPLANNED_ABORT, USES_TRANSACTIONS } from '../outside.ts'
+import { CONDITIONS, FILLERS, UNPLANNED_ABORT, USES_TRANSACTIONS } from '../outside.ts'
 import { REPEATED_EVENTS } from './repeated-events.ts'
 
 export class RecordedProducer {
@@ -67,6 +67,7 @@ export class RecordedProducer {
       headers: record.headers,
       ...(operation.ageMs !== undefined && { timestamp: context.env.wallClock() - operation.ageMs }),
     }
+    producer.sendFillers(message, FILLERS.in(context.outside)?.get(operation.id) ?? 0)
     const sent = producer.send(message, operation.isAborted)
     sent.onSettled(() => {
       const result = sent.result()

@@ -64,6 +64,11 @@ export class UpstreamProducer {
     return result
   }
 
+  /** Uses up offsets in the partition of a record that is sent next. */
+  sendFillers(record: ProducerRecord, count: number): void {
+    for (let sent = 0; sent < count; sent++) this.producer.send(fillerLike(record))
+  }
+
   *close(timeoutMs: Millis): Task<void> {
     if (this.working !== undefined) yield* this.working.wait()
     yield* this.producer.close(timeoutMs)
@@ -78,7 +83,7 @@ export class UpstreamProducer {
     this.unacknowledgedBytes += bytes
     // Fillers must share the batch of their record: compaction hardly ever leaves an empty batch at the end of a log.
     const fits = (record.partition ?? record.key) !== null && this.unacknowledgedBytes <= config.batchSize
-    for (let count = 0; fits && count < before; count++) producer.send(filler)
+    if (fits) this.sendFillers(record, before)
     const sent = producer.send(record)
     // The log cleaner would keep a later filler in place of the record.
     if (fits && after > 0 && !this.isCompacted(record.topic)) producer.send(filler)

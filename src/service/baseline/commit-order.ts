@@ -120,6 +120,20 @@ export function queuesOf(steps: readonly ObservedStep[]): readonly (readonly Obs
   return [...groupBy(steps, queueOf).values()].map(queue => queue.sort((a, b) => position(a) - position(b)))
 }
 
+/** Gives each record a gap for those that the order leaves out directly before it in its partition. */
+export function withGaps(order: Order, all: readonly ObservedStep[]): Order {
+  const sent = new Set(order.map(({ id }) => id))
+  const gaps = new Map<number, number>()
+  for (const queue of queuesOf(all.filter(({ record }) => record !== undefined))) {
+    let gap = 0
+    for (const { id } of queue) {
+      gaps.set(id, gap)
+      gap = sent.has(id) ? 0 : gap + 1
+    }
+  }
+  return order.map(step => (gaps.get(step.id) ? { ...step, gap: gaps.get(step.id)! } : step))
+}
+
 /** @param waits tells whether a step stays after the earlier steps of its entity, even if it may have overtaken them */
 function inOrder(
   steps: readonly ObservedStep[],

@@ -14,6 +14,8 @@ export interface ReferenceStep {
   readonly partition: number | undefined
   /** When the step took effect in the trial. */
   readonly at: Micros
+  /** How many offsets stay unused before the record, in place of records that the run leaves out. */
+  readonly gap?: number
 }
 
 /**
@@ -69,6 +71,8 @@ export interface SerialInput {
 }
 
 export const SERIAL_INPUT = optionalKey<SerialInput>('service-serial-input')
+
+export const hasGaps = (steps: readonly ReferenceStep[] = []): boolean => steps.some(({ gap }) => gap)
 
 /** How long the baseline's steps took from their delivery to their last write, and whether writes came even later. */
 export function timingOf({ steps, intervals, writes }: RunObservation): { stepUs: Micros; hasLateWork: boolean } {

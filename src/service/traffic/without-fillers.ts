@@ -18,11 +18,12 @@ const cleaned = <T extends Fetched>(response: T): T => ({
   })),
 })
 
-export function withoutFillers(outside: ReadonlyOutside): Subscriber {
+/** @param hasGaps the run writes fillers even without a condition */
+export function withoutFillers(outside: ReadonlyOutside, hasGaps = false): Subscriber {
   // `logStartOffset` deletes its fillers, but they return if a broker crashes before it has stored the new start
   // offset.
   const { offsetGaps, logStartOffset } = CONDITIONS.in(outside)
-  if ((offsetGaps ?? logStartOffset) === undefined) return {}
+  if ((offsetGaps ?? logStartOffset) === undefined && !hasGaps) return {}
   return {
     fetch: ({ amendResponse }) => amendResponse(cleaned),
     shareFetch: ({ amendResponse }) => amendResponse(cleaned),

@@ -3,7 +3,7 @@
  * requests). It selects the steps to send, and makes each run only when it is first needed.
  */
 import { isSameSink } from '../../base/sink-name.ts'
-import { areWritesAttributed, commitOrder, idsOf, plannedOrder } from '../baseline/commit-order.ts'
+import { areWritesAttributed, commitOrder, idsOf, plannedOrder, withGaps } from '../baseline/commit-order.ts'
 import type { ReferencePace, ReferenceRuns, ReferenceStep } from '../baseline/reference-runs.ts'
 import type { Sinks } from '../definition/sinks.ts'
 import type { RunObservation } from '../observation/observation.ts'
@@ -141,6 +141,15 @@ export class TrialReferences {
 
   asTrial(): Promise<RunObservation> {
     return this.serial('as-trial')
+  }
+
+  /** Returns the same references, but their runs leave a gap at the offset of each record that they leave out. */
+  withGaps(baseline: RunObservation): TrialReferences {
+    const { trial, runs, selection } = this
+    const serial: ReferenceRuns['serial'] = (steps, ...rest) => runs.serial(withGaps(steps, trial.steps), ...rest)
+    const longer = async () => (await this.longer())!
+    const gapped = { ...runs, serial, ...(runs.longer && { longer }) }
+    return Object.assign(new TrialReferences(trial, gapped, selection, baseline), { cachedTopics: this.cachedTopics })
   }
 
   /** Repeats the trial with a longer wait. Returns undefined if it has waited long already, or cannot be repeated. */

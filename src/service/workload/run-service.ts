@@ -38,6 +38,7 @@ import type { Expectations } from '../traffic/expectations.ts'
 import { unsupportedVersionText } from '../../kafka/wire/unsupported-version.ts'
 import { SERVICE_WATCH } from '../watch.ts'
 import { withoutFillers } from '../traffic/without-fillers.ts'
+import { hasGaps, SERIAL_INPUT } from '../baseline/reference-runs.ts'
 import { addedLatency } from './added-latency.ts'
 import { noteUncommittedReads } from '../traffic/unplanned-aborts.ts'
 import { OPERATION_PROGRESS } from '../../../workloads/user/operations/progress.ts'
@@ -95,7 +96,7 @@ function dependencySubscribers({ env, outside }: ClientContext): readonly Subscr
   return [
     dependencies.follow(env),
     brokerErrors(env, dependencies),
-    withoutFillers(outside),
+    withoutFillers(outside, hasGaps(SERIAL_INPUT.in(outside)?.steps)),
     noteUncommittedReads(outside),
   ]
 }

@@ -18,7 +18,7 @@ import { LOAD_BALANCER } from '../requests/load-balancer.ts'
 import { ROW_WRITES } from '../row-writes.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { IS_INPUT_SENT } from '../../../workloads/outside.ts'
+import { FILLERS, IS_INPUT_SENT } from '../../../workloads/outside.ts'
 import { withAcknowledgements } from './acknowledgements.ts'
 import { StepSender } from './step-sender.ts'
 
@@ -64,6 +64,7 @@ class SerialSender {
     const { context, input, sender } = this
     const { env, outside } = context
     const steps = this.steps()
+    FILLERS.set(outside, new Map(input.steps?.map(({ id, gap = 0 }) => [id - FIRST_ID, gap])))
     // With real processes, the runtime says when they are ready, and times count from then.
     if (context.isAsked !== undefined) yield* context.isAsked(0)
     const begin = context.isAsked === undefined ? 0 : env.now()

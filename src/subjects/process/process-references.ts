@@ -214,7 +214,7 @@ export class ProcessReferences {
     if (run.observation.isStuck) return run
     if (known === undefined) this.cache.add(source.batches, input, run)
     const { steps, stepUs, move, skipsGeneratedKeys } = input
-    const order = String(steps.map(({ id, partition }) => [id, partition]))
+    const order = String(steps.map(({ id, partition, gap }) => [id, partition, gap]))
     const pair = this.pairs.get(order) ?? []
     if (steps.length > 0 && stepUs !== undefined && move === undefined) pair[Number(skipsGeneratedKeys)] = run.traced
     this.pairs.set(order, pair)

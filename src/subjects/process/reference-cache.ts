@@ -54,10 +54,10 @@ export class ReferenceCache {
 
   private keyOf(batches: readonly Batch[], input: ReferenceInput): string {
     const { steps, move, stepUs, skipsGeneratedKeys } = input
-    const partitions = new Map(steps.map(({ id, partition }) => [id - FIRST_ID, partition ?? 'any']))
+    const places = new Map(steps.map(({ id, partition, gap }) => [id - FIRST_ID, [partition ?? 'any', gap]]))
     const records = sendsOf(batches)
-      .filter(({ id }) => this.hasSeeds || partitions.has(id))
-      .map(send => [send, partitions.get(send.id)])
+      .filter(({ id }) => this.hasSeeds || places.has(id))
+      .map(send => [send, places.get(send.id)])
     return JSON.stringify([records, move, stepUs === undefined, skipsGeneratedKeys])
   }
 }

@@ -294,7 +294,8 @@ export function runModel(model: Model, deliveries: readonly Delivery[], hasSinks
     observe(
       model,
       steps.map(({ id, at }, index) => {
-        const offset = start + steps.slice(0, index).filter(step => step.id % 2 === id % 2).length
+        const ofPartition = steps.slice(0, index + 1).filter(step => step.id % 2 === id % 2)
+        const offset = ofPartition.reduce((last, { gap = 0 }) => last + gap + 1, start - 1)
         return { id, n: id - FIRST_ID, offset, fault, at: (variant % 2) * at }
       }),
       variant,

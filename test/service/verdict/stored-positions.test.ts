@@ -1,50 +1,81 @@
-/** A reference run leaves out dead-lettered records, so it has the later ones at other offsets than the trial. */
+/** A reference run leaves out dead-lettered records, but a service that stores offsets must get those of the trial. */
 import { describe, expect, it } from 'vitest'
 import { type Delivery, type Model, outcomeOf, upTo, verdictOf, type World } from './model-service.ts'
 
-type Store = (world: World, partition: number, offset: number, id: number) => void
+type Store = (world: World, record: { readonly n: number; readonly offset: number }) => void
+
+const checkpoint: Store = (world, { n, offset }) => world.put('positions', { key: `p${n % 2}`, offset })
 
 const STORES: Readonly<Record<string, Store>> = {
-  'one row for each partition': (world, partition, offset) => world.put('positions', { key: `p${partition}`, offset }),
-  'one row for each record': (world, partition, offset) => world.put('positions', { partition, offset }),
-  'the row of a total': (world, partition, offset) => {
-    const total = Number(world.get('positions', `p${partition}`)?.['total'] ?? 0) + 5
-    world.put('positions', { key: `p${partition}`, offset, total })
+  'one row for each partition': checkpoint,
+  'one row for each account': (world, { n, offset }) => world.put('accounts', { key: `a${n % 4}`, offset }),
+  'one row for each record': (world, { n, offset }) => world.put('ledger', { partition: n % 2, offset }),
+  'the row of a total': (world, { n, offset }) => {
+    const total = Number(world.get('positions', `p${n % 2}`)?.['total'] ?? 0) + 5
+    world.put('positions', { key: `p${n % 2}`, offset, total })
   },
-  'an output record': (world, _, offset, id) => world.send('out', { id, offset }),
+  'an output record': (world, { n, offset }) => world.send('out', { partition: n % 2, offset }),
 }
 
+const SINKS: Partial<Model> = { strict: true, sinks: { 'topic failed': { role: 'dead-letter' } } }
+
 const storing = (store: Store): Model => ({
-  strict: true,
-  sinks: { 'topic failed': { role: 'dead-letter' } },
+  ...SINKS,
   handle({ id, n, offset = 0, fault }, world) {
+    world.transaction = id
     if (fault === 'error') return world.send('failed', { id })
-    store(world, n % 2, fault === 'wrong offset' ? offset + 7 : fault === 'stale' ? offset - 1 : offset, id)
-    world.put('bills', { key: id, cents: fault === 'wrong bill' ? 1 : 5 })
+    if (fault !== 'loss') store(world, { n, offset: fault === 'stale' ? offset - 1 : offset })
+    world.put('bills', { key: id })
   },
 })
 
-/** Partition 0 begins with dead letters, and partition 1 ends with some. */
-const DEAD_LETTERS: readonly Delivery[] = upTo(12).map(n => ([0, 2, 3, 4, 9, 11].includes(n) ? [n, 'error'] : n))
+const withFaults = (faults: Readonly<Record<number, string>>): readonly Delivery[] =>
+  upTo(12).map(n => (faults[n] === undefined ? n : [n, faults[n]]))
 
 describe.each(Object.entries(STORES))('offsets in %s', (_, store) => {
   const model = storing(store)
 
-  it('pass after dead letters, which do not count as partly handled', async () => {
-    const { outcome, risks } = await verdictOf(model, DEAD_LETTERS)
+  it.each([[[8]], [[0, 2, 3, 4, 9, 11]]])('stay compared and pass after the dead letters %j', async dead => {
+    const { outcome, risks, state } = await verdictOf(
+      model,
+      withFaults(Object.fromEntries(dead.map(n => [n, 'error']))),
+    )
     expect(outcome).toBe('valid')
     expect(risks.map(({ limit }) => limit)).toEqual(['deadLetters'])
+    expect(state!.coverage.flatMap(({ uncompared }) => uncompared)).toEqual([])
   })
 
-  it('leave the other values compared', async () => {
-    expect(await outcomeOf(model, [...DEAD_LETTERS, [12, 'wrong bill']])).toBe('wrong-state')
+  it.each([
+    ['stale behind a dead letter', { 8: 'error', 10: 'stale' }],
+    ['stale in another partition', { 0: 'error', 11: 'stale' }],
+    ['lost behind a dead letter', { 2: 'error', 10: 'loss' }],
+  ])('fail if one is %s', async (_name, faults) => {
+    expect(await outcomeOf(model, withFaults(faults))).toMatch(/^(wrong-state|never-handled)$/)
+  })
+})
+
+it('finds a repeated row among offsets after a dead letter', async () => {
+  const model = storing(STORES['one row for each record']!)
+  expect(await outcomeOf(model, [...withFaults({ 2: 'error' }), 10])).toMatch(/^(wrong-state|handled-twice)$/)
+})
+
+describe('a service that drops a record whose offset does not follow the stored one', () => {
+  const strictly = (storesDeadLetters: boolean): Model => ({
+    ...SINKS,
+    handle({ id, n, offset = 0, fault }, world) {
+      const last = world.get('positions', `p${n % 2}`)?.['offset']
+      if (fault !== 'error' || storesDeadLetters) checkpoint(world, { n, offset })
+      if (fault === 'error') return world.send('failed', { id })
+      if (last === undefined || offset === Number(last) + 1) world.add('totals', 'all', 5)
+    },
   })
 
-  it('do not pass if one is wrong', async () => {
-    expect(await outcomeOf(model, [...DEAD_LETTERS, [12, 'wrong offset']])).not.toBe('valid')
+  it('passes if it also stores the offsets of its dead letters', async () => {
+    const sinks = { ...SINKS.sinks, 'table positions': { role: 'bookkeeping' as const } }
+    expect(await outcomeOf({ ...strictly(true), sinks }, withFaults({ 4: 'error' }))).toBe('valid')
   })
 
-  it('do not pass if one is stale in a partition without dead letters', async () => {
-    expect(await outcomeOf(model, [[0, 'error'], ...upTo(11).slice(1), [11, 'stale']])).not.toBe('valid')
+  it('does not pass otherwise, although a reference run with the same gap would agree', async () => {
+    expect(await outcomeOf(strictly(false), withFaults({ 4: 'error' }))).not.toBe('valid')
   })
 })

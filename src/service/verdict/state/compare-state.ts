@@ -24,7 +24,7 @@ import { writersOf } from './state-evidence.ts'
 import { hasFailed, otherSelections, type TrialReferences } from '../trial-references.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
 import { findMismatches } from './shared-values.ts'
-import { learnPositions } from './stored-positions.ts'
+import { learnPositions, withTrialOffsets } from './stored-positions.ts'
 import { classifyDifferences } from './classify-differences.ts'
 import { unnamedCopies } from './unnamed-copies.ts'
 
@@ -37,11 +37,12 @@ interface ComparisonOptions {
 }
 
 export async function compareState(
-  references: TrialReferences,
+  given: TrialReferences,
   sinks: Sinks,
   definition: ResolvedService,
   options: ComparisonOptions,
 ) {
+  const references = options.confirms ? await withTrialOffsets(given, sinks) : given
   const { order, selection } = references
   invariant(order.length === selection.effective.length, 'a reference run gets each effective step once')
   const runs = { baseline: await references.runs.baseline(), first: await references.cheapest() }

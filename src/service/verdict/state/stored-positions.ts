@@ -1,19 +1,70 @@
 /**
- * Keeps stored offsets and partition numbers from failing the state comparison. A trial has its input records at other
- * positions than its reference run under some conditions, and after a record that the reference run leaves out, such as
- * a dead-lettered one. A further reference run with moved records shows which columns depend on the position.
+ * Keeps stored offsets and partition numbers from failing the state comparison, where a trial has its input records at
+ * other positions than a plain reference run. A further run with moved records shows which columns hold a position.
+ *
+ * - After a record that the reference run leaves out, such as a dead letter, the later ones have lower offsets. A service
+ *   that stores offsets therefore gets reference runs with a gap there, and all its values stay compared.
+ * - Some conditions move the records in ways that no reference run repeats. Those columns are then not compared.
  */
 import { groupBy } from '../../../base/group-by.ts'
 import { partitionName } from '../../../base/partition-name.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import type { InputMove } from '../../../config/workload.ts'
-import { commitOrder } from '../../baseline/commit-order.ts'
+import { repeatedOrder, withGaps } from '../../baseline/commit-order.ts'
+import { hasGaps, type ReferenceRuns } from '../../baseline/reference-runs.ts'
 import { columnsOf } from '../../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
-import type { ObservedStep, RunObservation } from '../../observation/observation.ts'
-import type { StateRow } from '../../observation/rows.ts'
-import type { SinkComparer } from './sink-comparer.ts'
-import { hasFailed, type StepSelection, type TrialReferences } from '../trial-references.ts'
+import type { RunObservation } from '../../observation/observation.ts'
+import { SinkComparer } from './sink-comparer.ts'
+import { hasFailed, type TrialReferences } from '../trial-references.ts'
+
+/**
+ * Returns the references with gaps if these change only stored offsets. A service that mistakes a gap for something else
+ * keeps the plain ones, or its mistake would be in the reference run too.
+ */
+export async function withTrialOffsets(references: TrialReferences, sinks: Sinks): Promise<TrialReferences> {
+  const { trial, runs, shared } = references
+  if (!hasGaps(withGaps(references.order, trial.steps))) return references
+  const baseline = await runs.baseline()
+  const comparer = new SinkComparer(sinks, trial, baseline)
+  const differing = async (one: RunObservation, other: RunObservation) => {
+    const found = () => comparer.sinksIn([one, other]).filter(sink => comparer.differences(sink, one, other)[0])
+    if (found().length > 0) comparer.learn(baseline, await runs.repeatedBaseline())
+    return found()
+  }
+  if (shared !== undefined && (await differing(shared, trial)).length === 0) return references
+  const plain = await (shared ? references.quick() : references.cheapest())
+  if (hasFailed(plain)) return references
+  const aligned = references.withGaps(baseline)
+  const gapped = await (shared ? aligned.quick() : aligned.cheapest())
+  const changed = hasFailed(gapped) ? [] : await differing(plain, gapped)
+  if (changed.length === 0) return references
+  const moved = await runs.serial(repeatedOrder(plain, 0, 0), 'quick', 'offsets')
+  for (const sink of changed) {
+    const valuesIn = (run: RunObservation, column: string) =>
+      JSON.stringify(
+        comparer
+          .comparedRowsOf(run, sink)
+          .map(({ cells }) => cells.get(column))
+          .sort(),
+      )
+    const differsIn = (run: RunObservation) => (column: string) => valuesIn(run, column) !== valuesIn(plain, column)
+    const columns = columnsOf([plain, gapped].flatMap(run => comparer.comparedRowsOf(run, sink)))
+    if (!columns.filter(differsIn(gapped)).every(differsIn(moved))) return references
+    if (await skipsWork(sink, [plain, gapped, moved], runs, sinks)) return references
+  }
+  return hasFailed(moved) ? references : aligned
+}
+
+/** Skipping work at other positions is a bug, unless a timer decides how often the service writes. */
+async function skipsWork(sink: string, compared: readonly RunObservation[], runs: ReferenceRuns, sinks: Sinks) {
+  const changesIn = ({ writes, intervals }: RunObservation): number =>
+    writes
+      .filter(({ hasChanged, time }) => hasChanged && time >= (intervals[0]?.from ?? 0))
+      .filter(write => isSameSink(sinks.endpointOf(write.sink), sink)).length
+  const isSteady = changesIn(await runs.baseline()) === changesIn(await runs.repeatedBaseline())
+  return isSteady && new Set(compared.map(changesIn)).size > 1
+}
 
 /** @param suspects the sinks that differ from the quick reference run */
 export async function learnPositions(
@@ -22,13 +73,11 @@ export async function learnPositions(
   comparer: SinkComparer,
   sinks: Sinks,
 ): Promise<void> {
-  const { trial, runs, selection } = references
-  const withoutGaps = stepsWithoutGaps(selection)
-  if (trial.hasConditions !== true && withoutGaps === undefined) return
+  const { trial, runs } = references
+  if (trial.hasConditions !== true) return
   const quick = await references.quick()
   const partitions = new Map(quick.steps.map(({ id, record }) => [id, record?.partition]))
-  const byConditions = trial.hasConditions ? moveOf(trial, partitions) : undefined
-  const move = byConditions ?? (withoutGaps && 'offsets')
+  const move = moveOf(trial, partitions)
   if (move === undefined || hasFailed(quick)) return
   const order = references.order.map(step => {
     const partition = partitions.get(step.id)
@@ -38,58 +87,12 @@ export async function learnPositions(
   if (hasFailed(moved)) return
   for (const sink of suspects) {
     if (comparer.differences(sink, quick, moved).length === 0) continue
-    const changesIn = ({ writes, intervals }: RunObservation): number =>
-      writes
-        .filter(({ hasChanged, time }) => hasChanged && time >= (intervals[0]?.from ?? 0))
-        .filter(write => isSameSink(sinks.endpointOf(write.sink), sink)).length
-    // Skipping work at other positions is a bug, unless a timer decides how often the service writes.
-    const isSteady = changesIn(await runs.baseline()) === changesIn(await runs.repeatedBaseline())
-    if (isSteady && changesIn(quick) !== changesIn(moved)) continue
-    if (byConditions === undefined) {
-      const aligned = await references.quick(commitOrder(withoutGaps!, trial.writes))
-      const rowsIn = (run: RunObservation) => comparer.comparedRowsOf(run, sink)
-      if (!hasRightOffsets(rowsIn(trial), rowsIn(aligned), rowsIn(quick), rowsIn(moved))) continue
-    }
+    if (await skipsWork(sink, [quick, moved], runs, sinks)) continue
     comparer.learnMove(sink, quick, moved)
     // A row that belongs to no single record may belong to a partition, which has other records in the trial.
     if (move === 'partitions' && comparer.rowsOf(quick, sink).some(({ ids }) => ids.length !== 1))
       comparer.exclude(sink, 'varies')
   }
-}
-
-/**
- * Adds to the steps of the reference run each omitted record that one of them follows in its partition. A run with
- * these steps has the offsets of the trial.
- * @returns undefined if there is no such record
- */
-function stepsWithoutGaps({ effective, possible }: StepSelection) {
-  const isFollowed = ({ record }: ObservedStep): boolean =>
-    effective.some(
-      ({ record: later }) =>
-        later !== undefined &&
-        later.topic === record?.topic &&
-        later.partition === record.partition &&
-        later.offset > record.offset,
-    )
-  const steps = possible.filter(step => effective.includes(step) || isFollowed(step))
-  return steps.length > effective.length ? steps : undefined
-}
-
-type Rows = readonly StateRow[]
-
-/**
- * Whether the trial has enough distinct rows, and each also occurs in the run that has the trial's offsets. That run
- * has handled the omitted records too, so it may have further rows, and other values in columns that hold no offset.
- */
-function hasRightOffsets(trial: Rows, aligned: Rows, quick: Rows, moved: Rows): boolean {
-  const valuesIn = (rows: Rows, column: string) =>
-    JSON.stringify([...new Set(rows.map(({ cells }) => cells.get(column)))].sort())
-  const differs = (rows: Rows, column: string): boolean => valuesIn(rows, column) !== valuesIn(quick, column)
-  const columns = columnsOf([...trial, ...quick]).filter(column => differs(moved, column) || !differs(aligned, column))
-  const textOf = ({ ids, cells }: StateRow): string => JSON.stringify([ids, columns.map(column => cells.get(column))])
-  const textsOf = (rows: Rows) => new Set(rows.map(textOf))
-  const [found, right] = [textsOf(trial), textsOf(aligned)]
-  return found.size >= textsOf(quick).size && [...found].every(text => right.has(text))
 }
 
 /**
