@@ -13,6 +13,7 @@ import { idsIn } from '../side-effects.ts'
 import { type BaselineProblem, findProblem } from './broken-service.ts'
 import { mayBeResult, requiredTopics } from './intermediate-topics.ts'
 import { type RequiredSink, requiredSinks } from './required-sinks.ts'
+import { inboxNotes } from './inbox-notes.ts'
 import { groupBy } from '../../base/group-by.ts'
 import { uncalledHosts } from '../definition/failure-responses.ts'
 
@@ -85,7 +86,12 @@ export function learnBaseline(
       ...problem,
       text: `in the baseline run, ${problem.text}. At the end, ${baseline.lastOutput}`,
     },
-    notes: [...baseline.notes, ...raceNotes(baseline), ...hostNotes(definition, runs)],
+    notes: [
+      ...baseline.notes,
+      ...raceNotes(baseline),
+      ...hostNotes(definition, runs),
+      ...inboxNotes(baseline, byRun[0]!, sinks),
+    ],
   }
 }
 
