@@ -1,0 +1,2 @@
+/** `kafka-trial/register` has no exports. */
+export {}
