@@ -18,14 +18,17 @@ const NOTES = 'dist/.build'
 const folderOf = ({ moduleIds }) =>
   moduleIds.length > 0 && moduleIds.every(id => id.startsWith(join(ROOT, 'bench'))) ? 'bench/parts' : 'src/parts'
 
+/** No stack trace names a line that has only brackets, or only a name or a constant of an object or a list. */
+const ONLY_BRACKETS = /^\s*(?:[[\]{}),; ]|else|try|finally)*$/
+const ONLY_DATA = /^\s*(?:(?:\w+|"[^"]*"): )?(?:-?\w+|"[^"]*"|\[]?|\{}?),?$/
+
 /** Drops names, and positions within a source line. They are most of a map, and a stack trace needs only the line. */
 function withLinesOnly(map, code, removedColumns) {
-  // No stack trace names a line that only closes a block.
-  const onlyCloses = code.split('\n').map(line => /^\s*}[,;]?$/.test(line))
+  const cannotThrow = code.split('\n').map(line => ONLY_BRACKETS.test(line) || ONLY_DATA.test(line))
   const beginsLine = ([, file, line], index, all) =>
     index === 0 || file !== all[index - 1][1] || line !== all[index - 1][2]
   const lines = decode(map.mappings).map((segments, at) =>
-    onlyCloses[at]
+    cannotThrow[at]
       ? []
       : segments
           .filter(beginsLine)
