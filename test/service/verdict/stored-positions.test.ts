@@ -79,3 +79,14 @@ describe('a service that drops a record whose offset does not follow the stored 
     expect(await outcomeOf(strictly(false), withFaults({ 4: 'error' }))).not.toBe('valid')
   })
 })
+
+it.each<[string, (total: number, distance: number) => number]>([
+  ['skips a record after a gap', (total, distance) => (distance === 1 ? total + 5 : total)],
+  ['counts a record once for each offset', (total, distance) => total + 5 * distance],
+])('does not take a total for an offset if the service expects offset 0 first, and %s', async (_, next) => {
+  const store: Store = (world, { n, offset }) => {
+    const { offset: last = -1, total = 0 } = world.get('positions', `p${n % 2}`) ?? {}
+    world.put('positions', { key: `p${n % 2}`, offset, total: next(Number(total), offset - Number(last)) })
+  }
+  expect(await outcomeOf(storing(store), withFaults({ 4: 'error' }))).toBe('wrong-state')
+})

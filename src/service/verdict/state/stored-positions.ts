@@ -2,8 +2,8 @@
  * Keeps stored offsets and partition numbers from failing the state comparison, where a trial has its input records at
  * other positions than a plain reference run. A further run with moved records shows which columns hold a position.
  *
- * - After a record that the reference run leaves out, such as a dead letter, the later ones have lower offsets. A service
- *   that stores offsets therefore gets reference runs with a gap there, and all its values stay compared.
+ * - After a record that the reference run leaves out, such as a dead letter, the later ones have lower offsets. A
+ *   service that stores offsets therefore gets reference runs with a gap there, and all its values stay compared.
  * - Some conditions move the records in ways that no reference run repeats. Those columns are then not compared.
  */
 import { groupBy } from '../../../base/group-by.ts'
@@ -15,12 +15,13 @@ import { hasGaps, type ReferenceRuns } from '../../baseline/reference-runs.ts'
 import { columnsOf } from '../../baseline/sink-model.ts'
 import type { Sinks } from '../../definition/sinks.ts'
 import type { RunObservation } from '../../observation/observation.ts'
+import type { StateRow } from '../../observation/rows.ts'
 import { SinkComparer } from './sink-comparer.ts'
 import { hasFailed, type TrialReferences } from '../trial-references.ts'
 
 /**
- * Returns the references with gaps if these change only stored offsets. A service that mistakes a gap for something else
- * keeps the plain ones, or its mistake would be in the reference run too.
+ * Returns the references with gaps if these change only stored offsets. A service that mistakes a gap for something
+ * else keeps the plain ones, or its mistake would be in the reference run too.
  */
 export async function withTrialOffsets(references: TrialReferences, sinks: Sinks): Promise<TrialReferences> {
   const { trial, runs, shared } = references
@@ -40,20 +41,32 @@ export async function withTrialOffsets(references: TrialReferences, sinks: Sinks
   const changed = hasFailed(gapped) ? [] : await differing(plain, gapped)
   if (changed.length === 0) return references
   const moved = await runs.serial(repeatedOrder(plain, 0, 0), 'quick', 'offsets')
+  const omitted = trial.steps.length - references.order.length
   for (const sink of changed) {
-    const valuesIn = (run: RunObservation, column: string) =>
-      JSON.stringify(
-        comparer
-          .comparedRowsOf(run, sink)
-          .map(({ cells }) => cells.get(column))
-          .sort(),
-      )
-    const differsIn = (run: RunObservation) => (column: string) => valuesIn(run, column) !== valuesIn(plain, column)
-    const columns = columnsOf([plain, gapped].flatMap(run => comparer.comparedRowsOf(run, sink)))
-    if (!columns.filter(differsIn(gapped)).every(differsIn(moved))) return references
+    const rowsIn = (run: RunObservation) => comparer.comparedRowsOf(run, sink)
+    if (!changesOnlyOffsets(rowsIn(plain), rowsIn(gapped), rowsIn(moved), omitted)) return references
     if (await skipsWork(sink, [plain, gapped, moved], runs, sinks)) return references
   }
   return hasFailed(moved) ? references : aligned
+}
+
+type Rows = readonly StateRow[]
+
+const byNumbers = new Intl.Collator('en', { numeric: true }).compare
+
+/** Gaps raise an offset by at most their number, and a later start of the log changes it too. */
+function changesOnlyOffsets(plain: Rows, gapped: Rows, moved: Rows, gaps: number): boolean {
+  return columnsOf([...plain, ...gapped]).every(column => {
+    const partsIn = (rows: Rows) => {
+      const values = rows.map(({ cells }) => cells.get(column) ?? '')
+      return values.sort(byNumbers).flatMap(value => value.split(/(\d+)/))
+    }
+    const [before, after] = [partsIn(plain), partsIn(gapped)]
+    if (before.length !== after.length) return false
+    const rises = before.flatMap((part, at) => (part === after[at] ? [] : Number(after[at]) - Number(part)))
+    const hasMoved = partsIn(moved).join() !== before.join()
+    return rises.every(rise => hasMoved && rise > 0 && rise <= gaps)
+  })
 }
 
 /** Skipping work at other positions is a bug, unless a timer decides how often the service writes. */
@@ -96,8 +109,7 @@ export async function learnPositions(
 }
 
 /**
- * Returns how the trial's records have moved from the reference run, which has no gaps, no copies and no added
- * partitions.
+ * Returns how the trial's records have moved from the reference run, which gets no condition.
  * @param partitions the partition of each step in the reference run
  */
 function moveOf({ steps }: RunObservation, partitions: ReadonlyMap<number, number | undefined>): InputMove | undefined {
