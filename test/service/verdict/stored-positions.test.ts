@@ -80,13 +80,14 @@ describe('a service that drops a record whose offset does not follow the stored 
   })
 })
 
-it.each<[string, (total: number, distance: number) => number]>([
-  ['skips a record after a gap', (total, distance) => (distance === 1 ? total + 5 : total)],
-  ['counts a record once for each offset', (total, distance) => total + 5 * distance],
-])('does not take a total for an offset if the service expects offset 0 first, and %s', async (_, next) => {
+it.each<[string, (cents: number, distance: number) => number]>([
+  ['skips a record after a gap', (cents, distance) => (distance === 1 ? cents : 0)],
+  ['counts a record once for each offset', (cents, distance) => cents * distance],
+])('does not take a total for an offset if the service expects offset 0 first, and %s', async (_, counted) => {
   const store: Store = (world, { n, offset }) => {
     const { offset: last = -1, total = 0 } = world.get('positions', `p${n % 2}`) ?? {}
-    world.put('positions', { key: `p${n % 2}`, offset, total: next(Number(total), offset - Number(last)) })
+    const added = counted(10 + n, offset - Number(last))
+    world.put('positions', { key: `p${n % 2}`, offset, total: Number(total) + added })
   }
   expect(await outcomeOf(storing(store), withFaults({ 4: 'error' }))).toBe('wrong-state')
 })
