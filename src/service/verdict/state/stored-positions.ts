@@ -52,14 +52,15 @@ export async function withTrialOffsets(references: TrialReferences, sinks: Sinks
 
 type Rows = readonly StateRow[]
 
-const byNumbers = new Intl.Collator('en', { numeric: true }).compare
+/** Lets texts sort by the values of their numbers. */
+const padded = (text: string): string => text.replace(/\d+/g, digits => digits.padStart(20, '0'))
 
 /** Gaps raise an offset by at most their number, and a later start of the log changes it too. */
 function changesOnlyOffsets(plain: Rows, gapped: Rows, moved: Rows, gaps: number): boolean {
   return columnsOf([...plain, ...gapped]).every(column => {
     const partsIn = (rows: Rows) => {
-      const values = rows.map(({ cells }) => cells.get(column) ?? '')
-      return values.sort(byNumbers).flatMap(value => value.split(/(\d+)/))
+      const values = rows.map(({ cells }) => padded(cells.get(column) ?? ''))
+      return values.sort().flatMap(value => value.split(/(\d+)/))
     }
     const [before, after] = [partsIn(plain), partsIn(gapped)]
     if (before.length !== after.length) return false
