@@ -14,7 +14,7 @@ import { RoutesLearner } from './learners/routes-learner.ts'
 import { SeedsLearner } from './learners/seeds-learner.ts'
 import { missingNames } from './learners/tables-learner.ts'
 import { VarietyLearner } from './learners/variety-learner.ts'
-import { failureOf, hasNoServer, isReading, progressOf, workingTopics } from './progress.ts'
+import { failureOf, hasNoServer, hasSideEffects, isReading, progressOf, workingTopics } from './progress.ts'
 import { type Hints, NO_HINTS } from './records/hints.ts'
 import { GivenLearner } from './learners/given-learner.ts'
 import { failedStage, stageNumber } from './stages.ts'
@@ -194,7 +194,9 @@ function isFurther(now: Observed, before: Observed): boolean {
   // Fixing a missing table always counts, although the score may fall when records stop going to retry topics.
   if (missingNames(before).length > 0 && isReading(now) && now.failedStatements.length === 0) return true
   const gain = progressOf(now) - progressOf(before)
-  return gain > 0 || (gain === 0 && failureOf(now) !== failureOf(before))
+  // A topic does not work while the service ignores some of its samples, but the others may have results now.
+  const hasFirstResults = now.records.some(hasSideEffects) && !before.records.some(hasSideEffects)
+  return gain > 0 || (gain === 0 && (hasFirstResults || failureOf(now) !== failureOf(before)))
 }
 
 function whyFailed(observed: Observed): string | undefined {
