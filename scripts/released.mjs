@@ -44,6 +44,11 @@ const RELEASES = [
     commit: 'c31f6158221aaecdaadbb94cd6a31c58328fdca3',
     folder: join(ROOT, '.released/.later/c31f6158'),
   },
+  {
+    name: '701697b0',
+    commit: '701697b0146247f21c6271a59f002bc476337949',
+    folder: join(ROOT, '.released/.later/701697b0'),
+  },
 ]
 
 const mainOf = ({ folder }) => join(folder, 'dist/src/cli/main.js')

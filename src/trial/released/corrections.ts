@@ -253,6 +253,7 @@ const CORRECTIONS: Corrections = {
       rule: 'each fault allows a client of your own five restarts after errors of Kafka',
     },
   ],
+  '701697b0': [],
 }
 
 /**
