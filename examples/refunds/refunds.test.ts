@@ -1,5 +1,5 @@
 /** Whatever faults occur, each order holds its payments minus its refunds. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { defineService, type EntityStep, fromResponse } from 'kafka-trial'
 import { runTrials } from 'kafka-trial/vitest'
 import { expect, test } from 'vitest'

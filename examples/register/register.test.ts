@@ -1,5 +1,5 @@
 /** A register on a topic: a write appends a record, and a read returns the last one. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { defineWorkload } from 'kafka-trial'
 import { runTrials } from 'kafka-trial/vitest'
 import { expect, test } from 'vitest'

@@ -1,5 +1,5 @@
 /** Whatever faults occur, a read returns the setting that was saved last. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { defineService } from 'kafka-trial'
 import { runTrials } from 'kafka-trial/vitest'
 import { test } from 'vitest'

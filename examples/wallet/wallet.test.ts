@@ -1,5 +1,5 @@
 /** Whatever faults occur, the balance is the sum of the deposits. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { defineService } from 'kafka-trial'
 import { runTrials } from 'kafka-trial/vitest'
 import { test } from 'vitest'

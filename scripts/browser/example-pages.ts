@@ -117,7 +117,7 @@ const refunds = projectOf(folder => {
   copyExample('refunds', folder)
   return readFileSync(join(folder, 'refunds.test.ts'), 'utf8')
     .replace(/^import .*vitest'\n/gm, '')
-    .replace(/^import fc/m, "import assert from 'node:assert/strict'\n$&")
+    .replace(/^import \* as fc/m, "import assert from 'node:assert/strict'\n$&")
     .replace('expect(row).toEqual(', 'assert.deepEqual({ ...row }, ')
     .replace(/^test\(.*/m, 'export default { workloads: [refunds] }')
 })

@@ -1,6 +1,6 @@
 /** One suite for all test runners. Each passes in its own `test` and its own strict assertion. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { defineService, type JudgedTrial, TrialError } from 'kafka-trial'
 import { replayToken, runTrials } from 'kafka-trial/vitest'
 
