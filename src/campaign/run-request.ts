@@ -3,6 +3,7 @@ import { findChecker, HISTORY_CHECKERS } from '../../checkers/index.ts'
 import { withoutReport } from '../replay/run-store/report-failure.ts'
 import { homeOf } from '../replay/reproduce-lines.ts'
 import { checkWritable } from '../replay/run-store/write-file.ts'
+import { startedAs } from '../replay/shell-command.ts'
 import { settingWarnings } from '../config/given-settings.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
 import { trialSeed } from '../plan/seed-random.ts'
@@ -129,7 +130,7 @@ function simulatedSubject(
     out: request.out,
     write: request.writesReports,
     trace: request.keepsTraces,
-    startedAs: process.argv[1] ?? '',
+    startedAs: startedAs(),
     ...(skipsWhatIf && { skipsWhatIf }),
   }
   const isInterrupted = (): boolean => more.signal?.aborted === true

@@ -16,6 +16,14 @@ const BIN = join('node_modules', '.bin')
 /** Longest script of a `.bin` folder, in bytes. Starter scripts of npm and pnpm are shorter. */
 const LONGEST_STARTER = 10_000
 
+let mainScript: string | undefined
+
+/** The script with which the user has started the process. */
+export const startedAs = (): string => mainScript ?? process.argv[1] ?? ''
+
+/** A worker has a script of its own, but the commands that it prints must begin as the user's did. */
+export const setStartedAs = (script: string): void => void (mainScript = script)
+
 /** A shell command that runs `trial` with these arguments. */
 export function trialCommand(...args: readonly string[]): string {
   return [commandName(), ...args.map(quote)].join(' ')
@@ -36,7 +44,7 @@ export function pathHere(path: string): string {
 
 /** The beginning of every command; if possible, with the name by which the user started this process. */
 export function commandName(): string {
-  const called = process.argv[1] ?? ''
+  const called = startedAs()
   const name = basename(called)
   const installed = [...NAMES.filter(one => one === name), ...NAMES].find(isInstalledHere)
   if (installed !== undefined) return `npx ${installed}`
@@ -69,7 +77,7 @@ function isOnPath(folder: string): boolean {
 }
 
 /** True when this process was started by the command `trial`, and not by a program that imports it. */
-export const isStartedByUser = (): boolean => isOurs(process.argv[1] ?? '')
+export const isStartedByUser = (): boolean => isOurs(startedAs())
 
 /** True for an entry file of this package, a link to it, or a script in a `.bin` folder that starts it. */
 function isOurs(path: string): boolean {

@@ -30,7 +30,7 @@ export interface CheckPlanOptions extends ShrinkFailureOptions {
   readonly mayShrink?: (result: TrialResult, failure: ShrunkFailure) => Promise<boolean>
 }
 
-export interface PlanOutcome {
+interface PlanOutcome {
   readonly result: TrialResult
   readonly failure: ShrunkFailure | undefined
   /** Number of follow-ups that ran. */
@@ -38,36 +38,43 @@ export interface PlanOutcome {
 }
 
 export async function checkPlan(drawn: Plan, workload: Workload, checkOptions: CheckPlanOptions): Promise<PlanOutcome> {
-  const { without, select = firstBad, pace } = checkOptions
-  const possible = withinCapabilities(drawn, backendOf(drawn, checkOptions).capabilities)
-  const plan = without === undefined ? possible : leaveOut(possible, without)
-  const result = await runAttributed(plan, workload, { ...checkOptions, guides: pace !== undefined })
-  const trial = { plan, workload, result }
-  const finding = select(result)
-  const isNew = async (failed: FailedTrial): Promise<boolean> =>
-    (await checkOptions.mayShrink?.(result, unshrunk(failed))) !== false
-  if (finding === undefined) {
-    const due = violationsOf(result).filter(({ anomaly }) => isDue(pace ?? {}, anomaly, plan.seed))
-    const withFix = await failureWithFix(trial, checkOptions)
-    const { failed, executions: followUps } = withFix ?? (await follow(trial, due, checkOptions))
-    if (failed === undefined) return { result, failure: undefined, followUps }
-    return {
-      result,
-      failure: (await isNew(failed)) ? await shrinkWithConditions(failed, checkOptions) : unshrunk(failed),
-      followUps,
-    }
-  }
-  const found = { ...trial, finding }
-  if (!(await isNew(found))) return { result, failure: unshrunk(found), followUps: 0 }
+  const trial = await executePlan(drawn, workload, checkOptions)
+  const { result } = trial
+  const { failed, executions: followUps } = await findFailure(trial, checkOptions)
+  if (failed === undefined) return { result, failure: undefined, followUps }
+  const failure = unshrunk(failed)
+  if ((await checkOptions.mayShrink?.(result, failure)) === false) return { result, failure, followUps }
+  const shrunk = await followAndShrink(trial.result, failed, checkOptions)
+  return { result, failure: shrunk.failure, followUps: followUps + shrunk.followUps }
+}
+
+/** Fits the plan to its backend, runs it with the checkers, and marks the findings that known issues explain. */
+export async function executePlan(drawn: Plan, workload: Workload, options: CheckPlanOptions): Promise<CheckedPlan> {
+  const possible = withinCapabilities(drawn, backendOf(drawn, options).capabilities)
+  const plan = options.without === undefined ? possible : leaveOut(possible, options.without)
+  const result = await runAttributed(plan, workload, { ...options, guides: options.pace !== undefined })
+  return { plan, workload, result }
+}
+
+/** Returns the failure of the run itself, or else that of a run with a known issue's fix, or of a follow-up. */
+export async function findFailure(trial: CheckedPlan, checkOptions: CheckPlanOptions): Promise<Followed> {
+  const { select = firstBad, pace = {} } = checkOptions
+  const finding = select(trial.result)
+  if (finding !== undefined) return { failed: { ...trial, finding }, executions: 0 }
+  const due = violationsOf(trial.result).filter(({ anomaly }) => isDue(pace, anomaly, trial.plan.seed))
+  return (await failureWithFix(trial, checkOptions)) ?? follow(trial, due, checkOptions)
+}
+
+/** @param found the failure that `findFailure` has returned for the run with this result */
+export async function followAndShrink(result: TrialResult, found: FailedTrial, checkOptions: CheckPlanOptions) {
+  if (found.result !== result) return { failure: await shrinkWithConditions(found, checkOptions), followUps: 0 }
+  const { finding, ...trial } = found
   // A follow-up would make the user's code fail for what the servers did.
   const isFollowed = finding.isClusterBug !== true || checkOptions.failOnClusterBug === true
   const { failed, executions: followUps } = await follow(trial, isFollowed ? violationsOf(result) : [], checkOptions)
   // Campaigns know this trial by `finding`, which need not be the earliest violation.
-  const failure = await shrinkWithConditions(
-    failed === undefined ? found : { ...failed, followed: finding },
-    checkOptions,
-  )
-  return { result, failure, followUps }
+  const toShrink = failed === undefined ? found : { ...failed, followed: finding }
+  return { failure: await shrinkWithConditions(toShrink, checkOptions), followUps }
 }
 
 /** The run with the fix of a known issue as a failure of its own, if that run has another violation. */

@@ -6,6 +6,7 @@ import { count } from '../../base/words.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import { orNone } from '../../replay/run-store/seed-log.ts'
 import { reasonOf as errorText } from '../../replay/run-store/write-file.ts'
+import { startedAs } from '../../replay/shell-command.ts'
 import type { CampaignOutput } from '../../subjects/core/output.ts'
 import { untilDeadline } from '../../subjects/core/until-deadline.ts'
 import type { TrialSummary } from '../../subjects/trial-summary.ts'
@@ -138,7 +139,7 @@ export class EarlierFailures implements TrialListener {
     const { configFile, out, writesReports, keepsTraces, switches, commands } = this.request
     const options = { configFile, out, writesReports, keepsTraces, switches }
     if (supports(workload, 'random-trials'))
-      return thread.replay({ ...options, stored, workload: workload.name, startedAs: process.argv[1] ?? '' }, signal)
+      return thread.replay({ ...options, stored, workload: workload.name, startedAs: startedAs() }, signal)
     const began = Date.now()
     // The runtime for real processes takes a while to load.
     const { runCommand } = await import('../../subjects/process/campaign/run-command.ts')

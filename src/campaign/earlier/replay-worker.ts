@@ -8,6 +8,7 @@ import { homeOf } from '../../replay/reproduce-lines.ts'
 import { reproductionOfSeed } from '../../replay/run-store/find-seed.ts'
 import { textsOf, withoutReport } from '../../replay/run-store/report-failure.ts'
 import { prepareReport } from '../../replay/run-store/write-artifacts.ts'
+import { setStartedAs } from '../../replay/shell-command.ts'
 import { reportFileUses, WATCHED_THREADS } from '../../subjects/simulation/executors/file-uses.ts'
 import { summaryOf } from '../../subjects/trial-summary.ts'
 import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
@@ -18,7 +19,7 @@ import type { ReplayJob, ReplaySummary } from './replay-thread.ts'
 async function replayStored(job: ReplayJob): Promise<ReplaySummary> {
   const { stored, configFile } = job
   const started = performance.now()
-  process.argv[1] = job.startedAs
+  setStartedAs(job.startedAs)
   const own = configFile === undefined ? [] : await loadConfiguredWorkloads(configFile)
   const workloads = [...BUILT_IN_WORKLOADS, ...own].filter(({ name }) => name === job.workload)
   const { seed, token, origin } = stored

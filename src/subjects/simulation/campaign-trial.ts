@@ -15,8 +15,12 @@ import { boundsOf } from '../../trial/follow/follow-violation.ts'
 import type { CheckPlanOptions } from '../../trial/check-plan.ts'
 import { loadConfiguredWorkloads } from '../../trial/input/load-config.ts'
 import { firstBad, type TrialResult } from '../../trial/trial-result.ts'
-import { runScheduled } from './scheduled-trial.ts'
-import type { Running, TrialHost } from './simulated-trial.ts'
+import { RunList } from '../../plan/conditions/run-list.ts'
+import { setStartedAs } from '../../replay/shell-command.ts'
+import { runScheduledTrial } from './run-trial.ts'
+import type { TrialContext, TrialHost } from './trial-context.ts'
+import { summaryOfOutcome } from './trial-outcome.ts'
+import { TrialStages } from './trial-stages.ts'
 import { coded, type UnknownReason } from '../../../checkers/verdict.ts'
 
 /** For trials without a campaign around them. */
@@ -42,7 +46,8 @@ export async function createTrialRunner(
       )
     return workload
   }
-  const { witnesses } = options
+  const { witnesses, scenarios, reports } = options
+  if (reports !== undefined) setStartedAs(reports.startedAs)
   const { isInterrupted, onProgress } = host
   // As long as virtual time advances, the servers append to the metadata log, or at least fetch from each other.
   const modes = [metadataOf(options.generate), ...workloads.map(({ given }) => given?.cluster?.metadata)]
@@ -61,11 +66,13 @@ export async function createTrialRunner(
     ...(options.pace === undefined ? {} : { pace: options.pace }),
     ...(witnesses === undefined ? {} : { select: (result: TrialResult) => firstWitness(result, witnesses) }),
   }
-  return job =>
-    runJob(job, { ...options, generate: { ...options.generate, workload: job.workload } }, findWorkload(job.workload), {
-      checkOptions,
-      host,
-    })
+  return job => {
+    const workload = findWorkload(job.workload)
+    const scenario = scenarios?.[job.index % scenarios.length]
+    const generate = { ...options.generate, workload: job.workload, ...(scenario && { scenario }) }
+    const list = workload.facts && new RunList(workload.facts.conditions)
+    return runJob({ job, workload, options: { ...options, generate }, checkOptions, host, list })
+  }
 }
 
 /** The first violation, or else the first finding among `witnesses`, as `WorkerOptions` has them. */
@@ -74,24 +81,18 @@ export const firstWitness = (result: TrialResult, witnesses: readonly string[]):
   // A known issue of Kafka shows nothing about the configuration, so it counts only if it is asked for.
   result.findings.find(({ anomaly, known }) => [anomaly, known?.mend ?? anomaly].every(id => witnesses.includes(id)))
 
-async function runJob(
-  job: CampaignJob,
-  options: WorkerOptions,
-  workload: Workload,
-  running: Running,
-): Promise<TrialSummary> {
+async function runJob(given: TrialContext): Promise<TrialSummary> {
+  const { job, options, workload, host } = given
   const started = performance.now()
   let begun: Pick<TrialSummary, 'origin'> = {}
-  const host: TrialHost = {
-    ...running.host,
-    onOrigin(origin) {
-      begun = { origin }
-      running.host.onOrigin?.(origin)
-    },
+  const onOrigin: TrialHost['onOrigin'] = origin => {
+    begun = { origin }
+    host.onOrigin?.(origin)
   }
+  const context = { ...given, host: { ...host, onOrigin } }
   try {
-    if (options.kafka === undefined) return await runScheduled(job, options, workload, { ...running, host })
-    const trial = await (await import('./kafka-trial.ts')).runKafkaTrial(job, workload, options, running.host)
+    if (options.kafka === undefined) return summaryOfOutcome(await runScheduledTrial(new TrialStages(context)), context)
+    const trial = await (await import('./kafka-trial.ts')).runKafkaTrial(job, workload, options, host)
     if (trial === undefined) return { ...withoutResult(job, performance.now() - started), isAbandoned: true }
     return { ...job, ...summaryOf(trial.result, performance.now() - started), ...trial.more }
   } catch (error) {

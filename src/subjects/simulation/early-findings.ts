@@ -1,25 +1,14 @@
 /** Finds out what a campaign needs to know about a service's failure before it decides whether to shrink it. */
-import type { Cause } from '../../../checkers/catalogue/mistakes.ts'
-import type { Workload } from '../../../workloads/contract.ts'
 import { causesOf } from '../../replay/run-store/report-failure.ts'
 import type { CheckPlanOptions } from '../../trial/check-plan.ts'
 import { isDuplicate } from '../../trial/duplicates.ts'
 import { runTrial } from '../../trial/run-plan.ts'
 import { reasonOf, sameReason, withoutFaults } from '../../trial/same-failure.ts'
-import type { ShrunkFailure } from '../../trial/shrink-failure.ts'
+import { type ShrunkFailure, unshrunk } from '../../trial/shrink-failure.ts'
 import { RANDOM_EVERY } from '../../plan/sweep/sweep-turns.ts'
 import type { TrialSummary } from '../trial-summary.ts'
-import type { WorkerOptions } from './options.ts'
-import type { SweepTurn } from './sweep-trials.ts'
-
-interface FailingTrial {
-  readonly index: number
-  readonly workload: Workload
-  readonly options: WorkerOptions
-  readonly checkOptions: CheckPlanOptions
-  readonly turn: SweepTurn | undefined
-  readonly isRandom: boolean
-}
+import type { Scheduled } from './schedule.ts'
+import type { CheckedRun, TrialContext } from './trial-context.ts'
 
 /** Every third of these trials repeats its failure without faults. A race may need several tries to show again. */
 const WITHOUT_FAULTS = { from: 6, until: 30 }
@@ -28,16 +17,26 @@ const WITHOUT_FAULTS = { from: 6, until: 30 }
 const explained = new WeakMap<CheckPlanOptions, Set<string>>()
 
 export async function earlyFindings(
-  failure: ShrunkFailure,
-  trial: FailingTrial,
+  run: CheckedRun,
+  { turn }: Pick<Scheduled, 'turn'>,
+  context: TrialContext,
 ): Promise<Pick<TrialSummary, 'cause' | 'countsFrom' | 'early'>> {
-  const { index, workload, options, turn, isRandom } = trial
+  const { job, workload, options, checkOptions } = context
   if (workload.isService !== true) return {}
+  const failure = unshrunk(run.failed!)
+  const isRandom = (run.experiment ?? run.choice.scenario) === undefined && run.seed === job.seed
   const countsLate = turn !== undefined && isDuplicate(failure.finding)
   const isGroupedByCause = turn !== undefined && !countsLate && options.hasOneFailure !== true
-  const causes = await (isGroupedByCause ? causesOf(failure, workload, options) : causesUnlessRepeated(failure, trial))
+  // A service with one duplicate has them in many trials, and a traced run for each would take long.
+  const kinds = explained.get(checkOptions) ?? explained.set(checkOptions, new Set()).get(checkOptions)!
+  // The campaign does not hear of a violation in a variant that gives only risks.
+  const kind = JSON.stringify([reasonOf(workload.name, failure.finding), isRandom, failure.plan.variant])
+  const causes = !isGroupedByCause && kinds.has(kind) ? [] : await causesOf(failure, workload, options)
+  // During the first tier, a later trial with a known cause may still replace this one.
+  if (!isGroupedByCause && (causes.length > 0 || job.index >= (turn?.firstTierEnd ?? 0))) kinds.add(kind)
+  const { index } = job
   const isTested = index % RANDOM_EVERY === 0 && index >= WITHOUT_FAULTS.from && index < WITHOUT_FAULTS.until
-  const needsNoFault = turn && isTested && !options.hasOneFailure && (await failsWithoutFaults(failure, trial))
+  const needsNoFault = turn && isTested && !options.hasOneFailure && (await failsWithoutFaults(failure, context))
   return {
     ...(countsLate && { countsFrom: turn.firstTierEnd }),
     ...(isGroupedByCause && { cause: causes[0]?.code }),
@@ -49,21 +48,7 @@ export async function earlyFindings(
   }
 }
 
-/** A service with one duplicate has them in many trials, and a traced run for each would take long. */
-async function causesUnlessRepeated(failure: ShrunkFailure, trial: FailingTrial): Promise<readonly Cause[]> {
-  const { index, workload, checkOptions, turn, isRandom } = trial
-  const kinds = explained.get(checkOptions) ?? new Set()
-  explained.set(checkOptions, kinds)
-  // The campaign does not hear of a violation in a variant that gives only risks.
-  const kind = JSON.stringify([reasonOf(workload.name, failure.finding), isRandom, failure.plan.variant])
-  if (kinds.has(kind)) return []
-  const causes = await causesOf(failure, workload, trial.options)
-  // During the first tier, a later trial with a known cause may still replace this one.
-  if (causes.length > 0 || index >= (turn?.firstTierEnd ?? 0)) kinds.add(kind)
-  return causes
-}
-
-async function failsWithoutFaults({ plan, finding }: ShrunkFailure, trial: FailingTrial): Promise<boolean> {
-  const { findings } = await runTrial(withoutFaults(plan), trial.workload, trial.checkOptions)
+async function failsWithoutFaults({ plan, finding }: ShrunkFailure, context: TrialContext): Promise<boolean> {
+  const { findings } = await runTrial(withoutFaults(plan), context.workload, context.checkOptions)
   return findings.some(other => sameReason(plan.workload, finding, other, true))
 }

@@ -10,7 +10,7 @@ import { type ShrunkFailure, unshrunk } from '../../trial/shrink-failure.ts'
 import { firstBad, type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import type { WorkerOptions } from './options.ts'
 import type { CampaignJob, TrialSummary } from '../trial-summary.ts'
-import type { TrialHost } from './simulated-trial.ts'
+import type { TrialHost } from './trial-context.ts'
 import { addressText } from '../../backend/running/client-settings.ts'
 import { planForCluster } from '../../backend/running/fit-to-cluster.ts'
 import { describeClusterRun } from '../../replay/cluster-report.ts'
@@ -41,9 +41,7 @@ export async function runKafkaTrial(
     onProgress?.()
     if (isInterrupted?.() === true) throw INTERRUPTED
   }
-  const { reports, kafka } = options
-  // Commands in the report begin as the user's did.
-  if (reports !== undefined) process.argv[1] = reports.startedAs
+  const { kafka } = options
   try {
     return await (kafka?.running === undefined ? onOwnBrokers : onRunningCluster)(job, workload, options, onTick)
   } catch (error) {

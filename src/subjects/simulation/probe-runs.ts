@@ -21,7 +21,7 @@ import { reducedConditionsOf, unmetConditions } from '../../trial/users/unmet-co
 import type { WorkerOptions } from './options.ts'
 import type { ProbeRun, ProbeVerdict } from '../../plan/conditions/risk-search.ts'
 import { addCodeCounts, type CodeCounts } from '../../base/code-counts.ts'
-import type { Running } from './simulated-trial.ts'
+import type { TrialChoice } from '../../plan/generate-options.ts'
 import type { FoundRisk } from '../../plan/conditions/broken-kinds.ts'
 import { damageIn, type DamageRisk, worstDamage } from '../../trial/users/damage-risks.ts'
 import type { TrialSummary } from '../trial-summary.ts'
@@ -61,6 +61,11 @@ function whyMissed({ plan, workload, result }: Omit<FailedTrial, 'finding'>): st
 
 export const reasonOfError = (error: unknown) => coded('trial-error', isError(error) ? error.message : String(error))
 
+interface Listener {
+  readonly checkOptions: CheckPlanOptions
+  readonly onResult?: (choice: TrialChoice, result: TrialResult) => void
+}
+
 export class ProbeRuns {
   /** The statements of the service that these runs have reached. */
   private code: CodeCounts | undefined = undefined
@@ -70,15 +75,10 @@ export class ProbeRuns {
   private readonly options: WorkerOptions
   private readonly workload: Workload
   private readonly checkOptions: CheckPlanOptions
-  private readonly onResult: Running['onResult']
+  private readonly onResult: Listener['onResult']
   private readonly failed = new Map<string, Omit<FailedTrial, 'finding'>>()
 
-  constructor(
-    seed: string,
-    options: WorkerOptions,
-    workload: Workload,
-    { checkOptions, onResult }: Omit<Running, 'host'>,
-  ) {
+  constructor(seed: string, options: WorkerOptions, workload: Workload, { checkOptions, onResult }: Listener) {
     this.onResult = onResult
     this.seed = seed
     this.options = options
@@ -177,8 +177,6 @@ export class ProbeRuns {
 
   private commandOf(run: ProbeRun, token?: string): string {
     const { options, workload, seed } = this
-    // Commands begin as the user's did.
-    if (options.reports !== undefined) process.argv[1] = options.reports.startedAs
     const origin = originOf({ seed: this.seedOf(run), choice: run.choice }, options, workload)
     const { conditions = {}, variant, scenario = [] } = run.choice
     const home = homeOf(workload, options.configFile)

@@ -4,15 +4,22 @@
  */
 import { without } from '../../base/without.ts'
 import { hasConditions } from '../../config/conditions.ts'
-import type { GenerateOptions, TrialChoice } from '../../plan/generate-options.ts'
+import type { GenerateOptions } from '../../plan/generate-options.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { atFirstOccurrence } from '../../plan/sweep/scenario-plan.ts'
-import type { TrialSummary } from '../trial-summary.ts'
-import type { SweepTurn } from './sweep-trials.ts'
+import { wasInjected } from '../../trial/users/scenario-trial.ts'
+import type { CheckedRun, Run, Runner } from './trial-context.ts'
 
-interface Try {
-  readonly turn: SweepTurn | undefined
-  readonly choice: TrialChoice
+/** The second try gives the verdict. The first was valid, and may still have shown allowed damage. */
+export async function runUntilInjected(run: Run, generate: GenerateOptions, runOnce: Runner): Promise<CheckedRun> {
+  const first = await runOnce(run)
+  const { plan, result, failed, summary } = first
+  const isMissed = result.verdict === 'valid' && !(failed ?? summary.nondeterminism) && !wasInjected(plan, result)
+  const next = isMissed ? secondTryOf(run, generate, plan) : undefined
+  if (next === undefined) return first
+  const second = await runUntilInjected(next, generate, runOnce)
+  const damage = [...(summary.damage ?? []), ...(second.summary.damage ?? [])]
+  return { ...second, summary: { ...second.summary, ...(damage.length > 0 && { damage }) } }
 }
 
 /**
@@ -20,19 +27,13 @@ interface Try {
  * because its point comes from a baseline without them, and it gets a larger input of its own.
  * @returns undefined if the plan would be the same, or if the trial has random faults
  */
-export function secondTryOf({ turn, choice }: Try, generate: GenerateOptions, plan: Plan): Try | undefined {
-  if (turn?.experiment === undefined) {
+export function secondTryOf({ seed, choice, experiment }: Run, generate: GenerateOptions, plan: Plan): Run | undefined {
+  if (experiment === undefined) {
     const scenario = atFirstOccurrence(choice.scenario ?? generate.scenario ?? [], plan)
-    return scenario && { turn, choice: { ...choice, scenario } }
+    return scenario && { seed, choice: { ...choice, scenario } }
   }
-  const faults = atFirstOccurrence(turn.experiment.faults, plan)
+  const faults = atFirstOccurrence(experiment.faults, plan)
   if (faults === undefined && !hasConditions(choice.conditions) && choice.inputSeed === undefined) return undefined
-  const experiment = { ...turn.experiment, ...(faults && { faults }) }
-  return { turn: { ...turn, experiment }, choice: without(choice, ['conditions', 'inputSeed']) }
-}
-
-/** The second try gives the verdict. The first was valid, and may still have shown allowed damage. */
-export function withFirstTry(first: Pick<TrialSummary, 'damage'>, second: TrialSummary): TrialSummary {
-  const damage = [...(first.damage ?? []), ...(second.damage ?? [])]
-  return { ...second, ...(damage.length > 0 && { damage }) }
+  const earliest = { ...experiment, ...(faults && { faults }) }
+  return { seed, experiment: earliest, choice: without(choice, ['conditions', 'inputSeed']) }
 }

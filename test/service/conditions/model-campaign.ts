@@ -11,8 +11,8 @@ import { SENT_WRITES, sentWrites } from '../../../src/service/injection/sent-wri
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { ProbeRuns } from '../../../src/subjects/simulation/probe-runs.ts'
 import { runCampaign } from '../../../src/subjects/simulation/simulated-subject.ts'
-import { SimulatedTrial } from '../../../src/subjects/simulation/simulated-trial.ts'
-import { summaryOf, type TrialSummary } from '../../../src/subjects/trial-summary.ts'
+import { TrialStages } from '../../../src/subjects/simulation/trial-stages.ts'
+import { unshrunk } from '../../../src/trial/shrink-failure.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
@@ -91,13 +91,22 @@ export async function modelCampaign({ outcome, alerts, definition }: ModelCampai
     result: await run(choice),
   }))
   vi.spyOn(ProbeRuns.prototype, 'explain').mockResolvedValue({ title: '', token: null })
-  vi.spyOn(SimulatedTrial.prototype, 'run').mockImplementation(async function (this: SimulatedTrial, { turn, choice }) {
-    const own = { ...choice, ...(turn?.experiment && { scenario: turn.experiment.faults }) }
-    const result = await run(own)
-    this['running'].onResult?.(own, result)
-    const failure = result.verdict === 'invalid' && { failure: { finding: result.findings[0], token: 'token' } }
-    return { ...this['job'], ...summaryOf(result, 0), token: 'token', ...failure } as TrialSummary
+  let latest: TrialChoice = {}
+  vi.spyOn(TrialStages.prototype, 'generate').mockImplementation(async ({ choice, experiment }) => {
+    latest = { ...choice, ...(experiment && { scenario: experiment.faults }) }
+    return plan
   })
+  vi.spyOn(TrialStages.prototype, 'execute').mockImplementation(async () => ({
+    plan,
+    workload,
+    result: await run(latest),
+  }))
+  vi.spyOn(TrialStages.prototype, 'announce').mockImplementation(async checked => ({
+    kind: 'invalid',
+    run: checked,
+    failure: unshrunk(checked.failed!),
+    isRepeated: true,
+  }))
   const options = { generate, baseSeed, trials: 100, jobs: 1, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
   return runCampaign({ ...options, ownWorkloads: [workload], onResult() {} }).finally(() => vi.restoreAllMocks())
 }

@@ -72,18 +72,17 @@ describe('a fault that waits for a record that never comes', LONG, () => {
 
 describe('a second try', () => {
   const planAt = (nth: number) => ({ faults: [{ when: { on: { kind: 'injection-point' }, nth } }] }) as unknown as Plan
-  const random = { experiment: undefined, firstTierEnd: 2, sweepTurns: 2, othersBefore: 0 }
-  const swept = { ...random, experiment: { faults: KILL, points: [], sweep: [] } }
+  const experiment = { faults: KILL, points: [], sweep: [] }
   const choice = { conditions: { jitter: 5 }, variant: 'entities' }
 
   it('of the sweep keeps its input, loses its conditions, and is the last', () => {
-    const second = secondTryOf({ turn: swept, choice }, DEFAULT_GENERATE_OPTIONS, planAt(3))!
-    expect([second.turn!.experiment!.faults[0]!.nth, second.choice]).toEqual([1, { variant: 'entities' }])
+    const second = secondTryOf({ seed: 'a', experiment, choice }, DEFAULT_GENERATE_OPTIONS, planAt(3))!
+    expect([second.experiment!.faults[0]!.nth, second.choice]).toEqual([1, { variant: 'entities' }])
     expect(secondTryOf(second, DEFAULT_GENERATE_OPTIONS, planAt(1))).toBeUndefined()
   })
 
   it('keeps the conditions that its trial is to test', () => {
-    const first = { turn: random, choice: { ...choice, scenario: KILL } }
+    const first = { seed: 'a', choice: { ...choice, scenario: KILL } }
     const { choice: second } = secondTryOf(first, DEFAULT_GENERATE_OPTIONS, planAt(2))!
     expect(second).toMatchObject({ ...choice, scenario: [{ nth: 1 }] })
   })
@@ -91,6 +90,6 @@ describe('a second try', () => {
   it('moves neither random faults nor an occurrence that the user has named', () => {
     const scenario = scenarioOf([{ fault: 'kill', before: 'OffsetCommit', nth: 3 }])
     for (const generate of [DEFAULT_GENERATE_OPTIONS, { ...DEFAULT_GENERATE_OPTIONS, scenario }])
-      expect(secondTryOf({ turn: random, choice }, generate, planAt(3))).toBeUndefined()
+      expect(secondTryOf({ seed: 'a', choice }, generate, planAt(3))).toBeUndefined()
   })
 })

@@ -17,17 +17,14 @@ import { entityStepOf, operationIdOf, SINGLE_IDS } from '../../../src/service/va
 import { Template } from '../../../src/service/variants/template.ts'
 import { FIRST_ID } from '../../../src/service/side-effects.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
-import { runExperiment } from '../../../src/subjects/simulation/experiment-inputs.ts'
-import { runScheduled } from '../../../src/subjects/simulation/scheduled-trial.ts'
-import type { TrialSummary } from '../../../src/subjects/trial-summary.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { experimentInputs } from '../../../src/trial/users/input-variants.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
+import { fakeExperiment, firstTrial } from './scheduled-runs.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { stockroom } from './stockroom.ts'
 import { variedDefinition } from '../../../src/service/variants/variation.ts'
-import { RunList } from '../../../src/plan/conditions/run-list.ts'
 import { viewsOf } from '../../../src/plan/conditions/list-views.ts'
 
 const file = './samples.jsonl'
@@ -173,17 +170,10 @@ describe.each(['baseline', 'trial'])('an error in the %s of the mixed input', pl
   }
   const experimentOf = async (more: Partial<ServiceOptions>, skipsRisks = false) => {
     const workload = withBaselines(more, () => failIn('baseline'))
-    const list = new RunList(workload.facts!.conditions)
-    const { verdict } = await runExperiment({
-      faults: [],
-      choice: {},
-      options: { generate: OPTIONS, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1, skipsRisks },
-      workload,
-      running: { list, checkOptions: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } },
-      async run({ variant }) {
-        if (variant !== undefined) failIn('trial')
-        return { verdict: 'valid', wallMs: 0 } as TrialSummary
-      },
+    const options = { generate: OPTIONS, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1, skipsRisks }
+    const { verdict, list } = await fakeExperiment(workload, options, variant => {
+      if (variant !== undefined) failIn('trial')
+      return 'valid'
     })
     return { verdict, dropped: Object.keys(viewsOf(list.entries).droppedVariants!) }
   }
@@ -202,8 +192,7 @@ describe.each(['baseline', 'trial'])('an error in the %s of the mixed input', pl
 
 function runTrialOf(workload: Workload, seed: string, generate: object) {
   const options = { generate: { ...OPTIONS, ...generate }, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
-  const running = { checkOptions: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } }
-  return runScheduled({ index: 0, seed, workload: 'accounts' }, { ...options, hasOneFailure: true }, workload, running)
+  return firstTrial(workload, seed, { ...options, hasOneFailure: true })
 }
 
 async function firstFailure(workload: Workload, fault: AimedFault) {

@@ -13,16 +13,13 @@ import { FIRST_ID } from '../../../src/service/side-effects.ts'
 import { guardedValues } from '../../../src/service/variants/other-values.ts'
 import { variableInput } from '../../../src/service/variants/varied-service.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
-import { runExperiment } from '../../../src/subjects/simulation/experiment-inputs.ts'
-import { runScheduled } from '../../../src/subjects/simulation/scheduled-trial.ts'
-import type { TrialSummary } from '../../../src/subjects/trial-summary.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { chooseUpdates } from '../../../src/trial/users/input-variants.ts'
 import { planOfSeed } from '../../../src/trial/users/scenario-trial.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
+import { fakeExperiment, firstTrial } from './scheduled-runs.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
-import { RunList } from '../../../src/plan/conditions/run-list.ts'
 
 const UPDATES = 'updates:value.accountId'
 const STATED = { variants: { [UPDATES]: true } }
@@ -33,7 +30,6 @@ const FEED = { name: 'versions', value, vary: true }
 const scenario = [{ fault: 'pause', point: 'before postgres INSERT accounts', nth: 1 }] as const
 const generate = { ...DEFAULT_GENERATE_OPTIONS, workload: 'accounts' }
 const options = { generate, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
-const running = { checkOptions: { shrinkBudget: 0 }, host: { onFailure: async () => false, onExecution() {} } }
 
 const accounts = (more: Partial<ServiceOptions> = {}, MISTAKE = '') =>
   defineService({
@@ -101,14 +97,8 @@ it.each([
     workload: name => ({ ...plain, variants, ...(name && { variant: name }) }),
     whyDropped: async () => undefined,
   }
-  const { verdict } = await runExperiment({
-    faults: [],
-    choice: {},
-    options,
-    workload: { ...plain, variants },
-    running: { ...running, list: new RunList(plain.facts!.conditions) },
-    run: async ({ variant }) => ({ verdict: variant === UPDATES ? 'unknown' : given, wallMs: 0 }) as TrialSummary,
-  })
+  const verdictOf = (variant: string | undefined) => (variant === UPDATES ? 'unknown' : (given as 'valid' | 'invalid'))
+  const { verdict } = await fakeExperiment({ ...plain, variants }, options, verdictOf)
   expect(verdict).toBe(expected)
 })
 
@@ -126,8 +116,7 @@ it.each([
 
 describe('a stale write after a pause', { timeout: 400_000 }, () => {
   const paused = { ...generate, scenario }
-  const run = (workload: Workload) =>
-    runScheduled({ index: 0, seed: '1', workload: 'accounts' }, { ...options, generate: paused }, workload, running)
+  const run = (workload: Workload) => firstTrial(workload, '1', { ...options, generate: paused })
 
   it('is a risk if the updates are inferred', LONG, async () => {
     const { verdict, conditions } = await run(accounts({}, 'yes'))

@@ -6,7 +6,7 @@ import type { Plan } from '../../../plan/plan.ts'
 import type { WorkerOptions } from '../options.ts'
 import type { CampaignJob, TrialSummary } from '../../trial-summary.ts'
 import { createTrialRunner } from '../campaign-trial.ts'
-import type { TrialHost } from '../simulated-trial.ts'
+import type { TrialHost } from '../trial-context.ts'
 import { reportFileUses, WATCHED_THREADS } from './file-uses.ts'
 import type { SeedOrigin } from '../../../replay/seed-origin.ts'
 

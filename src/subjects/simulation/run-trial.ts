@@ -1,0 +1,36 @@
+/**
+ * One simulated trial from its seed to its report, in the manner of Jepsen's `run!`. A campaign calls this once for
+ * each index, in any order and on any thread. `schedule.ts` says what the trial with a given index tests.
+ */
+import { runInputs } from './experiment-inputs.ts'
+import { scheduledTrial } from './schedule.ts'
+import type { Runner, TrialOutcome } from './trial-context.ts'
+import { TrialProbes } from './trial-probes.ts'
+import type { TrialStages } from './trial-stages.ts'
+
+/** The caller turns an exception into an unknown verdict, which names the user's mistake or the harness's error. */
+export async function runScheduledTrial(trial: TrialStages): Promise<TrialOutcome> {
+  const scheduled = await scheduledTrial(trial.context)
+  const probes = new TrialProbes(scheduled, trial.context)
+
+  const runOnce: Runner = async run => {
+    const plan = await trial.generate(run) // a cluster, operations and faults
+    const executed = await trial.execute(plan) // start the cluster, inject the faults, heal, drain, run the checkers
+    const checked = await trial.check(run, plan, executed, scheduled) // find a failure, and see that the faults fired
+    probes.noteErrorPaths(checked)
+    return checked
+  }
+
+  // An experiment may run with several inputs, and gets a second try if its fault does not fire.
+  const own = await runInputs(scheduled, trial.context, runOnce)
+  // Some trials go on with probes. A violation beyond the stated bounds is a risk, and does not change the verdict.
+  const run = own && (await probes.runAfter(own, runOnce))
+  if (run === undefined) return { kind: 'abandoned' }
+  if (run.failed === undefined) return { kind: run.summary.verdict === 'valid' ? 'valid' : 'unknown', run }
+
+  // The campaign answers in the order of the trials, so the same failure is shrunk with any number of jobs.
+  const found = await trial.announce(run, scheduled)
+  if (found.isRepeated) return found
+  const shrunk = await trial.shrink(found)
+  return { ...shrunk, reported: await trial.report(shrunk) }
+}

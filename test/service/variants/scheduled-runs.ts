@@ -1,0 +1,31 @@
+/** Runs single trials of a service, and experiments whose runs a test replaces by their verdicts. */
+import type { Verdict } from '../../../checkers/contract.ts'
+import { RunList } from '../../../src/plan/conditions/run-list.ts'
+import { createTrialRunner } from '../../../src/subjects/simulation/campaign-trial.ts'
+import { runInputs } from '../../../src/subjects/simulation/experiment-inputs.ts'
+import type { WorkerOptions } from '../../../src/subjects/simulation/options.ts'
+import type { CheckedRun } from '../../../src/subjects/simulation/trial-context.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+
+const host = { onFailure: async () => false, onExecution() {} }
+
+export async function firstTrial(workload: Workload, seed: string, options: WorkerOptions) {
+  return (await createTrialRunner(options, [workload], host))({ index: 0, seed, workload: workload.name })
+}
+
+export async function fakeExperiment(
+  workload: Workload,
+  options: WorkerOptions,
+  verdictOf: (variant: string | undefined) => Verdict,
+) {
+  const list = new RunList(workload.facts!.conditions)
+  const job = { index: 0, seed: 'a', workload: workload.name }
+  const run = { seed: 'a', choice: {}, experiment: { faults: [], points: [], sweep: [] } }
+  const context = { job, workload, options, list, host, checkOptions: { shrinkBudget: 0 } }
+  const checked = await runInputs({ run, turn: undefined }, context, async ({ choice }) => {
+    const verdict = verdictOf(choice.variant)
+    const result = { verdict, faults: [], findings: [], results: [] }
+    return { plan: { faults: [] }, result, summary: { verdict, wallMs: 0, token: 'token' } } as unknown as CheckedRun
+  })
+  return { verdict: checked!.summary.verdict, list }
+}
