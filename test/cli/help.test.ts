@@ -79,9 +79,9 @@ describe('trial --help', () => {
   it('groups all commands by task, the common ones first', () => {
     const groups = groupsIn(help('--help'))
     expect(groups).toEqual([
-      ['init', 'doctor', 'run', 'serve', 'client', 'check', 'guarantees', 'snapshot'],
-      ['report', 'replay', 'why', 'trace', 'shrink', 'diff', 'confirm', 'explain', 'list', 'help'],
-      ['worker', 'merge', 'corpus', 'convert', 'selftest'],
+      ['init', 'run', 'report'],
+      ['doctor', 'replay', 'why', 'trace', 'shrink', 'diff', 'confirm', 'explain', 'list', 'help'],
+      ['serve', 'client', 'check', 'guarantees', 'snapshot', 'worker', 'merge', 'corpus', 'convert', 'selftest'],
     ])
     expect(groups.flat().toSorted()).toEqual([...NAMES, 'help'].toSorted())
   })

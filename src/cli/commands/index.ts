@@ -8,9 +8,9 @@ import { LIST_NAMES } from '../list-names.ts'
 
 /** The headings of `--help`. They appear in the order of their first commands. */
 const TASKS = {
-  test: 'Test a service or Kafka',
+  test: 'Test your service',
   investigate: 'Investigate a failure, or look things up',
-  tools: 'Long campaigns and tools',
+  tools: 'Test a cluster, a client or a history, and run long campaigns',
 } as const
 
 export interface CommandEntry {
@@ -36,58 +36,22 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./init.ts')).defineInit,
   },
   {
-    usage: 'doctor [service...]',
-    task: TASKS.test,
-    describes: 'run a service once without faults, and say why it does not work',
-    load: async () => (await import('./doctor.ts')).defineDoctor,
-  },
-  {
     usage: 'run [workload...]',
     task: TASKS.test,
     describes: 'run random trials and look for violations',
     load: async () => (await import('./run.ts')).defineRun,
   },
   {
-    usage: 'serve [command...]',
-    task: TASKS.test,
-    describes: 'serve a simulated cluster to real clients, or to a test suite',
-    load: async () => (await import('./serve.ts')).defineServe,
-  },
-  {
-    usage: 'client [token]',
-    task: TASKS.test,
-    describes: 'test a Kafka client library under faults',
-    load: async () => (await import('./client.ts')).defineClient,
-  },
-  {
-    usage: 'check [history]',
-    task: TASKS.test,
-    describes:
-      'check a recorded history (JSON, EDN or a log of Jepsen) of a trial or a real cluster, or two topic dumps',
-    summary: 'check a recorded history, or two topic dumps',
-    load: async () => (await import('./check.ts')).defineCheck,
-  },
-  {
-    usage: 'guarantees [files...]',
-    task: TASKS.test,
-    describes:
-      'with the configuration files of a cluster: try which failures lose records or stop writes; ' +
-      'without files: measure what each configuration of Kafka guarantees',
-    summary: 'ask what your cluster, or Kafka, guarantees',
-    load: async () => (await import('./guarantees.ts')).defineGuarantees,
-  },
-  {
-    usage: 'snapshot',
-    task: TASKS.test,
-    describes: 'write the servers, topics and settings of a running cluster to a file for `trial guarantees`',
-    summary: 'describe a running cluster in a file for `guarantees`',
-    load: async () => (await import('./snapshot.ts')).defineSnapshot,
-  },
-  {
     usage: 'report [run]',
-    task: TASKS.investigate,
+    task: TASKS.test,
     describes: 'print a stored report; default: the latest run',
     load: async () => (await import('./report.ts')).defineReport,
+  },
+  {
+    usage: 'doctor [service...]',
+    task: TASKS.investigate,
+    describes: 'run a service once without faults, and say why it does not work',
+    load: async () => (await import('./doctor.ts')).defineDoctor,
   },
   {
     usage: 'replay <token|seed|file|run>',
@@ -140,6 +104,42 @@ export const COMMANDS: readonly CommandEntry[] = [
     describes: `list ${LIST_NAMES.join(', ')}`,
     summary: 'list workloads, faults, checkers, stored runs and more',
     load: async () => (await import('./list.ts')).defineList,
+  },
+  {
+    usage: 'serve [command...]',
+    task: TASKS.tools,
+    describes: 'serve a simulated cluster to real clients, or to a test suite',
+    load: async () => (await import('./serve.ts')).defineServe,
+  },
+  {
+    usage: 'client [token]',
+    task: TASKS.tools,
+    describes: 'test a Kafka client library under faults',
+    load: async () => (await import('./client.ts')).defineClient,
+  },
+  {
+    usage: 'check [history]',
+    task: TASKS.tools,
+    describes:
+      'check a recorded history (JSON, EDN or a log of Jepsen) of a trial or a real cluster, or two topic dumps',
+    summary: 'check a recorded history, or two topic dumps',
+    load: async () => (await import('./check.ts')).defineCheck,
+  },
+  {
+    usage: 'guarantees [files...]',
+    task: TASKS.tools,
+    describes:
+      'with the configuration files of a cluster: try which failures lose records or stop writes; ' +
+      'without files: measure what each configuration of Kafka guarantees',
+    summary: 'ask what your cluster, or Kafka, guarantees',
+    load: async () => (await import('./guarantees.ts')).defineGuarantees,
+  },
+  {
+    usage: 'snapshot',
+    task: TASKS.tools,
+    describes: 'write the servers, topics and settings of a running cluster to a file for `trial guarantees`',
+    summary: 'describe a running cluster in a file for `guarantees`',
+    load: async () => (await import('./snapshot.ts')).defineSnapshot,
   },
   {
     usage: 'worker',
