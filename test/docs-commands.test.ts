@@ -147,11 +147,11 @@ describe('following a page', () => {
     expect(runInShell('npm config get yes', home, env).output.trim()).toBe('false')
   })
 
-  it('finds the two commands of a clone in a README of at most 120 lines', () => {
+  it('finds the two commands of a clone in a README of at most 1000 words', () => {
     const readme = readPage('README.md')
     const commands = stepsOf(readme).flatMap(step => ('command' in step ? step.command : []))
     expect(commands.join(' && ')).toContain('npm ci && npm test && npm ci && npm start')
-    expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(120)
+    expect(readme.trim().split(/\s+/).length).toBeLessThanOrEqual(1000)
   })
 
   it("compares the README's code with the example that it runs", () => {

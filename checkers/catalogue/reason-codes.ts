@@ -8,14 +8,15 @@ type Explanation = readonly [meaning: string, remedy: string, ...furtherRemedies
 export const REASON_CODES = {
   'start-failed': [
     'The service, or one of its instances, did not start or keeps crashing.',
-    "Run [`trial doctor`](doctor.md), and read the service's last output. Add the missing variable to `env`, or " +
-      'the missing table to `migrations`. Tables that the service creates itself come too late for `seed`.',
+    "Run [`trial doctor`](services.md#when-a-service-does-not-run), and read the service's last output. Add the " +
+      'missing variable to `env`, or the missing table to `migrations`. Tables that the service creates itself ' +
+      'come too late for `seed`.',
     'If no line matches `ready`, correct it, and make sure that the process flushes its output.',
   ],
   'no-input': [
     'The service runs, but has fetched no record.',
-    "Run [`trial doctor`](doctor.md). Compare `feeds` and `writes` with the service's topics, or name the topic " +
-      'with `--feed`.',
+    "Run [`trial doctor`](services.md#when-a-service-does-not-run). Compare `feeds` and `writes` with the service's " +
+      'topics, or name the topic with `--feed`.',
     'Take the brokers from [a variable that the trial ' +
       'sets](../reference/service-definition.md#environment-and-addresses), such as `KAFKA_BOOTSTRAP_SERVERS`, or ' +
       '[put `{kafka}`](../reference/real-processes.md#addresses) into your own variable or flag.',
@@ -23,7 +24,7 @@ export const REASON_CODES = {
   ],
   'requests-failed': [
     'No request or call of some kind has succeeded. Faults may have hit all of them.',
-    'If the service did not listen, correct `port` or `service` in [`requests`](requests.md#requests), or fix ' +
+    'If the service did not listen, correct `port` or `service` in [`requests`](consistency.md#requests), or fix ' +
       'the error at its start.',
     'Otherwise correct the body, headers or seeded rows by the response in the reason. If the rejection is ' +
       'intended, set `checked: false`, or give the operation an `outcome`.',
@@ -79,7 +80,7 @@ export const REASON_CODES = {
       'totals, add `strict: true`.',
     'If it ignores a feed, set `feeds[].value`, or `checked: false` if those records need no side effect. At ' +
       'least one feed must be checked.',
-    'If records only reach an [intermediate topic](../reference/default-check.md#intermediate-topics), find out ' +
+    'If records only reach an [intermediate topic](../reference/passing.md#intermediate-topics), find out ' +
       'why its reader writes nothing. If that topic is the result, list it in `sinks`.',
     'If the writes of one program cannot be traced, test it alone, with its topic in `feeds`.',
   ],
@@ -93,13 +94,13 @@ export const REASON_CODES = {
       '`session`.',
   ],
   'still-writing': [
-    'The service had not finished at the [time limit](../reference/default-check.md#late-work), or jobs of ' +
+    'The service had not finished at the [time limit](../reference/passing.md#late-work), or jobs of ' +
       'BullMQ were still waiting.',
     'Read its last output. Lower `records` or `backlog`, or shorten its delays and its polling and retry ' +
       'intervals through `env`. Run a real process on a less busy machine.',
   ],
   'not-recovered': [
-    'A service or client had not [recovered](../reference/default-check.md#recovery) when the trial ended, but ' +
+    'A service or client had not [recovered](../reference/passing.md#recovery) when the trial ended, but ' +
       'still might.',
     'Read what it logged after the fault. An instance may have failed to restart or to rejoin its group.',
     'Lower the timeouts that the reason lists: a trial adds only [limited ' +
@@ -115,8 +116,8 @@ export const REASON_CODES = {
   ],
   'sink-role-needed': [
     'The verdict depends on the role of a sink: [a topic without a ' +
-      'role](../reference/default-check.md#topics-without-a-role) got records, an [intermediate ' +
-      'topic](../reference/default-check.md#intermediate-topics) lacks one after a refused send, or a sink only ' +
+      'role](../reference/passing.md#topics-without-a-role) got records, an [intermediate ' +
+      'topic](../reference/passing.md#intermediate-topics) lacks one after a refused send, or a sink only ' +
       'mentions an id.',
     'Add the printed entry to `sinks`. For retries or alerts, use the role `bookkeeping`: a missing result is ' +
       'then a failure.',
@@ -186,7 +187,7 @@ export const REASON_CODES = {
     'A finding may come from your code, from the settings of Kafka, or from a client library.',
     'In your `check`, [name the `records`](../kafka/your-own-workload.md#when-kafka-loses-records) of each ' +
       'finding, or use `--configuration safe`.',
-    'If a stall matches [a known bug of the client](../reference/default-check.md#known-bugs-of-clients), run ' +
+    'If a stall matches [a known bug of the client](../reference/passing.md#known-bugs-of-clients), run ' +
       "more trials. If the stall is your service's, others will show it without that fault.",
   ],
   'cluster-bug': [
@@ -220,7 +221,7 @@ export const REASON_CODES = {
     'The trial ended with an error, or its worker died.',
     'If the reason names a mistake in your config, correct it. Otherwise replay the seed locally with ' +
       '`--verbose`, and report the stack. Check the memory limit of ' +
-      '[workers](../kafka/many-machines.md#when-something-dies).',
+      '[workers](ci.md#when-something-dies).',
   ],
   'disturbed-run': [
     'A run on [real brokers](../kafka/real-brokers.md) did not go as planned.',
@@ -248,7 +249,7 @@ export const REASON_CODES = {
   'malformed-history': [
     'The checker cannot interpret some operations.',
     'Correct the name of the function in the recorder, and record all results. An empty poll is `[[:poll {}]]`.',
-    'If the [columns of a dump were guessed](../kafka/dumps.md#guessed-columns), dump the topics with `kcat -C ' +
+    'If the [columns of a dump were guessed](../kafka/histories.md#guessed-columns), dump the topics with `kcat -C ' +
       '-J -e`.',
     'If different inputs of a dump have the same id, give `--id` a field that is unique.',
   ],
@@ -258,7 +259,7 @@ export const REASON_CODES = {
   ],
   'search-limit': [
     'The search ran out of steps, time or memory, or cannot decide this model.',
-    'Raise `--time` or `--budget`, or check [a prefix of the history](../kafka/histories.md#memory). For an ' +
+    'Raise `--time` or `--budget`, or check [a prefix of the history](../kafka/histories.md#bounds). For an ' +
       'API, use more `keys` or fewer `records`, or let `outcome` say which errors are certain.',
   ],
 } satisfies Record<string, Explanation>

@@ -1,6 +1,6 @@
 /**
  * Reads env files. The tools that load them disagree about comments, escapes and references, so one parser yields the
- * reading of each tool. `docs/reference/init.md#env-files` has the rules.
+ * reading of each tool. `docs/reference/service-definition.md#env-files` has the rules.
  */
 import { checkLimit } from '../base/input-limits.ts'
 import { type Expansion, interpolate, type VariableLookup } from './interpolation.ts'

@@ -42,7 +42,7 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly requireMarks?: { readonly [mark: string]: number } | string
   /**
-   * Tokens and plan files of fixed failures. They run first and must be valid.
+   * Seeds, tokens and plan files of fixed failures. They run first and must be valid.
    * @default []
    */
   readonly regressions?: readonly string[]

@@ -1,4 +1,4 @@
-/** Intended differences. Each stands in "Unlike Kafka" of docs/internals/simulation.md, or in zookeeper.md. */
+/** Intended differences. Each stands in "Unlike Kafka" or "ZooKeeper mode" of docs/internals/simulation.md. */
 import { isDeepStrictEqual } from 'node:util'
 import type { MetadataMode } from '../../src/config/cluster.ts'
 import type { CreateTopicsRequest, ShareGroupHeartbeatResponse } from '../../src/kafka/protocol/generated/types.ts'

@@ -2,6 +2,9 @@
  * A scenario adds a specific situation to a plan, on top of its workload and its general fault schedule: faults, the
  * server settings and clients that they need, and labels that describe them. Each scenario has its own random stream,
  * so adding one does not change the random values of the rest of a plan. `index.ts` lists all scenarios.
+ *
+ * Scenarios exist because random faults rarely hit the few milliseconds in which a protocol is vulnerable. Many plans
+ * still keep their random faults, which find some defects sooner.
  */
 import type { Random } from 'fast-check'
 import type { Micros, Millis } from '../../base/time.ts'

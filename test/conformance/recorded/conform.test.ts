@@ -1,6 +1,6 @@
 /**
  * The simulated cluster gives the responses that Apache Kafka gave to recorded conversations; see
- * docs/internals/conformance.md.
+ * docs/internals/simulation.md#compared-with-apache-kafka.
  */
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'

@@ -16,7 +16,7 @@ const machines = new NamespacePool({ redirectedPorts: [], hiddenFolders: SOCKET_
 export async function requireNamespaces(): Promise<void> {
   const support = await machines.support()
   if (!support.isAvailable || !support.acceptsAnyPort)
-    throw new Error('these tests need network namespaces, ip and nft\nhint: see docs/reference/isolation.md')
+    throw new Error('these tests need network namespaces, ip and nft\nhint: see docs/reference/real-processes.md')
 }
 
 export interface Machine {
