@@ -48,7 +48,7 @@ export interface FileSystem {
 
 export interface EngineModule {
   readonly FS: FileSystem
-  addFunction(code: (at: number, length: number) => number, signature: string): number
+  addFunction(code: (at: number, length: number) => unknown, signature: string): number
   callMain: (args: string[]) => number
   _pgl_startPGlite(): void
   stackSave(): number

@@ -7,6 +7,7 @@ import type { EngineImports, EngineModule, EngineOptions, FileSystem, ImportedFu
 import { archivesOf } from './extensions.ts'
 import type { Health } from './health.ts'
 import type { PglitePackage } from './pglite-package.ts'
+import { BEGINS_COMMIT } from './wait-hook.ts'
 import { type Instance, type Memory, type Program, webAssembly } from './web-assembly.ts'
 
 /** Supplies PostgreSQL with time, random bytes and timers in place of an operating system. */
@@ -41,6 +42,11 @@ export class Engine {
   onWait: (ms?: number) => void = () => {}
   /** Called before the program reads the wall clock. This is the only hook into PostgreSQL's start-up. */
   onClock: (() => void) | undefined = undefined
+  /** Called when `CommitTransactionCommand` begins. @returns whether that function must return at once */
+  onCommit: (() => boolean) | undefined = undefined
+  onTransactionEvent: (event: number) => void = () => {}
+  /** A pointer to a function for `RegisterXactCallback`, which calls `onTransactionEvent`. */
+  transactionCallback = 0
   memory!: Memory
   exports!: Instance['exports']
   module!: EngineModule
@@ -91,8 +97,25 @@ export class Engine {
     }
   }
 
-  get hasInput(): boolean {
-    return this.readAt < this.input.length || this.module._pq_buffer_remaining_data() > 0
+  /** Calls a function that the program exports. */
+  call(name: string, ...given: number[]): number {
+    return (this.exports[name] as (...given: number[]) => number)(...given)
+  }
+
+  /** How much of the input is not handled yet, including what the program has in its own buffer. */
+  get unreadBytes(): number {
+    return this.input.length - this.readAt + this.module._pq_buffer_remaining_data()
+  }
+
+  /** The input that the program has not taken from its socket. */
+  get restOfInput(): Uint8Array {
+    return this.input.subarray(this.readAt)
+  }
+
+  /** Makes the program write what it has buffered. @returns the length of its output in this exchange */
+  flush(): number {
+    this.module._pgl_pq_flush()
+    return this.output.reduce((sum, { length }) => sum + length, 0)
   }
 
   /** Lets the program read `input` from its socket during `work`. @returns what it has written there */
@@ -160,6 +183,7 @@ export class Engine {
       return length
     }, 'ipi')
     module._pgl_set_rw_cbs(read, write)
+    this.transactionCallback = module.addFunction(event => this.onTransactionEvent(event), 'vii')
   }
 
   private replaceImports({ env, wasi_snapshot_preview1: wasi }: EngineImports): void {
@@ -178,7 +202,8 @@ export class Engine {
       return 0
     })
     // `withWaitHook` routes PostgreSQL's waits here. After this returns, the process checks its latch again.
-    replace(env, '__syscall_poll', (_events: number, _count: number, ms: number) => {
+    replace(env, '__syscall_poll', (_events: number, count: number, ms: number) => {
+      if (count === BEGINS_COMMIT) return Number(this.onCommit?.() ?? false)
       if (ms !== 0) this.onWait(ms < 0 ? undefined : ms)
       return 0
     })

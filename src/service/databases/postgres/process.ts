@@ -3,6 +3,7 @@
  * harness uses it to run protocol messages, deliver signals, and read PostgreSQL's global variables.
  */
 import { invariant } from '../../../base/assert.ts'
+import { CommitInterceptor, type CommitWaits, PendingCommit } from './commit-waits.ts'
 import type { EngineModule, FileSystem } from './engine-module.ts'
 import type { Engine, Outside } from './engine.ts'
 import type { Range } from './memory-copies.ts'
@@ -141,46 +142,93 @@ export class PostgresProcess {
   }
 
   /**
-   * Handles messages of a client.
+   * Handles messages, and lets no commit wait.
    * @returns the response
    * @throws what `onWait` throws, which leaves the memory as it was at that point
    */
   handle(messages: Uint8Array): Uint8Array {
-    const engine = this.enter()
-    return engine.health.guard(() => engine.exchange(messages, () => this.handleInput(engine)))
+    return this.exchange(messages, engine => this.handleInput(engine))
   }
 
-  private handleInput(engine: Engine): void {
+  /** Handles a request of a client as `handle` does, but stops at its last commit if that must wait. */
+  handleRequest(messages: Uint8Array, waits: CommitWaits): Uint8Array | PendingCommit {
+    const commits = new CommitInterceptor(this.enter(), this, waits)
+    const output = this.exchange(messages, engine => this.handleInput(engine, commits))
+    const { postponedAt } = commits
+    return postponedAt === undefined ? output : new PendingCommit(output, postponedAt, this.enter().restOfInput)
+  }
+
+  /** Completes a postponed commit, which can still fail. @returns the whole response to its request */
+  commit({ response, confirmation, unread }: PendingCommit): Uint8Array {
+    let hasCommitted = false
+    const rest = this.exchange(unread, engine => {
+      hasCommitted = attempt(engine, () => engine.call('CommitTransactionCommand'))
+      this.handleInput(engine)
+    })
+    return Buffer.concat(hasCommitted ? [response, confirmation, rest] : [response, rest])
+  }
+
+  /** Rolls back the transaction of a postponed commit. */
+  abort({ unread }: PendingCommit): void {
+    this.exchange(unread, engine => {
+      engine.call('AbortCurrentTransaction')
+      this.handleInput(engine)
+    })
+  }
+
+  private exchange(input: Uint8Array, work: (engine: Engine) => void): Uint8Array {
+    const engine = this.enter()
+    return engine.health.guard(() => engine.exchange(input, () => work(engine)))
+  }
+
+  private handleInput(engine: Engine, commits?: CommitInterceptor): void {
     const { module } = engine
-    while (engine.hasInput) {
-      const stack = module.stackSave()
-      try {
-        module._PostgresMainLoopOnce()
-      } catch (error) {
-        module.stackRestore(stack)
-        if ((error as { readonly status?: number }).status !== STATEMENT_FAILED) throw error
-        module._PostgresMainLongJmp()
+    engine.onCommit = commits && (() => commits.intercept())
+    try {
+      while (engine.unreadBytes > 0) {
+        // After an error, only PostgreSQL's own transactions can commit before the response.
+        if (!attempt(engine, () => module._PostgresMainLoopOnce())) engine.onCommit = undefined
+        if (commits?.postponedAt !== undefined) return
       }
+    } finally {
+      engine.onCommit = undefined
     }
     module._PostgresSendReadyForQueryIfNecessary()
   }
 
-  /**
-   * Handles messages that should wait for nothing. A statement that waits all the same fails, as if it were cancelled.
-   */
-  handleAtOnce(messages: Uint8Array): Uint8Array {
+  /** Lets the next messages wait for nothing. A statement that waits all the same fails, as if it were cancelled. */
+  refuseWaits(): this {
     let waits = 0
     this.onWait = ms => {
       if (ms !== undefined) return this.outside.sleep(ms)
       invariant(++waits <= MAX_WAITS, 'PostgreSQL waits, although its statement is cancelled')
       this.cancel()
     }
-    return this.handle(messages)
+    return this
+  }
+
+  /** Handles messages that should wait for nothing. */
+  handleAtOnce(messages: Uint8Array): Uint8Array {
+    return this.refuseWaits().handle(messages)
   }
 
   /** Returns the messages that a client gets after it has logged in. */
   greet(): Uint8Array {
     return this.enter().exchange(new Uint8Array(), () => this.module._pgl_sendConnData())
+  }
+}
+
+/** Runs code of PostgreSQL, and lets PostgreSQL report an error in it to the client. @returns false after an error */
+function attempt({ module }: Engine, work: () => void): boolean {
+  const stack = module.stackSave()
+  try {
+    work()
+    return true
+  } catch (error) {
+    module.stackRestore(stack)
+    if ((error as { readonly status?: number }).status !== STATEMENT_FAILED) throw error
+    module._PostgresMainLongJmp()
+    return false
   }
 }
 

@@ -5,6 +5,7 @@
  * wait. There the current shared memory and files are swapped in, and PostgreSQL continues.
  */
 import { defined, invariant } from '../../../base/assert.ts'
+import { type CommitWaits, PendingCommit } from './commit-waits.ts'
 import { Suspended } from './health.ts'
 import { MemoryCopy } from './memory-copies.ts'
 import { type OwnState, placeOwn } from './own-state.ts'
@@ -22,8 +23,16 @@ interface Phase {
   readonly answers: number[]
 }
 
-interface Statement {
+export interface Request {
   readonly messages: Uint8Array
+  /** Whether it may sleep or meet a lock. That costs a snapshot of memory, but without it a wait would fail. */
+  readonly mayWait: boolean
+  /** Without this, no commit waits for the disk. */
+  readonly commits?: CommitWaits
+}
+
+interface Statement {
+  readonly request: Request
   readonly own: OwnState<MemoryCopy>
   readonly phases: Phase[]
   /** How long the statement sleeps, or undefined if it waits for another process. */
@@ -33,6 +42,7 @@ interface Statement {
 export class Statements {
   private readonly processes: Processes
   private readonly waiting = new Map<PostgresProcess, Statement>()
+  private readonly committing = new Map<PostgresProcess, PendingCommit>()
   private readonly alarmed = new Set<PostgresProcess>()
   private readonly told = new Set<PostgresProcess>()
   private readonly spare: MemoryCopy[] = []
@@ -41,24 +51,21 @@ export class Statements {
     this.processes = processes
   }
 
-  /**
-   * Runs messages of a client. Set `mayWait` if the statement may sleep or meet a lock. That costs a snapshot of
-   * memory, but without it a statement that must wait fails. @returns the response, or undefined if the statement waits
-   */
-  begin(process: PostgresProcess, messages: Uint8Array, outside: Outside, mayWait: boolean): Uint8Array | undefined {
+  /** Runs a request of a client. @returns the response, or undefined if a statement or the commit waits */
+  begin(process: PostgresProcess, request: Request, outside: Outside): Uint8Array | undefined {
     const { processes } = this
     const previous = processes.use(process)
     const isSignalled = this.alarmed.has(process) || this.told.has(process)
     process.outside = outside
     if (this.alarmed.delete(process)) process.signalAlarm()
     if (this.told.delete(process)) process.signalMessage()
-    if (!mayWait) return process.handleAtOnce(messages)
+    if (!request.mayWait) return this.handle(process.refuseWaits(), request)
     const own = processes.takeOwn(process, this.copy())
     if (previous === undefined || isSignalled)
-      return this.run(process, { messages, own, phases: [this.phase()] }, outside)
+      return this.run(process, { request, own, phases: [this.phase()] }, outside)
     // Few statements wait, and the previous process still has shared memory as it was before this one.
     const [shared, complete] = processes.takeSharedLater(this.copy(), previous)
-    const response = this.run(process, { messages, own, phases: [{ shared, signal: undefined, answers: [] }] }, outside)
+    const response = this.run(process, { request, own, phases: [{ shared, signal: undefined, answers: [] }] }, outside)
     if (response === undefined) complete()
     return response
   }
@@ -81,6 +88,17 @@ export class Statements {
 
   isWaiting(process: PostgresProcess | undefined): boolean {
     return process !== undefined && this.waiting.has(process)
+  }
+
+  /** Whether the process waits for the disk in the last commit of its request. */
+  isCommitting(process: PostgresProcess | undefined): boolean {
+    return process !== undefined && this.committing.has(process)
+  }
+
+  /** Completes a commit after its wait. As in PostgreSQL, no signal interrupts it. @returns the response */
+  commit(process: PostgresProcess, outside: Outside): Uint8Array {
+    const pending = this.takeCommit(process, outside)
+    return process.refuseWaits().commit(pending)
   }
 
   /** Queues an alarm for an idle process, to be delivered with its next statement. */
@@ -108,22 +126,42 @@ export class Statements {
     return this.run(process, statement, outside)
   }
 
-  /** Ends all statements that wait, because their sessions have ended. */
+  /** Ends all statements and commits that wait, because their sessions have ended. */
   endWaiting(outsideOf: (process: PostgresProcess) => Outside): void {
     for (const process of this.processes.all)
       if (this.isWaiting(process)) this.resume(process, outsideOf(process), 'cancel')
+    for (const process of this.committing.keys()) {
+      const pending = this.takeCommit(process, outsideOf(process))
+      process.refuseWaits().abort(pending)
+    }
   }
 
   /** Forgets all waiting statements and pending signals, before the database is reset. */
   clear(): void {
     for (const statement of this.waiting.values()) this.release(statement)
     this.waiting.clear()
+    this.committing.clear()
     this.alarmed.clear()
     this.told.clear()
   }
 
+  private takeCommit(process: PostgresProcess, outside: Outside): PendingCommit {
+    const pending = defined(this.committing.get(process), 'the process does not commit')
+    this.committing.delete(process)
+    this.processes.use(process)
+    process.outside = outside
+    return pending
+  }
+
+  private handle(process: PostgresProcess, { messages, commits }: Request): Uint8Array | undefined {
+    const result = commits === undefined ? process.handle(messages) : process.handleRequest(messages, commits)
+    if (!(result instanceof PendingCommit)) return result
+    this.committing.set(process, result)
+    return undefined
+  }
+
   private run(process: PostgresProcess, statement: Statement, outside: Outside): Uint8Array | undefined {
-    const { messages, phases } = statement
+    const { request, phases } = statement
     let current = 0
     let given = 0
     const answer = (ask: () => number): number => {
@@ -149,7 +187,7 @@ export class Statements {
       if (signal === 'cancel') process.cancel()
     }
     try {
-      const result = process.handle(messages)
+      const result = this.handle(process, request)
       this.release(statement)
       return result
     } catch (error) {

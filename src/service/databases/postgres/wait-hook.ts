@@ -1,13 +1,17 @@
 /**
- * Patches PGlite's WebAssembly binary so that the harness learns when PostgreSQL waits for a lock, a process or a
- * timer. PostgreSQL waits in `poll`, which PGlite's compiler has removed, so a waiting process would spin forever. The
- * patch inserts a call to the import `__syscall_poll` at that place.
+ * Patches PGlite's WebAssembly binary so that the harness learns when PostgreSQL waits. Both patches insert a call to
+ * the import `__syscall_poll`. PostgreSQL waits for a lock, a process or a timer in `poll`, which PGlite's compiler has
+ * removed, so a waiting process would spin forever. A commit waits for the disk, which PGlite does not have.
  */
 import { invariant, InvariantError } from '../../../base/assert.ts'
 
 const IMPORTED = '__syscall_poll'
 
+/** The import gets this as its number of events when a commit begins. A result other than 0 skips the commit. */
+export const BEGINS_COMMIT = -1
+
 const IMPORTS = 2
+const EXPORTS = 7
 const CODE = 10
 const FUNCTION = 0
 
@@ -17,26 +21,24 @@ const DROP = [0x1a]
 /** The code after it begins a block and loads the number of events. */
 const AFTER = [0x02, 0x40, 0x20, 0, 0x28, 2, 4]
 
+const [CONSTANT, GET_LOCAL, CALL, BRANCH_IF, MINUS_ONE] = [0x41, 0x20, 0x10, 0x0d, 0x7f]
+
 /** @returns the program as WebAssembly, in which waiting calls the import with the timeout as third argument */
 export function withWaitHook(program: Uint8Array): Uint8Array {
   const sections = sectionsOf(program)
   const bytesOf = (id: number): Uint8Array => sections.find(section => section.id === id)!.bytes
-  const target = functionImports(new Reader(bytesOf(IMPORTS))).indexOf(IMPORTED)
+  const imports = functionImports(new Reader(bytesOf(IMPORTS)))
+  const target = imports.indexOf(IMPORTED)
   const code = Buffer.from(bytesOf(CODE))
   const wanted = Buffer.from([...LOAD_EVENTS, ...DROP, ...AFTER])
   const at = code.indexOf(wanted)
   invariant(target >= 0 && at >= 0 && !code.includes(wanted, at + 1), 'the program has no place where it waits')
+  const call = [CALL, ...encoded(target)]
   // The number of events is not needed; the timeout is the second parameter of the function.
-  const call = Uint8Array.from([0x41, 0, 0x20, 1, 0x10, ...encoded(target)])
-  const { start, body } = functionAround(code, at)
-  const inserted = at + LOAD_EVENTS.length
-  const changed = Buffer.concat([
-    code.subarray(0, start),
-    Uint8Array.from(encoded(body.length + call.length)),
-    code.subarray(body.from, inserted),
-    call,
-    code.subarray(inserted),
-  ])
+  const waiting = inserted(code, at + LOAD_EVENTS.length, [CONSTANT, 0, GET_LOCAL, 1, ...call])
+  const commit = exportedIndex(new Reader(bytesOf(EXPORTS)), 'CommitTransactionCommand') - imports.length
+  const asks = [CONSTANT, 0, CONSTANT, MINUS_ONE, CONSTANT, 0, ...call, BRANCH_IF, 0]
+  const changed = inserted(waiting, firstInstruction(waiting, commit), asks)
   return Buffer.concat([
     program.subarray(0, 8),
     ...sections.flatMap(({ id, bytes }) => {
@@ -62,17 +64,45 @@ export function signalHandlersOf(program: Uint8Array): number {
   throw new InvariantError('the program has no table of signal handlers')
 }
 
-/** Finds the start and the body of the function that contains the offset `place`. */
-function functionAround(code: Uint8Array, place: number): { start: number; body: { from: number; length: number } } {
+/** Inserts instructions at the offset `at` of the code section, and corrects the length of their function. */
+function inserted(code: Uint8Array, at: number, instructions: readonly number[]): Uint8Array {
   const reader = new Reader(code)
   reader.number()
   for (;;) {
     const start = reader.at
     const length = reader.number()
-    const from = reader.at
+    const body = reader.at
     reader.skip(length)
-    if (reader.at > place) return { start, body: { from, length } }
+    if (reader.at <= at) continue
+    return Buffer.concat([
+      code.subarray(0, start),
+      Uint8Array.from(encoded(length + instructions.length)),
+      code.subarray(body, at),
+      Uint8Array.from(instructions),
+      code.subarray(at),
+    ])
   }
+}
+
+/** Returns the offset after the declarations of the local variables of a function in the code section. */
+function firstInstruction(code: Uint8Array, index: number): number {
+  const reader = new Reader(code)
+  reader.number()
+  for (let before = 0; before < index; before++) reader.skip(reader.number())
+  reader.number()
+  for (let declarations = reader.number(); declarations > 0; declarations--) {
+    reader.number()
+    reader.byte()
+  }
+  return reader.at
+}
+
+function exportedIndex(reader: Reader, wanted: string): number {
+  for (let count = reader.number(); count > 0; count--) {
+    const [name, , index] = [reader.text(), reader.byte(), reader.number()]
+    if (name === wanted) return index
+  }
+  throw new InvariantError(`the program does not export ${wanted}`)
 }
 
 interface Section {

@@ -5,6 +5,7 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { createDatabase, Sessions } from './sessions.ts'
+import { describeSingleStatements, TICKETS } from './single-statements.ts'
 import { runWithDatabase } from './world.ts'
 
 let database: PostgresDatabase
@@ -13,8 +14,11 @@ beforeAll(async () => {
     create table jobs (id int primary key, worker text);
     insert into jobs select n, null from generate_series(1, 3) n;
     create table accounts (id int primary key, balance int);
-    insert into accounts values (1, 100), (2, 100)`)
+    insert into accounts values (1, 100), (2, 100);
+    ${TICKETS}`)
 }, 120_000)
+
+describeSingleStatements(() => database)
 
 describe('node-postgres', () => {
   it('connects with TLS, as settings for production demand', async () => {
@@ -121,7 +125,7 @@ describe('a commit', () => {
     const source = `
       await pool.query('insert into accounts values (1, 0)').catch(error => print(error.code))
       await pool.query('update accounts set balance = 0')`
-    expect(await commitsOf(source)).toEqual(['begun', 'begun', 'durable', '23505'])
+    expect(await commitsOf(source)).toEqual(['begun', 'durable', '23505'])
   })
 
   it('is none when its transaction has neither found nor changed a row', async () => {

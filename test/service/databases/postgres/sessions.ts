@@ -35,7 +35,9 @@ export class Sessions {
 
   run(session: number, sql: string): Answer {
     const { statements, processes } = this.database
-    const answer = this.read(statements.begin(processes.all[session]!, queryMessage(sql), this.outside, true))
+    const answer = this.read(
+      statements.begin(processes.all[session]!, { messages: queryMessage(sql), mayWait: true }, this.outside),
+    )
     this.wake()
     return answer
   }
