@@ -62,6 +62,8 @@ function seedPglite(database: PostgresDatabase, statements: readonly string[]): 
     alarm() {},
   }
   let index = -1
+  // The service may be committing a table that the seeds need.
+  database.completeCommits()
   try {
     database.execute('begin', outside)
     for (const sql of statements) {

@@ -253,7 +253,12 @@ const CORRECTIONS: Corrections = {
       rule: 'each fault allows a client of your own five restarts after errors of Kafka',
     },
   ],
-  '701697b0': [],
+  '701697b0': [
+    {
+      concerns: ({ operations }) => operations.some(({ client }) => client === 'postgres'),
+      rule: 'in PostgreSQL, a single statement runs first, and keeps its locks while its commit waits for the disk',
+    },
+  ],
 }
 
 /**

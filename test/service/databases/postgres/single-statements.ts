@@ -105,6 +105,16 @@ export function describeSingleStatements(database: () => PostgresDatabase): void
       expect(numbersIn('tickets')).toEqual([1])
     })
 
+    it('commits early if the harness must read a table that it has locked', async () => {
+      const seen: unknown[] = []
+      const crashAt = (event: Observation): boolean => {
+        if (isBegun(event)) seen.push(database().query('select count(*) from jobs'))
+        return false
+      }
+      expect(await run(`print(await ask(a, 'truncate jobs'))`, { crashAt })).toEqual(['null'])
+      expect(seen).toEqual([[{ count: 0 }]])
+    })
+
     it.each([NEXT, `begin; ${NEXT}; commit`])('is undone by a crash, which frees its locks: %s', async query => {
       const source = `
         print(await ask(a, 'update jobs set worker = null; ${query}'))
