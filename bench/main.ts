@@ -26,7 +26,7 @@
  *                 time of the same plans, median of pairs. A path after it measures another program that does the same
  *   state         only by name: the state comparison of a table, and of one with ten times the rows
  *
- * Only by name, because they need Go. They print the Markdown tables of docs/benchmarks.md instead of JSON. A number
+ * Only by name, because they need Go. They print Markdown tables instead of JSON. A number
  * after the name is the limit for one check, in processor seconds.
  *
  *   speed      `trials`, the standard trial, `kernel` and `porcupine`

@@ -1,5 +1,5 @@
 /**
- * Measures the linearizability checker and Porcupine on the same histories, and prints a table of docs/benchmarks.md.
+ * Measures the linearizability checker and Porcupine on the same histories, and prints a table of their times.
  * Each checks a history several times in a new process: first cold, and at last warm. No time includes parsing.
  */
 import { execFileSync } from 'node:child_process'

@@ -1,6 +1,7 @@
 /**
  * Reads env files. The tools that load them disagree about comments, escapes and references, so one parser yields the
- * reading of each tool. `docs/reference/service-definition.md#env-files` has the rules.
+ * reading of each tool. A service or a setup script may load the same file with another tool, so the values of all
+ * readings are masked. `docs/reference/service-definition.md#env-files` says where ours differs from dotenv's.
  */
 import { checkLimit } from '../base/input-limits.ts'
 import { type Expansion, interpolate, type VariableLookup } from './interpolation.ts'
