@@ -6,7 +6,7 @@ import { chosenFaults } from '../../../src/plan/sweep/chosen-faults.ts'
 import { INJECTED_ERRORS } from '../../../src/sim-api/injected-errors.ts'
 import { type Experiment, experimentText } from '../../../src/plan/sweep/experiment.ts'
 import { BASIC_FAULTS, EXPERIMENT_FAULTS } from '../../../src/plan/sweep/fault-catalogue.ts'
-import type { InjectionPoint } from '../../../src/config/injection-point.ts'
+import type { Aim, InjectionPoint } from '../../../src/config/injection-point.ts'
 import { planSweep } from '../../../src/plan/sweep/plan-sweep.ts'
 import { refusalOf } from '../../../src/plan/sweep/refusals.ts'
 import { withConfirmation } from '../../../src/subjects/process/run-findings.ts'
@@ -75,6 +75,37 @@ describe('a sweep', () => {
     ])
     const outside = points.map(point => ({ ...point, inTransaction: undefined }))
     expect(all.sort()).toEqual(planSweep(outside, request).singles.map(experimentText).sort())
+  })
+
+  it('prunes only faults that do no more to a transaction than they do at its COMMIT', () => {
+    const [write, read] = (['write', 'read'] as const).map(kind => ({ kind, protocol: 'postgres' as const }))
+    const statements = [
+      ...around('inbox', { ...write!, inTransaction: 'first-write' }),
+      ...around('read', { ...read!, inTransaction: 'other' }),
+      ...around('update', { ...write!, inTransaction: 'other' }),
+      ...around('outbox', { ...write!, inTransaction: 'other' }),
+    ]
+    const points = [POINTS[0]!, ...statements, ...around('COMMIT', { ...write!, endsTransaction: true })]
+    const request = { faults: EXPERIMENT_FAULTS, seed: 'a' }
+    const sweep = planSweep(points, { ...request, prunes: {} })
+    const kept = sweep.singles.map(experimentText).filter(text => !/Fetch|COMMIT|refuse/.test(text))
+    expect(kept.sort()).toEqual([
+      ...['inbox', 'outbox', 'update'].map(name => `cut before ${name}`),
+      'deploy before inbox',
+      'pause before inbox',
+      'pause before update',
+    ])
+    expect(sweep.pruned.flat().map(({ fault }) => fault)).not.toContain('refuse')
+    const all = planSweep(points, request).singles
+    expect([...sweep.singles, ...sweep.pruned].map(experimentText).sort()).toEqual(all.map(experimentText).sort())
+    expect(planSweep([POINTS[0]!, ...statements], { ...request, prunes: {} }).pruned).toEqual([])
+  })
+
+  it('prunes the experiments of a sample that no fault can be aimed at', () => {
+    const points = [{ name: 'before write', kind: 'write', protocol: 'postgres', samples: [1, 2, 3] }] as const
+    const aims = { isPossible: ({ sample }: Aim) => sample !== 3 }
+    const { singles, pruned } = planSweep(points, { faults: ['kill'], seed: 'a', prunes: { aims } })
+    expect([singles, pruned].map(all => all.flat().map(({ sample }) => sample))).toEqual([[undefined, 2], [3]])
   })
 
   it('has a fault at each point of a record, and at each request of a start', () => {
