@@ -27,9 +27,17 @@ async function searched(conditions: Conditions, fails: Rule, stated?: ConditionO
 }
 
 describe('a probe', () => {
-  it('takes one run for each scenario if it passes', async () => {
-    expect(await searched({ latency: 1_000, rewind: 1 }, () => false)).toMatchObject({ executions: 2, risks: [] })
+  it('takes only the run with a restart if it passes', async () => {
+    expect(await searched({ latency: 1_000, rewind: 1 }, () => false)).toMatchObject({ executions: 1, risks: [] })
   })
+
+  it.each(['addedPartitions', 'lateTopics', 'kafkaOutage', 'idleTime'])(
+    'finds a risk of %s that a restart repairs',
+    async name => {
+      const { risks } = await searched({ [name]: 1 }, (one, { choice }) => name in one && choice.scenario !== KILL)
+      expect(risks).toEqual([{ scenario: [], conditions: { [name]: 1 } }])
+    },
+  )
 
   it('finds each risk of a group, also one that needs two conditions or a fault', async () => {
     const { risks, failure } = await searched(

@@ -13,6 +13,18 @@ export const SLOW: Names = ['backlog', 'latency']
 export const OUTAGES: Names = ['kafkaOutage', 'startWithoutKafka']
 /** These run alone, because a large backlog makes a run expensive and few services pass with broken records. */
 export const PROBED_ALONE: Names = ['backlog', 'brokenRecords']
+/**
+ * A restart may repair what these do to a running service, such as a partition that it has not discovered, or a loop
+ * that an error has ended. So their probes also run without a restart.
+ */
+export const REPAIRED_BY_RESTART: Names = [
+  ...OUTAGES,
+  ...PROBED_ALONE,
+  'startWithoutDatabase',
+  'idleTime',
+  'lateTopics',
+  'addedPartitions',
+]
 
 /**
  * Real processes must be restarted for every run, so each of these groups shares one run. The remaining conditions

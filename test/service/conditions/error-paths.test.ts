@@ -72,7 +72,7 @@ it('reports only a risk if the definition does not name the sink', LONG, async (
 })
 
 it.each([
-  ['plain', {}, [['empty', 'tombstone']]],
+  ['plain', {}, [undefined]],
   ['compacted', { configs: { 'cleanup.policy': 'compact' } }, [['tombstone'], ['empty']]],
   ['captured', { value: (id: number) => ({ payload: { op: 'c', after: { id } } }) }, [['tombstone'], ['empty']]],
 ] as const)('lists the kinds of broken record that fail in %s input', async (_, feed, expected) => {
