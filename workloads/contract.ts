@@ -201,6 +201,8 @@ export interface ControlRuns {
   inputKey(): string
   /** The ids of the operations in the order of the plan, if other trials may have the same input. */
   readonly plannedOrder?: readonly number[] | undefined
+  /** The field `hasShortReferences` of the plan. */
+  readonly hasShortReferences?: boolean | undefined
   /** A plan without faults that depends only on the workload and this number. */
   baseline(operations: number, given?: ReadonlyOutside): Promise<FinishedRun>
   serial(options: SerialRunOptions, given: ReadonlyOutside): Promise<FinishedRun>

@@ -108,3 +108,6 @@ export const RECOVERABLE_PLAN = optionalKey<RecoverablePlan>('recoverable-plan')
 
 /** The field `readsItems` of the plan. */
 export const READS_ITEMS = new OutsideKey('reads-items', () => false)
+
+/** The field `waitsForTimers` of the plan. */
+export const WAITS_FOR_TIMERS = new OutsideKey('waits-for-timers', () => false)

@@ -210,12 +210,17 @@ export interface GenerateOptions {
   readonly conditions?: Conditions
   /** The input variant of each trial of a service. A violation under it is a failure. */
   readonly variant?: string
-  /** A scenario of a service gets the small input and the cluster of this seed, which other trials share. */
+  /**
+   * A scenario of a service gets the input and the cluster of this seed, which other trials share. The input is small,
+   * unless `operations` gives its size.
+   */
   readonly inputSeed?: string
 }
 
 /** What a campaign chooses for one trial of a service. */
-export type TrialChoice = Pick<GenerateOptions, 'scenario' | 'conditions' | 'variant' | 'exotic' | 'inputSeed'>
+export type TrialChoice = Partial<
+  Pick<GenerateOptions, 'scenario' | 'conditions' | 'variant' | 'exotic' | 'inputSeed' | 'operations'>
+>
 
 export const ALL_FAMILIES = Object.keys(FAULT_FAMILIES) as readonly FaultFamily[]
 

@@ -94,6 +94,10 @@ export interface Plan {
   readonly readsItems?: true
   /** The first reference run sends the input in the order of the plan, so that other trials can share it. */
   readonly triesPlannedOrder?: true
+  /** If a timer of the service has written a result, the trial waits long enough to see the timer's next tick. */
+  readonly waitsForTimers?: true
+  /** A quick reference run ends when the service has been idle for longer than any work took in the baseline. */
+  readonly hasShortReferences?: true
   /** The condition `brokenRecords` sends each form of a kind. Plans of version 0.4.0 have one record of each kind. */
   readonly sendsAllForms?: true
   readonly latency: LatencyModel

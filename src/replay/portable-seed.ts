@@ -1,17 +1,18 @@
 /**
  * Writes the origin of a trial as one word, the portable seed, from which any machine can generate that trial. The word
- * has the trial's seed, then `_s1`, and then the workload and its options in the letters of a token.
+ * has the trial's seed, then `_s` and its format, and then the workload and its options in the letters of a token.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { TrialError } from '../base/trial-error.ts'
 import { decodeLetters, encodeLetters, hasValidChecksum } from '../plan/token/letters.ts'
 import { shortened } from '../plan/token/token.ts'
-import { isSeedOrigin, type SeedOrigin } from './seed-origin.ts'
+import { isSeedOrigin, ORIGIN_FORMAT, type SeedOrigin } from './seed-origin.ts'
 
-const FORMAT = '1'
+/** The formats are encoded alike. They differ in the plans that they generate: see `SeedOrigin.format`. */
+const FIRST_FORMAT = 1
 const HEAD_BYTES = 4
 const MAX_BYTES = 1_000_000
-/** The compression refers to these common words. They are part of format 1, so a change needs a new format. */
+/** The compression refers to these common words. They are part of the format, so a change needs a new format. */
 const DICTIONARY = Buffer.from(
   '"descent":{"seed":"","variations":[{"kind":"","dice":}]},"isFollowed":true,"checkers":["defects":["KAFKA-"mends":' +
     '["metadata":"zookeeper","brokers":"operations":"chaosMs":"faultRate":"high","profile":"safe","exotic":true,' +
@@ -27,6 +28,7 @@ export function portableSeedOf({
   options,
   buildBits = 0,
   planBits = 0,
+  format,
   ...others
 }: SeedOrigin): string {
   // The seed of a plan in a corpus may be any text.
@@ -36,7 +38,7 @@ export function portableSeedOf({
   const head = Buffer.alloc(HEAD_BYTES)
   head.writeUInt16BE(buildBits & 0xffff)
   head.writeUInt16BE(planBits & 0xffff, 2)
-  return `${prefix}_s${FORMAT}${encodeLetters(Buffer.concat([head, packed]), prefix)}`
+  return `${prefix}_s${format ?? FIRST_FORMAT}${encodeLetters(Buffer.concat([head, packed]), prefix)}`
 }
 
 /** For a record that may lack an origin, as those of real processes do. */
@@ -46,18 +48,20 @@ export const seedOf = ({ seed, origin }: { readonly seed: string; readonly origi
 /** @returns undefined if the text is damaged, or is no portable seed of a known format */
 export function originIn(text: string): SeedOrigin | undefined {
   const [, seed = '', format, letters = ''] = /^([\da-z]+)_s(\d)(\w+)$/.exec(text) ?? []
-  if (format !== FORMAT || !hasValidChecksum(letters, seed)) return undefined
+  const isFirst = Number(format) === FIRST_FORMAT
+  if ((!isFirst && Number(format) !== ORIGIN_FORMAT) || !hasValidChecksum(letters, seed)) return undefined
   try {
     const bytes = Buffer.from(decodeLetters(letters))
     const json = inflateRawSync(bytes.subarray(HEAD_BYTES), { dictionary: DICTIONARY, maxOutputLength: MAX_BYTES })
     const [workload, options, others] = JSON.parse(json.toString()) as [string, SeedOrigin['options'], object]
-    const origin = {
+    const origin: SeedOrigin = {
       seed,
       workload,
       options,
       ...others,
       buildBits: bytes.readUInt16BE(),
       planBits: bytes.readUInt16BE(2),
+      ...(!isFirst && { format: ORIGIN_FORMAT }),
     }
     return isSeedOrigin(origin) ? origin : undefined
   } catch {

@@ -107,7 +107,7 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     throw new TrialError(
       'input',
       `'${input}' is neither a token nor a file, nor a seed that ran here`,
-      'give the whole seed, with the part that begins with _s1, or the token, which begins with t5 or t3-, or a ' +
+      'give the whole seed, with the part that begins with _s, or the token, which begins with t5 or t3-, or a ' +
         '.trial.json file; a short seed needs --out, or the whole `trial replay` command that was printed with it',
     )
   const { plan, digests, checkpoints, build, expect, realKafka, anomaly, anomalyBits, unfired, experiment } =

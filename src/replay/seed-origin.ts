@@ -21,6 +21,9 @@ import { checkPlan } from '../trial/check-plan.ts'
 import { buildId } from '../trial/build-id.ts'
 import { buildBitsOf } from '../trial/released/releases.ts'
 import { mixString } from '../base/random.ts'
+import { without } from '../base/without.ts'
+
+export const ORIGIN_FORMAT = 2
 
 export interface SeedOrigin {
   readonly seed: string
@@ -43,6 +46,8 @@ export interface SeedOrigin {
   readonly planBits?: number
   /** The faults that the user had chosen fitted no injection point, so the plan has none of them. */
   readonly lacksFaults?: true
+  /** Absent in the origins of version 0.6.0 and earlier, which keep the plans that those versions generated. */
+  readonly format?: typeof ORIGIN_FORMAT
 }
 
 export const isSeedOrigin = isShaped({
@@ -98,6 +103,7 @@ export function originOf(
     ...(checkers && { checkers }),
     ...(descent && { descent }),
     buildBits: buildBitsOf(buildId()),
+    format: ORIGIN_FORMAT,
   }
 }
 
@@ -112,7 +118,8 @@ export const planBitsOf = ({ seed: _seed, swarm: _swarm, ...plan }: Plan): numbe
 export async function planOfOrigin(origin: SeedOrigin, workload: Workload, onOtherPlan?: () => void): Promise<Plan> {
   const { seed, descent, checkers, isFollowed } = origin
   const options = { ...defaultsOf(workload), ...origin.options }
-  const plan = descent ? variedPlan(seed, descent, options, workload) : await planOfSeed(seed, options, workload)
+  const latest = descent ? variedPlan(seed, descent, options, workload) : await planOfSeed(seed, options, workload)
+  const plan = origin.format === undefined ? without(latest, ['waitsForTimers', 'hasShortReferences']) : latest
   if (origin.planBits && origin.planBits !== planBitsOf(plan)) onOtherPlan?.()
   if (isFollowed !== true) return plan
   const checkOptions = { shrinkBudget: 0, followWithin: boundsOf(options), failOnClusterBug: true }

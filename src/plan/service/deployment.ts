@@ -27,6 +27,7 @@ export function withDeployment(plan: Plan, { seed, draft: { services = [], progr
         : operation,
     ),
     checksRecovery: true,
+    waitsForTimers: true,
     ...(plan.operations.some(({ f }) => f === 'request') && { readsItems: true }),
     timing: { ...plan.timing, warmsUp: true },
     swarm: [...plan.swarm, ...(deployment === 'first' ? ['first deployment'] : [])],

@@ -91,7 +91,7 @@ export class ErrorPaths {
   }
 
   /** Keeps only what leads to an error path, so that a violation needs no further condition. */
-  private causeIn({ scenario, conditions = {}, variant, inputSeed }: TrialChoice): TrialChoice | undefined {
+  private causeIn({ scenario, conditions = {}, variant, inputSeed, operations }: TrialChoice): TrialChoice | undefined {
     if (scenario === undefined) return undefined
     if (this.isFedBrokenRecords && scenario[0]?.fault !== 'refuse') return { scenario: [] }
     if (scenario.length === 0)
@@ -101,7 +101,10 @@ export class ErrorPaths {
     // A refusal lasts, so the experiment for the first sample reaches the error paths of the other samples too.
     const isRefusal = scenario.length === 1 && scenario[0]!.fault === 'refuse' && scenario[0]!.sample === undefined
     return isRefusal
-      ? withConditions<TrialChoice>({ scenario, ...(inputSeed && { inputSeed }) }, { variant })
+      ? withConditions<TrialChoice>(
+          { scenario, ...(inputSeed && { inputSeed, ...(operations && { operations }) }) },
+          { variant },
+        )
       : undefined
   }
 }

@@ -26,6 +26,7 @@ import type { FoundRisk } from '../../plan/conditions/broken-kinds.ts'
 import { damageIn, type DamageRisk, worstDamage } from '../../trial/users/damage-risks.ts'
 import type { TrialSummary } from '../trial-summary.ts'
 import { coded } from '../../../checkers/verdict.ts'
+import { withProbeInput } from './shared-input.ts'
 import { unexplainedIn } from './unexplained-records.ts'
 import { tokenOf } from '../../trial/input/resolve-token.ts'
 import { riskFields } from '../../replay/risk-fields.ts'
@@ -91,9 +92,18 @@ export class ProbeRuns {
     return trialSeed(this.seed, draw)
   }
 
+  choiceOf({ choice }: Pick<ProbeRun, 'choice'>): TrialChoice {
+    return withProbeInput(choice, this.options, this.workload)
+  }
+
   async simulate(run: ProbeRun): Promise<Omit<FailedTrial, 'finding'>> {
     const { options, workload, checkOptions } = this
-    const plan = await planOfSeed(this.seedOf(run), { ...options.generate, ...run.choice }, workload, checkOptions)
+    const plan = await planOfSeed(
+      this.seedOf(run),
+      { ...options.generate, ...this.choiceOf(run) },
+      workload,
+      checkOptions,
+    )
     return { plan, workload, result: await runAttributed(plan, workload, checkOptions) }
   }
 
@@ -177,8 +187,9 @@ export class ProbeRuns {
 
   private commandOf(run: ProbeRun, token?: string): string {
     const { options, workload, seed } = this
-    const origin = originOf({ seed: this.seedOf(run), choice: run.choice }, options, workload)
-    const { conditions = {}, variant, scenario = [] } = run.choice
+    const choice = this.choiceOf(run)
+    const origin = originOf({ seed: this.seedOf(run), choice }, options, workload)
+    const { conditions = {}, variant, scenario = [], operations } = choice
     const home = homeOf(workload, options.configFile)
     // `runTrials` has no option for a shared input.
     if (home === 'test' && run.choice.inputSeed !== undefined && token !== undefined) return `replayToken('${token}')`
@@ -188,6 +199,7 @@ export class ProbeRuns {
       scenario: experimentText(scenario),
       conditions: conditionsText(conditions),
       variant,
+      operations,
     }
     const fields = Object.entries(named).flatMap(([name, value]) => (value ? `${name}: ${JSON.stringify(value)}` : []))
     return seedCommand(origin, home) ?? `${fields.join(', ')} among the options of runTrials`

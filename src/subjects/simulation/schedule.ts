@@ -2,7 +2,6 @@
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { checkVariant, listSwitchedOff } from '../../trial/users/input-variants.ts'
 import { ConditionSchedule, hasConditionSchedule, NOT_SCHEDULED, type ScheduledTrial } from './condition-schedule.ts'
-import { sharesInput, withSharedInput } from './shared-input.ts'
 import { type SweepTurn, sweepTurnOf } from './sweep-trials.ts'
 import type { Run, TrialContext } from './trial-context.ts'
 
@@ -27,10 +26,9 @@ export async function scheduledTrial({ job, options, workload, list, checkOption
   const bounded = (await conditions?.withinBounds()) ?? {}
   const swept = turn?.experiment
   const experiment = bounded.scenario ? undefined : swept
-  const choice = experiment && sharesInput(experiment.faults) ? withSharedInput(bounded, options, workload) : bounded
   if (list !== undefined && job.index < workloads) listSwitchedOff(list, workload, skipsRisks)
   return {
-    run: { seed: job.seed, choice, experiment },
+    run: { seed: job.seed, choice: bounded, experiment },
     turn,
     probing,
     isFirstExperiment: swept !== undefined && experimentText(swept.faults) === swept.sweep[0],

@@ -35,5 +35,5 @@ export function secondTryOf({ seed, choice, experiment }: Run, generate: Generat
   const faults = atFirstOccurrence(experiment.faults, plan)
   if (faults === undefined && !hasConditions(choice.conditions) && choice.inputSeed === undefined) return undefined
   const earliest = { ...experiment, ...(faults && { faults }) }
-  return { seed, experiment: earliest, choice: without(choice, ['conditions', 'inputSeed']) }
+  return { seed, experiment: earliest, choice: without(choice, ['conditions', 'inputSeed', 'operations']) }
 }

@@ -55,7 +55,7 @@ export class TrialProbes {
     if (deciding === undefined || deciding.reasonCode === 'trial-error')
       return finished(this.withVerdict(own, list!.entries))
     this.prepareForHang(own, { ...deciding, result: 'unknown' })
-    const run = { seed: this.runs.seedOf(deciding), choice: deciding.choice }
+    const run = { seed: this.runs.seedOf(deciding), choice: this.runs.choiceOf(deciding) }
     const again = this.withVerdict(await runUntilInjected(run, options.generate, runOnce), list!.entries)
     const { experiment } = own.summary
     return finished({ ...again, summary: { ...again.summary, ...(experiment && { experiment }) } })
@@ -96,8 +96,8 @@ export class TrialProbes {
     const { options, workload } = this.context
     const open = entries.find(one => ['unknown', 'failure'].includes(countsAs(one)))
     if (open === undefined || run.summary.verdict !== 'valid' || run.failed !== undefined) return run
-    const { choice, reason = 'a run had a violation that could not be reported', reasonCode = 'trial-error' } = open
-    const origin = originOf({ seed: this.runs.seedOf(open), choice }, options, workload)
+    const { reason = 'a run had a violation that could not be reported', reasonCode = 'trial-error' } = open
+    const origin = originOf({ seed: this.runs.seedOf(open), choice: this.runs.choiceOf(open) }, options, workload)
     const why = coded(reasonCode as ReasonCode, masked(reason))
     // The token of the valid run would not repeat the probe.
     return { ...run, summary: { ...run.summary, verdict: 'unknown', ...why, origin, token: undefined } }

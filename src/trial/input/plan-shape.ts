@@ -249,6 +249,8 @@ const PLAN = {
   checksRecovery: isTrueOrAbsent,
   sendsAllForms: isTrueOrAbsent,
   triesPlannedOrder: isTrueOrAbsent,
+  waitsForTimers: isTrueOrAbsent,
+  hasShortReferences: isTrueOrAbsent,
   readsItems: isTrueOrAbsent,
   latency: isLatency,
   fsync: isLatency,

@@ -34,6 +34,12 @@ it('is long for a record that was only looked up, or still has to reach a topic,
   expect(endOf(inserts, { waitsLong: true })).toBe(65)
 })
 
+it('is long once a timer has written a result, if the plan says so', () => {
+  const retries = (late: LateWork, second: number) => second === 21 && late.left('POST /mail', [ID])
+  expect([endOf(retries), endOf(retries, { waitsForTimers: true })]).toEqual([29, 65])
+  expect(endOf(inserts, { waitsForTimers: true })).toBe(8)
+})
+
 it('ends although a heartbeat goes on, also one with the same id or with numbers that look like ids', () => {
   const beats = (late: LateWork, second: number): boolean => {
     late.left('POST /alive', [ID, ID + second])

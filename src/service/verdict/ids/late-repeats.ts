@@ -1,18 +1,16 @@
 /**
  * Finds duplicates that would only appear after the end of a trial. A trial ends soon after its last result has
  * arrived. If a timer wrote that result, the next tick may write it again, as with a list of retries that is never
- * emptied. Only a longer run of the trial shows that.
+ * emptied. Only a longer run of the trial shows that. A plan with `waitsForTimers` mostly needs none, because it has
+ * waited for that tick already.
  */
 import type { Note } from '../../../../checkers/contract.ts'
-import { msToUs } from '../../../base/time.ts'
 import { type Sinks, withoutCredentials } from '../../definition/sinks.ts'
 import { writesById } from '../../observation/observation.ts'
+import { TIMER_US } from '../../traffic/late-work.ts'
 import { type CheckedStep, checkIds } from './check-ids.ts'
 import type { LateRepeat, ServiceComparison } from '../comparison.ts'
 import type { TrialReferences } from '../trial-references.ts'
-
-/** A write this long after the delivery is attributed to a timer. Retries during the usual outage end sooner. */
-const TIMER_US = msToUs(20_000)
 
 const copiesIn = ({ repeats }: CheckedStep, sink: string): number =>
   repeats.find(one => one.sink === sink)?.effects.length ?? 1
