@@ -14,6 +14,8 @@ import type { CodeCounts } from '../src/base/code-counts.ts'
 import type { AllowedDamage, StepException } from './exceptions.ts'
 import type { ReasonCode } from './catalogue/reason-codes.ts'
 import type { OperationStats } from '../src/history/operation-stats.ts'
+import type { LinearizabilityOptions } from './linearizability/check-linearizability.ts'
+import type { ResultTypes } from './result-types.ts'
 
 export type Verdict = 'valid' | 'invalid' | 'unknown'
 
@@ -28,9 +30,7 @@ export interface ExplanationStep {
   readonly event?: ObservedEvent
   /** The step tells of the end of `operation`; absent: of its begin. */
   readonly isReturn?: true
-  /**
-   * The step is the known issue that caused the finding. A story tells it at its own time, not as the last step.
-   */
+  /** The step is the known issue that caused the finding. A story tells it at its own time, not as the last step. */
   readonly isCause?: true
   /** What the step says, for the rules that build the story of a failure. */
   readonly fact?: StepFact
@@ -376,6 +376,10 @@ export interface Checker {
   canCheck?(completion: Operation): boolean
   /** When every value of a recorded history is a `[key, value]` tuple, the checker runs once for each key. */
   readonly checksEachKey?: boolean
+  /** Only of models and collections: the types of the results of their functions. */
+  readonly results?: ResultTypes
+  /** Only of `linearizabilityChecker`: its arguments. */
+  readonly linearizability?: LinearizabilityOptions
   /** Only of `linearizabilityChecker` with one of `MODELS`, whose reads and writes are known. */
   readonly builtInModel?: { readonly name: string; readonly isIndependent: boolean }
   check(history: History, context: CheckContext): CheckResult

@@ -2,11 +2,11 @@
  * Histories of many independent objects, in which every value is a tuple `[key, value]` (Jepsen's `independent`):
  * recognises them and splits them into one history for each key.
  */
+import { TrialError } from '../src/base/trial-error.ts'
 import type { Json, Operation, Process } from '../src/history/operation.ts'
 import { PackedHistory } from '../src/history/packed-history.ts'
 import { mergeVerdicts } from './compose.ts'
 import type { Checker, CheckContext, CheckResult } from './contract.ts'
-import { identityOf } from './identity.ts'
 import { NumberColumn } from './number-column.ts'
 import { show } from './show.ts'
 import { ValueTable } from './value-table.ts'
@@ -19,13 +19,16 @@ function isTuple(value: Json): value is Tuple {
   return Array.isArray(value) && value.length === 2 && !Array.isArray(value[0])
 }
 
+export const TUPLES_HINT =
+  'With independent keys, each invocation and each result that is checked is a tuple [key value]. If these values ' +
+  'have no keys, use --no-independent.'
+
 /**
- * Tests whether every invocation has a tuple, and every `ok` completion a tuple with the same key. A single object
- * may also hold pairs, but then the invocation of a read has no value, whereas for independent objects it has the key.
- * False for a history without operations.
+ * Tests whether every invocation has a tuple. A single object may also hold pairs, but then the invocation of a read
+ * has no value, whereas for independent objects it has the key. Results do not count, so that a single odd one cannot
+ * merge all keys. False for a history without operations.
  */
 export class IndependenceTest {
-  private readonly keys = new Map<Process, Json>()
   private any = false
   private broken = false
 
@@ -34,20 +37,21 @@ export class IndependenceTest {
   }
 
   /** Returns false as soon as the history cannot be one of independent objects. */
-  add({ process, type, value }: Operation): boolean {
-    if (process === 'nemesis' || this.broken) return !this.broken
-    this.any = true
-    if (type === 'invoke') {
-      if (isTuple(value)) this.keys.set(process, value[0])
-      else this.broken = true
-    } else {
-      const key = this.keys.get(process)
-      if (type === 'ok' && (!isTuple(value) || key === undefined || identityOf(value[0]) !== identityOf(key)))
-        this.broken = true
-      this.keys.delete(process)
+  add({ process, type, f, value }: Operation): boolean {
+    if (process !== 'nemesis' && type === 'invoke') {
+      this.any = true
+      // The argument of a compare-and-set is a pair even without a key.
+      this.broken ||= !isTuple(value) || (f === 'cas' && !Array.isArray(value[1]))
     }
     return !this.broken
   }
+}
+
+/** Returns the error for a result that the checker uses, but that has no tuple; the caller throws it. */
+export function missingTuple({ results }: Checker, { index, process, type, f, value }: Operation) {
+  if (process === 'nemesis' || type !== 'ok' || isTuple(value)) return undefined
+  if (results?.[f] === undefined || results[f].isIgnored === true) return undefined
+  return new TrialError('input', `operation ${index}: the result of ${f} has no [key value] tuple.`, TUPLES_HINT)
 }
 
 /**

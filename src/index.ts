@@ -89,4 +89,5 @@ export { linearizabilityChecker } from '../checkers/linearizability/linearizabil
 export { MODELS } from '../checkers/linearizability/models.ts'
 export { sameValue } from '../checkers/linearizability/model.ts'
 export type { Call, Model, Output } from '../checkers/linearizability/model.ts'
+export type { ResultType } from '../checkers/result-types.ts'
 export type { Counterexample, LinearizabilityResult, OperationInfo } from '../checkers/linearizability/result.ts'

@@ -269,6 +269,8 @@ export interface Workload extends InModes {
   readonly checkers: readonly string[]
   /** The part of the history that `kafka-log` checks. Absent: all of it. */
   kafkaHistory?(history: Iterable<Operation>, outside: ReadonlyOutside): History
+  /** A model needs the ends of the clients' processes. Other histories lack them, and so keep their digests. */
+  readonly recordsClientEnds?: boolean
   /** Anomalies that are no failures of this workload, whatever the configuration guarantees. */
   readonly allowed?: readonly string[]
   /** Guarantees of the cluster that findings need: without them only findings of `kafka-log` count as failures. */

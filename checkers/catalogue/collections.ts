@@ -109,8 +109,8 @@ export const COLLECTION_ANOMALIES = defineAnomalies([
       'Message 7 was never dequeued.',
     ],
     falseAlarm:
-      'A queue that was not drained at the end; a dequeue without a response, which may have removed the message ' +
-      '(then the verdict is unknown).',
+      'A queue that was not drained at the end; a dequeue that was recorded as failed, although it may have removed ' +
+      'the message.',
   },
   {
     id: 'unexpected-message',

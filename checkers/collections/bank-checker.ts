@@ -9,13 +9,15 @@
  * transfer on its two accounts: use a transactional checker for that.
  */
 import type { Json, Operation } from '../../src/history/operation.ts'
-import { type Amount, amountJson } from '../amount.ts'
+import { type Amount, amountJson, amountOf } from '../amount.ts'
 import type { Checker, CheckContext, CheckResult, ExplanationStep, HistoryCheck } from '../contract.ts'
 import { type FindingBody, FindingCollector } from '../finding-collector.ts'
 import { oneByOne } from '../one-by-one.ts'
 import { type BankAnswer, balancesOf, BankReads, isNegative } from './bank-reads.ts'
 import { unknownFunction } from './recorded-values.ts'
 import { coded } from '../verdict.ts'
+import { IGNORED, type ResultType } from '../result-types.ts'
+import { isFields } from '../../src/base/value-checks.ts'
 
 export interface BankOptions {
   readonly total?: Amount
@@ -26,10 +28,18 @@ export interface BankOptions {
 
 type BankAnomaly = 'unexpected-account' | 'missing-balance' | 'wrong-total' | 'negative-balance'
 
+const BALANCES: ResultType = {
+  expected: 'an object with a whole number for each account',
+  // A balance of null is the anomaly `missing-balance`.
+  accepts: result =>
+    isFields(result) && Object.values(result).every(one => one === null || amountOf(one as Json) !== undefined),
+}
+
 export function bankChecker(options: BankOptions = {}): Checker {
   return {
     name: 'bank',
     describes: 'transfers never change the total, so the balances of every read add up to it',
+    results: { transfer: IGNORED, read: BALANCES },
     concerns: ({ f }) => f === 'read' || f === 'transfer',
     ...oneByOne((context): HistoryCheck => {
       const reads = new BankReads()

@@ -20,11 +20,13 @@ import { NumberColumn } from '../number-column.ts'
 import { oneByOne } from '../one-by-one.ts'
 import { unknownFunction } from './recorded-values.ts'
 import { coded } from '../verdict.ts'
+import { IGNORED, WHOLE_NUMBER } from '../result-types.ts'
 
 export const counterChecker: Checker = {
   name: 'counter',
   describes:
     'every read of a counter lies between the sum of acknowledged additions and the sum of all possible additions',
+  results: { add: IGNORED, read: WHOLE_NUMBER },
   checksEachKey: true,
   ...oneByOne(context => new CounterCheck(context)),
 }

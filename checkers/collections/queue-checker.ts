@@ -9,7 +9,7 @@
  *   recovered   came out although its enqueue was never acknowledged; correct
  *
  * Unlike in Jepsen's checker, a duplicate makes a history invalid, and a message must not come out if its enqueue
- * failed. If a dequeue of unknown outcome may have taken a lost message, the verdict is unknown.
+ * failed. No message is lost if the dequeues of unknown outcome can have taken all that are missing.
  */
 import type { Json } from '../../src/history/operation.ts'
 import type { Checker, CheckContext, CheckResult, HistoryCheck } from '../contract.ts'
@@ -19,6 +19,9 @@ import { oneByOne } from '../one-by-one.ts'
 import { show } from '../show.ts'
 import { type QueueMessage, QueueHistory } from './queue-history.ts'
 import { coded } from '../verdict.ts'
+import { QUEUE_RESULTS, STORED_VALUES } from '../result-types.ts'
+import { canHaveTaken } from './missing-messages.ts'
+import { count } from '../../src/base/words.ts'
 
 export interface QueueOptions {
   /** At-least-once delivery: a message may come out more than once. */
@@ -29,6 +32,7 @@ export function queueChecker({ duplicates = 'forbidden' }: QueueOptions = {}): C
   return {
     name: 'total-queue',
     describes: 'every enqueued message is dequeued exactly once',
+    results: { ...QUEUE_RESULTS, drain: STORED_VALUES },
     canCheck: ({ f, value }) => f === 'enqueue' || value !== null,
     ...oneByOne((context): HistoryCheck => {
       const queue = new QueueHistory()
@@ -46,19 +50,20 @@ function checkMessages(
   const found = new FindingCollector('total-queue', context.guarantees)
   const report = new QueueReport(queue.events, found)
   const lost: number[] = []
-  let lostCount = 0
+  /** The acknowledgement of each missing copy of a message. */
+  const missing: number[] = []
   for (let number = 0; number < queue.size; number++) {
     if (queue.isTakenOnce(number)) continue
     const message = queue.message(number)
     checkTaken(message, duplicates, report)
-    const missing = message.acknowledged.length - message.taken.length
-    if (missing <= 0) continue
-    lostCount += missing
+    if (message.acknowledged.length <= message.taken.length) continue
+    for (const at of message.acknowledged.slice(message.taken.length)) missing.push(at)
     lost.push(number)
   }
-  const unknownReason = whyLossIsUnknown(lostCount, queue, context)
+  if (canHaveTaken(queue, missing, 'first')) return found.result()
+  const unknownReason = whyLossIsUnknown(missing, queue, context)
   if (unknownReason !== undefined) return found.result(coded('incomplete-history', unknownReason))
-  for (const number of lost) report.addLost(queue.message(number))
+  for (const number of lost) report.addLost(queue.message(number), whyNotTaken(missing, queue))
   return found.result()
 }
 
@@ -72,28 +77,23 @@ function checkTaken(message: QueueMessage, duplicates: QueueOptions['duplicates'
   else if (taken.length > acknowledged.length) report.addRecovered(message)
 }
 
-/** Undefined if no message is missing, or if the missing messages are certainly lost. */
-function whyLossIsUnknown(
-  lostCount: number,
-  { indeterminateTakes, crashedDrains }: QueueHistory,
-  { drained }: CheckContext,
-): string | undefined {
-  if (lostCount === 0) return undefined
-  const [missing, them] =
-    lostCount === 1 ? ['1 message was not dequeued', 'it'] : [`${lostCount} messages were not dequeued`, 'them']
-  if (!drained) return `${missing}, and the queue was not drained.`
-  if (crashedDrains > 0) return `${missing}, but a drain with an unknown outcome may have removed ${them}.`
-  if (lostCount <= indeterminateTakes) {
-    const takes =
-      indeterminateTakes === 1
-        ? 'a dequeue with an unknown outcome'
-        : `${indeterminateTakes} dequeues with unknown outcomes`
-    return `${missing}, but ${takes} may have removed ${them}.`
-  }
-  return undefined
+/** Undefined if some of the missing messages are certainly lost. */
+function whyLossIsUnknown(missing: readonly number[], queue: QueueHistory, { drained }: CheckContext) {
+  const notDequeued = `${missing.length === 1 ? '1 message was' : `${missing.length} messages were`} not dequeued`
+  if (!drained) return `${notDequeued}, and the queue was not drained.`
+  // A drain need not return everything, for example if each client drains only its own node.
+  return canHaveTaken(queue, missing, 'last')
+    ? `${notDequeued}. An operation with an unknown outcome explains that only if an earlier drain was incomplete.`
+    : undefined
 }
 
-const times = (count: number): string => (count === 1 ? 'once' : `${count} times`)
+function whyNotTaken(missing: readonly number[], { unknownDequeues, firstUnknownDrain }: QueueHistory): string {
+  if (unknownDequeues.length === 0 && firstUnknownDrain === Infinity) return ''
+  const messages = count(missing.length, 'missing message')
+  return ` The operations with an unknown outcome were too few or began too late to take the ${messages}.`
+}
+
+const times = (number: number): string => (number === 1 ? 'once' : `${number} times`)
 
 /** Describes the anomalies of single messages. */
 class QueueReport {
@@ -158,7 +158,7 @@ class QueueReport {
     })
   }
 
-  addLost({ value, acknowledged, taken }: QueueMessage): void {
+  addLost({ value, acknowledged, taken }: QueueMessage, notTaken: string): void {
     this.found.add('lost-message', () => {
       const name = show(value)
       return {
@@ -167,9 +167,9 @@ class QueueReport {
         steps: [this.events.step(acknowledged[0]!, `The enqueue of ${name} is acknowledged.`)],
         contradiction:
           taken.length === 0
-            ? `${name} was acknowledged; however, it was never dequeued.`
+            ? `${name} was acknowledged; however, it was never dequeued.${notTaken}`
             : `${name} was acknowledged ${times(acknowledged.length)}; however, it was dequeued only ` +
-              `${times(taken.length)}.`,
+              `${times(taken.length)}.${notTaken}`,
       }
     })
   }

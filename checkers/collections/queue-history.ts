@@ -31,10 +31,12 @@ interface OpenOperation {
 
 export class QueueHistory {
   readonly events = new EventTable()
-  /** Dequeues of unknown outcome; each may have taken one message. */
-  indeterminateTakes = 0
-  /** Drains of unknown outcome; each may have taken any number of messages. */
-  crashedDrains = 0
+  /** The invocations of the dequeues of unknown outcome, in order after `close`. */
+  readonly unknownDequeues: number[] = []
+  /** The invocation of the first drain of unknown outcome. */
+  firstUnknownDrain = Infinity
+  /** The drains that succeeded, in the order of their completions. */
+  readonly drains: { readonly invoked: number; readonly completed: number }[] = []
   private readonly values = new ValueTable()
   private readonly attempts = new EventLists()
   private readonly acknowledged = new EventLists()
@@ -61,6 +63,7 @@ export class QueueHistory {
     }
     const begun = this.open.get(process)!
     this.open.delete(process)
+    if (type === 'ok' && f === 'drain') this.drains.push({ invoked: begun.at, completed: at })
     if (type === 'info') this.leaveOpen(begun)
     else if (f === 'enqueue') this.completeEnqueue(begun, type, at)
     else if (type === 'ok')
@@ -72,6 +75,7 @@ export class QueueHistory {
   close(): void {
     for (const begun of this.open.values()) this.leaveOpen(begun)
     this.open.clear()
+    this.unknownDequeues.sort((a, b) => a - b)
   }
 
   /** True for the usual message: enqueued once, acknowledged, and dequeued once after its enqueue had begun. */
@@ -102,7 +106,7 @@ export class QueueHistory {
 
   private leaveOpen({ f, at, message }: OpenOperation): void {
     if (f === 'enqueue') this.attempts.add(message, at)
-    else if (f === 'drain') this.crashedDrains++
-    else this.indeterminateTakes++
+    else if (f === 'drain') this.firstUnknownDrain = Math.min(this.firstUnknownDrain, at)
+    else this.unknownDequeues.push(at)
   }
 }

@@ -1,19 +1,15 @@
 /** Reads the elements of a recorded list, or of a set in an EDN history, and rejects operations that are unknown. */
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { Json, Operation } from '../../src/history/operation.ts'
+import { listIn } from '../result-types.ts'
 
 /**
  * The elements of a list or of a set; null is the empty set.
  * @throws TrialError('input') at any other value
  */
 export function elementsOf(operation: Operation): readonly Json[] {
-  const { value } = operation
-  if (value === null) return []
-  if (Array.isArray(value)) return value as readonly Json[]
-  if (typeof value === 'object') {
-    const elements = (value as { readonly [key: string]: Json })['~#set']
-    if (Array.isArray(elements)) return elements as readonly Json[]
-  }
+  const elements = listIn(operation.value)
+  if (elements !== undefined) return elements
   throw new TrialError(
     'input',
     `operation ${operation.index}: the result of ${operation.f} must be a list or a set.`,

@@ -13,10 +13,12 @@ import { show } from '../show.ts'
 import { SetFinder } from './set-finder.ts'
 import { NEVER, SetHistory } from './set-history.ts'
 import { coded } from '../verdict.ts'
+import { SET_RESULTS } from '../result-types.ts'
 
 export const setChecker: Checker = {
   name: 'set',
   describes: 'the last read of a set contains all added elements, and no others',
+  results: SET_RESULTS,
   checksEachKey: true,
   ...oneByOne((context): HistoryCheck => {
     const set = new SetHistory('set', 'last')

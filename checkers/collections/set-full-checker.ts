@@ -23,6 +23,7 @@ import { show } from '../show.ts'
 import { SetFinder } from './set-finder.ts'
 import { NEVER, SetHistory } from './set-history.ts'
 import { coded } from '../verdict.ts'
+import { SET_RESULTS } from '../result-types.ts'
 
 export interface SetFullOptions {
   /** Stale reads are violations. */
@@ -54,6 +55,7 @@ export function setFullChecker({ linearizable = false }: SetFullOptions = {}): C
   return {
     name: 'set-full',
     describes: 'elements of a set over time: lost, stale, never read, duplicated or never added',
+    results: SET_RESULTS,
     ...oneByOne((context): HistoryCheck => {
       // `all`: keeps every read, not only the last.
       const set = new SetHistory('set-full', 'all')

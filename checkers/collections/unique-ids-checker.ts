@@ -12,10 +12,12 @@ import { show } from '../show.ts'
 import { EventLists } from './event-lists.ts'
 import { ValueTable } from '../value-table.ts'
 import { unknownFunction } from './recorded-values.ts'
+import { ID } from '../result-types.ts'
 
 export const uniqueIdsChecker: Checker = {
   name: 'unique-ids',
   describes: 'each id is generated only once',
+  results: { generate: ID },
   checksEachKey: true,
   ...oneByOne(context => new UniqueIdsCheck(context)),
 }

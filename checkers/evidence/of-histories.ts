@@ -129,4 +129,7 @@ type Nonlinearizable = Partial<OfGroup> & {
 export type HistoryEvidence = LogEvidence &
   GroupEvidence &
   CollectionEvidence &
-  IsolationEvidence & { nonlinearizable: Nonlinearizable }
+  IsolationEvidence & {
+    nonlinearizable: Nonlinearizable
+    'wrong-result-type': { f: string; result: Json; expected: string }
+  }

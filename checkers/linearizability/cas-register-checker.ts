@@ -14,6 +14,7 @@ const register = linearizabilityChecker(casRegister)
 export const casRegisterChecker: Checker = {
   name: NAME,
   describes: 'reads, writes and compare-and-sets of one register are linearizable',
+  results: casRegister.results!,
   concerns: ({ f }) => casRegister.functions.includes(f),
   check(history, context) {
     const checked = register.check(history, context)

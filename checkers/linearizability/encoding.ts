@@ -16,17 +16,14 @@ export interface Encoding {
 }
 
 /**
- * Numbers values in the order in which they appear. The outputs of functions in `silent` do not matter (such as
- * `write`), so all get 0, the code of null. Functions in `asksNothing` have no argument (such as `read`), so all their
- * inputs get 0, too.
+ * Numbers values in the order in which they appear. Functions in `asksNothing` have no argument (such as `read`), so
+ * all their inputs get 0, the code of null.
  */
 export class PlainEncoding implements Encoding {
   readonly codes = new ValueCodes()
-  private readonly silent: readonly boolean[]
   private readonly asksNothing: readonly boolean[]
 
-  constructor(functions: readonly string[] = [], silent: readonly string[] = [], asksNothing: readonly string[] = []) {
-    this.silent = functions.map(f => silent.includes(f))
+  constructor(functions: readonly string[] = [], asksNothing: readonly string[] = []) {
     this.asksNothing = functions.map(f => asksNothing.includes(f))
   }
 
@@ -34,8 +31,8 @@ export class PlainEncoding implements Encoding {
     return this.asksNothing[f] === true ? 0 : this.codes.code(value)
   }
 
-  output(f: number, _input: number, value: Json): number {
-    return this.silent[f] === true ? 0 : this.codes.code(value)
+  output(_f: number, _input: number, value: Json): number {
+    return this.codes.code(value)
   }
 
   inputValue(_f: number, code: number): Json {

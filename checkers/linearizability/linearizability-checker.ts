@@ -12,6 +12,7 @@ import type { Model } from './model.ts'
 import { MODELS } from './models.ts'
 import type { Counterexample, LinearizabilityResult, OperationInfo } from './result.ts'
 import { coded } from '../verdict.ts'
+import { EVENT_PROCESS } from './model-events.ts'
 
 export const LINEARIZABLE = 'linearizable'
 
@@ -67,6 +68,8 @@ export function linearizabilityChecker(model: Model, options: Omit<Linearizabili
     name: LINEARIZABLE,
     describes:
       'one order of all operations, consistent with real time, explains every result (--model selects the data type)',
+    ...(model.results && { results: model.results }),
+    linearizability: { ...options, model },
     ...(MODELS[model.name] === model && {
       builtInModel: { name: model.name, isIndependent: options.independent === true },
     }),
@@ -159,7 +162,7 @@ function ordersOf(result: LinearizabilityResult): ExplainingOrder[] {
       order?.map(({ text, process, index }) =>
         index === AT_START
           ? { text: `at the start: ${text}` }
-          : { text: `process ${process}: ${text}`, operation: index },
+          : { text: process === EVENT_PROCESS ? text : `process ${process}: ${text}`, operation: index },
       ) ?? null,
   }))
 }

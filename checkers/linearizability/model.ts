@@ -6,11 +6,16 @@
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { MAX_VALUE_DEPTH } from '../../src/history/validate.ts'
+import type { ResultType } from '../result-types.ts'
 
 /** The invocation of an operation: its function and argument. */
 export interface Call {
   readonly f: string
   readonly value: Json
+  /**
+   * Who makes the call, only for a model with `onClientEnd` or `onFaults`. A client gets a new name when it restarts.
+   */
+  readonly client?: string
 }
 
 /** The result of an operation; `undefined`: unknown. Such an operation may take effect at any later time, or never. */
@@ -39,6 +44,12 @@ export interface Model<State = any> {
   readonly describes: string
   /** Every `f` that the model understands; any other `f` in a history is an input error. */
   readonly functions: readonly string[]
+  /**
+   * The types of the results, by function. In a trial, a result of another type is a mistake in the definition if it
+   * also occurs without faults, and otherwise a violation.
+   * @default any result is accepted
+   */
+  readonly results?: { readonly [f: string]: ResultType | undefined }
   readonly init: State
   /**
    * Returns whether this result is correct in this state, and the next state. For an unknown result: whether the
@@ -47,6 +58,13 @@ export interface Model<State = any> {
   step(state: State, call: Call, output: Output): readonly [ok: boolean, next: State]
   /** Replaces `step` if one operation may lead to several states, such as taking an unknown element out of a bag. */
   branches?(state: State, call: Call, output: Output): readonly State[]
+  /**
+   * Returns the state after the system has noticed that the process of a client has ended. Like an operation of unknown
+   * outcome, this may happen at any time after the end, or never.
+   */
+  onClientEnd?(state: State, client: string): State
+  /** Returns the state when the first of some overlapping faults begins (true), and when the last one ends (false). */
+  onFaults?(state: State, areActive: boolean): State
   /**
    * Equal states have equal hashes.
    * @default the state as JSON with sorted keys

@@ -7,6 +7,7 @@ import { log } from './models/log.ts'
 import { multiRegister } from './models/multi-register.ts'
 import { mutex } from './models/mutex.ts'
 import { register } from './models/register.ts'
+import { sessionLock } from './models/session-lock.ts'
 import { set } from './models/set.ts'
 import { uniqueIds } from './models/unique-ids.ts'
 import { unorderedQueue } from './models/unordered-queue.ts'
@@ -37,6 +38,7 @@ export const MODELS: { readonly [name: string]: Model } = {
       log,
       uniqueIds,
       committedOffset,
+      sessionLock,
     ].map(model => [model.name, model]),
   ),
 }

@@ -12,6 +12,8 @@ import { type Encoding, PlainEncoding } from './encoding.ts'
 import { type Call, canonicalText, type Model, type Output } from './model.ts'
 import type { ShippedModel } from './shipped-model.ts'
 import { ValueCodes } from './value-codes.ts'
+import { EVENT_PROCESS, usesEvents, withEvents } from './model-events.ts'
+import { TUPLES_HINT } from '../independent.ts'
 
 /** Return of an operation of unknown outcome: it stays open. */
 export const NEVER = 0x7fffffff
@@ -55,6 +57,12 @@ export class OperationTable {
   private readonly functions = new Map<string, number>()
   /** By function: whether it may change a state. Undefined: `changes` must decide for each call. */
   private readonly changing: readonly boolean[] | undefined
+  /** By function: whether the model ignores its result. */
+  private readonly ignored: readonly boolean[]
+  /** Each input is the pair of a client and its argument. */
+  private readonly hasClients: boolean
+  /** The functions that clients may call. */
+  private readonly known: readonly string[]
   private readonly independent: boolean
   private readonly partition: ((call: Call) => Json) | undefined
   private readonly refuses: ShippedModel['refuses']
@@ -65,8 +73,12 @@ export class OperationTable {
   private openSmall = new Int32Array(4)
   private readonly openLarge = new Map<number, number>()
 
-  constructor(model: ShippedModel, independent: boolean) {
+  constructor(given: ShippedModel, independent: boolean) {
+    this.hasClients = usesEvents(given)
+    const model: ShippedModel = this.hasClients ? withEvents(given) : given
     this.model = model
+    this.known = given.functions
+    this.ignored = model.functions.map(f => model.results?.[f]?.isIgnored === true)
     this.independent = independent
     this.partition = model.partition?.bind(model)
     this.refuses = model.refuses
@@ -80,17 +92,31 @@ export class OperationTable {
         : model.functions.map(f => changes({ f, value: null }))
   }
 
-  add(operation: Operation): void {
+  /** @param client only for a model that uses events */
+  add(operation: Operation, client?: string): void {
     const { process } = operation
     if (process === 'nemesis') return
-    const at = this.events++
-    if (operation.type === 'invoke') this.invoke(operation, process, at)
-    else this.complete(operation, process, at)
+    if (operation.type === 'invoke') this.invoke(operation, process, client)
+    else this.complete(operation, process, this.events++)
+  }
+
+  /** Adds one of `ModelEvents`. With `ok` it happens at once, and with `info` at any later time, or never. */
+  addEvent(index: number, key: Json, { f, value, client }: Call, type: 'ok' | 'info'): void {
+    const row = this.addRow(index, EVENT_PROCESS, this.functions.get(f)!, key, [client ?? null, value])
+    if (type === 'ok') this.setResult(row, this.events++, null)
+  }
+
+  keyOf(invocation: Operation): Json {
+    if (this.independent) return this.tuple(invocation)[0]
+    return this.partition === undefined ? null : this.partition({ f: invocation.f, value: invocation.value })
   }
 
   callOf(row: number): Call {
-    const f = this.f[row]!
-    return { f: this.model.functions[f]!, value: this.encoding.inputValue(f, this.input[row]!) }
+    const f = this.model.functions[this.f[row]!]!
+    const input = this.encoding.inputValue(this.f[row]!, this.input[row]!)
+    if (!this.hasClients) return { f, value: input }
+    const [client, value] = input as readonly [string | null, Json]
+    return { f, value, ...(client !== null && { client }) }
   }
 
   outputOf(row: number): Output {
@@ -177,35 +203,35 @@ export class OperationTable {
     return this.model.changes === undefined || this.model.changes(this.callOf(row))
   }
 
-  private invoke(operation: Operation, process: number, at: number): void {
+  private invoke(operation: Operation, process: number, client: string | undefined): void {
     if (this.openOf(process) !== 0)
       throw this.wrong(
         operation,
         `process ${process} invokes ${operation.f} while its last operation is still open`,
         'A process runs one operation at a time.',
       )
-    const row = this.count++
-    if (row === this.calls.length) this.grow()
-    this.indices.add(at, operation.index)
-    if (operation.index > this.largestIndex) this.largestIndex = operation.index
     const f = this.functions.get(operation.f)
     if (f === undefined)
       throw this.wrong(
         operation,
         `the model ${this.model.name} has no operation '${operation.f}'`,
-        `It has: ${this.model.functions.join(', ')}.`,
+        `It has: ${this.known.join(', ')}.`,
       )
-    let { value } = operation
-    let key: Json = null
-    if (this.independent) {
-      // By index: destructuring is slow until the JavaScript engine has compiled it.
-      const tuple = this.tuple(operation)
-      key = tuple[0]
-      value = tuple[1]
-    } else if (this.partition !== undefined) key = this.partition({ f: operation.f, value })
+    const key = this.keyOf(operation)
+    const value = this.independent ? this.tuple(operation)[1] : operation.value
     const refusal = this.refuses?.({ f: operation.f, value })
     if (refusal !== undefined)
       throw this.wrong(operation, `${operation.f} ${refusal}, not ${canonicalText(value).slice(0, 40)}`)
+    const input = client === undefined ? value : [client, value]
+    this.setOpen(process, this.addRow(operation.index, process, f, key, input) + 1)
+  }
+
+  private addRow(index: number, process: number, f: number, key: Json, value: Json): number {
+    const at = this.events++
+    const row = this.count++
+    if (row === this.calls.length) this.grow()
+    this.indices.add(at, index)
+    if (index > this.largestIndex) this.largestIndex = index
     this.f[row] = f
     this.key.set(row, this.keys.code(key))
     this.input[row] = this.encoding.input(f, value)
@@ -213,7 +239,7 @@ export class OperationTable {
     this.calls[row] = at
     this.returns[row] = NEVER
     this.process.set(row, process >= 0 && process <= 0x7fffffff ? process : -this.oddProcesses.push(process))
-    this.setOpen(process, row + 1)
+    return row
   }
 
   private complete(operation: Operation, process: number, at: number): void {
@@ -238,8 +264,12 @@ export class OperationTable {
       this.dropped++
       return
     }
-    const value = this.independent ? this.tuple(operation)[1] : operation.value
-    this.output[row] = this.encoding.output(f, this.input[row]!, value)
+    if (this.ignored[f]) this.setResult(row, at, null)
+    else this.setResult(row, at, this.independent ? this.tuple(operation)[1] : operation.value)
+  }
+
+  private setResult(row: number, at: number, value: Json): void {
+    this.output[row] = this.encoding.output(this.f[row]!, this.input[row]!, value)
     this.returns[row] = at
     if (this.returnedCount === this.returned.length) this.returned = grown(this.returned)
     this.returned[this.returnedCount++] = row
@@ -248,11 +278,7 @@ export class OperationTable {
   private tuple(operation: Operation): readonly [Json, Json] {
     const { value } = operation
     if (!Array.isArray(value) || value.length !== 2)
-      throw this.wrong(
-        operation,
-        `${operation.f} has no [key value] tuple`,
-        'In histories of independent keys, every operation has a tuple [key value].',
-      )
+      throw this.wrong(operation, `${operation.f} has no [key value] tuple`, TUPLES_HINT)
     return value as unknown as readonly [Json, Json]
   }
 

@@ -6,6 +6,7 @@ import type { Json } from '../../src/history/operation.ts'
 import { AT_START } from './initial-values.ts'
 import { describeCall } from './model.ts'
 import { NEVER, type OperationTable } from './operation-table.ts'
+import { EVENT_PROCESS } from './model-events.ts'
 
 /** An operation in a counterexample. */
 export interface OperationInfo {
@@ -108,10 +109,11 @@ export function infoOf(table: OperationTable, row: number): OperationInfo {
   }
 }
 
-/** Without initial values, which are no operations of the history. */
+/** Without initial values and events, which are no operations of clients. */
 export function indicesOf(table: OperationTable, rows: Int32Array): number[] {
   const indices: number[] = []
-  for (const row of rows) if (table.indexOf(row) !== AT_START) indices.push(table.indexOf(row))
+  for (const row of rows)
+    if (table.indexOf(row) !== AT_START && table.processOf(row) !== EVENT_PROCESS) indices.push(table.indexOf(row))
   return indices
 }
 

@@ -15,8 +15,7 @@ export class SetEncoding implements Encoding {
   private readonly plain: PlainEncoding
 
   constructor(functions: readonly string[]) {
-    // `add` and `remove` return nothing, and `read` has no argument.
-    this.plain = new PlainEncoding(functions, ['add', 'remove'], ['read'])
+    this.plain = new PlainEncoding(functions, ['read'])
   }
 
   get codes(): ValueCodes {

@@ -7,10 +7,12 @@ import type { Call, Model } from './model.ts'
 import type { OperationTable } from './operation-table.ts'
 import type { KeyHistory } from './partition.ts'
 import type { EffectOf } from './reachable-effects.ts'
+import type { ResultTypes } from '../result-types.ts'
 
 export interface ShippedModel<State = any> extends Model<State> {
   /** Reads that change the state, because they reveal a change that no client has asked for. */
   readonly revealingReads?: readonly string[]
+  readonly results?: ResultTypes
   readonly encoding?: () => Encoding
   /** What is wrong with a call that no history of this model can contain, or undefined. */
   readonly refuses?: (call: Call) => string | undefined

@@ -78,6 +78,7 @@ export const OPERATION_ROLES: Readonly<Record<string, OperationRoles | null>> = 
   groups: { ...OFFSETS, checkedWrites: ['commit'] },
   'share-group': { reads: ['acquire'], writes: [['acknowledge']] },
   mutex: null,
+  'session-lock': null,
   'unique-ids': null,
   members: null,
   'transactional-ids': null,

@@ -11,6 +11,9 @@ import type { Micros } from '../base/time.ts'
 import type { Json, Operation, OperationType } from './operation.ts'
 import { RecordedHistory } from './recorded-history.ts'
 
+/** The operation of the nemesis which says that the process of a client has ended. Its value is `{ node }`. */
+export const CLIENT_ENDED = 'client-ended'
+
 type Extra = { readonly [key: string]: Json }
 type RecordedFields = { -readonly [key in keyof Operation]: Operation[key] }
 

@@ -14,7 +14,7 @@ import { Future } from '../base/task.ts'
 import { type Micros, US_PER_MS } from '../base/time.ts'
 import type { ClientSpec, PlanOperation } from '../config/workload.ts'
 import type { Observation, ObservationKind, Observer } from '../sim-api/observation.ts'
-import type { HistoryRecorder } from '../history/history-recorder.ts'
+import { CLIENT_ENDED, type HistoryRecorder } from '../history/history-recorder.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { ClientContext, LogEnd, Workload } from '../../workloads/contract.ts'
 import type { World } from '../backend/simulated/world.ts'
@@ -111,6 +111,7 @@ export class ClientProcesses implements Observer {
   observe(event: Observation, node: string, incarnation: number): void {
     if (event.kind === 'fault') return void this.faultCount++
     this.instances.stopped(node)
+    if (this.workload.recordsClientEnds === true && this.starts.has(node)) this.history.note(CLIENT_ENDED, { node })
     if (!this.busy.delete(node) && node !== this.workload.database && !this.workload.stores?.includes(node)) return
     this.history.abandon(node, 'the client process died')
     // After a crash, the nemesis restarts the client (`startClient`).

@@ -47,6 +47,7 @@ const OPERATIONS: { readonly [checkerOrModel: string]: readonly [f: string, aske
   'multi-register': ['txn', [['w', 'x', 1]], [['w', 'x', 1]]],
   'fifo-queue': ['enqueue', 1, 1],
   'unordered-queue': ['dequeue', null, 1],
+  'session-lock': ['acquire', null, null],
   mutex: ['acquire', null, null],
   log: ['append', 1, [0, 1]],
   'committed-offset': ['commit', 1, 1],

@@ -39,9 +39,15 @@ import type { PipelineChecker } from './scripts/pipeline-checker.ts'
 import { callingFolder } from './scripts/user-place.ts'
 import { clientHost, consumerSpec, inTimeOrder } from '../draft-parts.ts'
 import type { Outside, ReadonlyOutside } from '../outside.ts'
-import { type HistoryChecker, type NamedChecker, operationCheckers, trialCheckers } from './scripts/history-checkers.ts'
+import {
+  type HistoryChecker,
+  type NamedChecker,
+  operationCheckers,
+  needsClientEnds,
+  trialCheckers,
+} from './scripts/history-checkers.ts'
 import { recordedStats, withoutRecorded } from './scripts/run-checkers.ts'
-import { runUserCheck, runUserCheckers, userVerdict } from './scripts/user-check.ts'
+import { compareResults, runUserCheck, runUserCheckers, userVerdict } from './scripts/user-check.ts'
 import type { ArbitraryOf, Generated, RecordData, RecordHeaders } from './input/record-parts.ts'
 import { workloadInput, workloadPayload } from './input/workload-records.ts'
 import { isError } from '../../src/base/kinds.ts'
@@ -218,7 +224,11 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
       await runUserCheck(definition, history, outside)
       await runUserCheckers(definition, history, outside, hostLabelsOf(definition))
     },
-    ...(hasGenerator(definition) && { compare: compareRecovery }),
+    recordsClientEnds: needsClientEnds(definition.checkers),
+    async compare(trial, runs) {
+      await compareResults(trial, runs)
+      if (hasGenerator(definition)) await compareRecovery(trial, runs)
+    },
     check(history, context, outside) {
       const notes = [UNUSED_FACTOR.in(outside) ?? [], recoveryVerdict(outside).notes].flat()
       const result = userResult(definition, context, outside)

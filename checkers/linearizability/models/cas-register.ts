@@ -6,6 +6,7 @@ import { PlainEncoding } from '../encoding.ts'
 import { sameValue } from '../model.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import type { Json } from '../../../src/history/operation.ts'
+import { STORED_VALUE, STORES_ARGUMENT, SUCCESS } from '../../result-types.ts'
 
 const FUNCTIONS = ['read', 'write', 'cas']
 
@@ -13,6 +14,11 @@ export const casRegister: ShippedModel<Json> = {
   name: 'cas-register',
   describes: 'one value: read, write, cas [old new]',
   functions: FUNCTIONS,
+  results: {
+    read: STORED_VALUE,
+    write: STORES_ARGUMENT,
+    cas: { ...SUCCESS, stores: argument => pairOf(argument)?.slice(1) ?? [] },
+  },
   init: null,
   step(state, { f, value }, output) {
     if (f === 'write') return [true, value]
@@ -27,8 +33,7 @@ export const casRegister: ShippedModel<Json> = {
     const pair = pairOf(value)
     return pair === undefined ? {} : { needs: pair[0], leaves: pair[1] }
   },
-  // The results of `write` and `cas` do not matter, and `read` has no argument.
-  encoding: () => new PlainEncoding(FUNCTIONS, ['write', 'cas'], ['read']),
+  encoding: () => new PlainEncoding(FUNCTIONS, ['read']),
 }
 
 function pairOf(value: Json): readonly [Json, Json] | undefined {

@@ -8,6 +8,7 @@ import { counterMonitor } from '../monitors/counter-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import { type Amount, amountOf, negated, plus } from '../../amount.ts'
 import type { Json } from '../../../src/history/operation.ts'
+import { IGNORED, WHOLE_NUMBER } from '../../result-types.ts'
 
 const FUNCTIONS = ['add', 'increment', 'decrement', 'read']
 
@@ -15,6 +16,7 @@ export const counter: ShippedModel<Amount> = {
   name: 'counter',
   describes: 'a sum: add n, increment, decrement, read',
   functions: FUNCTIONS,
+  results: { add: IGNORED, increment: IGNORED, decrement: IGNORED, read: WHOLE_NUMBER },
   init: 0,
   step(state, { f, value }, output) {
     if (f === 'read') return [output === undefined || amountOf(output) === state, state]
@@ -25,8 +27,7 @@ export const counter: ShippedModel<Amount> = {
   hash: state => (typeof state === 'number' ? state : String(state)),
   describeState: String,
   refuses: ({ f, value }) => (f === 'read' || deltaOf(f, value) !== undefined ? undefined : 'needs a whole number'),
-  // The results of additions do not matter, and `read` has no argument.
-  encoding: () => new PlainEncoding(FUNCTIONS, ['add', 'increment', 'decrement'], ['read']),
+  encoding: () => new PlainEncoding(FUNCTIONS, ['read']),
   monitor: (partition, until) => counterMonitor(partition, until, deltaOf),
 }
 

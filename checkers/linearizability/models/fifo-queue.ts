@@ -4,6 +4,7 @@ import { canonicalText } from '../model.ts'
 import { queueMonitor } from '../monitors/queue-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import type { Json } from '../../../src/history/operation.ts'
+import { QUEUE_RESULTS } from '../../result-types.ts'
 
 const FUNCTIONS = ['enqueue', 'dequeue']
 
@@ -11,6 +12,7 @@ export const fifoQueue: ShippedModel<readonly string[]> = {
   name: 'fifo-queue',
   describes: 'a first-in, first-out queue: enqueue, dequeue',
   functions: FUNCTIONS,
+  results: QUEUE_RESULTS,
   /** Texts of the elements, oldest first. */
   init: [],
   step(state, { f, value }, output) {
@@ -22,8 +24,7 @@ export const fifoQueue: ShippedModel<readonly string[]> = {
   changes: () => true,
   hash: state => state.join(' '),
   describeState: describeElements,
-  // The results of `enqueue` do not matter, and `dequeue` has no argument.
-  encoding: () => new PlainEncoding(FUNCTIONS, ['enqueue'], ['dequeue']),
+  encoding: () => new PlainEncoding(FUNCTIONS, ['dequeue']),
   // `true`: elements must come out in the order in which they went in.
   monitor: (partition, until) => queueMonitor(partition, until, true),
 }

@@ -8,6 +8,7 @@ import { canonicalText, sameValue } from '../model.ts'
 import { logMonitor } from '../monitors/log-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import type { Json } from '../../../src/history/operation.ts'
+import { WHOLE_NUMBER } from '../../result-types.ts'
 
 /** The newest record and the state before it; states share their older records. */
 export interface LogState {
@@ -19,10 +20,18 @@ export interface LogState {
 
 const FUNCTIONS = ['append', 'fetch', 'end']
 
+const hasOffset = (result: Json): result is readonly [number, Json] =>
+  Array.isArray(result) && result.length === 2 && typeof result[0] === 'number'
+
 export const log: ShippedModel<LogState> = {
   name: 'log',
   describes: 'a log with offsets: append v -> [offset v], fetch offset -> [offset [v ...]], end -> length',
   functions: FUNCTIONS,
+  results: {
+    append: { expected: '[offset, value]', accepts: hasOffset },
+    fetch: { expected: '[offset, [value, ...]]', accepts: result => hasOffset(result) && Array.isArray(result[1]) },
+    end: WHOLE_NUMBER,
+  },
   init: { length: 0, text: '', before: null, hash: 0 },
   step(state, { f, value }, output) {
     if (f === 'append') {

@@ -2,10 +2,10 @@
  * Several registers: `txn [[f k v] ...]`, with f `r` or `read`, `w` or `write`, reads and writes them atomically, in
  * the format of Knossos. In an invocation the v of a read is null. A key that was never written holds null.
  */
-import { PlainEncoding } from '../encoding.ts'
 import { canonicalText, sameValue } from '../model.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import type { Json } from '../../../src/history/operation.ts'
+import { IGNORED, type ResultType } from '../../result-types.ts'
 
 const FUNCTIONS = ['txn', 'read', 'write']
 
@@ -15,12 +15,12 @@ export const multiRegister: ShippedModel<Registers> = {
   name: 'multi-register',
   describes: 'several values in one operation: txn [[f k v] ...] with f r or w',
   functions: FUNCTIONS,
+  results: { txn: withReads('txn'), read: withReads('read'), write: IGNORED },
   init: new Map(),
   step(state, { f, value }, output) {
     const calledMicros = microsOf(f, value)
+    if (calledMicros === undefined || (output !== undefined && !hasAllReads(f, output, value))) return [false, state]
     const returnedMicros = output === undefined ? undefined : microsOf(f, output)
-    if (calledMicros === undefined || (output !== undefined && returnedMicros?.length !== calledMicros.length))
-      return [false, state]
     let next: Map<string, Json> | undefined
     for (const [i, micro] of calledMicros.entries()) {
       const [kind, key, wanted] = micro
@@ -42,8 +42,19 @@ export const multiRegister: ShippedModel<Registers> = {
       Object.fromEntries([...state].filter(([, value]) => value !== null).map(([key, value]) => [`=${key}`, value])),
     ),
   describeState: state => `{${[...state].map(([key, value]) => `${key}: ${canonicalText(value)}`).join(', ')}}`,
-  // The results of `write` do not matter.
-  encoding: () => new PlainEncoding(FUNCTIONS, ['write']),
+}
+
+function withReads(f: string): ResultType {
+  return {
+    expected: 'its argument with the values that were read',
+    accepts: (result, argument) => hasAllReads(f, result, argument),
+  }
+}
+
+/** The result of an operation that only writes is not used. */
+function hasAllReads(f: string, result: Json, argument: Json): boolean {
+  const called = microsOf(f, argument) ?? []
+  return called.every(([kind]) => kind === 'w' || kind === 'write') || microsOf(f, result)?.length === called.length
 }
 
 /** `read` and `write` may also be operations themselves, with `{k: v}` or a list of micro-operations. */

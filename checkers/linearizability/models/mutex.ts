@@ -3,6 +3,7 @@
  */
 import type { ShippedModel } from '../shipped-model.ts'
 import { PlainEncoding } from '../encoding.ts'
+import { SUCCESS } from '../../result-types.ts'
 
 const FUNCTIONS = ['acquire', 'release']
 
@@ -10,11 +11,11 @@ export const mutex: ShippedModel<boolean> = {
   name: 'mutex',
   describes: 'a lock: acquire, release',
   functions: FUNCTIONS,
+  results: { acquire: SUCCESS, release: SUCCESS },
   init: false,
   step: (held, { f }) => (f === 'acquire' ? [!held, true] : [held, false]),
   changes: () => true,
   effect: ({ f }) => ({ needs: f === 'release', leaves: f === 'acquire' }),
   describeState: held => (held ? 'held' : 'free'),
-  // Neither the arguments nor the results of a lock's functions matter.
-  encoding: () => new PlainEncoding(FUNCTIONS, FUNCTIONS, FUNCTIONS),
+  encoding: () => new PlainEncoding(FUNCTIONS, FUNCTIONS),
 }

@@ -4,6 +4,7 @@ import { sameValue } from '../model.ts'
 import { registerMonitor } from '../monitors/register-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import type { Json } from '../../../src/history/operation.ts'
+import { STORED_VALUE, STORES_ARGUMENT } from '../../result-types.ts'
 
 export const register: ShippedModel<Json> = registerNamed('register', 'one value: read, write', 'read', 'write')
 
@@ -14,12 +15,13 @@ export function registerNamed(name: string, describes: string, read: string, wri
     name,
     describes,
     functions,
+    results: { [read]: STORED_VALUE, [write]: STORES_ARGUMENT },
     init: null,
     step: (state, { f, value }, output) =>
       f === write ? [true, value] : [output === undefined || sameValue(output, state), state],
     changes: ({ f }) => f === write,
     effect: ({ f, value }, output) => (f === write ? { leaves: value } : output === undefined ? {} : { needs: output }),
-    encoding: () => new PlainEncoding(functions, [write], [read]),
+    encoding: () => new PlainEncoding(functions, [read]),
     monitor: registerMonitor,
     stateAfter(table, order) {
       const last = order.findLast(row => table.callOf(row).f === write)

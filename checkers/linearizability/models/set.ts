@@ -4,6 +4,7 @@ import { canonicalText } from '../model.ts'
 import { setMonitor } from '../monitors/set-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import type { Json } from '../../../src/history/operation.ts'
+import { IGNORED, SET_RESULTS } from '../../result-types.ts'
 
 const FUNCTIONS = ['add', 'read', 'remove', 'contains']
 
@@ -11,6 +12,11 @@ export const set: ShippedModel<readonly string[]> = {
   name: 'set',
   describes: 'a set: add, remove, contains, read all',
   functions: FUNCTIONS,
+  results: {
+    ...SET_RESULTS,
+    remove: IGNORED,
+    contains: { expected: 'true or false', accepts: result => typeof result === 'boolean' },
+  },
   /** Sorted texts of the elements. */
   init: [],
   step(state, { f, value }, output) {

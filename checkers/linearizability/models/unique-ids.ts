@@ -3,6 +3,7 @@ import { PlainEncoding } from '../encoding.ts'
 import { canonicalText } from '../model.ts'
 import { uniqueIdsMonitor } from '../monitors/unique-ids-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
+import { ID } from '../../result-types.ts'
 
 const FUNCTIONS = ['generate']
 
@@ -10,6 +11,7 @@ export const uniqueIds: ShippedModel<ReadonlySet<string>> = {
   name: 'unique-ids',
   describes: 'ids: every generate returns a new id',
   functions: FUNCTIONS,
+  results: { generate: ID },
   init: new Set(),
   // An id that was never returned does not restrict other operations.
   step(state, _call, output) {
@@ -19,7 +21,6 @@ export const uniqueIds: ShippedModel<ReadonlySet<string>> = {
   },
   hash: state => [...state].sort().join(' '),
   describeState: state => `${state.size} ids generated`,
-  // The second list names functions whose result does not matter: none. The third names those without an argument.
-  encoding: () => new PlainEncoding(FUNCTIONS, [], FUNCTIONS),
+  encoding: () => new PlainEncoding(FUNCTIONS, FUNCTIONS),
   monitor: uniqueIdsMonitor,
 }

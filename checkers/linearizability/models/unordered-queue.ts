@@ -4,6 +4,7 @@ import { canonicalText } from '../model.ts'
 import { queueMonitor } from '../monitors/queue-monitor.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 import { describeElements } from './fifo-queue.ts'
+import { QUEUE_RESULTS } from '../../result-types.ts'
 
 const FUNCTIONS = ['enqueue', 'dequeue']
 
@@ -11,6 +12,7 @@ export const unorderedQueue: ShippedModel<readonly string[]> = {
   name: 'unordered-queue',
   describes: 'a queue without order: enqueue, dequeue',
   functions: FUNCTIONS,
+  results: QUEUE_RESULTS,
   /** Sorted texts of the elements. */
   init: [],
   step(state, call, output) {
@@ -28,7 +30,7 @@ export const unorderedQueue: ShippedModel<readonly string[]> = {
   changes: () => true,
   hash: state => state.join(' '),
   describeState: describeElements,
-  encoding: () => new PlainEncoding(FUNCTIONS, ['enqueue'], ['dequeue']),
+  encoding: () => new PlainEncoding(FUNCTIONS, ['dequeue']),
   // `false`: elements may come out in any order.
   monitor: (partition, until) => queueMonitor(partition, until, false),
 }

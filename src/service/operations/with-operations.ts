@@ -12,9 +12,9 @@ import {
   generateOperation,
 } from '../../../workloads/user/operations/generate.ts'
 import { compareRecovery, recoveryVerdict } from '../../../workloads/user/operations/recovery.ts'
-import { trialCheckers } from '../../../workloads/user/scripts/history-checkers.ts'
+import { needsClientEnds, trialCheckers } from '../../../workloads/user/scripts/history-checkers.ts'
 import { recordedStats, withoutRecorded } from '../../../workloads/user/scripts/run-checkers.ts'
-import { runUserCheckers } from '../../../workloads/user/scripts/user-check.ts'
+import { compareResults, runUserCheckers } from '../../../workloads/user/scripts/user-check.ts'
 import { map } from '../../base/shrinkable.ts'
 import { type SurveyedPoints, withViews } from '../../config/injection-point.ts'
 import { isModuleOperation, type WorkloadInput } from '../../config/input.ts'
@@ -53,6 +53,7 @@ export function withOperations(workload: Workload, module: Module): Workload {
     input: inputOf(module, workload.input!),
     checkers: [...new Set([...workload.checkers, ...trialCheckers(definition.checkers)])],
     kafkaHistory: withoutRecorded,
+    recordsClientEnds: needsClientEnds(definition.checkers),
     async injectionPoints(runs) {
       const { survey } = await baselineOf(runs)
       return isAlone ? survey : joinedPoints(await workload.injectionPoints!(runs), survey)
@@ -63,6 +64,7 @@ export function withOperations(workload: Workload, module: Module): Workload {
     },
     async compare(trial, runs, stateCheck) {
       if (NEVER_WORKS.set(trial.outside, !hasSucceeded(trial.outside) && !(await baselineOf(runs)).works)) return
+      await compareResults(trial, runs)
       await compareRecovery(trial, runs)
       if (isAlone) return
       ADAPTED_CHECK.set(trial.outside, (adapted ??= await adaptDefaultCheck(definition, runs)))

@@ -258,6 +258,23 @@ const CORRECTIONS: Corrections = {
       concerns: ({ operations }) => operations.some(({ client }) => client === 'postgres'),
       rule: 'in PostgreSQL, a single statement runs first, and keeps its locks while its commit waits for the disk',
     },
+    {
+      anomaly: 'nonlinearizable',
+      concerns: isUsers,
+      rule: 'keys come from invocations alone, and a result that the model does not use is ignored',
+    },
+    ...[
+      'nonlinearizable',
+      'unexpected-element',
+      'lost-element',
+      'unexpected-message',
+      'lost-message',
+      'duplicate-id',
+    ].map(anomaly => ({
+      anomaly,
+      concerns: isUsers,
+      rule: 'a result of the wrong type is a mistake in the definition, or with faults a wrong-result-type',
+    })),
   ],
 }
 

@@ -48,12 +48,57 @@ const QUEUE: readonly CollectionCase[] = [
   {
     name: 'a loss that a dequeue of unknown outcome explains',
     history: h('1 enqueue 1 ok', '3 dequeue null info', '2 drain [] ok'),
+    verdict: 'valid',
+  },
+  {
+    name: 'a loss that a delayed dequeue explains, although its client gave up before the enqueue',
+    history: h('3 dequeue null info', '1 enqueue 1 ok', '2 drain [] ok'),
+    verdict: 'valid',
+  },
+  {
+    name: 'a loss that a dequeue during the drain explains',
+    history: h('1 enqueue 1 ok', '2 drain null invoke', '3 dequeue null info', '2 drain [] ok'),
+    verdict: 'valid',
+  },
+  ...['dequeue', 'drain'].map((f): CollectionCase => ({
+    name: `a loss, and a ${f} of unknown outcome that began after the last drain`,
+    history: h('1 enqueue 1 ok', '2 drain [] ok', `3 ${f} null info`),
+    verdict: 'invalid',
+    counts: { 'lost-message': 1 },
+  })),
+  {
+    name: 'two losses, and only one of two dequeues of unknown outcome began in time',
+    history: h('1 enqueue 1 ok', '1 enqueue 2 ok', '3 dequeue null info', '2 drain [] ok', '4 dequeue null info'),
+    verdict: 'invalid',
+    counts: { 'lost-message': 2 },
+  },
+  {
+    name: 'two losses, each with its own dequeue of unknown outcome',
+    history: h(
+      '1 enqueue 1 ok',
+      '3 dequeue null info',
+      '2 drain [] ok',
+      '1 enqueue 2 ok',
+      '4 dequeue null info',
+      '2 drain [] ok',
+    ),
+    verdict: 'valid',
+  },
+  {
+    name: 'two lost copies of a message, and one dequeue of unknown outcome',
+    history: h('1 enqueue 1 ok', '1 enqueue 1 ok', '3 dequeue null info', '2 drain [] ok'),
+    verdict: 'invalid',
+    counts: { 'lost-message': 1 },
+  },
+  {
+    name: 'a loss that a dequeue of unknown outcome explains only if the first drain was incomplete',
+    history: h('1 enqueue 1 ok', '2 drain [] ok', '3 dequeue null info', '2 drain [] ok'),
     verdict: 'unknown',
   },
   {
     name: 'a loss after a drain of unknown outcome',
     history: h('1 enqueue 1 ok', '1 enqueue 2 ok', '3 drain null info', '2 drain [] ok'),
-    verdict: 'unknown',
+    verdict: 'valid',
   },
   {
     name: 'a dequeue that failed, which took nothing',
@@ -374,12 +419,9 @@ it('a queue says how often a message was enqueued at most', () => {
   )
 })
 
-it('a queue counts one message and one dequeue in the singular', () => {
+it('a queue counts one dequeue in the singular', () => {
   const of = (...lines: readonly string[]) => checkWith(queueChecker(), h(...lines))
   expect(of('1 enqueue 1 ok', '1 enqueue 1 ok', '2 drain [1] ok').findings[0]!.contradiction).toBe(
     '1 was acknowledged 2 times; however, it was dequeued only once.',
-  )
-  expect(of('1 enqueue 1 ok', '3 dequeue null info', '2 drain [] ok').reason).toBe(
-    '1 message was not dequeued, but a dequeue with an unknown outcome may have removed it.',
   )
 })

@@ -258,6 +258,20 @@ const EXAMPLES: { readonly [model: string]: readonly Example[] } = {
       [...alone(0, 'acquire', null), ...lost(0, 'release', null), ...alone(1, 'acquire', null)],
     ],
   ],
+  'session-lock': [
+    [
+      'one holder at a time',
+      'valid',
+      [...alone(0, 'acquire', null), ...alone(0, 'release', null), ...alone(1, 'acquire', null)],
+    ],
+    ['two holders', 'invalid', [...alone(0, 'acquire', null), ...alone(1, 'acquire', null)]],
+    ['a release by another client', 'invalid', [...alone(0, 'acquire', null), ...alone(1, 'release', null)]],
+    [
+      'an unknown outcome ends a process without a node, which frees its lock',
+      'valid',
+      [...alone(0, 'acquire', null), ...lost(0, 'acquire', null), ...alone(1, 'acquire', null)],
+    ],
+  ],
   log: [
     [
       'offsets count up',

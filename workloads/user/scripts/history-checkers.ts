@@ -1,10 +1,10 @@
 /** The entries of `checkers` in a user's workload: their types, and the mistakes that a definition can make in them. */
-import type { CheckContext, CheckResult } from '../../../checkers/contract.ts'
+import type { CheckContext, Checker, CheckResult } from '../../../checkers/contract.ts'
 import { HISTORY_CHECKERS } from '../../../checkers/index.ts'
 import { kafkaLogChecker } from '../../../checkers/kafka-log/kafka-log-checker.ts'
 import { checkHistory } from '../../../checkers/recorded/check-history.ts'
 import type { CheckHistoryOptions } from '../../../checkers/recorded/check-options.ts'
-import { checkerNames } from '../../../checkers/recorded/select-checkers.ts'
+import { checkerNames, selectCheckers } from '../../../checkers/recorded/select-checkers.ts'
 import { closest } from '../../../src/base/closest.ts'
 import { shownValue as shown } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
@@ -13,6 +13,8 @@ import type { Refuse } from './definition-problems.ts'
 import type { UserCheckOutcome } from './finished-trial.ts'
 import { checkPipelineOptions, isPipelineChecker, type PipelineChecker } from './pipeline-checker.ts'
 import type { UserTopic } from '../fed-topics.ts'
+import { usesEvents } from '../../../checkers/linearizability/model-events.ts'
+import { settingsOf } from '../../../checkers/recorded/check-settings.ts'
 
 /**
  * A checker of the operations that `context.record` added: your own, or the result of `linearizabilityChecker`.
@@ -88,6 +90,21 @@ export function trialCheckers(entries: readonly WorkloadChecker[] = [kafkaLogChe
 export function optionsOf({ name, concerns: _, ...options }: NamedChecker): CheckHistoryOptions {
   return { ...options, checkers: [name] }
 }
+
+/** The checker that an entry names, and whether it detects `[key, value]` tuples. */
+export function builtInChecker(entry: NamedChecker): { readonly checker: Checker; readonly usesKeys: boolean } {
+  const { keys, make } = selectCheckers(settingsOf(optionsOf(entry)))[0]!
+  return { checker: make(false), usesKeys: keys !== 'none' }
+}
+
+/** Whether the model of an entry needs to know of faults, and of the ends of processes. */
+export function needsEvents(entry: NamedChecker | HistoryChecker): boolean {
+  const { linearizability } = hasCheck(entry) ? (entry as Partial<Checker>) : builtInChecker(entry).checker
+  return linearizability !== undefined && usesEvents(linearizability.model)
+}
+
+export const needsClientEnds = (entries: readonly WorkloadChecker[] | undefined): boolean =>
+  operationCheckers(entries).some(needsEvents)
 
 const HINT = "a list such as ['list-append', { name: 'linearizable', model: 'register' }, { name: 'mine', check }]"
 

@@ -25,6 +25,7 @@ import {
   hasCheck,
   type HistoryChecker,
   type NamedChecker,
+  needsEvents,
   operationCheckers,
   optionsOf,
   type WorkloadChecker,
@@ -36,8 +37,9 @@ import type { ReasonCode } from '../../../checkers/catalogue/reason-codes.ts'
 import { finalReaders } from '../operations/recovery.ts'
 import { statsOf } from '../../../src/history/operation-stats.ts'
 import type { UserCode } from '../../contract.ts'
-import { sameValue } from '../../../checkers/linearizability/model.ts'
-import { casRegister } from '../../../checkers/linearizability/models/cas-register.ts'
+import { INSTANT_FAULT } from '../../../checkers/linearizability/model-events.ts'
+import { CLIENT_ENDED } from '../../../src/history/history-recorder.ts'
+import { type ResultMistake, wrongResultsFor } from './result-mistakes.ts'
 import { lostContentIn } from '../input/stored-data.ts'
 
 /** The indices of the invocations that `context.record` added. The history does not mark them, to keep its digest. */
@@ -54,6 +56,8 @@ export interface CheckersVerdict {
   /** Why a checker could not decide, or could not have failed. */
   readonly reason?: string | undefined
   readonly reasonCode?: ReasonCode | undefined
+  /** The first result of the wrong type. The checker that declares this type has not run. */
+  readonly mistake?: ResultMistake | undefined
 }
 
 /** The history without the operations of `context.record`, which may have the names of Kafka's, such as `txn`. */
@@ -76,23 +80,24 @@ export async function runCheckers(
   outside: ReadonlyOutside,
   hosts: UserCode['hosts'] = {},
 ): Promise<CheckersVerdict> {
-  const recorded = RECORDED_INVOCATIONS.in(outside)
+  let mistake: ResultMistake | undefined
   const verdicts: CheckersVerdict[] = checkers
     .filter(isPipelineChecker)
     .map(checker => checkPipeline(checker, DRAINED_LOG.in(outside)))
   for (const checker of operationCheckers(checkers).flatMap(one => forEachFinalRead(one, outside))) {
     const subject = `the checker '${checker.name}' of workload '${workload}'`
-    const concerns = (one: Operation): boolean =>
-      recorded.has(one.index) && (!checker.concerns || checker.concerns(one))
     let operations: History = []
     let result: CheckResult | undefined
     const keepResult = (outcome: unknown): unknown => (isResult(outcome) ? void (result = outcome) : outcome)
     const check = (): unknown => {
-      operations = history.filter(concernOf({ concerns })).filter(({ process }) => process !== 'nemesis')
+      operations = operationsFor(checker, history, outside)
       if (operations.length === 0) return undefined
       if (!hasCheck(checker) || checker.name === LINEARIZABLE) refuseLostValues(operations, subject)
+      const [wrong] = wrongResultsFor(checker, operations)
+      if (wrong !== undefined) return void (mistake ??= { ...wrong, checker, subject })
+      const shown = needsEvents(checker) ? withEvents(operations, history, hosts) : operations
       // A copy: the checker may sort or change it, and the report is made from the history.
-      const outcome = run(checker, structuredClone(operations), subject)
+      const outcome = run(checker, structuredClone(shown), subject)
       return isPromise(outcome) ? outcome.then(keepResult) : keepResult(outcome)
     }
     const own = await findingsOfCall(subject, check, isMisfit)
@@ -106,7 +111,29 @@ export async function runCheckers(
   return {
     findings: verdicts.flatMap(({ findings }) => findings),
     ...firstReason(verdicts),
+    mistake,
   }
+}
+
+export function operationsFor(checker: NamedChecker | HistoryChecker, history: History, outside: ReadonlyOutside) {
+  const recorded = RECORDED_INVOCATIONS.in(outside)
+  const concerns = (one: Operation): boolean => recorded.has(one.index) && (!checker.concerns || checker.concerns(one))
+  return history.filter(concernOf({ concerns })).filter(({ process }) => process !== 'nemesis')
+}
+
+/** Adds the faults and the ends of processes. Nodes get the names of their clients, which a model's states show. */
+function withEvents(operations: History, history: History, hosts: UserCode['hosts']): History {
+  const named = (node: string) => ({ node: hosts[node]?.label ?? node })
+  const faultId = ({ value }: Operation) => (value as { readonly id: number }).id
+  const stopped = new Set(history.filter(one => one.process === 'nemesis' && one.f === 'fault-stop').map(faultId))
+  const events = history.flatMap(one => {
+    if (one.process !== 'nemesis') return []
+    if (one.f === CLIENT_ENDED) return { ...one, value: named((one.value as { readonly node: string }).node) }
+    // A fault without a duration, such as the reset of a connection, has no end in the history.
+    if (one.f === 'fault-start' && !stopped.has(faultId(one))) return { ...one, f: INSTANT_FAULT }
+    return one.f.startsWith('fault-') ? one : []
+  })
+  return [...operations.map(one => ({ ...one, ...named(one.node!) })), ...events].sort((a, b) => a.index - b.index)
 }
 
 /** `set` checks only the last read of its history, so it gets the reads of each client separately. */
@@ -128,7 +155,6 @@ const isPromise = (outcome: unknown): outcome is Promise<unknown> =>
 const isMisfit = (error: unknown): boolean => error instanceof TrialError && error.code === 'config'
 
 function run(checker: NamedChecker | HistoryChecker, operations: History, subject: string): unknown {
-  refuseFalseCas(checker, operations, subject)
   try {
     if (hasCheck(checker)) return checker.check(operations, checkContext())
     const budget = checker.name === LINEARIZABLE ? { budget: SEARCH_STEPS } : {}
@@ -151,26 +177,6 @@ function refuseLostValues(operations: History, subject: string): void {
     const lost = lostContentIn(value, 'value')
     if (lost !== undefined)
       throw new TrialError('config', `${subject} cannot check ${f}: ${lost}`, 'record a list or a plain object')
-  }
-}
-
-/** The model takes every `ok` for a swap, so it would report a correct register whose `cas` returns false. */
-function refuseFalseCas(checker: NamedChecker | HistoryChecker, operations: History, subject: string): void {
-  const model = hasCheck(checker) ? (checker as Partial<Checker>).builtInModel?.name : checker.model
-  if (model !== casRegister.name) return
-  const invoked = new Map<Operation['process'], Operation>()
-  for (const one of operations) {
-    if (one.type === 'invoke') invoked.set(one.process, one)
-    if (one.type !== 'ok' || one.f !== 'cas') continue
-    // With keys, the argument is [key, [from, to]]. Without them, [true, false] is the argument of a successful swap.
-    const result =
-      Array.isArray(one.value) && !sameValue(one.value, invoked.get(one.process)!.value) ? one.value[1] : one.value
-    if (result === false)
-      throw new TrialError(
-        'config',
-        `${subject} got a cas that returned false, but a cas that does not match must throw OperationFailed`,
-        "write if (!swapped) throw new OperationFailed('no match'), or with `context.record`, call `fail`",
-      )
   }
 }
 

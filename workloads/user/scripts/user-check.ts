@@ -1,6 +1,6 @@
 /** Gives a finished trial to the user's check, and keeps the outcome until the verdict needs it. */
 import type { History } from '../../../src/history/operation.ts'
-import { type Outside, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
+import { CONDITIONS, type Outside, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 import {
   DATABASE,
   DRAINED_LOG,
@@ -11,10 +11,11 @@ import {
 } from './finished-trial.ts'
 import type { WorkloadChecker } from './history-checkers.ts'
 import { runCheck } from './run-check.ts'
-import { type CheckersVerdict, runCheckers } from './run-checkers.ts'
+import { type CheckersVerdict, operationsFor, runCheckers } from './run-checkers.ts'
 import type { SentRequest } from './sent-request.ts'
 import { SERVICE_CALLS } from './service-calls.ts'
-import type { UserCode } from '../../contract.ts'
+import type { ControlRuns, FinishedRun, UserCode } from '../../contract.ts'
+import { definitionError, findingOfResult, wrongResultsFor } from './result-mistakes.ts'
 
 interface UserVerdict extends CheckersVerdict {
   /**
@@ -29,11 +30,26 @@ const OUTCOME = new OutsideKey<UserVerdict | { readonly error: unknown }>('user-
   error: new Error("the user's check has not run"),
 }))
 
-/** @throws TrialError('config') with the place in the user's code if the check itself has a mistake */
+/** @throws TrialError('config') if the check itself has a mistake, or a result has the wrong type without faults */
 export function userVerdict(outside: ReadonlyOutside): UserVerdict {
   const outcome = OUTCOME.in(outside)
   if ('error' in outcome) throw outcome.error
+  if (outcome.mistake !== undefined) throw definitionError(outcome.mistake)
   return outcome
+}
+
+/** Makes a result of the wrong type a finding, if the same plan has no such result without its faults. */
+export async function compareResults({ history, outside }: FinishedRun, runs: ControlRuns): Promise<void> {
+  const outcome = OUTCOME.in(outside)
+  if ('error' in outcome || outcome.mistake === undefined) return
+  const { mistake, ...verdict } = outcome
+  const { checker, completion } = mistake
+  const followsFault = history.some(({ f, index }) => f === 'fault-start' && index < completion.index)
+  if (!followsFault && Object.keys(CONDITIONS.in(outside)).length === 0) return
+  const control = await runs.withoutFaults()
+  const [wrong] = wrongResultsFor(checker, operationsFor(checker, control.history, control.outside))
+  if (wrong !== undefined) OUTCOME.set(outside, { ...verdict, mistake: { ...mistake, ...wrong } })
+  else OUTCOME.set(outside, { ...verdict, findings: [findingOfResult(mistake), ...verdict.findings] })
 }
 
 /** Runs the `checkers` of a workload, after `runUserCheck`, and adds their outcome. */

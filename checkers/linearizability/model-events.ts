@@ -1,0 +1,120 @@
+/**
+ * Tells a model which client makes a call, when the process of a client has ended, and when faults are active. These
+ * events become operations of the table, so the search needs no rule for them.
+ */
+import type { Json, Operation, Process } from '../../src/history/operation.ts'
+import { CLIENT_ENDED } from '../../src/history/history-recorder.ts'
+import { identityOf, type Identity } from '../identity.ts'
+import { type Call, describeCall, type Model, type Output } from './model.ts'
+import type { OperationTable } from './operation-table.ts'
+
+/** The process of events in the table; no client has this number. */
+export const EVENT_PROCESS = Number.MIN_SAFE_INTEGER + 1
+
+/** An operation of the nemesis for a fault that is over at once. */
+export const INSTANT_FAULT = 'fault-instant'
+
+const END = 'nemesis/client-ended'
+const FAULTS = 'nemesis/faults'
+
+export const usesEvents = ({ onClientEnd, onFaults }: Model): boolean => (onClientEnd ?? onFaults) !== undefined
+
+/** The same model, with a function for each kind of event. */
+export function withEvents(model: Model): Model {
+  const isEvent = ({ f }: Call): boolean => f === END || f === FAULTS
+  const after = (state: unknown, { f, value, client }: Call): unknown =>
+    f === END ? model.onClientEnd!(state, client!) : model.onFaults!(state, value === true)
+  const branches = (state: unknown, call: Call, output: Output): readonly unknown[] => {
+    if (isEvent(call)) return [after(state, call)]
+    if (model.branches !== undefined) return model.branches(state, call, output)
+    const [isLegal, next] = model.step(state, call, output)
+    return isLegal ? [next] : []
+  }
+  return Object.assign(Object.create(model) as Model, {
+    functions: [...model.functions, END, FAULTS],
+    branches,
+    changes: (call: Call) => isEvent(call) || (model.changes?.(call) ?? true),
+    describe: (call: Call, output: Output) => (isEvent(call) ? textOf(call) : describeCall(model, call, output)),
+    // A copy of a built-in model has these, but they know nothing of events.
+    encoding: undefined,
+    effect: undefined,
+    monitor: undefined,
+  })
+}
+
+function textOf({ f, value, client }: Call): string {
+  if (f === END) return `the process of ${client} has ended`
+  return value === true ? 'a fault begins' : 'all faults have ended'
+}
+
+export class ModelEvents {
+  private readonly table: OperationTable
+  private readonly model: Model
+  /** By node: how many of its processes have ended. */
+  private readonly ends = new Map<string, number>()
+  /** By client: the keys that it has used. */
+  private readonly keysOfClient = new Map<string, Map<Identity, Json>>()
+  private readonly keys = new Map<Identity, Json>()
+  private readonly activeFaults = new Set<Identity>()
+
+  constructor(table: OperationTable, model: Model) {
+    this.table = table
+    this.model = model
+  }
+
+  add(operation: Operation): void {
+    const { index, process, type, node } = operation
+    if (process === 'nemesis') return this.addNemesis(operation)
+    const client = this.clientOf(process, node)
+    if (type === 'invoke') this.useKey(this.table.keyOf(operation), client, index)
+    this.table.add(operation, client)
+    // Jepsen closes the client of such a process, and opens a new one.
+    if (type === 'info' && node === undefined) this.addEnd(client, index)
+  }
+
+  /** A restarted process is another client, so the end of the old one cannot affect it. */
+  private clientOf(process: Process, node: string | undefined): string {
+    if (node === undefined) return `process ${process}`
+    const ends = this.ends.get(node) ?? 0
+    return ends === 0 ? node : `${node} (restart ${ends})`
+  }
+
+  private useKey(key: Json, client: string, index: number): void {
+    const identity = identityOf(key)
+    if (!this.keys.has(identity) && this.activeFaults.size > 0) this.addFaults(key, index)
+    this.keys.set(identity, key)
+    this.keysOfClient.set(client, (this.keysOfClient.get(client) ?? new Map<Identity, Json>()).set(identity, key))
+  }
+
+  private addNemesis(operation: Operation): void {
+    const { index, process, f, value } = operation
+    if (f === INSTANT_FAULT) {
+      for (const phase of ['fault-start', 'fault-stop']) this.addNemesis({ ...operation, f: phase })
+      return
+    }
+    const { node, id = null } = (value ?? {}) as { readonly node?: string; readonly id?: Json }
+    if (f === CLIENT_ENDED && node !== undefined) {
+      this.addEnd(this.clientOf(process, node), index)
+      this.ends.set(node, (this.ends.get(node) ?? 0) + 1)
+      return
+    }
+    const wasActive = this.activeFaults.size > 0
+    // In Jepsen's histories, `start` may begin a partition or end a crash, so their faults never count as ended.
+    if (f === 'fault-stop') this.activeFaults.delete(identityOf(id))
+    else this.activeFaults.add(f === 'fault-start' ? identityOf(id) : f)
+    if (wasActive !== this.activeFaults.size > 0) for (const key of this.keys.values()) this.addFaults(key, index)
+  }
+
+  /** A server notices the end at some later time, or never, so it is an operation of unknown outcome. */
+  private addEnd(client: string, index: number): void {
+    if (this.model.onClientEnd !== undefined)
+      for (const key of this.keysOfClient.get(client)?.values() ?? [])
+        this.table.addEvent(index, key, { f: END, value: null, client }, 'info')
+    this.keysOfClient.delete(client)
+  }
+
+  private addFaults(key: Json, index: number): void {
+    if (this.model.onFaults !== undefined)
+      this.table.addEvent(index, key, { f: FAULTS, value: this.activeFaults.size > 0 }, 'ok')
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * A lock that belongs to the session of one client, as an advisory lock of PostgreSQL, an ephemeral node of ZooKeeper
+ * or a lease does. Only its holder can release it, and it becomes free when the holder's process has ended.
+ *
+ * A server also frees such a lock when it loses the holder's connection, or when the holder is paused until its lease
+ * expires. The holder learns of that later, if ever. So another client may acquire a lock that was held during a fault,
+ * but then the former holder's `release` must not succeed.
+ */
+import { SUCCESS } from '../../result-types.ts'
+import type { ShippedModel } from '../shipped-model.ts'
+
+interface LockState {
+  readonly holder: string | null
+  /** A fault has been active since the holder acquired the lock. */
+  readonly mayBeLost: boolean
+  readonly hasFaults: boolean
+}
+
+const freed = (state: LockState): LockState => ({ ...state, holder: null, mayBeLost: false })
+
+export const sessionLock: ShippedModel<LockState> = {
+  name: 'session-lock',
+  describes: "a lock that ends with its holder's session: acquire, release",
+  functions: ['acquire', 'release'],
+  results: { acquire: SUCCESS, release: SUCCESS },
+  init: { holder: null, mayBeLost: false, hasFaults: false },
+  step: (state, { f, client }) =>
+    f === 'acquire'
+      ? [state.holder === null || state.mayBeLost, { ...state, holder: client!, mayBeLost: state.hasFaults }]
+      : [state.holder === client, freed(state)],
+  onClientEnd: (state, client) => (state.holder === client ? freed(state) : state),
+  // When faults begin or end, one is active or has just been.
+  onFaults: ({ holder }, hasFaults) => ({ holder, mayBeLost: holder !== null, hasFaults }),
+  describeState: ({ holder }) => (holder === null ? 'free' : `held by ${holder}`),
+}
