@@ -191,12 +191,12 @@ export interface CheckResult {
 /** What a service has done badly without any fault, or (`call`) when a call got no response. It fails no trial. */
 export interface Note {
   /**
-   * `setting`: a value that a client gave could not be used. `race`: the input cannot show a race. The last six are
+   * `setting`: a value that a client gave could not be used. `race`: the input cannot show a race. The last seven are
    * warnings. `state`: the state differs, and the definition has no `sinks`. `dead-letter`: `amount` records were
    * excused by a sink whose role was guessed. `sink`: a sink was not checked as the definition suggests.
    * `version`: a client has sent a request in a version that the cluster does not serve.
    * `recovery`: the service has refused its last steps, and the trial could not send new ones.
-   * `unsimulated`: a client or the nemesis of a workload has used something real, such as a socket.
+   * `unsimulated`: a workload has used something real, such as a socket. `error`: an `info` without any fault.
    */
   readonly kind:
     | 'wait'
@@ -210,6 +210,7 @@ export interface Note {
     | 'version'
     | 'recovery'
     | 'unsimulated'
+    | 'error'
   /** The sink, or the place in the user's code, that a warning is about. */
   readonly sink?: string
   /** Milliseconds of the longest wait, or the number of crashes. */

@@ -275,6 +275,8 @@ export interface Workload extends InModes {
   readonly allowed?: readonly string[]
   /** Guarantees of the cluster that findings need: without them only findings of `kafka-log` count as failures. */
   readonly requires?: readonly GuaranteeId[]
+  /** Only of a user's workload: an unclean leader election could break a guarantee that its definition requires. */
+  readonly needsCleanElections?: boolean
   /**
    * Only with `isAsync`. Runs the user's check on a drained trial, before any control run resets a database, and leaves
    * its outcome in `outside` for `check`.

@@ -103,6 +103,7 @@ export const REASON_CODES = {
     'A service or client had not [recovered](../reference/passing.md#recovery) when the trial ended, but ' +
       'still might.',
     'Read what it logged after the fault. An instance may have failed to restart or to rejoin its group.',
+    'If a generated operation refuses its input on purpose, throw `OperationFailed`.',
     'Lower the timeouts that the reason lists: a trial adds only [limited ' +
       'time](../kafka/your-own-workload.md#time-for-recovery) for them, 20 minutes for a service.',
     'For a real process, set `recoveryMs` to the longest time that it may take. A longer stall is then [a ' +

@@ -168,7 +168,7 @@ export class CampaignTally {
 
   /** Why the campaign as a whole is unknown, whatever `--unknown` accepts. */
   private get whyUntested(): UnknownReason[] {
-    return [
+    const reasons = [
       ...this.idleServices.map(name =>
         coded('no-side-effects', `no record had a side effect in any trial of ${name}, so nothing was checked`),
       ),
@@ -179,6 +179,22 @@ export class CampaignTally {
         ? [coded('nothing-checked', 'no write was acknowledged in any trial, so nothing was checked')]
         : []),
     ]
+    // Otherwise the unknown trials fail the campaign, and each has a reason that says more.
+    if (reasons.length > 0 || this.isUnknownFailing) return reasons
+    return this.onlyUnknown.map(name =>
+      coded('nothing-checked', `no trial of ${name} was valid, so nothing was checked`),
+    )
+  }
+
+  /** Workloads without any verdict. A sweep of real processes counts as one trial, but has one for each experiment. */
+  private get onlyUnknown(): string[] {
+    const hasValidExperiment = (name: string): boolean =>
+      this.passes.some(
+        ({ workload, tried }) => workload === name && tried.some(one => one.isInjected && one.verdict === 'valid'),
+      )
+    return [...this.workloads].flatMap(([name, { trials, unknown }]) =>
+      unknown === trials && !hasValidExperiment(name) ? [name] : [],
+    )
   }
 
   /** True if built-in workloads ran, and none of their trials had an acknowledged write or found a violation. */

@@ -4,7 +4,7 @@ import { DEFECTS } from '../config/defects.ts'
 import { KNOWN_ISSUES } from '../config/known-issues/known-issues.ts'
 import { SIMULATED_FAULT_NAMES } from '../plan/sweep/fault-catalogue.ts'
 import { FAULT_FAMILIES } from '../nemesis/fault.ts'
-import { FAULT_RATES, PROFILE_NAMES } from '../plan/generate-options.ts'
+import { CONFIGURATIONS, FAULT_RATES } from '../plan/generate-options.ts'
 import { metadataOption } from './metadata-option.ts'
 import { amongNames, ValueOption } from './value-option.ts'
 import { addAlias, storedAs } from './aliases.ts'
@@ -32,8 +32,8 @@ export function withGenerateFlags(command: Command): Command {
     .option('--ops <N>', 'client operations of each trial; default: random')
     .option(
       '--configuration <NAME>',
-      `configuration that is fixed instead of random: ${PROFILE_NAMES.join(', ')}; default: any, and safe for ` +
-        `a service`,
+      `configuration that is fixed instead of random: ${CONFIGURATIONS.join(', ')}; default: any, safe for ` +
+        'a service, and required in a campaign of your own workload',
     )
     .addOption(
       new ValueOption(

@@ -117,6 +117,8 @@ export const PROFILES = {
 } as const satisfies Record<string, PinnedConfig>
 export type ProfileName = keyof typeof PROFILES
 export const PROFILE_NAMES = Object.keys(PROFILES) as readonly ProfileName[]
+/** The values of `--configuration`. `required` is the profile `any` with the option `givesRequired`. */
+export const CONFIGURATIONS: readonly (ProfileName | 'required')[] = [...PROFILE_NAMES, 'required']
 
 /** The names of the fixed fault sequences in small-plans.ts. */
 export type SmallPlan =
@@ -187,6 +189,8 @@ export interface GenerateOptions {
    * @default 0
    */
   readonly brokers: number
+  /** If set, a user's workload gets only random settings that give the guarantees in its `requires`. */
+  readonly givesRequired?: true
   /** If set, only small plans with this fault sequence are generated. */
   readonly small?: SmallPlan
   /** If true, no timeout is scaled down from Kafka's default by a larger factor than the broker session timeout. */

@@ -25,6 +25,7 @@ export interface WorkloadGenerator extends InModes {
   readonly name: string
   readonly isService?: boolean
   readonly given?: GivenSettings
+  readonly needsCleanElections?: boolean
   readonly input?: WorkloadInput
   readonly variant?: string
   /** Absent for built-in workloads. */
@@ -73,7 +74,8 @@ export function drawBasis(
   checkFamilies(options, workload)
   const isTypical = workload.isService === true && allowsTypical(options)
   const drawn = drawOne(isTypical ? typicalFeatures(options) : swarm(workload.name, options, pinned), random)
-  const features = fitFeatures(drawn, { seed, options, given, isTypical })
+  const isClean = options.givesRequired === true && workload.needsCleanElections === true
+  const features = fitFeatures(isClean ? { ...drawn, unclean: false } : drawn, { seed, options, given, isTypical })
   const replication = replicationOf(features, pinned, given)
   // The settings of share groups have a random stream of their own, so that the rest of a plan does not depend on them.
   const share = drawShares(rootOf(`${seed}/shares`).random, {

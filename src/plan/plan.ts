@@ -90,6 +90,8 @@ export interface Plan {
   readonly variant?: string
   /** If set, a service that refused its last input gets more, generated from `rootKey`, to check its recovery. */
   readonly checksRecovery?: true
+  /** If set, the clients of a generator go on after their final operations while the trial has checked nothing. */
+  readonly hasFurtherRounds?: true
   /** The final reads of an API also cover the older items that its writes have created. */
   readonly readsItems?: true
   /** The first reference run sends the input in the order of the plan, so that other trials can share it. */

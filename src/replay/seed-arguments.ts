@@ -33,6 +33,7 @@ const FLAGS: Flags = {
   chaosMs: ms => Number.isInteger(ms) && ms >= 100 && ms <= 3_600_000 && ['--sim-time', `${ms}ms`],
   operations: operations => operations <= 60_000 && ['--ops', String(operations)],
   profile: name => ['--configuration', name],
+  givesRequired: () => ['--configuration', 'required'],
   defects: ids => ['--defect', ids.join()],
   mends: ids => ['--fix', ids.join()],
   wire: form => ['--wire', form],

@@ -13,7 +13,7 @@ import {
 } from '../plan/generate-options.ts'
 import type { Experiment } from '../plan/sweep/experiment.ts'
 import { isScenario } from '../plan/sweep/scenario.ts'
-import { planOfSeed } from '../trial/users/scenario-trial.ts'
+import { getsSafeCluster, planOfSeed } from '../trial/users/scenario-trial.ts'
 import type { Plan } from '../plan/plan.ts'
 import { type Descent, isVariation, variedPlan } from '../plan/vary-plan.ts'
 import { boundsOf } from '../trial/follow/follow-violation.ts'
@@ -89,12 +89,15 @@ export function originOf(
   workload: Workload,
 ): SeedOrigin {
   const defaults = defaultsOf(workload)
-  const { experiments: _, exotic, scenario = experiment?.faults, ...others } = { ...generate, ...choice }
+  const { experiments: _, exotic, givesRequired, scenario = experiment?.faults, ...others } = { ...generate, ...choice }
   // The families do not change the plan of a scenario.
   const deciding = { ...others, workload: workload.name, ...(scenario && { scenario, families: defaults.families }) }
-  const differing = Object.entries({ ...deciding, ...(exotic && { exotic }) }).filter(
-    ([name, value]) => JSON.stringify(value) !== JSON.stringify(Reflect.get(defaults, name)),
-  )
+  const isRequired = givesRequired && workload.needsCleanElections && !(scenario && getsSafeCluster(generate, workload))
+  const differing = Object.entries({
+    ...deciding,
+    ...(exotic && { exotic }),
+    ...(isRequired && { givesRequired }),
+  }).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(Reflect.get(defaults, name)))
   return {
     seed,
     workload: workload.name,
@@ -119,7 +122,8 @@ export async function planOfOrigin(origin: SeedOrigin, workload: Workload, onOth
   const { seed, descent, checkers, isFollowed } = origin
   const options = { ...defaultsOf(workload), ...origin.options }
   const latest = descent ? variedPlan(seed, descent, options, workload) : await planOfSeed(seed, options, workload)
-  const plan = origin.format === undefined ? without(latest, ['waitsForTimers', 'hasShortReferences']) : latest
+  const plan =
+    origin.format === undefined ? without(latest, ['waitsForTimers', 'hasShortReferences', 'hasFurtherRounds']) : latest
   if (origin.planBits && origin.planBits !== planBitsOf(plan)) onOtherPlan?.()
   if (isFollowed !== true) return plan
   const checkOptions = { shrinkBudget: 0, followWithin: boundsOf(options), failOnClusterBug: true }

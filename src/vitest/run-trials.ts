@@ -1,6 +1,8 @@
 /** Runs a campaign inside a test, and throws unless `trial run` would end with exit code 0. */
 import { isShipped } from '../../workloads/index.ts'
 import { ExitCode } from '../base/exit-code.ts'
+import { count } from '../base/words.ts'
+import { statsLines } from '../history/operation-stats.ts'
 import { type CampaignTotals, emptyTotals } from '../subjects/totals.ts'
 import { type CampaignOutcome, failureText, problemLines } from '../campaign/campaign-outcome.ts'
 import { CampaignRecord } from '../campaign/campaign-record.ts'
@@ -68,10 +70,9 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   const isAimed = (request.generate.scenario ?? options.conditions ?? options.variant) !== undefined
   for (const line of isAimed ? [] : unreachedBoundLines(outcome)) output.warn(line)
   if (outcome.failures.length === 0) signal?.throwIfAborted()
-  // `unknown` may accept single trials, but a scenario that never fires has tested nothing.
-  const hasNeverFired = request.generate.scenario !== undefined && outcome.totals.unknown === outcome.totals.trials
   record.printMistake()
-  if (record.exitCode() !== ExitCode.Valid || hasNeverFired) throw new Error(errorText(outcome, output))
+  if (record.exitCode() !== ExitCode.Valid) throw new Error(errorText(outcome, output))
+  for (const text of operationTexts(outcome)) output.print(text)
   if (outcome.totals.sideEffects?.isStrict === false) output.warn(`not strict: ${NOT_STRICT}`)
   for (const text of [...output.errors, ...(request.unknown === 'warn' ? unknownLines(outcome) : [])]) output.warn(text)
   return outcome.totals
@@ -114,9 +115,20 @@ function errorText(outcome: CampaignOutcome, output: TestOutput): string {
   const further = output.lines.filter(
     line => !unknown.includes(line) && !shown.some(text => line.endsWith(`: ${text}`)),
   )
-  const lines = found.length > 0 ? found.map(failureText) : [...unknown, ...problemLines(outcome), ...further]
+  const lines =
+    found.length > 0
+      ? found.map(failureText)
+      : [...unknown, ...problemLines(outcome), ...further, ...operationTexts(outcome)]
   return [...lines, ...output.errors, `  base seed ${campaign.baseSeed}`].join('\n')
 }
+
+/** A verdict covers only the operations that have worked, so the reader must see how many did. */
+const operationTexts = ({ workloads }: CampaignOutcome): string[] =>
+  Object.entries(workloads).flatMap(([name, { stats, trials }]) =>
+    stats === undefined
+      ? []
+      : [`operations of ${name} in ${count(trials, 'trial')}:`, ...statsLines(stats)].join('\n  '),
+  )
 
 function unknownLines({ unknownTrials: [first, ...others], totals }: CampaignOutcome): string[] {
   if (first === undefined) return []

@@ -21,6 +21,11 @@ export class TestOutput implements CampaignOutput {
 
   progress(): void {}
 
+  /** For what a test shows also when it passes. A program that calls `runTrials` may use stdout for its own result. */
+  print(text: string): void {
+    process.stderr.write(`${plainText(text)}\n`)
+  }
+
   warn(sentence: string): void {
     console.warn(plainText(sentence))
   }

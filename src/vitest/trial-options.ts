@@ -7,7 +7,10 @@ import type { RequestName, ScenarioStep } from '../plan/sweep/scenario.ts'
 
 /** The argument of `runTrials`. */
 export interface RunTrialsOptions extends Partial<
-  Omit<GenerateOptions, 'workload' | 'small' | 'inProportion' | 'experiments' | 'scenario' | 'conditions' | 'inputSeed'>
+  Omit<
+    GenerateOptions,
+    'workload' | 'small' | 'inProportion' | 'experiments' | 'scenario' | 'conditions' | 'inputSeed' | 'givesRequired'
+  >
 > {
   /** A workload made with `defineService` or `defineWorkload`, or the name of one in `config` or in this package. */
   readonly workload: Workload | string
@@ -161,10 +164,11 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly simTime?: string
   /**
-   * Settings of Kafka that are fixed instead of random (`trial list configurations`).
-   * @default 'any'; `safe` for a service
+   * Settings of Kafka that are fixed instead of random (`trial list configurations`). With `required`, your own workload
+   * gets all settings that give its `requires`.
+   * @default 'any'; `required` for your own workload, and `safe` for a service
    */
-  readonly configuration?: GenerateOptions['profile']
+  readonly configuration?: GenerateOptions['profile'] | 'required'
   /**
    * Historical defects of Kafka to enable (`trial list defects`).
    * @default []

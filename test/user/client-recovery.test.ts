@@ -99,12 +99,15 @@ it('adds no operations to a plan of an earlier release', async () => {
   expect([verdict, stats!['add']!.ok + stats!['add']!.info]).toEqual(['valid', 6])
 })
 
-it('warns of a function that stays broken while another works', async () => {
+it('does not pass a function that stays broken while another works', async () => {
   const client: GeneratorDefinition['client'] =
     ({ incarnation }) =>
     async ({ f }) =>
       incarnation > 0 && f === 'add' ? closed() : undefined
-  expect(await run(closed, { client, finalOperations })).toMatchObject({ verdict: 'valid', warnings: ['recovery'] })
+  expect(await run(closed, { client, finalOperations })).toMatchObject({
+    code: 'not-recovered',
+    warnings: ['recovery'],
+  })
 })
 
 it('checks no recovery with `recoveryMs: false`', async () => {

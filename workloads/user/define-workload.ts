@@ -63,6 +63,7 @@ import {
 } from './operations/definition.ts'
 import { drawOperations } from './operations/generate.ts'
 import { clientScript } from './operations/client-script.ts'
+import { DEFAULT_REQUIRES, needsCleanElections } from './required-settings.ts'
 import { OPERATION_PROGRESS } from './operations/progress.ts'
 import { compareRecovery, recoveryVerdict } from './operations/recovery.ts'
 
@@ -138,8 +139,8 @@ export interface WorkloadDefinition {
    */
   readonly check?: UserCheck
   /**
-   * Guarantees of the cluster that `check` and `checkers` rely on. Where the settings of a trial lack one, and Kafka is
-   * seen to break it, a finding about those `records` is no failure, and others make the verdict unknown.
+   * Guarantees of the cluster that `check` and `checkers` rely on. By default, trials get only settings that give them.
+   * If other settings let Kafka break one, a finding about those `records` is no failure, and others are unknown.
    * @default ['read-stays']
    */
   readonly requires?: readonly GuaranteeId[]
@@ -217,6 +218,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     checkers: trialCheckers(definition.checkers),
     ...(checksOperations && { kafkaHistory: withoutRecorded }),
     allowed: definition.allowed ?? [],
+    needsCleanElections: needsCleanElections(definition.requires),
     isAsync: true,
     injectionPoints: runs => surveyClients(runs, Object.keys(definition.clients).length),
     userCode: { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 },
@@ -354,7 +356,7 @@ function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
 }
 
 function userResult(definition: WorkloadDefinition, context: CheckContext, outside: ReadonlyOutside): CheckResult {
-  const { name: checker, requires = ['read-stays'], allowed = [] } = definition
+  const { name: checker, requires = DEFAULT_REQUIRES, allowed = [] } = definition
   const unknown = (code: ReasonCode, reason: string) => unknownResult(checker, coded(code, reason))
   if (!context.drained)
     return unknown('final-read-incomplete', 'the final read did not reach the end, so the log is not known')

@@ -71,6 +71,7 @@ const OPTIONS = {
     beyondBudget: isFlag,
     brokers: isWholeWithin(0, 9),
     exotic: isOptional(isFlag),
+    givesRequired: isOptional(isFlag),
     metadata: isOneOf(undefined, 'kraft', 'zookeeper'),
     experiments: isOptional(isListOf(isOneOf(...SIMULATED_FAULTS))),
     scenario: isOptional(isScenario),

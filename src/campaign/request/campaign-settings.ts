@@ -64,7 +64,10 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
   const hasOnlyCommands = hasOnlySweeps(chosen)
   const { faults, ...withoutFaults } = flags
   const hasServices = chosen.some(({ isService }) => isService === true)
-  const generate = generateOptionsOf(hasOnlyCommands ? withoutFaults : flags, chosen[0]!.name, hasServices)
+  // `trial replay` keeps the default `any`, with which the commands that earlier versions have printed give their plans.
+  const isRequired = flags.configuration === undefined && chosen.some(one => one.needsCleanElections)
+  const asked = { ...(hasOnlyCommands ? withoutFaults : flags), ...(isRequired && { configuration: 'required' }) }
+  const generate = generateOptionsOf(asked, chosen[0]!.name, hasServices)
   const fitting = chosen.filter(workload => belongsTo(workload, metadataOf(generate)))
   const workloads = areNamed || fitting.length === 0 ? chosen : fitting
   checkMetadata(generate, workloads)

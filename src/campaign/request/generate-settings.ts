@@ -6,12 +6,12 @@ import { MAX_BROKERS } from '../../config/given-settings.ts'
 import { CLUSTER_FAMILIES } from '../../nemesis/fault.ts'
 import {
   ALL_FAMILIES,
+  CONFIGURATIONS,
   DEFAULT_GENERATE_OPTIONS,
   FAULT_RATES,
   type FaultRate,
   type GenerateOptions,
   hasClusterFamilies,
-  PROFILE_NAMES,
 } from '../../plan/generate-options.ts'
 import { SIMULATED_FAULT_NAMES, faultNamed } from '../../plan/sweep/fault-catalogue.ts'
 import { scenarioOf, type ScenarioStep } from '../../plan/sweep/scenario.ts'
@@ -87,10 +87,11 @@ export function generateOptionsOf(flags: GenerateFlags, workload: string, hasSer
   // Whoever asks for all faults, or for any configuration, gets more than a typical cluster has.
   const asksForAll =
     (flags.faults !== undefined && hasClusterFamilies(chosen.families)) || flags.configuration === 'any'
+  const configuration = oneOf('configuration', flags.configuration ?? 'any', CONFIGURATIONS)
   return {
     ...DEFAULT_GENERATE_OPTIONS,
     workload,
-    profile: oneOf('configuration', flags.configuration ?? 'any', PROFILE_NAMES),
+    ...(configuration === 'required' ? { givesRequired: true } : { profile: configuration }),
     operations: flags.ops === undefined ? 0 : wholeNumber('--ops', flags.ops, 1, 60_000),
     chaosMs:
       flags.simTime === undefined ? 0 : within('--sim-time', duration('--sim-time', flags.simTime), 100, 3_600_000),

@@ -113,6 +113,7 @@ function trialSettings(request: RunRequest): readonly Setting[] {
   const hasAll = services.length > 0 ? families.length === ALL_FAMILIES.length : hasClusterFamilies(families)
   const withCluster = workloads.filter(({ given }) => given?.cluster !== undefined)
   const chosen = [...families, ...SIMULATED_FAULT_NAMES.filter(name => experiments.includes(faultNamed(name)))]
+  const configuration = generate.givesRequired ? 'required' : profile
   const all = areAllTypical ? 'typical' : 'all'
   const start =
     flags.corpus === undefined ? '' : `, beginning with ${count(corpus.length, 'plan')} of '${flags.corpus}'`
@@ -124,7 +125,10 @@ function trialSettings(request: RunRequest): readonly Setting[] {
       ? [`faults ${hasAll ? all : chosen.join(', ') || 'none'}`, hasAll && typical.length === services.length]
       : [`scenario ${experimentText(scenario)}`, false],
     scenario === undefined && [`${faultRate} fault rate`, faultRate === 'normal'],
-    withCluster.length < workloads.length && [`configuration ${areAllTypical ? 'safe' : profile}`, profile === 'any'],
+    withCluster.length < workloads.length && [
+      `configuration ${areAllTypical ? 'safe' : configuration}`,
+      profile === 'any',
+    ],
     [`defects ${defects.join(', ') || 'none'}`, defects.length === 0],
     [`fixes ${mends.join(', ') || 'none'}`, mends.length === 0],
     [`wire ${wire}`, wire === 'objects'],

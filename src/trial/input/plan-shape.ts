@@ -247,6 +247,7 @@ const PLAN = {
   isApplied: check('absent', value => value === undefined),
   variant: isOptional(isText),
   checksRecovery: isTrueOrAbsent,
+  hasFurtherRounds: isTrueOrAbsent,
   sendsAllForms: isTrueOrAbsent,
   triesPlannedOrder: isTrueOrAbsent,
   waitsForTimers: isTrueOrAbsent,

@@ -26,6 +26,7 @@ export const NOTE_LEVELS: Readonly<Record<Note['kind'], 'note' | 'warning'>> = {
   version: 'warning',
   recovery: 'warning',
   unsimulated: 'warning',
+  error: 'warning',
 }
 
 const LIMITS: Partial<Record<Note['kind'], string>> = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
@@ -61,7 +62,7 @@ const byKindAndSink = <N extends Note>(notes: readonly N[]): N[][] =>
 
 function worstOf<N extends Note & Partial<CampaignNote>>(same: readonly N[]): N {
   // A partial sum depends on the order of trials, so it must not decide which note is kept.
-  const isSummed = same[0]!.kind === 'dead-letter'
+  const isSummed = same[0]!.kind === 'dead-letter' || same[0]!.kind === 'error'
   const worst = same.toSorted(
     (a, b) =>
       Number(a.isOfBaseline === true) - Number(b.isOfBaseline === true) ||
@@ -88,6 +89,7 @@ function noteText(note: Note & Partial<CampaignNote>): string {
   // These texts may end with a line to copy, so nothing follows them.
   const inTrials = seed === undefined ? '' : `in ${count(trials!, 'trial')} (seed ${seed})`
   if (kind === 'dead-letter') return `${`${count(amount, 'record')} excused ${inTrials}`.trim()}: ${text}`
+  if (kind === 'error') return `${text}, ${count(amount, 'time')} without a fault ${inTrials}`.trim()
   if (kind === 'race' || kind === 'state' || kind === 'sink' || kind === 'recovery' || kind === 'unsimulated')
     return inTrials === '' ? text : `${inTrials}: ${text}`
   const where = seed === undefined ? '' : ` (seed ${seed}; ${count(trials!, 'trial')} with such a note)`

@@ -22,7 +22,7 @@ const plan = JSON.parse(readFileSync(join(RELEASED, 'runs/unseen/plan.json'), 'u
 const pin = JSON.parse(readFileSync(join(RELEASED, 'corpus/generated.trial.json'), 'utf8')) as { plan: object }
 const UNFIRED = { id: 0, when: { at: 0 }, action: { kind: 'pause', target: { host: 'broker-9' }, durationUs: 1 } }
 const [shard] = readFileSync(join(RELEASED, 'shard.jsonl'), 'utf8').split('\n')
-const { failure, ...trial } = JSON.parse(shard!) as { failure: object }
+const { failure, ...trial } = JSON.parse(shard!) as { failure: object; campaign: object }
 
 const FILES: Readonly<Record<string, string>> = {
   'trial.config.mjs': CONFIG,
@@ -50,7 +50,11 @@ const INPUTS: Readonly<Record<string, string>> = {
   'variables.env': 'SHADE=teal',
   'marks.json': '{"isr-shrink":999}',
   'order.json': '{"orderId":7,"colour":"mauve"}',
-  'unknown.jsonl': JSON.stringify({ ...trial, verdict: 'unknown', reason: 'no reason' }),
+  'unknown.jsonl': [{ verdict: 'unknown', reason: 'no reason' }, { verdict: 'valid' }]
+    .map((outcome, index) =>
+      JSON.stringify({ ...trial, ...outcome, index, campaign: { ...trial.campaign, trials: 2 } }),
+    )
+    .join('\n'),
   'bug.jsonl': JSON.stringify({ ...trial, verdict: 'valid', clusterBug: { ...failure, isClusterBug: true } }),
   'node.properties': [
     'process.roles=broker,controller',

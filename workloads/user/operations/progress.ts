@@ -4,6 +4,7 @@
  */
 import { Future } from '../../../src/base/task.ts'
 import { type Micros, msToUs } from '../../../src/base/time.ts'
+import type { History } from '../../../src/history/operation.ts'
 import { OutsideKey } from '../../outside.ts'
 
 /** Healing restarts a crashed process well within this time. */
@@ -37,6 +38,8 @@ export class ClientProgress {
   hasRecovered = false
   hasFinalRead = false
   failedFinal: string | undefined = undefined
+  /** Set while the client has the operations of a further round before it: the pause that precedes them. */
+  roundPauseUs: Micros | undefined = undefined
 
   constructor(name: string, host: string) {
     this.name = name
@@ -57,6 +60,14 @@ export class OperationProgress {
   clients: readonly ClientProgress[] = []
   /** By function, the errors of its operations. A function with any definite outcome has null. */
   readonly errors = new Map<string, string[] | null>()
+  /** The functions that no client has got a definite outcome from since one gave up retrying, each with its error. */
+  readonly unanswered = new Map<string, string>()
+  /** As `Plan.hasFurtherRounds`. */
+  hasFurtherRounds = false
+  /** Reads the history so far. It is set only while a further round may begin. */
+  history: (() => History) | undefined = undefined
+  /** The number of further rounds that have begun. */
+  rounds = 0
   /** The `recoveryMs` of the definition. Plans of version 0.5.0 have no phase of recovery. */
   recoveryUs: Micros | undefined = undefined
   /** The time that is added to `recoveryUs` for long timeouts of the clients. */
@@ -84,6 +95,15 @@ export class OperationProgress {
 
   get allowedUs(): Micros {
     return (this.recoveryUs ?? 0) + this.extraUs
+  }
+
+  startRound(pauseUs: Micros): void {
+    this.rounds++
+    for (const client of this.clients) {
+      client.phase = 'generated'
+      client.roundPauseUs = pauseUs
+      client.activeAt = this.healthyUs
+    }
   }
 
   /** Gives up on the clients that have completed nothing for `limitUs`. */

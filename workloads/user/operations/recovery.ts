@@ -6,6 +6,7 @@ import { count, duration, listed } from '../../../src/base/words.ts'
 import type { ControlRuns, FinishedRun } from '../../contract.ts'
 import type { ReadonlyOutside } from '../../outside.ts'
 import type { ExplainedFinding } from '../scripts/finished-trial.ts'
+import { addErrorsOf, errorNotes } from './errors-without-faults.ts'
 import { type ClientProgress, OPERATION_PROGRESS, type OperationProgress, TESTS_RECOVERY } from './progress.ts'
 
 /** Faults may well hit all operations of a function that has fewer. */
@@ -20,6 +21,7 @@ export async function compareRecovery({ outside, isDrained }: FinishedRun, runs:
   if (!isDrained || !progress.isRecoveryRequired || !isSuspect) return
   const control = await runs.withoutFaults(TESTS_RECOVERY.given(true))
   progress.withoutFaults = OPERATION_PROGRESS.in(control.outside).clients
+  addErrorsOf(control.outside, outside)
 }
 
 const recoversWithoutFaults = ({ withoutFaults }: OperationProgress): boolean =>
@@ -49,9 +51,10 @@ export function recoveryVerdict(outside: ReadonlyOutside): RecoveryVerdict {
   const { clients } = progress
   const stuck = clients.find(({ phase }) => phase === 'stuck')
   const unrecovered = clients.filter(one => one.isUnrecovered && one.phase !== 'stuck')
+  const [errors, incomplete] = [errorNotes(outside), whyIncomplete(progress)]
   if (recoversWithoutFaults(progress) && (stuck !== undefined || unrecovered.length === clients.length))
-    return { findings: [noProgress(progress, stuck)], notes: [], incomplete: whyIncomplete(progress) }
-  return { findings: [], notes: warningsOf(progress, unrecovered), incomplete: whyIncomplete(progress) }
+    return { findings: [noProgress(progress, stuck)], notes: errors, incomplete }
+  return { findings: [], notes: [...warningsOf(progress, unrecovered), ...errors], incomplete }
 }
 
 const lastError = ({ phase, indefinite }: ClientProgress): string =>
@@ -68,7 +71,7 @@ function warningsOf(progress: OperationProgress, unrecovered: readonly ClientPro
     const excuse = recoversWithoutFaults(progress) ? '' : `, but ${obstacle ?? 'errors also remain without faults'}`
     return [warning('operations', unrecovered, period + excuse, lastError(unrecovered[0]!))]
   }
-  // This is no failure, because faults may have led to a state in which the function rightly refuses every call.
+  // The function may still work for other clients. If it does not, `whyStalled` makes the verdict unknown.
   return [...new Map(clients.flatMap(({ failing }) => [...failing]))]
     .filter(([f]) => withoutFaults?.every(({ failing }) => !failing.has(f)))
     .map(([f, error]) =>
@@ -126,6 +129,18 @@ function whyIncomplete(progress: OperationProgress): UnknownReason | undefined {
       unrecovered[0] && `${count(unrecovered.length, 'client')} got only errors after the faults`,
     ) ??
     coded('final-read-incomplete', clients.find(one => one.failedFinal)?.failedFinal) ??
-    coded('nothing-checked', f && `every ${f} ended with an error, such as ${messages!.at(-1)}`)
+    coded('nothing-checked', f && `every ${f} ended with an error, such as ${messages!.at(-1)}`) ??
+    coded('not-recovered', whyStalled(progress))
+  )
+}
+
+/** This is no failure, because the function may be refusing its input with another error than `OperationFailed`. */
+function whyStalled({ hasFurtherRounds, obstacle, unanswered, recoveryUs = 0 }: OperationProgress): string | undefined {
+  const [[f, error] = []] = unanswered
+  // Without a further round, only some of the clients have tried the function.
+  if (f === undefined || !hasFurtherRounds || obstacle !== undefined) return undefined
+  return (
+    `${f} worked at first, and then ended only with info for ${duration(recoveryUs)} while no fault was active: ` +
+    `${error}. An operation that refuses on purpose must throw OperationFailed`
   )
 }

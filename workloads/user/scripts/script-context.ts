@@ -28,6 +28,7 @@ import type { DatabaseTransaction } from '../../clients/external-database.ts'
 import type { SqlTransaction } from '../../clients/sql-database.ts'
 import { CLIENT_SETTINGS, type ClientSettings, type TimeoutName } from './client-settings.ts'
 import { DATABASE, sqlDatabaseIn } from './finished-trial.ts'
+import { noteError } from '../operations/errors-without-faults.ts'
 import { RECORDED_FUNCTIONS, RECORDED_INVOCATIONS } from './run-checkers.ts'
 import { SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
 import { TopicChanges } from './topic-changes.ts'
@@ -222,13 +223,19 @@ function noteTimeouts(settings: ClientSettings, given: Timeouts, usual: Timeouts
     settings.setsTimeout(TIMEOUTS[field], given[field] ?? 0, usual[field] ?? 0)
 }
 
+export interface OpenUserOperation extends OpenOperation {
+  readonly index: number
+  /** @param thrown what the user's function has thrown */
+  info(error: string, thrown?: unknown): void
+}
+
 /** The history keeps a result as it was, whatever the script does with the object later. */
 export function recordOperation(
   { recorder, outside, spec }: ClientContext,
   calls: UserCalls,
   f: string,
   value: Json,
-): OpenOperation & { readonly index: number } {
+): OpenUserOperation {
   SCRIPT_ACTIVITY.of(outside).acts(spec.host)
   const open = recorder.invoke(f, copyValue(value))
   const index = open.index!
@@ -243,7 +250,10 @@ export function recordOperation(
       hasSucceeded.set(f, true)
     },
     fail: error => operation.fail(error),
-    info: error => operation.info(error),
+    info(error, thrown) {
+      operation.info(error)
+      noteError(outside, calls, f, error, thrown)
+    },
   }
 }
 

@@ -144,6 +144,11 @@ export class UserCalls {
     return line
   }
 
+  /** The line of the user's code in a stack, by default in that of the current call. */
+  lineIn(stack?: string): string | null {
+    return callingLine(this.folder, stack)
+  }
+
   private end<T>(begun: BegunCall, call: MethodCall<T>, future: Future<T>): void {
     const { env } = this
     let result: T
