@@ -3,6 +3,8 @@ import { createHistogram } from 'node:perf_hooks'
 import { type Micros, type Millis, US_PER_MS, US_PER_SECOND, usToMs } from '../../base/time.ts'
 import type { Env } from '../env.ts'
 import { callable, instancesOf } from './callable.ts'
+import { ownDatesOf } from './own-dates.ts'
+import { invalidType, validateFunction, validateNumber } from './validate.ts'
 
 const NS_PER_US = 1_000
 const NS_PER_SECOND = 1e9
@@ -44,6 +46,8 @@ class ProcessClock {
 export function clocksOf(env: Pick<Env, 'now' | 'wallClock'>) {
   const clock = new ProcessClock(env)
   const hrtime = (since?: readonly [number, number]): [number, number] => {
+    if (since !== undefined && !Array.isArray(since)) throw invalidType('time', 'an instance of Array', since)
+    if (since !== undefined) validateNumber(since.length, 'time', 2, 2)
     const now = clock.now()
     const [seconds, nanoseconds] = [Math.floor(now / US_PER_SECOND), (now % US_PER_SECOND) * NS_PER_US]
     if (since === undefined) return [seconds, nanoseconds]
@@ -52,8 +56,10 @@ export function clocksOf(env: Pick<Env, 'now' | 'wallClock'>) {
   }
   hrtime.bigint = (): bigint => BigInt(clock.now()) * BigInt(NS_PER_US)
   const started = clock.now()
+  const OwnDate = dateOf(clock)
   return {
-    Date: dateOf(clock),
+    Date: OwnDate,
+    withOwnDates: ownDatesOf(OwnDate),
     Intl: intlOf(clock),
     performance: performanceOf(clock),
     hrtime,
@@ -142,8 +148,8 @@ function performanceOf(clock: ProcessClock) {
   const mark = (name: string, { startTime = now(), detail = null }: Partial<Entry> = {}): Entry =>
     keep({ name, entryType: 'mark', startTime, duration: 0, detail })
   const measure = (name: string, from: string | MeasureOptions = {}, to?: string): Entry => {
-    const { start = 0, end = to, duration, detail = null } = typeof from === 'string' ? { start: from } : from
-    const startTime = at(start)
+    const { start, end = to, duration, detail = null } = typeof from === 'string' ? { start: from } : from
+    const startTime = at(start ?? (end !== undefined && duration !== undefined ? at(end) - duration : 0))
     const last = end !== undefined ? at(end) : duration !== undefined ? startTime + duration : now()
     return keep({ name, entryType: 'measure', startTime, duration: last - startTime, detail })
   }
@@ -158,7 +164,8 @@ function performanceOf(clock: ProcessClock) {
     clearResourceTimings() {},
     setResourceTimingBufferSize() {},
     getEntries: () => [...entries],
-    getEntriesByName: (name: string) => entries.filter(entry => entry.name === name),
+    getEntriesByName: (name: string, type?: string) =>
+      entries.filter(entry => entry.name === name && (type === undefined || entry.entryType === type)),
     getEntriesByType: (type: string) => entries.filter(({ entryType }) => entryType === type),
     timerify: <T>(code: T): T => code,
     eventLoopUtilization: () => ({ idle: now(), active: 0, utilization: 0 }),
@@ -172,6 +179,11 @@ function performanceOf(clock: ProcessClock) {
 /** Code takes no virtual time, so there is nothing to observe. */
 export class SilentObserver {
   static readonly supportedEntryTypes = ['function', 'gc', 'mark', 'measure', 'resource']
+
+  constructor(callback: unknown) {
+    validateFunction(callback)
+  }
+
   observe(): void {}
   disconnect(): void {}
   takeRecords = () => []

@@ -1,6 +1,10 @@
 /** Implements `Math.random` and the random functions of `node:crypto` with numbers from the trial's seed. */
+import { types } from 'node:util'
+import { invalidType, outOfRange, validateNumber } from './validate.ts'
 
 const UUID_BYTES = 16
+const WIDEST_RANGE = 2 ** 48 - 1
+const MOST_RANDOM_VALUES = 2 ** 16
 /** Version 4 and variant 1 of RFC 9562, as masks and bits of bytes 6 and 8. */
 const VERSION = [0x0f, 0x40] as const
 const VARIANT = [0x3f, 0x80] as const
@@ -43,6 +47,15 @@ export function randomUUID({ bytes }: RandomSource): string {
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-')
 }
 
+/** Implements `crypto.getRandomValues`. */
+export function randomValues<T extends ArrayBufferView>({ fill }: RandomSource, target: T): T {
+  if (!types.isTypedArray(target) || target[Symbol.toStringTag].startsWith('Float'))
+    throw new DOMException('The data argument must be an integer-type TypedArray', 'TypeMismatchError')
+  if (target.byteLength > MOST_RANDOM_VALUES)
+    throw new DOMException('The requested length exceeds 65,536 bytes', 'QuotaExceededError')
+  return fill(target)
+}
+
 export function callbacksOf(owner: CallbackOwner) {
   /** Calls back with what the function returns or throws. */
   const later = (done: Done, code: () => unknown): void => {
@@ -68,11 +81,16 @@ export function randomFunctionsOf(owner: CallbackOwner, randomSource: RandomSour
   const { later, either } = callbacksOf(owner)
   const randomInt = (first: number, second?: unknown, done?: unknown) => {
     const [low, high] = typeof second === 'number' ? [first, second] : [0, first]
-    if (!(high > low)) throw new RangeError(`The value of "max" is out of range. It must be greater than ${low}`)
+    if (!Number.isSafeInteger(low)) throw invalidType('min', 'a safe integer', low)
+    if (!Number.isSafeInteger(high)) throw invalidType('max', 'a safe integer', high)
+    if (high <= low) throw outOfRange('max', `greater than the value of "min" (${low})`, high)
+    validateNumber(high - low, 'max - min', 1, WIDEST_RANGE)
     return either(typeof second === 'function' ? second : done, () => low + Math.floor(random() * (high - low)))
   }
   const part = (target: ArrayBufferView | ArrayBuffer, given: Given): void => {
     const [start = 0, size = target.byteLength - (start as number)] = given.filter(one => typeof one === 'number')
+    validateNumber(start, 'offset', 0, target.byteLength)
+    validateNumber(size, 'size', 0, target.byteLength - (start as number))
     const { buffer, byteOffset } = ArrayBuffer.isView(target) ? target : { buffer: target, byteOffset: 0 }
     fill(new Uint8Array(buffer, byteOffset + (start as number), size as number))
   }
@@ -90,6 +108,6 @@ export function randomFunctionsOf(owner: CallbackOwner, randomSource: RandomSour
       }),
     randomUUID: () => randomUUID(randomSource),
     randomInt,
-    getRandomValues: fill,
+    getRandomValues: (target: ArrayBufferView) => randomValues(randomSource, target),
   }
 }

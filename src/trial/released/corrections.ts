@@ -255,6 +255,10 @@ const CORRECTIONS: Corrections = {
   ],
   '701697b0': [
     {
+      concerns: isUsers,
+      rule: 'as in Node, a closed socket can connect again, cloned dates are equal, and invalid arguments throw',
+    },
+    {
       concerns: ({ operations }) => operations.some(({ client }) => client === 'postgres'),
       rule: 'in PostgreSQL, a single statement runs first, and keeps its locks while its commit waits for the disk',
     },

@@ -46,7 +46,7 @@ const PURE: ReadonlySet<string> = new Set([
 const RUN_ALONE = 'run that program beside the service (`services` in the definition), or give a stub for the module'
 
 /** Modules that are refused on use, with what the user can do instead. */
-const REFUSED: ReadonlyMap<string, string | undefined> = new Map([
+export const REFUSED: ReadonlyMap<string, string | undefined> = new Map([
   ['_stream_wrap', undefined],
   ['child_process', RUN_ALONE],
   ['cluster', "name the workers' program as `entry`, and set `instances` in the definition of the service"],

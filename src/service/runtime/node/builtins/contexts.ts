@@ -24,10 +24,10 @@ const PREPARE = `(now, random) => {
 }`
 
 export function contextsOf(incarnation: Incarnation, parts: Parts): Readonly<Record<string, () => object>> {
-  return { v8: () => v8Of(incarnation), vm: () => vmOf(incarnation, parts) }
+  return { v8: () => v8Of(incarnation, parts), vm: () => vmOf(incarnation, parts) }
 }
 
-function v8Of(incarnation: Incarnation) {
+function v8Of(incarnation: Incarnation, { clocks: { withOwnDates } }: Parts) {
   const heap = {
     total_heap_size: HEAP,
     total_heap_size_executable: 2 ** 20,
@@ -52,6 +52,7 @@ function v8Of(incarnation: Incarnation) {
   return {
     ...realV8,
     ...refused,
+    deserialize: (bytes: Uint8Array): unknown => withOwnDates(realV8.deserialize(bytes)),
     getHeapStatistics: () => ({ ...heap }),
     getHeapSpaceStatistics: () => [],
     getHeapCodeStatistics: () => ({}),

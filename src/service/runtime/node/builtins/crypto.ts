@@ -9,6 +9,7 @@ import {
   randomFunctionsOf,
   type RandomSource,
   randomUUID,
+  randomValues,
 } from '../../../../sim-api/node/random.ts'
 import type { Incarnation } from '../incarnation.ts'
 import { keysOf } from './keys.ts'
@@ -47,7 +48,7 @@ export function webcryptoOf(incarnation: Incarnation, randomSource: RandomSource
     },
   })
   return Object.create(webcrypto, {
-    getRandomValues: { value: randomSource.fill, enumerable: true },
+    getRandomValues: { value: (target: ArrayBufferView) => randomValues(randomSource, target), enumerable: true },
     randomUUID: { value: () => randomUUID(randomSource), enumerable: true },
     subtle: { value: subtle, enumerable: true },
   }) as WebCrypto

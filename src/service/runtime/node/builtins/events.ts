@@ -4,6 +4,7 @@ import type { Incarnation } from '../incarnation.ts'
 import { timeoutSignal, type Timers } from '../../../../sim-api/node/timers.ts'
 import { instancesOf } from '../../../../sim-api/node/callable.ts'
 import { guarded } from './process.ts'
+import { validateFunction } from '../../../../sim-api/node/validate.ts'
 
 export function abortSignalOf(timers: Timers): typeof AbortSignal {
   const timeout = (ms: number): AbortSignal => timeoutSignal(timers, ms)
@@ -16,10 +17,10 @@ export function abortSignalOf(timers: Timers): typeof AbortSignal {
 export function eventsOf(now: () => number): Readonly<Record<'Event' | 'CustomEvent', unknown>> {
   const timed = <T extends typeof Event>(Base: T): T => {
     const Timed = class extends (Base as typeof Event) {
-      private readonly at = now()
+      readonly #at = now()
 
       override get timeStamp(): number {
-        return this.at
+        return this.#at
       }
     }
     Object.defineProperties(Timed, {
@@ -38,12 +39,16 @@ type Listener = (value: unknown) => void
 class Port extends EventEmitter {
   peer: Port | undefined = undefined
   private readonly incarnation: Incarnation
+  private readonly clone: typeof structuredClone
   private handler: Listener | null = null
+  /** For each listener of `addEventListener`, the function that gives it an event. */
+  private readonly wrappers = new Map<string, Map<object, Listener>>()
   private isStarted = false
   private readonly waiting: unknown[] = []
 
-  constructor(incarnation: Incarnation) {
+  constructor(incarnation: Incarnation, clone: typeof structuredClone) {
     super()
+    this.clone = clone
     this.incarnation = incarnation
     this.on('newListener', name => {
       if (name === 'message') incarnation.later(() => this.start())
@@ -61,7 +66,7 @@ class Port extends EventEmitter {
 
   postMessage(value: unknown, transfer?: unknown): void {
     const { peer } = this
-    const copy = structuredClone(value, (Array.isArray(transfer) ? { transfer } : transfer) as { transfer?: [] })
+    const copy = this.clone(value, (Array.isArray(transfer) ? { transfer } : transfer) as { transfer?: [] })
     if (peer !== undefined) this.incarnation.later(() => peer.take(copy))
   }
 
@@ -89,11 +94,17 @@ class Port extends EventEmitter {
 
   addEventListener(name: string, listener: Listener | { handleEvent: Listener }): void {
     const call = typeof listener === 'function' ? listener : listener.handleEvent.bind(listener)
-    this.on(name, data => call({ type: name, data, target: this }))
+    const wrappers = this.wrappers.get(name) ?? new Map<object, Listener>()
+    if (wrappers.has(listener)) return
+    const wrapper: Listener = data => call({ type: name, data, target: this })
+    this.wrappers.set(name, wrappers.set(listener, wrapper))
+    this.on(name, wrapper)
   }
 
-  removeEventListener(name: string): void {
-    this.removeAllListeners(name)
+  removeEventListener(name: string, listener: object): void {
+    const wrapper = this.wrappers.get(name)?.get(listener)
+    this.wrappers.get(name)?.delete(listener)
+    if (wrapper !== undefined) this.off(name, wrapper)
   }
 
   ref(): this {
@@ -107,10 +118,11 @@ class Port extends EventEmitter {
 
 export function messagesOf(
   incarnation: Incarnation,
+  clone: typeof structuredClone,
 ): Readonly<Record<'MessageChannel' | 'MessagePort' | 'BroadcastChannel', unknown>> {
   class MessageChannel {
-    readonly port1 = new Port(incarnation)
-    readonly port2 = new Port(incarnation)
+    readonly port1 = new Port(incarnation, clone)
+    readonly port2 = new Port(incarnation, clone)
 
     constructor() {
       this.port1.peer = this.port2
@@ -122,7 +134,7 @@ export function messagesOf(
     readonly name: string
 
     constructor(name: string) {
-      super(incarnation)
+      super(incarnation, clone)
       this.name = name
       const others = channels.get(name) ?? new Set()
       channels.set(name, others.add(this))
@@ -130,7 +142,7 @@ export function messagesOf(
 
     override postMessage(value: unknown): void {
       for (const other of channels.get(this.name)!)
-        if (other !== this) incarnation.later(() => other.take(structuredClone(value)))
+        if (other !== this) incarnation.later(() => other.take(clone(value)))
     }
 
     override close(): void {
@@ -141,5 +153,7 @@ export function messagesOf(
   return { MessageChannel, MessagePort: Port, BroadcastChannel }
 }
 
-export const queueMicrotaskOf = (incarnation: Incarnation) => (code: () => void) =>
+export const queueMicrotaskOf = (incarnation: Incarnation) => (code: () => void) => {
+  validateFunction(code)
   queueMicrotask(guarded(incarnation, code))
+}

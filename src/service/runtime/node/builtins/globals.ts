@@ -49,23 +49,26 @@ export function globalsOf(incarnation: Incarnation, parts: Parts): Record<string
   return globals
 }
 
-const REFUSED_GLOBALS = ['EventSource', 'WebSocket'] as const
+export const REFUSED_GLOBALS: readonly string[] = ['EventSource', 'WebSocket']
 
 /** Garbage collection is not deterministic, so finalizers never run and weak references are never cleared. */
-class SilentRegistry {
-  register(): void {}
-  unregister = () => false
+class SilentRegistry<T> extends FinalizationRegistry<T> {
+  /** Only checks that the target can be held weakly. */
+  override register(target: WeakKey): void {
+    void new WeakSet([target])
+  }
 }
 
-class StrongRef<T> {
-  private readonly target: T
+class StrongRef<T extends WeakKey> extends WeakRef<T> {
+  readonly #target: T
 
   constructor(target: T) {
-    this.target = target
+    super(target)
+    this.#target = target
   }
 
-  deref(): T {
-    return this.target
+  override deref(): T {
+    return this.#target
   }
 }
 
@@ -74,7 +77,11 @@ function atomicsOf(): Atomics {
   const own = Object.getOwnPropertyDescriptors(Atomics) as PropertyDescriptorMap
   return Object.create(Object.getPrototypeOf(Atomics) as object, {
     ...own,
-    wait: { value: () => 'timed-out', writable: true, configurable: true },
+    wait: {
+      value: (array: Int32Array, index: number, value: number) => Atomics.wait(array, index, value, 0),
+      writable: true,
+      configurable: true,
+    },
   }) as Atomics
 }
 

@@ -65,6 +65,7 @@ export function partsOf(incarnation: Incarnation, options: PartsOptions): Parts 
   )
   const process = processOf(incarnation, { clocks, output, builtin: options.builtin }, options)
   const zlib = lazy(() => zlibOf(incarnation))
+  const clone: typeof structuredClone = (...given) => clocks.withOwnDates(structuredClone(...given))
   incarnation.flush = output.flush
   return {
     timers,
@@ -77,15 +78,16 @@ export function partsOf(incarnation: Incarnation, options: PartsOptions): Parts 
     zlib,
     loader: options.loader,
     process,
-    files: lazy(() => filesOf(incarnation, process.cwd, output, randomSource)),
+    files: lazy(() => filesOf(incarnation, process.cwd, output, randomSource, clocks.withOwnDates)),
     webcrypto: webcryptoOf(incarnation, randomSource),
     globals: {
       ...timers.globals,
       ...eventsOf(clocks.performance.now),
-      ...messagesOf(incarnation),
+      ...messagesOf(incarnation, clone),
       ...compressionStreamsOf(zlib),
       AbortSignal: abortSignalOf(timers.globals),
       Math: mathOf(randomSource),
+      structuredClone: clone,
     },
     fetch: lazy(() => fetchOf(incarnation, timers.globals, http())),
   }

@@ -13,6 +13,7 @@ import type { clocksOf } from '../../../../sim-api/node/clock.ts'
 import type { Output } from './output.ts'
 import { refuse } from './refuse.ts'
 import { systemError } from './system-error.ts'
+import { validateFunction, withCode } from '../../../../sim-api/node/validate.ts'
 
 const PID = 4242
 const MEMORY = { rss: 2 ** 26, heapTotal: 2 ** 25, heapUsed: 2 ** 24, external: 2 ** 20, arrayBuffers: 2 ** 16 }
@@ -151,11 +152,14 @@ function controlsOf(incarnation: Incarnation, { output }: ProcessParts) {
     abort: (): never => incarnation.die('aborted'),
     kill(pid: number, signal: string | number = 'SIGTERM'): boolean {
       incarnation.requireAlive()
+      if (typeof signal === 'string' && signal !== '' && !(signal in constants.signals))
+        throw withCode('ERR_UNKNOWN_SIGNAL', new TypeError(`Unknown signal: ${signal}`))
       if (Math.abs(pid) !== PID && pid !== 0) throw systemError('ESRCH', 'kill')
       if (signal !== 0) incarnation.kill(typeof signal === 'number' ? signalOf(signal) : signal)
       return true
     },
     nextTick(code: (...given: readonly unknown[]) => void, ...given: readonly unknown[]): void {
+      validateFunction(code)
       process.nextTick(guarded(incarnation, code), ...given)
     },
     emitWarning: (warning: string | Error, ...given: readonly unknown[]) => warn(incarnation, output, warning, given),

@@ -113,8 +113,8 @@ function threadModules(incarnation: Incarnation, { loader, globals, process }: P
 
 /** Builds `node:module`. Instrumentation libraries patch its methods, but only `_resolveFilename` takes effect. */
 function moduleOf(loader: ModuleLoader): object {
-  const createRequire = (from: string | URL) => loader.createRequire(from)
-  const near = (parent?: { readonly filename?: string }) => createRequire(parent?.filename ?? process.cwd() + sep)
+  const near = (parent?: { readonly filename?: string }) =>
+    loader.createRequire(parent?.filename ?? process.cwd() + sep)
   class Module {
     readonly exports = {}
     readonly id: string
@@ -141,7 +141,8 @@ function moduleOf(loader: ModuleLoader): object {
   return Object.assign(VisibleModule, {
     Module: VisibleModule,
     builtinModules,
-    createRequire,
+    // Node's function throws for a name that is neither an absolute path nor the URL of a file.
+    createRequire: (from: string | URL) => (createRequire(from), loader.createRequire(from)),
     isBuiltin,
     _cache: loader.cache,
     _extensions: loader.extensions,

@@ -23,7 +23,7 @@ export const PURE_GLOBALS: ReadonlySet<string> = new Set(
     'URLPattern URLSearchParams Uint16Array Uint32Array Uint8Array Uint8ClampedArray WeakMap WeakSet',
     'WritableStream WritableStreamDefaultController WritableStreamDefaultWriter atob btoa decodeURI',
     'decodeURIComponent encodeURI encodeURIComponent escape isFinite isNaN parseFloat parseInt',
-    'structuredClone undefined unescape',
+    'undefined unescape',
   ].flatMap(names => names.split(' ')),
 )
 

@@ -6,6 +6,7 @@ import { Duplex, type Transform } from 'node:stream'
 import * as realZlib from 'node:zlib'
 import type { Incarnation } from '../incarnation.ts'
 import { callable, oldStyle } from '../../../../sim-api/node/callable.ts'
+import { withCode } from '../../../../sim-api/node/validate.ts'
 
 const TAKES_US = 50
 const KINDS = ['Deflate', 'Inflate', 'DeflateRaw', 'InflateRaw', 'Gzip', 'Gunzip', 'Unzip']
@@ -97,7 +98,11 @@ export function compressionStreamsOf(zlib: () => Readonly<Record<string, unknown
 
       constructor(format: string) {
         const name = names[format]
-        if (name === undefined) throw new TypeError(`The argument 'format' is invalid. Received '${format}'`)
+        if (name === undefined)
+          throw withCode(
+            'ERR_INVALID_ARG_VALUE',
+            new TypeError(`The argument 'format' is invalid. Received '${format}'`),
+          )
         const { readable, writable } = Duplex.toWeb(new (zlib()[name] as StreamClass)())
         this.readable = readable
         this.writable = writable

@@ -7,6 +7,7 @@ import { EventEmitter } from 'node:events'
 import { promisify } from 'node:util'
 import type { Incarnation } from '../../incarnation.ts'
 import { callable, oldStyle } from '../../../../../sim-api/node/callable.ts'
+import type { WithOwnDates } from '../../../../../sim-api/node/own-dates.ts'
 import type { RandomSource } from '../../../../../sim-api/node/random.ts'
 import type { Output } from '../output.ts'
 import { refuse } from '../refuse.ts'
@@ -35,13 +36,15 @@ export function filesOf(
   folder: () => string,
   output: Output,
   randomSource: RandomSource,
+  withOwnDates: WithOwnDates,
 ): FileModules {
   const overlay = new Overlay(incarnation, folder)
   const files = new OpenFiles(overlay, output)
-  const operations = operationsOf(overlay, files, randomSource)
+  const operations = operationsOf(overlay, files, randomSource, withOwnDates)
   const forms = formsOf(incarnation, operations)
   const { sync, later } = forms
   waitForDisk(incarnation, forms, files, overlay)
+  acceptIterables(forms)
   const exists = (path: PathLike): boolean => {
     try {
       return overlay.kindOf(overlay.pathOf(path)) !== undefined
@@ -76,6 +79,25 @@ export function filesOf(
       Stats,
       promises,
     },
+  }
+}
+
+/** Only the promise forms take their data from a stream or another iterable. */
+function acceptIterables({ promised }: Forms): void {
+  const isIterable = (data: unknown): data is AsyncIterable<string | Uint8Array> =>
+    typeof data === 'object' &&
+    data !== null &&
+    !ArrayBuffer.isView(data) &&
+    (Symbol.iterator in data || Symbol.asyncIterator in data)
+  for (const name of ['writeFile', 'appendFile']) {
+    const write = promised[name]!
+    const writeAll = async (to: unknown, data: AsyncIterable<string | Uint8Array>, options: unknown) => {
+      const { encoding } = Object(typeof options === 'string' ? { encoding: options } : options)
+      const pieces: Uint8Array[] = []
+      for await (const piece of data) pieces.push(typeof piece === 'string' ? Buffer.from(piece, encoding) : piece)
+      return write(to, Buffer.concat(pieces), options)
+    }
+    promised[name] = (to, data, options) => (isIterable(data) ? writeAll(to, data, options) : write(to, data, options))
   }
 }
 

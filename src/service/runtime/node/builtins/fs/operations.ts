@@ -4,11 +4,13 @@
  */
 import { constants } from 'node:fs'
 import { dirname, join } from 'node:path'
+import type { WithOwnDates } from '../../../../../sim-api/node/own-dates.ts'
 import type { RandomSource } from '../../../../../sim-api/node/random.ts'
 import { fileError } from '../system-error.ts'
 import type { OpenFiles } from './open-files.ts'
 import type { Overlay, PathLike } from './overlay.ts'
 import { entryOf, statsOf } from './stats.ts'
+import { invalidType } from '../../../../../sim-api/node/validate.ts'
 
 type Encoding = BufferEncoding | 'buffer' | null | undefined
 
@@ -54,13 +56,18 @@ const bytesOf = (data: Data, encoding?: Encoding): Uint8Array =>
 const place = (position: unknown): number | null =>
   (typeof position === 'number' && position >= 0) || typeof position === 'bigint' ? Number(position) : null
 
-export function operationsOf(overlay: Overlay, files: OpenFiles, randomSource: RandomSource) {
+export function operationsOf(
+  overlay: Overlay,
+  files: OpenFiles,
+  randomSource: RandomSource,
+  withOwnDates: WithOwnDates,
+) {
   return {
     ...ofContent(overlay, files),
     ...ofOpenFiles(overlay, files),
     ...ofNames(overlay, randomSource),
     ...ofFolders(overlay),
-    ...ofMetadata(overlay, files),
+    ...ofMetadata(overlay, files, withOwnDates),
   }
 }
 
@@ -77,6 +84,8 @@ function ofContent(overlay: Overlay, files: OpenFiles) {
     return decode(overlay.read(path), encoding)
   }
   const writeFile = (to: Target, data: Data, given?: WriteOptions | string | null): void => {
+    if (typeof data !== 'string' && !ArrayBuffer.isView(data))
+      throw invalidType('data', 'of type string or an instance of Buffer, TypedArray, or DataView', data)
     const { encoding, flag = 'w', mode, flush = false } = optionsOf(given)
     if (typeof to !== 'number' && overlay.pathOf(to) === '/dev/null') return
     const number = typeof to === 'number' ? to : files.open(to, flag, mode)
@@ -248,11 +257,11 @@ function ofFolders(overlay: Overlay) {
   return { mkdir, readdir, cp }
 }
 
-function ofMetadata(overlay: Overlay, files: OpenFiles) {
+function ofMetadata(overlay: Overlay, files: OpenFiles, withOwnDates: WithOwnDates) {
   const { times, modes } = overlay.notes
   const statsAt = (path: string, kind: 'file' | 'directory', options?: StatOptions) => {
     const size = kind === 'directory' ? 4_096 : (overlay.find(path)?.size ?? overlay.read(path).length)
-    return statsOf({ path, kind, size, mode: modes.get(path), ...times.get(path) }, options?.bigint)
+    return withOwnDates(statsOf({ path, kind, size, mode: modes.get(path), ...times.get(path) }, options?.bigint))
   }
   const stat = (given: PathLike, options?: StatOptions) => {
     const path = overlay.pathOf(given)

@@ -5,6 +5,7 @@
 import { EventEmitter } from 'node:events'
 import type { Incarnation } from '../../incarnation.ts'
 import { refuse } from '../refuse.ts'
+import { withCode } from '../../../../../sim-api/node/validate.ts'
 
 type Given = readonly unknown[]
 type Piece = string | Uint8Array
@@ -58,5 +59,10 @@ export function dgramOf(incarnation: Incarnation): object {
       return this
     }
   }
-  return { Socket, createSocket: () => new Socket() }
+  const createSocket = (given: string | { readonly type?: string } | undefined): Socket => {
+    const type = typeof given === 'string' ? given : given?.type
+    if (type === 'udp4' || type === 'udp6') return new Socket()
+    throw withCode('ERR_SOCKET_BAD_TYPE', new TypeError('Bad socket type specified. Valid types are: udp4, udp6'))
+  }
+  return { Socket, createSocket }
 }

@@ -5,6 +5,7 @@ import type { Incarnation } from '../../incarnation.ts'
 import { withNamedValues } from '../../../../../sim-api/node/callable.ts'
 import { systemError } from '../system-error.ts'
 import { addressOf, nameOf } from './addresses.ts'
+import { validateFunction } from '../../../../../sim-api/node/validate.ts'
 
 /** A look-up takes this much virtual time. */
 const LOOKUP_US = 100
@@ -30,6 +31,7 @@ export function lookupFor(incarnation: Incarnation): ReturnType<typeof lookupOf>
 function lookupOf(incarnation: Incarnation) {
   return withNamedValues(realDns.lookup, (name: string, ...given: readonly unknown[]): void => {
     const done = given.at(-1) as Found
+    validateFunction(done)
     const { all } = (typeof given[0] === 'object' ? (given[0] ?? {}) : {}) as LookupOptions
     const { address, family } = found(name || 'localhost')
     incarnation.later(() => {

@@ -6,6 +6,7 @@ import { refuse } from '../refuse.ts'
 import type { Timeout, Timers } from '../../../../../sim-api/node/timers.ts'
 import { lookupFor } from './dns.ts'
 import { TcpHandle } from './tcp-handle.ts'
+import { validateNumber } from '../../../../../sim-api/node/validate.ts'
 
 /** The value is fixed, because the defaults of Node 20 and 22 differ, which would change how writes are split. */
 const HIGH_WATER_MARK = 2 ** 16
@@ -24,6 +25,7 @@ interface Internals {
     _handle: TcpHandle | null
     _writeGeneric(isMany: boolean, data: unknown, encoding: string, done: Done): void
     _destroy(error: Error | null, done: Done): void
+    _undestroy(): void
   }
 }
 
@@ -44,7 +46,6 @@ export class ServiceSocket extends SimulatedSocket {
   declare private readonly incarnation: Incarnation
   declare private readonly timers: Timers
   declare private idle: Timeout | undefined
-  declare private isConnecting: boolean
 
   constructor(incarnation: Incarnation, timers: Timers, given: unknown) {
     const options = typeof given === 'number' ? { fd: given } : { ...(given as object | undefined) }
@@ -61,9 +62,13 @@ export class ServiceSocket extends SimulatedSocket {
   }
 
   set _handle(handle: TcpHandle | null) {
-    // When a destroyed socket connects again, Node takes a new handle, which would be real.
-    const next = handle === null && this.isConnecting ? this.newHandle() : handle
-    Reflect.set(RealSocket.prototype, '_handle', next, this)
+    Reflect.set(RealSocket.prototype, '_handle', handle, this)
+  }
+
+  /** Node resets a destroyed socket only when it creates the next handle itself, and that handle would be real. */
+  private reset(): void {
+    Object.assign(this, { _handle: null, _peername: null, _sockname: null })
+    RealSocket.prototype._undestroy.call(this)
   }
 
   private newHandle(): TcpHandle {
@@ -85,13 +90,9 @@ export class ServiceSocket extends SimulatedSocket {
     )._normalizeArgs(Array.isArray(given[0]) ? (given[0] as unknown[]) : given)
     // Without a `lookup` function Node would use real DNS. Some clients set the option to undefined.
     normalized[0] = { ...normalized[0], lookup: Reflect.get(normalized[0], 'lookup') ?? lookupFor(this.incarnation) }
-    this.isConnecting = true
-    try {
-      this._handle ??= this.newHandle()
-      return super.connect(normalized as never)
-    } finally {
-      this.isConnecting = false
-    }
+    if (this.destroyed) this.reset()
+    this._handle ??= this.newHandle()
+    return super.connect(normalized as never)
   }
 
   /** Node calls this method for both `_write` and `_writev`. */
@@ -115,6 +116,7 @@ export class ServiceSocket extends SimulatedSocket {
   override setTimeout(ms: number, listener?: () => void): this {
     if (this.destroyed) return this
     Object.assign(this, { timeout: ms })
+    validateNumber(ms, 'msecs', 0, Number.MAX_VALUE)
     this.idle?.close()
     this.idle = undefined
     if (ms > 0) {
