@@ -4,7 +4,7 @@
  * follow it.
  */
 import type { Command, Option } from 'commander'
-import { pastedNames } from './pasted-token.ts'
+import { pastedNames } from '../replay/pasted-names.ts'
 import { ValueOption } from './value-option.ts'
 
 /** An option as it was typed, with the words that belong to it. */

@@ -13,6 +13,8 @@ import { withRealTimers } from './real-timers.ts'
 import { configForProcesses } from './test-config.ts'
 import { TestOutput } from './test-output.ts'
 import { isPortableSeed, isToken } from '../base/token-form.ts'
+import { TrialError } from '../base/trial-error.ts'
+import { pastedNames } from '../replay/pasted-names.ts'
 import { shortened } from '../plan/token/token.ts'
 
 /** What `replayToken` expects, and where it finds the workload. */
@@ -72,7 +74,14 @@ export interface ReplayOptions {
  * ```
  */
 export function replayToken(tokenOrFile: string, options: ReplayOptions): Promise<TrialResult> {
-  return withRealTimers(() => replayInTest(tokenOrFile, options))
+  return withRealTimers(() => replayInTest(nameIn(tokenOrFile), options))
+}
+
+/** @throws TrialError('usage') if the text names several runs */
+function nameIn(text: string): string {
+  const [name = text, ...others] = pastedNames([text], 1).names
+  if (others.length === 0) return name
+  throw new TrialError('usage', `the text names ${others.length + 1} runs`, 'call replayToken once for each')
 }
 
 async function replayInTest(name: string, options: ReplayOptions): Promise<TrialResult> {

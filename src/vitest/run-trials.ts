@@ -21,6 +21,7 @@ import { testRequestOf } from './test-request.ts'
 import type { RunTrialsOptions } from './trial-options.ts'
 import { reasonLine } from '../../checkers/verdict.ts'
 import { field } from '../../reports/text/cause-lines.ts'
+import { pastedNames } from '../replay/pasted-names.ts'
 import { seedOf } from '../replay/portable-seed.ts'
 
 /** However short its time is: a test without any trial would pass without having checked anything. */
@@ -51,7 +52,8 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   signal?.throwIfAborted()
   checkRequest(asked, output)
   if (asked.checkers?.length === 0) output.warn('warning: `checkers` is empty, so no check runs, not even your own')
-  for (const token of regressions) await replayRegression(token, asked, options)
+  for (const token of regressions.flatMap(text => pastedNames([text], Infinity).names))
+    await replayRegression(token, asked, options)
   if (options.seeds === 0) return withoutTrials(asked, regressions.length > 0, output)
   const scenarios = typeof options.at === 'string' ? await scenariosAt(options.at, asked) : undefined
   const request = scenarios === undefined ? asked : withScenarios(asked, scenarios, options)

@@ -7,7 +7,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { arrangeWords } from '../../src/cli/arrange-words.ts'
 import { withCommonFlags } from '../../src/cli/command-context.ts'
 import { COMMANDS } from '../../src/cli/commands/index.ts'
-import { pastedNames } from '../../src/cli/pasted-token.ts'
+import { pastedNames } from '../../src/replay/pasted-names.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

@@ -29,7 +29,7 @@ import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import type { CliOutput } from '../output.ts'
 import { openRun } from '../named-run.ts'
-import { isToken } from '../../base/token-form.ts'
+import { isPortableSeed, isToken } from '../../base/token-form.ts'
 import { EXIT_CODE_MEANINGS, ExitCode } from '../../base/exit-code.ts'
 import { trialCommand } from '../../replay/shell-command.ts'
 import { closest } from '../suggest.ts'
@@ -53,9 +53,9 @@ export function defineExplain(command: Command): void {
     )
 }
 
-/** True for a token, for `latest`, and for the path of a plan file or of a run. */
+/** True for a token or a portable seed, for `latest`, and for the path of a plan file or of a run. */
 const isRun = (thing: string): boolean =>
-  isToken(thing) || basename(thing) === LATEST || (/[./\\]/.test(thing) && existsSync(thing))
+  isToken(thing) || isPortableSeed(thing) || basename(thing) === LATEST || (/[./\\]/.test(thing) && existsSync(thing))
 
 /** @throws TrialError('usage') for an unknown name */
 export function explainName(name: string): string[] {

@@ -1,9 +1,11 @@
 /**
- * Finds the runs that users name in pasted text: a token in quotes or broken over several lines, or a whole line such
- * as `$ npx trial replay t3-... --config x`.
+ * Finds the runs that users name in pasted text, for the command line and for tests: a seed or a token in quotes or
+ * broken over several lines, a line of a log, or a command such as `$ npx trial replay t3-... --config x`.
  */
 import { existsSync } from 'node:fs'
-import { isDashedToken, isToken } from '../base/token-form.ts'
+import { stripVTControlCharacters } from 'node:util'
+import { isDashedToken, isPortableSeed, isToken } from '../base/token-form.ts'
+import { intactWords } from './intact-words.ts'
 
 /** What a pasted text names. */
 export interface PastedNames {
@@ -24,12 +26,28 @@ const INVISIBLE = /[\u00ad\u200b\u2060\ufeff]/g
 
 /** @param most the number of runs that the command takes */
 export function pastedNames(words: readonly string[], most: number): PastedNames {
+  const inEach = words.map(word => (existsSync(word) ? [] : intactWords(visible(word))))
+  const inAll = intactWords(words.join(' '))
+  // Without quotes, a shell passes the lines of a broken word as several arguments.
+  const isBroken = words.length > 1 && inAll.join('') === words.join('')
+  const byPosition = namesByPosition(words, most)
+  if (!isBroken && inEach.some(found => found.length === 0)) return byPosition
+  const found = isBroken ? inAll : inEach.flat()
+  // The text of a failure has both its seed and its token, which repeats the shrunk trial.
+  const tokens = found.filter(name => !isPortableSeed(name))
+  return { ...byPosition, names: words.length === 1 && found.length > most && tokens.length > 0 ? tokens : found }
+}
+
+const visible = (text: string): string => stripVTControlCharacters(text).replace(INVISIBLE, '')
+
+/** For names that no checksum confirms: paths, ids, tokens of the first release, and damaged seeds and tokens. */
+function namesByPosition(words: readonly string[], most: number): PastedNames {
   const pieces = withWholeBeginnings(words.flatMap(word => (existsSync(word) ? [word] : piecesOf(word))))
   const isProgram = (piece: string, at: number): boolean =>
     PROGRAM.test(piece) && (COMMAND.test(pieces[at + 1] ?? '') || isToken(pieces[at + 1] ?? ''))
   const first = pieces.findIndex(isProgram)
   // The text contains no token and no command line: it is a name, which may have spaces.
-  if (first < 0 && !pieces.some(isToken)) return { names: words }
+  if (first < 0 && !pieces.some(isRun)) return { names: words }
   const names: string[] = []
   let config: string | undefined
   for (let at = 0; at < pieces.length; at++) {
@@ -41,14 +59,17 @@ export function pastedNames(words: readonly string[], most: number): PastedNames
     else if (last !== undefined && continues(last, piece, names.length < most)) names[names.length - 1] = last + piece
     // Of the words before a command line (which begins at `first`), only tokens are names. After it, or if there is no
     // command line (`first` is -1), every word is a name, except those of a prompt.
-    else if (isToken(piece) || (at > first && !PROMPT.test(piece))) names.push(piece)
+    else if (isRun(piece) || (at > first && !PROMPT.test(piece))) names.push(piece)
   }
-  return { names, ...(config === undefined ? {} : { config }) }
+  // The other words of a pasted line are no names.
+  if (words.length === 1 && first < 0) return { names: names.filter(isRun), ...(config !== undefined && { config }) }
+  return { names: names.length > 0 ? names : words, ...(config === undefined ? {} : { config }) }
 }
 
+const isRun = (piece: string): boolean => isToken(piece) || isPortableSeed(piece)
+
 function piecesOf(text: string): string[] {
-  return text
-    .replace(INVISIBLE, '')
+  return visible(text)
     .split(/\s+/)
     .map(piece => piece.replace(AROUND, ''))
     .filter(piece => piece !== '')

@@ -1,0 +1,39 @@
+/** Searches any text for seeds and tokens. Their checksums show where they end, even if they are broken into lines. */
+import { isExperimentToken, isLibraryToken, isPortableSeed, isToken } from '../base/token-form.ts'
+import { hasValidChecksum } from '../plan/token/letters.ts'
+
+/** A word, and the space before the next word if nothing else is between them. A shell continues a line with `\`. */
+const WORD = /([rc]\d-[\w-]{16,}|\w+)([\s\\]+(?=\w))?/g
+/** A token or a portable seed may begin like this. */
+const BEGINNING = /^(?:t5[\da-zA-Z]*|[\da-z]{1,16}(?:_(?:s(?:\d[\da-zA-Z]*)?)?)?)$/
+
+/** Does not decode the seed, because every command loads this module, and the decoder needs the generator. */
+function isIntactSeed(word: string): boolean {
+  const [seed = '', letters = ''] = word.split(/_s\d/)
+  return hasValidChecksum(letters, seed)
+}
+
+/** Tokens of real processes have no checksum. */
+const isIntact = (word: string): boolean =>
+  isExperimentToken(word) ||
+  isLibraryToken(word) ||
+  (isPortableSeed(word) ? isIntactSeed(word) : isToken(word) && hasValidChecksum(word.slice(2)))
+
+/**
+ * Returns the distinct seeds and tokens of a text, or none if it has no intact one. Damaged ones beside an intact one
+ * are included, so that they are refused instead of being skipped.
+ */
+export function intactWords(text: string): string[] {
+  const words = [...text.matchAll(WORD)].map(([, word, space]) => ({ word: word!, continues: space !== undefined }))
+  const found = new Set<string>()
+  for (let first = 0; first < words.length; first++) {
+    let last = first
+    let joined = words[first]!.word
+    while (!isIntact(joined) && BEGINNING.test(joined) && words[last]!.continues) joined += words[++last]!.word
+    if (isIntact(joined)) {
+      found.add(joined)
+      first = last
+    } else if (isToken(words[first]!.word) || isPortableSeed(words[first]!.word)) found.add(words[first]!.word)
+  }
+  return [...found].some(isIntact) ? [...found] : []
+}
