@@ -1,5 +1,6 @@
 /** A generated value together with the smaller values that may replace it, and the ways to combine such values. */
 import type { Arbitrary, Random, Value } from 'fast-check'
+import { foreignRandom, incompatibleFastCheck } from './foreign-random.ts'
 
 export interface Shrinkable<T> {
   readonly value: T
@@ -10,20 +11,25 @@ export interface Shrinkable<T> {
 /** As in the first hundred runs of `fc.assert`, about one value in three is near a bound of its arbitrary. */
 const BIAS = 3
 
+const GENERATING = ['generate', 'shrink', 'canShrinkWithoutContext']
+const OF_ALL_VERSIONS = ['generate', 'map', 'filter', 'chain']
+
+const hasMethods = (given: object, names: readonly string[]): boolean =>
+  names.every(name => typeof Reflect.get(given, name) === 'function')
+
 /** Checks the methods and not the class, because a user's project may have its own copy of fast-check. */
 export const isArbitrary = (given: unknown): given is Arbitrary<unknown> =>
-  typeof given === 'object' &&
-  given !== null &&
-  ['generate', 'shrink', 'canShrinkWithoutContext'].every(name => typeof Reflect.get(given, name) === 'function')
+  typeof given === 'object' && given !== null && (hasMethods(given, GENERATING) || hasMethods(given, OF_ALL_VERSIONS))
 
 export const constant = <T>(value: T): Shrinkable<T> => ({ value, shrink: () => [] })
 
 export function generate<T>(arbitrary: Arbitrary<T>, random: Random): Shrinkable<T> {
+  if (typeof arbitrary.shrink !== 'function') throw incompatibleFastCheck('it has no method `shrink`')
   const from = (generated: Value<T>): Shrinkable<T> => ({
     value: generated.value,
     shrink: () => arbitrary.shrink(generated.value_, generated.context).map(from),
   })
-  return from(arbitrary.generate(random, BIAS))
+  return from(arbitrary.generate(foreignRandom(random), BIAS))
 }
 
 /**
