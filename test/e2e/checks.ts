@@ -12,6 +12,7 @@ export const CHECKS: Readonly<Record<string, string>> = {
   cluster: 'test/e2e/kafka/check-cluster.ts',
   install: 'scripts/check-install.mjs',
   runners: 'test/e2e/runners/check-runners.ts',
+  versions: 'test/e2e/runners/check-versions.ts',
   docs: 'scripts/docs/check-commands.ts',
   site: 'scripts/docs/check-site.ts',
   nodes: 'scripts/check-nodes.mjs',

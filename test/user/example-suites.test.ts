@@ -11,7 +11,7 @@ import { LONG } from '../long.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 /** Vite would transform a linked package, which it does not do with an installed one. */
-const CONFIG = 'test: { server: { deps: { external: [/dist/] } },'
+const CONFIG = 'test: { server: { deps: { external: [/dist/] } } }, plugins:'
 
 afterAll(removeFolders)
 
@@ -24,7 +24,7 @@ function runSuite(example: string, file: string, options = '', status = 0): stri
     symlinkSync(join(ROOT, 'node_modules', name), join(cwd, 'node_modules', name))
   const edit = (name: string, part: string | RegExp, replacement: string): void =>
     writeFileSync(join(cwd, name), readFileSync(join(cwd, name), 'utf8').replaceAll(part, replacement))
-  edit('vitest.config.mjs', 'test: {', CONFIG)
+  edit('vitest.config.mjs', 'plugins:', CONFIG)
   edit(file, /(?<=runTrials\(.*) }\)/g, `, seed: 1, seeds: 1, shrinkBudget: 3, ${options} })`)
 
   const vitest = spawnSync(process.execPath, ['node_modules/vitest/vitest.mjs', 'run'], { cwd, encoding: 'utf8' })
