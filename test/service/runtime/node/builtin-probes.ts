@@ -135,7 +135,7 @@ export const GLOBAL_PROBES: Probes = {
       const [kept, removed] = ['kept', 'removed'].map(name => () => seen.push(name))
       port2.addEventListener('message', kept), port2.addEventListener('message', removed)
       port2.removeEventListener('message', removed), port1.postMessage(1)
-      return await sleep(20), port1.close(), seen
+      return await once(port2, 'message'), port1.close(), seen
     })(new m())`,
   ],
   MessagePort: [`new MessageChannel().port1 instanceof m`],
@@ -144,7 +144,7 @@ export const GLOBAL_PROBES: Probes = {
   Temporal: [`m.Now.instant() instanceof m.Instant`],
   WeakRef: [`new m(Math).deref() === Math`, `new m(1)`, `Object.keys(new m(Math))`],
   WebAssembly: [`m.compile(new Uint8Array(1))`, `m.compile(Buffer.from('0061736d01000000', 'hex')).then(String)`],
-  clearImmediate: CLEAR_TIMER,
+  clearImmediate: [`m()`, `m(null)`, `(one => (m(one), one.hasRef()))(setImmediate(() => {}))`],
   clearInterval: CLEAR_TIMER,
   clearTimeout: CLEAR_TIMER,
   console: CONSOLE,
