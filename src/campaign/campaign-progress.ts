@@ -24,6 +24,10 @@ export class CampaignProgress {
   workers: string | undefined
   /** Earlier failures that have recurred. The line shows only new trials. */
   replayed = 0
+  /** As in the limits. A campaign that ends with its schedules learns it from its first trials. */
+  planned: number | null
+  /** Probes take much longer than trials, and the estimate knows nothing of them before the first has run. */
+  awaitsProbes = false
   private readonly limits: ProgressLimits
   private readonly now: () => number
   private readonly deadline: number
@@ -37,6 +41,7 @@ export class CampaignProgress {
 
   constructor(limits: ProgressLimits, now = Date.now) {
     this.limits = limits
+    this.planned = limits.planned
     this.now = now
     this.deadline = now() + (limits.timeMs || Infinity)
   }
@@ -61,7 +66,7 @@ export class CampaignProgress {
 
   /** The time for the remaining trials, or until the time limit if that is sooner; undefined if it is not known. */
   remainingMs(trials: number): number | undefined {
-    const { planned } = this.limits
+    const { planned } = this
     const untilDeadline = Math.max(0, this.deadline - this.now())
     if (this.phase !== 'running') return undefined
     if (planned === null) return Number.isFinite(untilDeadline) ? untilDeadline : undefined
@@ -72,7 +77,8 @@ export class CampaignProgress {
 
   line(counts: Counts): string {
     const [trials, invalid, unknown] = [counts.trials - this.replayed, counts.invalid - this.replayed, counts.unknown]
-    const { planned, maxFailures } = this.limits
+    const { planned } = this
+    const { maxFailures } = this.limits
     // After enough failures a campaign only goes on for a while to look for worse ones.
     const left = maxFailures > 0 && counts.invalid >= maxFailures ? undefined : this.remainingMs(trials)
     const runs = [...this.shrinking.values()].reduce((sum, executions) => sum + executions, 0)
@@ -81,7 +87,8 @@ export class CampaignProgress {
       planned === null ? count(trials, 'trial') : `${trials}/${count(planned, 'trial')}`,
       invalid > 0 && `${invalid} failing`,
       unknown > 0 && `${unknown} unknown`,
-      left && `about ${timeSpan(roundedUp(left))} left${maxFailures > 0 ? ' if none fails' : ''}`,
+      left &&
+        `about ${timeSpan(roundedUp(left))} left${this.awaitsProbes ? ' plus the probes' : ''}${maxFailures > 0 ? ' if none fails' : ''}`,
     ]
     const detail =
       this.phase === 'shrinking' ? ` and reporting ${count(this.shrinking.size, 'failure')}, run ${runs}` : ''

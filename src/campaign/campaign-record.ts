@@ -32,6 +32,7 @@ import type { SubjectResult } from '../subjects/core/subject.ts'
 import { checkedProperties } from './checked-properties.ts'
 import { withUnknownReports } from './unknown-reports.ts'
 import { seedOf } from '../replay/portable-seed.ts'
+import { CampaignLength } from '../subjects/simulation/campaign-length.ts'
 import { turnsFor } from '../plan/sweep/sweep-turns.ts'
 
 export interface TrialListener {
@@ -59,6 +60,8 @@ const CUT_SHORT: Readonly<Record<Ending, NonNullable<Sweep['cutShort']>>> = {
 }
 
 export class CampaignRecord {
+  /** Only for a campaign that ends with its schedules. */
+  readonly length: CampaignLength | undefined
   private request: CampaignRequest
   private readonly reporters: readonly TrialListener[]
   private readonly output: CampaignOutput
@@ -104,7 +107,11 @@ export class CampaignRecord {
     this.campaign = campaignNameOf(request)
     this.properties = checkedProperties(request.workloads, request.checkers)
     const timeMs = Math.max(0, request.timeMs - (stored?.elapsedMs ?? 0))
-    this.progress = new CampaignProgress({ ...request, planned: plannedTrials(request), timeMs })
+    const { schedules } = this.campaign
+    this.length = schedules === undefined ? undefined : new CampaignLength(schedules)
+    for (const trial of stored?.trials ?? []) this.length?.learn(trial)
+    this.progress = new CampaignProgress({ ...request, planned: plannedTrials(request, this.length), timeMs })
+    this.progress.awaitsProbes = this.length !== undefined && request.skipsRisks !== true
     if (stored?.folded !== undefined && stored.folded.count > 0) {
       this.tally.addFolded(stored.folded)
       for (const reporter of reporters) reporter.onFolded?.()
@@ -175,7 +182,7 @@ export class CampaignRecord {
         subjects.flatMap(({ name, hasRun, reason }) => (hasRun ? [] : `${name} was not tested: ${reason}`)),
       )
     const { trials, marks } = tally.totals
-    const requested = plannedTrials(request)
+    const requested = plannedTrials(request, this.length)
     const planned = requested === null ? null : requested + replayed.length
     const finished = trials - replayed.length
     const ran = requested === null ? count(finished, 'trial') : `${finished} of ${count(requested, 'trial')}`
@@ -184,7 +191,7 @@ export class CampaignRecord {
     const passes = result.passes?.map(one => {
       if (one.cutShort !== 'seeds') return one
       const seedsNeeded = turnsFor(one.planned, request.generate) * request.workloads.length
-      const isShort = ended === 'complete' && seedsNeeded > request.trials
+      const isShort = ended === 'complete' && !this.length && seedsNeeded > request.trials
       return { ...one, cutShort: CUT_SHORT[ended], ...(isShort && { seedsNeeded }) }
     })
     // Any other end has a message of its own, and another shard may have the trials of a workload.
@@ -245,6 +252,7 @@ export class CampaignRecord {
     this.pass(trial)
     // A sweep of real processes has a negative index, and shows its own progress.
     if (trial.index < 0) return
+    if (this.length !== undefined) this.progress.planned = plannedTrials(this.request, this.length)
     this.progress.onTrialEnd(trial.index)
     if (trial.failure === undefined) this.printProgress()
   }
@@ -257,6 +265,7 @@ export class CampaignRecord {
       ...(property !== undefined && { property }),
     }
     this.tally.add(trial)
+    if (trial.hasProbes === true) this.progress.awaitsProbes = false
     for (const reporter of this.reporters) reporter.onResult?.(trial, this.campaign)
   }
 

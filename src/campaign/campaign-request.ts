@@ -11,6 +11,8 @@ import type { WorkerOptions } from '../subjects/simulation/options.ts'
 import type { StoredCampaign, StoredRequest } from './campaign-state.ts'
 import { type Search, trialsOfShard } from '../subjects/simulation/search/blocks.ts'
 import { type CampaignShard, WHOLE } from '../subjects/core/shards.ts'
+import type { CampaignLength } from '../subjects/simulation/campaign-length.ts'
+import { hasOwnLength } from '../subjects/simulation/scheduled-run.ts'
 import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
 import type { CampaignName } from './trial-record.ts'
 import type { CommandRun } from '../subjects/process/campaign/run-command.ts'
@@ -26,6 +28,8 @@ export interface CampaignRequest {
   readonly generate: GenerateOptions
   /** Infinity: until the campaign is stopped. */
   readonly trials: number
+  /** True: the user has not chosen a length, so `trials` does not limit a service that has a schedule of its own. */
+  readonly hasDefaultLength?: boolean
   /** 0: no limit. */
   readonly timeMs: number
   /** 0: no limit. */
@@ -64,11 +68,26 @@ export interface CampaignRequest {
   readonly stored: StoredCampaign | undefined
 }
 
-/** Trials of the whole campaign or of its shard, including those that ran before `--resume`; null: until stopped. */
-export function plannedTrials(request: CampaignRequest): number | null {
+/** Whether the campaign has a service whose trials end when its sweep, its bounds and its probes have run. */
+export function endsWithSchedule(request: CampaignRequest): boolean {
+  const { hasDefaultLength, trials, kafka, workloads } = request
+  if (hasDefaultLength !== true || !Number.isFinite(trials) || kafka !== undefined) return false
+  const options = { ...request, sweepsEvery: workloads.length }
+  return workloads.some(one => supports(one, 'deterministic') && hasOwnLength(options, one))
+}
+
+/**
+ * Trials of the whole campaign or of its shard, including those that ran before `--resume`.
+ * @returns null for a campaign that runs until it is stopped, or whose schedules are not known yet
+ */
+export function plannedTrials(request: CampaignRequest, length?: CampaignLength): number | null {
   const { trials, search, shard = WHOLE } = request
   const { sweeps, hasOnlySweeps } = sweepsOf(request)
-  return Number.isFinite(trials) ? sweeps.length + trialsOfShard(hasOnlySweeps ? 0 : trials, search, shard) : null
+  if (!Number.isFinite(trials)) return null
+  const simulated = endsWithSchedule(request)
+    ? length?.trialsOf(shard)
+    : trialsOfShard(hasOnlySweeps ? 0 : trials, search, shard)
+  return simulated === undefined || simulated === null ? null : sweeps.length + simulated
 }
 
 function sweepsOf({ workloads }: CampaignRequest) {
@@ -105,7 +124,8 @@ export function campaignNameOf(request: CampaignRequest): CampaignName {
   return {
     baseSeed,
     settings: createHash('sha256').update(settings).digest('hex').slice(0, 12),
-    trials: Number.isFinite(trials) ? trials : null,
+    trials: Number.isFinite(trials) && !endsWithSchedule(request) ? trials : null,
+    ...(endsWithSchedule(request) && { schedules: names.length - swept.sweeps.length }),
     shard: shard === undefined ? null : `${shard.index + 1}/${shard.of}`,
     build: buildId(),
     ...(isLearning ? { search } : {}),

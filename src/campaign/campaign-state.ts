@@ -28,6 +28,8 @@ export interface StoredRequest {
   readonly flags: Readonly<Record<string, unknown>>
   /** True if `--seeds` was not given. With `--time` or `--until-failure`, trials then have no limit. */
   readonly hasDefaultSeeds: boolean
+  /** As in `CampaignRequest`. It is absent in the files of releases whose default was always 100 trials. */
+  readonly hasDefaultLength?: boolean
 }
 
 export interface StoredCampaign {

@@ -40,7 +40,7 @@ export class CampaignTally {
   private readonly found: FoundFailure[] = []
   private readonly clusterBugs: FoundFailure[] = []
   private readonly passes: NonNullable<Tallied['passes']>[number][] = []
-  /** Of simulated services, by workload. */
+  /** By workload. */
   private readonly sweeps = new Map<string, SweepTally>()
   /** By workload: the trials at a bound that have not failed. They say nothing about the chosen faults. */
   private readonly atBounds = new Map<string, number>()
@@ -86,10 +86,8 @@ export class CampaignTally {
       this.unknownTrials.push({ seed, workload, reason, reasonCode, isFailing, ...repeated })
     }
     if (failure !== undefined && trial.countsFrom !== undefined) this.duplicates.add(failure)
-    if (trial.experiment !== undefined) {
-      if (!this.sweeps.has(workload)) this.sweeps.set(workload, new SweepTally(trial.experiment))
-      this.sweeps.get(workload)!.add(trial, trial.experiment)
-    }
+    if (!this.sweeps.has(workload)) this.sweeps.set(workload, new SweepTally())
+    this.sweeps.get(workload)!.add(trial)
     if (trial.choice?.scenario !== undefined && failure === undefined)
       this.atBounds.set(workload, (this.atBounds.get(workload) ?? 0) + 1)
     if (trial.pass !== undefined) this.passes.push({ workload, ...trial.pass })
@@ -137,7 +135,10 @@ export class CampaignTally {
     const commandOf = (found: FoundFailure): string | undefined => this.trials.get(found)?.command
     const parts = [...groupBy(this.passes, one => (one.requiredOfShards === undefined ? one : one.workload)).values()]
     const joined = parts.map(own => (own.length === 1 ? own[0]! : { workload: own[0]!.workload, ...joinShards(own) }))
-    const passes = [...joined, ...[...this.sweeps].map(([workload, { result }]) => ({ workload, ...result }))]
+    const passes = [
+      ...joined,
+      ...[...this.sweeps].flatMap(([workload, { result }]) => (result ? { workload, ...result } : [])),
+    ]
     const found = this.found.toSorted((a, b) => Number(this.duplicates.has(a)) - Number(this.duplicates.has(b)))
     return {
       totals,
@@ -209,7 +210,7 @@ export class CampaignTally {
   private get unharmedServices(): string[] {
     if (this.isShard) return []
     const trialsOf = (name: string): number => this.totalsOf(name).trials - (this.atBounds.get(name) ?? 0)
-    return [...this.sweeps].flatMap(([name, { missed }]) => (missed === trialsOf(name) ? [name] : []))
+    return [...this.sweeps].flatMap(([name, { missed }]) => (missed > 0 && missed === trialsOf(name) ? [name] : []))
   }
 
   /** Services whose trials prove nothing, whatever `allowed` and `--unknown` accept. */

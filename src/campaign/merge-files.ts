@@ -6,6 +6,7 @@ import { partsOf } from '../replay/run-store/descriptors.ts'
 import { isSystemError, reasonOf } from '../replay/run-store/write-file.ts'
 import { decodeParts } from '../base/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
+import { CampaignLength } from '../subjects/simulation/campaign-length.ts'
 import { trialsOfShard } from '../subjects/simulation/search/blocks.ts'
 import { type CampaignName, type EndRecord, HINT, isEnd, readRecord, type ParsedTrialRecord } from './trial-record.ts'
 import { groupBy } from '../base/group-by.ts'
@@ -33,6 +34,8 @@ export class MergedFiles {
   private readonly shards = new Map<string, Shard>()
   /** Trials without the name of their campaign, from files of older versions. */
   private readonly unnamed = new Set<string>()
+  /** By campaign, for those that end with their schedules. */
+  private readonly lengths = new Map<string, CampaignLength>()
   private readonly empty: string[] = []
   private repeated = 0
 
@@ -50,6 +53,7 @@ export class MergedFiles {
         continue
       }
       const record = readRecord(value, where)
+      if (record.campaign !== undefined) this.lengthOf(record.campaign)?.learn(record.trial)
       if (this.isNew(record)) yield record
     }
     if (count === 0) this.empty.push(path)
@@ -57,7 +61,9 @@ export class MergedFiles {
 
   /** Number of trials that were to run; null: a campaign had no limit, or its file does not contain the number. */
   get planned(): number | null {
-    const all = this.groups.flatMap(group => allShardsOf(group[0]!.campaign).map(plannedOf))
+    const all = this.groups.flatMap(group =>
+      allShardsOf(group[0]!.campaign).map(one => plannedOf(one, this.lengthOf(one))),
+    )
     return this.unnamed.size > 0 || all.includes(null) ? null : all.reduce<number>((sum, one) => sum + one!, 0)
   }
 
@@ -65,7 +71,7 @@ export class MergedFiles {
   get missing(): string[] {
     const incomplete = [...this.shards.values()].flatMap(shard => {
       const { campaign, finished, end } = shard
-      const planned = plannedOf(campaign)
+      const planned = plannedOf(campaign, this.lengthOf(campaign))
       // A campaign that ended early by itself, such as at its time limit, lacks no trials.
       // Earlier failures that have recurred are trials beyond the plan.
       if (finished.size >= (planned ?? Infinity) || (end !== undefined && end.ended !== 'interrupted')) return []
@@ -92,6 +98,13 @@ export class MergedFiles {
   /** The shards of each campaign. */
   private get groups(): readonly (readonly Shard[])[] {
     return [...groupBy([...this.shards.values()], ({ campaign }) => nameOf({ ...campaign, shard: null })).values()]
+  }
+
+  private lengthOf(campaign: CampaignName): CampaignLength | undefined {
+    if (campaign.schedules === undefined) return undefined
+    const name = nameOf({ ...campaign, shard: null })
+    if (!this.lengths.has(name)) this.lengths.set(name, new CampaignLength(campaign.schedules))
+    return this.lengths.get(name)
   }
 
   private shardOf(campaign: CampaignName): Shard {
@@ -146,18 +159,21 @@ function untested(group: readonly Shard[]): readonly string[] {
   return [...ofSweeps, ...(lacksTrials ? ['no simulated trial ran'] : ofTrials)]
 }
 
-const nameOf = ({ baseSeed, settings, trials, shard }: CampaignName): string =>
-  JSON.stringify([baseSeed, settings, trials, shard])
+const nameOf = ({ baseSeed, settings, trials, schedules, shard }: CampaignName): string =>
+  JSON.stringify([baseSeed, settings, trials, schedules, shard])
 
 const titleOf = ({ baseSeed, shard }: CampaignName): string =>
   shard === null
     ? `the campaign with base seed ${baseSeed}`
     : `shard ${shard} of the campaign with base seed ${baseSeed}`
 
-function plannedOf({ trials, shard, search = 'random', sweeps = [], hasOnlySweeps }: CampaignName): number | null {
-  if (trials === null) return null
-  const [index, of] = (shard ?? '1/1').split('/').map(Number) as [number, number]
-  return sweeps.length + trialsOfShard(hasOnlySweeps ? 0 : trials, search, { index: index - 1, of })
+function plannedOf(campaign: CampaignName, length: CampaignLength | undefined): number | null {
+  const { trials, search = 'random', sweeps = [], hasOnlySweeps } = campaign
+  const [number, of] = (campaign.shard ?? '1/1').split('/').map(Number) as [number, number]
+  const shard = { index: number - 1, of }
+  const simulated =
+    trials === null ? (length?.trialsOf(shard) ?? null) : trialsOfShard(hasOnlySweeps ? 0 : trials, search, shard)
+  return simulated === null ? null : sweeps.length + simulated
 }
 
 /**

@@ -74,10 +74,13 @@ export async function runRequest(
   const subjects = await processSubjects({ ...request, workloads: swept }, record, output, execution, sharesTime)
   const onCorpus = (learned: readonly Recipe[]): void => void (corpus = learned)
   // A shard that gets no trial has nothing that a limit could keep from running.
-  const hasTrials = planned.length > 0 && trialsOfShard(request.trials, request.search, shard ?? WHOLE) > 0
+  const trials = record.length === undefined ? request.trials : Infinity
+  const hasTrials = planned.length > 0 && trialsOfShard(trials, request.search, shard ?? WHOLE) > 0
   const announcer = new Announcer(request, output, signal)
   if (hasTrials || swept.length === 0)
-    subjects.push(simulatedSubject({ ...request, workloads: planned }, record, announcer, { onCorpus, ...execution }))
+    subjects.push(
+      simulatedSubject({ ...request, trials, workloads: planned }, record, announcer, { onCorpus, ...execution }),
+    )
   if (swept.length === 0) record.printProgress()
   signal?.addEventListener('abort', announcer.printTokens)
   const results = await runSubjects(subjects, {
@@ -150,6 +153,7 @@ function simulatedSubject(
     }),
     workloads: workloads.map(({ name }) => name),
     ...(request.kafka === undefined && { sweepsEvery: workloads.length }),
+    ...(record.length && { length: record.length, endsWithSchedule: true }),
     ...more,
     ...(stored?.folded === undefined ? {} : { folded: stored.folded }),
     // A workload that is given as an object runs in this thread, also if the config file has one of the same name.

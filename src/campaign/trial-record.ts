@@ -36,8 +36,10 @@ export interface CampaignName {
   readonly baseSeed: string
   /** A hash of everything except the base seed that decides the trials; equal for all shards. */
   readonly settings: string
-  /** Trials of all shards together; null: until stopped. */
+  /** Trials of all shards together; null: until stopped, or until the schedules end. */
   readonly trials: number | null
+  /** The number of simulated workloads, if each ends after the `scheduleLength` that its trials name. */
+  readonly schedules?: number
   /** `1/4`; null: the whole campaign. */
   readonly shard: string | null
   readonly build: string

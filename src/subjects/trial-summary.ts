@@ -38,6 +38,8 @@ export interface TrialExperiment {
   readonly points: readonly string[]
   /** All experiments of the sweep, such as `kill before OffsetCommit`. */
   readonly sweep: readonly string[]
+  /** As in `Sweep`. */
+  readonly pruned?: number
 }
 
 export interface TrialSummary extends CampaignJob {
@@ -78,6 +80,10 @@ export interface TrialSummary extends CampaignJob {
   readonly experiment?: TrialExperiment
   /** Only of a simulated service: what its plan has beside the options of the campaign and `experiment`. */
   readonly choice?: TrialChoice
+  /** The number of this workload's trials in a default campaign. The first trial of a service does not know it. */
+  readonly scheduleLength?: number
+  /** The trial has run a share of the probes of a simulated service. */
+  readonly hasProbes?: true
   /** Only of services and client libraries. */
   readonly conditions?: ConditionResults
   /** The failure is a duplicate, which does not end the campaign before the trial with this index. */

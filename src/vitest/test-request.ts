@@ -69,6 +69,7 @@ async function requestOf(options: RunTrialsOptions, { settings, givenAs }: Optio
   return {
     ...request,
     findConfig,
+    hasDefaultLength: !givenAs.has('seeds'),
     ...(supports(workload, 'random-trials') && { generate: withPlanOptions(request.generate, options, givenAs) }),
     ...(givenAs.get('time') === 'timeMs' && { timeMs: Number(options.timeMs) }),
     ...(typeof options.requireMarks === 'object' && { thresholds: { ...options.requireMarks } }),

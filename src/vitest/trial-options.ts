@@ -16,7 +16,7 @@ export interface RunTrialsOptions extends Partial<
   readonly workload: Workload | string
   /**
    * Number of trials. With 0 only `regressions` run. All experiments of a `command` together are one trial.
-   * @default 100; no limit with `time` or `untilFailure`
+   * @default the whole schedule of a service, or else 100; no limit with `time` or `untilFailure`
    */
   readonly seeds?: number
   /**

@@ -84,6 +84,7 @@ const OPTIONS = {
   verifyEvery: isWholeWithin(0, 1_000_000),
   baseSeed: isOptional(isText),
   sweepsEvery: isOptional(isWholeWithin(1)),
+  endsWithSchedule: isOptional(isFlag),
   hasOneFailure: isOptional(isFlag),
   skipsRisks: isOptional(isFlag),
   follows: isOptional(isFlag),

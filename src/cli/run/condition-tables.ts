@@ -10,7 +10,6 @@ import { boundsOf } from '../../plan/conditions/stated-conditions.ts'
 import { amountText } from '../../plan/conditions/units.ts'
 import { type ConditionTotals, unreachedBounds } from '../../plan/conditions/condition-totals.ts'
 import { shortList } from '../../base/short-list.ts'
-import { PROBES_END } from '../../plan/sweep/sweep-turns.ts'
 
 export const conditionTablesOf = ({ workloads }: CampaignOutcome): readonly ConditionTable[] =>
   Object.entries(workloads).flatMap(([name, { conditions }]) => (conditions ? tableOf(name, conditions) : []))
@@ -68,16 +67,14 @@ function boundRemedies(totals: ConditionTotals): readonly string[] {
 }
 
 /** The table in one line. A stated bound that no trial has reached limits the verdict, so it is named first. */
-export function conditionParts(totals: ConditionTotals, isReal: boolean, trials = 0): readonly string[] {
+export function conditionParts(totals: ConditionTotals, isReal: boolean): readonly string[] {
   const { variants, undecided = {} } = totals
   const open = CATALOGUE.filter(one => !hasRun(one, totals) && whyLeftOut(one, totals) === undefined)
   const unreached = unreachedBounds(totals)
   const untried = open.flatMap(({ name }) => (name in undecided || unreached.includes(name) ? [] : name))
   const tried = [count(CATALOGUE.filter(one => hasRun(one, totals)).length, 'condition')]
   if (variants.length > 0) tried.push(count(variants.length, 'input variant'))
-  const remedy = isReal
-    ? 'use --conditions'
-    : `raise --seeds${trials < PROBES_END ? ` to ${PROBES_END}` : ''} without --no-risks`
+  const remedy = isReal ? 'use --conditions' : 'raise --seeds without --no-risks'
   return [
     `${listed(tried)} tried`,
     ...boundRemedies(totals),

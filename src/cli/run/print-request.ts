@@ -8,7 +8,7 @@ import { conditionsText } from '../../plan/conditions/named-conditions.ts'
 import { ALL_FAMILIES, hasClusterFamilies } from '../../plan/generate-options.ts'
 import { metadataOf } from '../../plan/metadata-mode.ts'
 import { allowsTypical } from '../../plan/service/typical-cluster.ts'
-import { positionAt } from '../../plan/sweep/sweep-turns.ts'
+import { hasRandomTrials } from '../../plan/sweep/sweep-turns.ts'
 import { SIMULATED_FAULT_NAMES, faultNamed } from '../../plan/sweep/fault-catalogue.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
 import { releaseOfBuild } from '../../trial/released/releases.ts'
@@ -16,7 +16,7 @@ import { BLOCK_TRIALS } from '../../subjects/simulation/search/blocks.ts'
 import { packageVersion } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import type { CliOutput } from '../output.ts'
-import { earlierTrials, isShardWithoutBlock } from '../../campaign/campaign-request.ts'
+import { earlierTrials, endsWithSchedule, isShardWithoutBlock } from '../../campaign/campaign-request.ts'
 import type { RunRequest } from './run-request.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { supports } from '../../config/service-runtimes.ts'
@@ -35,6 +35,7 @@ export function printConfig(request: RunRequest, output: CliOutput): ExitCode {
     workloads: workloads.map(({ name }) => name),
     baseSeed,
     trials: Number.isFinite(trials) ? trials : 'until stopped',
+    ...(endsWithSchedule(request) && { endsWithSchedule: true }),
     timeMs,
     jobs,
     shard,
@@ -92,8 +93,8 @@ export function listTrials(request: RunRequest, output: CliOutput): ExitCode {
 function replacementOf(index: number, { generate, workloads, search, kafka }: RunRequest, workload: Workload): string {
   if (generate.scenario !== undefined) return `; the scenario replaces these faults`
   const isSwept = kafka === undefined && hasSweep({ generate, search }, workload)
-  const position = isSwept ? positionAt(Math.floor(index / workloads.length), generate) : undefined
-  return position === undefined ? '' : `; experiment ${position + 1} of the sweep replaces these faults, if it exists`
+  const isRandom = !isSwept || (index < workloads.length && hasRandomTrials(generate))
+  return isRandom ? '' : '; an experiment of the sweep may replace these faults'
 }
 
 const hasTrials = (workload: Workload): boolean => supports(workload, 'deterministic')
@@ -183,7 +184,7 @@ export function printHeader(request: RunRequest, output: CliOutput): void {
   const [simulated, real] = [workloads.filter(hasTrials), workloads.filter(one => !hasTrials(one))]
   const names = simulated.length > MAX_NAMED && !output.verbose ? `${simulated.length} workloads` : namesOf(simulated)
   const until = maxFailures > 0 ? `until ${count(maxFailures, 'failure')}` : 'until stopped'
-  const all = `${count(trials, 'trial')} of ${names}`
+  const all = `${endsWithSchedule(request) ? 'the whole schedule' : count(trials, 'trial')} of ${names}`
   const planned = Number.isFinite(trials)
     ? maxFailures > 0 && maxFailures < trials
       ? `up to ${all} ${until}`

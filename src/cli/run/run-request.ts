@@ -101,7 +101,13 @@ async function mergedRequest(
       ...requestOf(merged, names, loaded, isDefault('seeds') && !areBothSet, !isDefault('faults')),
       ...fleet,
     }
-    return withBackend(fresh, isDefault('seeds') && merged.seeds === given.seeds, output)
+    // A setting of 100 trials equals the default of the flag, but is still the user's choice.
+    const { seeds } = mergeSettings(command, { ...given, seeds: undefined }, loaded.config, process.env)
+    return withBackend(
+      withLength(fresh, isDefault('seeds') && seeds === undefined),
+      isDefault('seeds') && merged.seeds === given.seeds,
+      output,
+    )
   }
   const { request } = stored
   const flags = resumedFlags(typed, merged, stored)
@@ -109,11 +115,20 @@ async function mergedRequest(
   const resumed = requestOf(flags, request.names, await loadWorkloads(flags), hasDefaultSeeds)
   const thresholds = typed.includes('requireMarks') ? { thresholds: resumed.thresholds } : {}
   return withBackend(
-    { ...resumed, ...stored.files, ...thresholds, stored, ...fleet },
+    withLength(
+      { ...resumed, ...stored.files, ...thresholds, stored, ...fleet },
+      hasDefaultSeeds && request.hasDefaultLength === true,
+    ),
     hasDefaultSeeds && flags.seeds === given.seeds,
     output,
   )
 }
+
+const withLength = (request: RunRequest, hasDefaultLength: boolean): RunRequest => ({
+  ...request,
+  hasDefaultLength,
+  toResume: { ...request.toResume, hasDefaultLength },
+})
 
 /** Warns about the flags that cannot act. @throws TrialError('usage') for those that are refused */
 function checkRunFlags(command: Command, request: RunRequest, output: CliOutput): void {

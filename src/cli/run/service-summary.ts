@@ -1,9 +1,10 @@
 /** Prints in a few lines what the verdict on a service without failures covers, and what it does not. */
-import { count } from '../../base/words.ts'
+import { count, listed } from '../../base/words.ts'
 import { allProblems, type CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { distinctRisks } from '../../campaign/campaign-risks.ts'
 import { notesIn, shownFaults } from '../../subjects/totals.ts'
 import { joinShards } from '../../plan/sweep/join-shards.ts'
+import type { Sweep } from '../../plan/sweep/sweep.ts'
 import type { SweepCell, SweepTable } from '../../plan/sweep/sweep-table.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
 import { noteTexts } from '../../trial/users/notes.ts'
@@ -63,6 +64,8 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     output.line(output.style(word === 'PASS' ? 'green' : 'yellow', `${word} ${name}`) + withRisks + caveat)
     const { checked = [], notChecked = [] } = sideEffects === undefined ? {} : checkedParts(sideEffects)
     const others = notes.filter(({ kind }) => kind !== 'race')
+    const sweep = word === 'PASS' ? outcome.passes?.find(({ workload }) => workload === name) : undefined
+    printField('covered', sweep === undefined ? [] : coveredParts(sweep, output.verbose), output)
     printField('checked', checked, output)
     printField('operations', statsLines(totals.stats), output)
     if (sideEffects !== undefined && Object.keys(sideEffects.steps ?? {}).some(one => !COMPLETE.includes(one)))
@@ -72,8 +75,7 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     if (word === 'PASS' && sideEffects?.isStrict === false) printField('not strict', [NOT_STRICT], output)
     const sweeps = processSweeps(outcome).filter(({ workload }) => workload === name)
     const isReal = sweeps.length > 0
-    if (conditions !== undefined)
-      printField('conditions', conditionParts(conditions, isReal, outcome.totals.trials), output)
+    if (conditions !== undefined) printField('conditions', conditionParts(conditions, isReal), output)
     if (isReal || tables.has(name) || faultsAtWork !== undefined)
       printFaults(tables.get(name), isReal ? undefined : shownFaults(totals), output, conditions?.errorPaths)
     const spared = isReal ? untriedPrograms(joinShards(sweeps).programsWithoutFaults) : []
@@ -90,6 +92,22 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
     printRisks(name, outcome, output)
   }
   return services.length > 0
+}
+
+/** Is empty unless the whole schedule has run. */
+function coveredParts({ planned, pruned, otherTrials }: Sweep, isVerbose: boolean): readonly string[] {
+  if (otherTrials === undefined) return []
+  const { bounds, variants, random, withProbes } = otherTrials
+  const parts = [
+    `the whole sweep of ${count(planned, 'experiment')}`,
+    bounds > 0 && `${count(bounds, 'trial')} at the bounds`,
+    variants > 0 && `${count(variants, 'trial')} of input variants`,
+    count(random, 'random trial'),
+    withProbes > 0 && 'the probes',
+  ]
+  const further =
+    isVerbose && pruned ? [`the sweep covers ${count(pruned, 'pruned experiment')}, which a longer campaign runs`] : []
+  return [listed(parts.filter(part => part !== false)), ...further]
 }
 
 function printRisks(name: string, outcome: CampaignOutcome, output: CliOutput): void {

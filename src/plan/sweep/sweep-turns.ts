@@ -12,9 +12,6 @@ import {
 /** The first of every three trials is random, so that even a short campaign has both kinds. */
 export const RANDOM_EVERY = 3
 
-/** All probes run within so many trials, which is the default of `--seeds`. */
-export const PROBES_END = 100
-
 /**
  * Returns the faults of the sweep. A user who changes the cluster, the fault rate or the length of the fault phase
  * wants random trials, so only explicitly named faults are swept then.
@@ -34,15 +31,6 @@ export function sweptFaults(
 /** `--faults` may name single faults and no family. Then no trial is random, and the sweep repeats with other input. */
 export const hasRandomTrials = ({ families }: GenerateOptions): boolean => families.length > 0
 
-/**
- * @param turn the number of earlier trials of this workload
- * @returns the position of its experiment in the sweep, if the sweep is that long; undefined for a random trial
- */
-export function positionAt(turn: number, options: GenerateOptions): number | undefined {
-  if (!hasRandomTrials(options)) return turn
-  return turn % RANDOM_EVERY === 0 ? undefined : turn - Math.ceil(turn / RANDOM_EVERY)
-}
-
-/** Returns how many trials of a workload it takes to start this number of experiments. */
+/** Returns how many trials of a workload it takes at most to start this number of experiments. */
 export const turnsFor = (experiments: number, options: GenerateOptions): number =>
   hasRandomTrials(options) ? experiments + Math.ceil(experiments / (RANDOM_EVERY - 1)) : experiments

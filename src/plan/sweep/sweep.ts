@@ -41,6 +41,10 @@ export interface Sweep {
   readonly cutShort?: 'time' | 'rounds' | 'seeds' | 'shard' | 'failures' | 'interrupt' | 'unknown'
   /** The value of `--seeds` with which a simulated sweep is complete, if that option has ended it. */
   readonly seedsNeeded?: number
+  /** The number of further experiments that a planned one covers. Only a longer campaign of an `entry` runs them. */
+  readonly pruned?: number
+  /** The trials of a simulated service that were no experiments. It is set only if its whole schedule has run. */
+  readonly otherTrials?: Readonly<Record<'bounds' | 'variants' | 'random' | 'withProbes', number>>
   /** A stall that does not count as a failure, because there is no evidence for it or it did not recur. */
   readonly stall?: { readonly round: string; readonly token: string; readonly report: string | null }
   /** Absent in the results of earlier releases. */

@@ -48,7 +48,7 @@ export class Scheduler<Case> {
   private isPlanned = false
   private queue: Case[] = []
   /** Cases after `queue`, which are made only when they are taken. */
-  private series: { next: number; readonly end: number; readonly at: (nth: number) => Case } | undefined
+  private series: { next: number; end: number; readonly at: (nth: number) => Case } | undefined
   private firstTier = new Set<Case>()
   /** The cases of a deterministic subject that wait for `settle` or for earlier cases, in the order of `take`. */
   private readonly open = new Map<Case, ((isWanted: boolean) => void) | undefined>()
@@ -97,6 +97,11 @@ export class Scheduler<Case> {
     const at = (nth: number): Case => caseAt(indexInCampaign(nth, block, this.shard))
     this.series = { next: done, end: casesOfShard(length, block, this.shard), at }
     this.taken = this.settled = this.resumedAt = done
+  }
+
+  /** Sets the length of a series that was planned before its length was known. It must have blocks of one case. */
+  endSeriesAt(length: number): void {
+    this.series!.end = casesOfShard(length, 1, this.shard)
   }
 
   /** Adds cases such as retries to this shard: before the first waiting case that `before` accepts, or else last. */

@@ -90,13 +90,16 @@ async function runJob(given: TrialContext): Promise<TrialSummary> {
     host.onOrigin?.(origin)
   }
   const context = { ...given, host: { ...host, onOrigin } }
+  const stages = new TrialStages(context)
+  const withLength = (summary: TrialSummary): TrialSummary =>
+    stages.scheduleLength === undefined ? summary : { ...summary, scheduleLength: stages.scheduleLength }
   try {
-    if (options.kafka === undefined) return summaryOfOutcome(await runScheduledTrial(new TrialStages(context)), context)
+    if (options.kafka === undefined) return withLength(summaryOfOutcome(await runScheduledTrial(stages), context))
     const trial = await (await import('./kafka-trial.ts')).runKafkaTrial(job, workload, options, host)
     if (trial === undefined) return { ...withoutResult(job, performance.now() - started), isAbandoned: true }
     return { ...job, ...summaryOf(trial.result, performance.now() - started), ...trial.more }
   } catch (error) {
-    return { ...withoutResult(job, performance.now() - started), ...begun, ...reasonOf(error) }
+    return withLength({ ...withoutResult(job, performance.now() - started), ...begun, ...reasonOf(error) })
   }
 }
 

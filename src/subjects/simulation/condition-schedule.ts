@@ -1,6 +1,6 @@
 /**
- * Decides which conditions and which input variant a trial of a simulated service gets. The run that gives the verdict
- * stays within the bounds of the definition. `ProbeSchedule` plans the runs that go beyond them.
+ * Chooses the conditions and the input variant for an entry of a simulated service's schedule. They stay within the
+ * bounds of the definition. `probe-schedule.ts` plans the runs that go beyond them.
  */
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
@@ -8,11 +8,11 @@ import { inTurns } from '../../base/in-turns.ts'
 import { below, draw32 } from '../../base/random.ts'
 import { without } from '../../base/without.ts'
 import { type Conditions, hasConditions, onlyConditions } from '../../config/conditions.ts'
-import { isRejection, sharesEntities } from '../../config/variants.ts'
+import { isRejection } from '../../config/variants.ts'
 import { CATALOGUE } from '../../plan/conditions/catalogue.ts'
 import { chooseConditions } from '../../plan/conditions/choose-conditions.ts'
 import { CHEAP } from '../../plan/conditions/combinations.ts'
-import { type ConditionCase, type ConditionPlan, planConditions } from '../../plan/conditions/plan-conditions.ts'
+import { type ConditionPlan, planConditions } from '../../plan/conditions/plan-conditions.ts'
 import { withConditions } from '../../plan/conditions/with-conditions.ts'
 import { ALL_FAMILIES, type GenerateOptions, type TrialChoice } from '../../plan/generate-options.ts'
 import { rootOf } from '../../plan/seed-random.ts'
@@ -20,18 +20,14 @@ import { allowsTypical } from '../../plan/service/typical-cluster.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { ExperimentFault } from '../../plan/sweep/fault-catalogue.ts'
 import { planSweep } from '../../plan/sweep/plan-sweep.ts'
-import { hasRandomTrials, sweptFaults } from '../../plan/sweep/sweep-turns.ts'
-import type { RunOptions } from '../../trial/run-plan.ts'
+import { sweptFaults } from '../../plan/sweep/sweep-turns.ts'
 import { experimentInputs, whyUnusable } from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
-import type { CampaignJob } from '../trial-summary.ts'
 import type { ScheduleOptions } from './options.ts'
-import type { RunList } from '../../plan/conditions/run-list.ts'
-import type { SweepTurn } from './sweep-trials.ts'
+import type { ScheduledTrial, ScheduledWork } from './schedule.ts'
+import { progressOf, type TrialContext } from './trial-context.ts'
 import { givesOnlyRisks } from '../../plan/conditions/unstated.ts'
 
-/** The first of so many trials beside the sweep stays random. */
-const STAYS_RANDOM_EVERY = 3
 /** They make a service handle a record again, or let two instances work on it. */
 const REDELIVERING: readonly ExperimentFault[] = ['kill', 'cut', 'pause', 'deploy']
 
@@ -59,92 +55,67 @@ export const hasRequirements = ({ facts }: Workload): boolean =>
 export const onlyStated = (conditions: Conditions, { facts }: Workload): Conditions =>
   onlyConditions(conditions, name => name in (facts!.conditions.stated ?? {}))
 
-export interface ScheduledTrial {
-  readonly list: RunList
-  /** The seed of the campaign. */
-  readonly baseSeed?: string | undefined
-  readonly job: CampaignJob
-  readonly generate: GenerateOptions
-  readonly workload: Workload
-  /** The number of workloads that take turns. */
-  readonly workloads: number
-  readonly turn: SweepTurn | undefined
-  readonly skipsRisks?: boolean | undefined
-  readonly progress: Pick<RunOptions, 'progress'>
-}
-
 export class ConditionSchedule {
-  private readonly trial: ScheduledTrial
+  private readonly context: TrialContext
+  private readonly workload: Workload
+  private readonly progress: ReturnType<typeof progressOf>
   private readonly hasUsualFaults: boolean
 
-  constructor(trial: ScheduledTrial) {
-    this.trial = trial
-    this.hasUsualFaults = hasUsualFaults(trial.generate)
+  constructor(context: TrialContext) {
+    this.context = context
+    this.workload = context.workload
+    this.progress = progressOf(context)
+    this.hasUsualFaults = hasUsualFaults(context.options.generate)
   }
 
-  /** A choice with a scenario takes the place of the trial's own faults. */
-  async withinBounds(): Promise<TrialChoice> {
-    const { job, turn, workload } = this.trial
-    if (!hasRequirements(workload)) return {}
-    if (!this.hasUsualFaults) return (await this.afterSweep()) ?? {}
-    const chosen = turn?.experiment
-      ? { conditions: chooseConditions((await this.plan()).required, job.seed, 'experiment') }
-      : ((await (turn ? this.furtherExperiment(turn.othersBefore) : this.afterSweep())) ?? (await this.randomTrial()))
+  /** A choice with a scenario takes the place of random faults. */
+  async choiceOf(entry: ScheduledTrial): Promise<TrialChoice> {
+    if (!hasRequirements(this.workload)) return {}
+    if (!this.hasUsualFaults) return entry.kind === 'bound' ? entry.choice : {}
+    const chosen = (await this.ofEntry(entry)) ?? (await this.randomTrial())
     return withConditions<TrialChoice>(chosen, chosen)
   }
 
+  /** @returns undefined for a random trial, which also replaces a variant that the service rejects */
+  private async ofEntry(entry: ScheduledTrial): Promise<TrialChoice | undefined> {
+    if (entry.kind === 'random') return undefined
+    if (entry.kind === 'bound') return entry.choice
+    if (entry.kind === 'experiment')
+      return { conditions: chooseConditions((await this.plan()).required, this.context.job.seed, 'experiment') }
+    const { variant, fault } = entry
+    const kinds = [async () => [], () => this.redelivery(variant), () => this.firstTier(REDELIVERING, variant)]
+    const kind = fault === 'any' ? this.below('kind of experiment', kinds.length) : Number(fault === 'redelivery')
+    return this.ofVariant(variant, kinds[kind]!)
+  }
+
   get notTried(): ConditionPlan['notTried'] {
-    const { facts } = this.trial.workload
-    const { notTried, required } = planConditions(facts, { points: [] }, { runtime: 'entry', faults: [] })
-    const stated = onlyStated(required, this.trial.workload)
+    const { notTried, required } = planConditions(this.workload.facts, { points: [] }, { runtime: 'entry', faults: [] })
+    const stated = onlyStated(required, this.workload)
     return { ...(!this.hasUsualFaults && without(NOT_SCHEDULED, Object.keys(stated))), ...notTried }
   }
 
-  /** The trials of the bounds follow the experiments of the chosen faults, or else the first trial. */
-  private async afterSweep(): Promise<TrialChoice | undefined> {
-    const { job, generate, turn, workloads } = this.trial
-    // If the chosen faults fit no injection point, a valid trial would hide that.
-    if (turn?.sweepTurns === 0 && !hasRandomTrials(generate)) return undefined
-    const at = Math.floor(job.index / workloads) - (turn?.sweepTurns || 1)
-    const choice = at < 0 ? undefined : trialsOf(await this.casesAfterSweep())[at]
-    // An exotic cluster may itself lose records in an outage.
-    return choice && { ...choice, ...(generate.exotic === true && { exotic: false }) }
-  }
-
-  /** A user who has chosen the faults gets no outage or other condition that the definition does not name. */
-  private async casesAfterSweep(): Promise<ConditionPlan['withinBounds']> {
-    const { withinBounds } = await this.plan()
-    if (this.hasUsualFaults) return withinBounds
-    return withinBounds
-      .map(one => ({ ...one, conditions: onlyStated(one.conditions, this.trial.workload) }))
+  /** @param besideSweep whether experiments run too, which have the cheap conditions */
+  async bounds(besideSweep: boolean): Promise<ScheduledWork['bounds']> {
+    if (!hasRequirements(this.workload)) return []
+    const cases = (await this.plan()).withinBounds
+      .filter(({ conditions }) => !besideSweep || !CHEAP.some(name => name in conditions))
+      // A user who has chosen the faults gets no outage or other condition that the definition does not name.
+      .map(one => (this.hasUsualFaults ? one : { ...one, conditions: onlyStated(one.conditions, this.workload) }))
       .filter(({ conditions }) => hasConditions(conditions))
+    // An exotic cluster may itself lose records in an outage.
+    const typical = this.context.options.generate.exotic === true && { exotic: false }
+    // Each case runs without faults before any gets a restart.
+    return inTurns(
+      cases.map(({ conditions, experiments }) => experiments.map(scenario => ({ scenario, conditions, ...typical }))),
+    )
   }
 
-  /**
-   * The bounds take turns with the variants that cannot be mixed, which the experiments of the sweep do not have.
-   * @param earlier the number of earlier trials that were no experiment of the sweep
-   */
-  private async furtherExperiment(earlier: number): Promise<TrialChoice | undefined> {
-    if (earlier % STAYS_RANDOM_EVERY === 0) return undefined
-    const [{ withinBounds }, variants] = [await this.plan(), await this.variants()]
-    // The experiments of the sweep have the cheap conditions.
-    const costly = withinBounds.filter(({ conditions }) => !CHEAP.some(name => name in conditions))
-    const ofBounds = trialsOf(costly).map(choice => async (): Promise<TrialChoice | undefined> => choice)
-    const race = (name: string) => () => this.ofVariant(name, async () => [])
-    const racing = [...(await this.mixed()), ...variants.filter(sharesEntities)]
-    // The mixed input shares only one field. A lost update by a second one should show in the first trials too.
-    const second = racing.slice(1, 2).filter(name => name.startsWith('shared:'))
-    const early = inTurns([
-      racing.filter(name => !second.includes(name)).map(race),
-      [...second.map(race), ...variants.map(name => () => this.ofVariant(name, () => this.redelivery(name)))],
-      ofBounds,
-    ])
-    const next = early[earlier - Math.ceil(earlier / STAYS_RANDOM_EVERY)]
-    if (next !== undefined) return next()
-    if (earlier % STAYS_RANDOM_EVERY !== 1 || variants.length === 0) return undefined
-    const name = variants[Math.floor(earlier / STAYS_RANDOM_EVERY) % variants.length]!
-    const kinds = [async () => [], () => this.redelivery(name), () => this.firstTier(REDELIVERING, name)]
-    return this.ofVariant(name, kinds[this.below('kind of experiment', kinds.length)]!)
+  /** The input variants that can fail the campaign. */
+  async variants(): Promise<Pick<ScheduledWork, 'mixed' | 'variants'>> {
+    if (!hasRequirements(this.workload)) return { mixed: undefined, variants: [] }
+    const { mixed, others } = await experimentInputs(this.workload, this.progress)
+    const isRequired = (name: string): boolean => !givesOnlyRisks(this.workload.facts!.conditions, name)
+    return { mixed: mixed !== undefined && isRequired(mixed) ? mixed : undefined, variants: others.filter(isRequired) }
   }
 
   private async ofVariant(
@@ -164,10 +135,11 @@ export class ConditionSchedule {
 
   /** Half of the random trials have the mixed input or a variant, unless that would leave out the user's check. */
   private async randomTrial(): Promise<TrialChoice> {
-    const { job, workloads, workload } = this.trial
+    const { job, options } = this.context
     // The very first trial should not wait for the baselines of variants.
-    const isGiven = job.index < workloads || workload.facts!.hasCheck
-    const variants = isGiven ? [] : [...(await this.mixed()), ...(await this.variants())]
+    const isGiven = job.index < (options.sweepsEvery ?? 1) || this.workload.facts!.hasCheck
+    const { mixed = [], variants: others = [] } = isGiven ? {} : await this.variants()
+    const variants = [mixed, others].flat()
     const variant = await this.unlessDropped(variants[this.below('variant', 2 * variants.length)])
     const { required } = await this.plan(variant)
     return { conditions: chooseConditions(required, job.seed, 'random'), ...(variant && { variant }) }
@@ -175,7 +147,7 @@ export class ConditionSchedule {
 
   /** A kill before the commit brings back all steps of an entity, after the last of them has taken effect. */
   private async redelivery(variant: string): Promise<readonly Experiment[]> {
-    const { workload, progress } = this.trial
+    const { workload, progress } = this
     const { points } = await surveyPoints(inVariant(workload, variant), progress)
     const commit = points.find(({ name }) => name.startsWith('before OffsetCommit'))
     if (!workload.facts!.restarts) return []
@@ -183,41 +155,27 @@ export class ConditionSchedule {
   }
 
   private async firstTier(faults: readonly ExperimentFault[], variant?: string): Promise<readonly Experiment[]> {
-    const { job, workload, progress } = this.trial
+    const { workload, progress } = this
     const { points } = await surveyPoints(inVariant(workload, variant), progress)
-    return planSweep(points, { faults, seed: job.seed }).firstTier
+    return planSweep(points, { faults, seed: this.context.job.seed }).firstTier
   }
 
   /** @param aimedAt the variant whose injection points the experiments have, which costs a baseline of its own */
   async plan(variant?: string, aimedAt?: string): Promise<ConditionPlan> {
-    const { generate, workload, progress } = this.trial
+    const { workload, progress } = this
     const baseline = await surveyPoints(inVariant(workload, aimedAt), progress)
     const { facts } = inVariant(workload, variant)
-    return planConditions(facts, baseline, { runtime: 'entry', faults: sweptFaults(generate) })
-  }
-
-  private async variants(): Promise<readonly string[]> {
-    const { workload, progress, list } = this.trial
-    return (await experimentInputs(workload, progress)).others.filter(name => !givesOnlyRisks(list.stated, name))
-  }
-
-  private async mixed(): Promise<readonly string[]> {
-    const { mixed } = await experimentInputs(this.trial.workload, this.trial.progress)
-    return mixed === undefined || givesOnlyRisks(this.trial.list.stated, mixed) ? [] : [mixed]
+    return planConditions(facts, baseline, { runtime: 'entry', faults: sweptFaults(this.context.options.generate) })
   }
 
   async unlessDropped(variant: string | undefined): Promise<string | undefined> {
-    const why = variant && (await whyUnusable(this.trial.workload, variant, this.trial.progress))
+    const why = variant && (await whyUnusable(this.workload, variant, this.progress))
     if (why === undefined) return variant
-    if (isRejection(why)) this.trial.list.addVariant(variant!, 'dropped', why)
+    if (isRejection(why)) this.context.list!.addVariant(variant!, 'dropped', why)
     return undefined
   }
 
   private below(purpose: string, bound: number): number {
-    return below(draw32(rootOf(this.trial.job.seed).rootKey, purpose), bound)
+    return below(draw32(rootOf(this.context.job.seed).rootKey, purpose), bound)
   }
 }
-
-/** Each case runs without faults before any gets a restart. */
-const trialsOf = (cases: readonly ConditionCase[]): readonly TrialChoice[] =>
-  inTurns(cases.map(({ conditions, experiments }) => experiments.map(scenario => ({ scenario, conditions }))))

@@ -7,7 +7,7 @@ import { reasonOf, sameReason, withoutFaults } from '../../trial/same-failure.ts
 import { type ShrunkFailure, unshrunk } from '../../trial/shrink-failure.ts'
 import { RANDOM_EVERY } from '../../plan/sweep/sweep-turns.ts'
 import type { TrialSummary } from '../trial-summary.ts'
-import type { Scheduled } from './schedule.ts'
+import type { Scheduled } from './scheduled-run.ts'
 import type { CheckedRun, TrialContext } from './trial-context.ts'
 
 /** Every third of these trials repeats its failure without faults. A race may need several tries to show again. */
@@ -18,31 +18,32 @@ const explained = new WeakMap<CheckPlanOptions, Set<string>>()
 
 export async function earlyFindings(
   run: CheckedRun,
-  { turn }: Pick<Scheduled, 'turn'>,
+  { firstTierEnd }: Pick<Scheduled, 'firstTierEnd'>,
   context: TrialContext,
 ): Promise<Pick<TrialSummary, 'cause' | 'countsFrom' | 'early'>> {
   const { job, workload, options, checkOptions } = context
   if (workload.isService !== true) return {}
   const failure = unshrunk(run.failed!)
   const isRandom = (run.experiment ?? run.choice.scenario) === undefined && run.seed === job.seed
-  const countsLate = turn !== undefined && isDuplicate(failure.finding)
-  const isGroupedByCause = turn !== undefined && !countsLate && options.hasOneFailure !== true
+  const isSwept = firstTierEnd !== undefined
+  const countsLate = isSwept && isDuplicate(failure.finding)
+  const isGroupedByCause = isSwept && !countsLate && options.hasOneFailure !== true
   // A service with one duplicate has them in many trials, and a traced run for each would take long.
   const kinds = explained.get(checkOptions) ?? explained.set(checkOptions, new Set()).get(checkOptions)!
   // The campaign does not hear of a violation in a variant that gives only risks.
   const kind = JSON.stringify([reasonOf(workload.name, failure.finding), isRandom, failure.plan.variant])
   const causes = !isGroupedByCause && kinds.has(kind) ? [] : await causesOf(failure, workload, options)
   // During the first tier, a later trial with a known cause may still replace this one.
-  if (!isGroupedByCause && (causes.length > 0 || job.index >= (turn?.firstTierEnd ?? 0))) kinds.add(kind)
+  if (!isGroupedByCause && (causes.length > 0 || job.index >= (firstTierEnd ?? 0))) kinds.add(kind)
   const { index } = job
   const isTested = index % RANDOM_EVERY === 0 && index >= WITHOUT_FAULTS.from && index < WITHOUT_FAULTS.until
-  const needsNoFault = turn && isTested && !options.hasOneFailure && (await failsWithoutFaults(failure, context))
+  const needsNoFault = isSwept && isTested && !options.hasOneFailure && (await failsWithoutFaults(failure, context))
   return {
-    ...(countsLate && { countsFrom: turn.firstTierEnd }),
+    ...(countsLate && { countsFrom: firstTierEnd }),
     ...(isGroupedByCause && { cause: causes[0]?.code }),
     early: {
       causes,
-      ...(turn && isRandom && { waitsUntil: turn.firstTierEnd }),
+      ...(isSwept && isRandom && { waitsUntil: firstTierEnd }),
       ...(needsNoFault && { needsNoFault }),
     },
   }

@@ -6,6 +6,7 @@ import type { GenerateOptions } from '../../plan/generate-options.ts'
 import type { Means } from '../../plan/leave-out.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import type { Pace } from '../../trial/follow/follow-pace.ts'
+import type { CampaignLength } from './campaign-length.ts'
 import type { Search } from './search/blocks.ts'
 import type { Recipe } from './search/knowledge.ts'
 import type { Executor } from './executors/executor.ts'
@@ -54,6 +55,8 @@ export interface WorkerOptions {
   readonly kafka?: { readonly home?: string; readonly running?: RunningTarget }
   /** The number of workloads that take turns. Absent: services get only random trials, and no sweep. */
   readonly sweepsEvery?: number
+  /** True: the trials of each workload end with its schedule, and not after a number that is known in advance. */
+  readonly endsWithSchedule?: boolean
   /** Leaves out the probes, and the input variants that can only give risks. */
   readonly skipsRisks?: boolean
   /** True: the campaign ends at its first failure, so failures need not be told apart by their causes. */
@@ -79,8 +82,10 @@ export interface SimulatedOptions extends WorkerOptions {
   readonly onCorpus?: (corpus: readonly Recipe[]) => void
   /** Called when a block of the search that learns is over, with one of its trials and its best plans. */
   readonly onBlockEnd?: (index: number, best: readonly Recipe[]) => void
-  /** Number of trials over all shards; Infinity: no limit. */
+  /** Number of trials over all shards; Infinity: no limit, unless `endsWithSchedule` is set. */
   readonly trials: number
+  /** Learns where the schedules end, also from the trials that lie after them and so reach no `onResult`. */
+  readonly length?: CampaignLength | undefined
   readonly jobs: number
   /** Returns false while the trials so far prove too little: the campaign then continues after its time. */
   readonly enough?: (totals: CampaignTotals) => boolean
@@ -143,6 +148,7 @@ export function workerOptionsOf(options: SimulatedOptions, maxFailures: number):
     ...(configFile === undefined ? {} : { configFile }),
     ...(witnesses === undefined ? {} : { witnesses }),
     ...(without === undefined ? {} : { without }),
+    ...(options.endsWithSchedule === true && { endsWithSchedule: true }),
     ...(options.skipsRisks === true && { skipsRisks: true }),
     ...(options.follows === true ? { follows: true } : {}),
     ...(options.failOnClusterBug === true ? { failOnClusterBug: true } : {}),

@@ -1,4 +1,4 @@
-/** Spreads the probes of a simulated service over its campaign. A probe is a run beyond what the definition states. */
+/** Lists the probes of a simulated service. A probe is a run beyond what the definition states. */
 import { without } from '../../base/without.ts'
 import type { Conditions } from '../../config/conditions.ts'
 import { SEQUENCES } from '../../config/variants.ts'
@@ -7,40 +7,26 @@ import type { RiskProbe, RiskSearch } from '../../plan/conditions/risk-search.ts
 import { givesOnlyRisks } from '../../plan/conditions/unstated.ts'
 import { withConditions } from '../../plan/conditions/with-conditions.ts'
 import { responseProbes } from '../../plan/sweep/response-probes.ts'
-import { PROBES_END, RANDOM_EVERY, sweptFaults } from '../../plan/sweep/sweep-turns.ts'
+import { sweptFaults } from '../../plan/sweep/sweep-turns.ts'
 import { experimentInputs, variantsOf } from '../../trial/users/input-variants.ts'
 import { surveyPoints } from '../../trial/users/scenario-trial.ts'
-import { ConditionSchedule, hasUsualFaults, type ScheduledTrial } from './condition-schedule.ts'
+import { ConditionSchedule } from './condition-schedule.ts'
+import type { ProbeShare } from './schedule.ts'
+import { progressOf, type TrialContext } from './trial-context.ts'
 
 export class ProbeSchedule {
-  private readonly trial: ScheduledTrial
+  private readonly context: TrialContext
   private readonly conditions: ConditionSchedule
 
-  constructor(trial: ScheduledTrial) {
-    this.trial = trial
-    this.conditions = new ConditionSchedule(trial)
-  }
-
-  /**
-   * Probes follow the first tier of the sweep. If it is too long, the last slot before `PROBES_END` has them all.
-   * Only trials that are never in the sweep take part, because a probe may put a failure in their place.
-   */
-  get slot(): { readonly at: number; readonly of: number } | undefined {
-    const { job, turn, workloads, skipsRisks } = this.trial
-    if (skipsRisks || turn === undefined || turn.firstTierEnd === 0 || !hasUsualFaults(this.trial.generate))
-      return undefined
-    const slots = Math.max(1, Math.ceil(Math.floor(PROBES_END / workloads) / RANDOM_EVERY))
-    const first = Math.min(Math.ceil(turn.firstTierEnd / workloads / RANDOM_EVERY), slots - 1)
-    const of = slots - first
-    const at = Math.floor(job.index / workloads) / RANDOM_EVERY - first
-    return Number.isInteger(at) && at >= 0 && at < of ? { at, of } : undefined
+  constructor(context: TrialContext) {
+    this.context = context
+    this.conditions = new ConditionSchedule(context)
   }
 
   /** Runs this trial's share of the probes. A campaign has each probe once. */
-  async run(search: RiskSearch): Promise<void> {
-    const { slot } = this
-    if (slot === undefined) return
-    const { workload, progress, list } = this.trial
+  async run(search: RiskSearch, share: ProbeShare): Promise<void> {
+    const { workload } = this.context
+    const progress = progressOf(this.context)
     const { points } = await surveyPoints(workload, progress)
     const { mixed = [], others } = await experimentInputs(workload, progress)
     const [{ probes }, combined] = [await this.conditions.plan(), await this.combinedProbes()]
@@ -51,7 +37,7 @@ export class ProbeSchedule {
       const variant = await this.conditions.unlessDropped(choice.variant)
       await search.probeCombination(withConditions(choice, { ...choice, variant }))
     }
-    const variants = [others, mixed].flat().filter(name => givesOnlyRisks(list.stated, name))
+    const variants = [others, mixed].flat().filter(name => givesOnlyRisks(workload.facts!.conditions, name))
     const all = [
       ...probes.map((one, at) => async () => combine(combined[at], await probe(one))),
       async () => probe(await this.probeOfOrder()),
@@ -60,13 +46,14 @@ export class ProbeSchedule {
       () => this.probeOfOrder().then(one => probe(one && inBursts(one))),
       ...combined.slice(probes.length).map(one => () => combine(one, {})),
     ]
-    for (const run of all.filter((_, index) => index % slot.of === slot.at)) await run()
+    for (const run of all.filter((_, index) => index % share.of === share.at)) await run()
   }
 
   private async combinedProbes(): Promise<readonly CombinedProbe[]> {
-    const { workload, progress, generate, baseSeed = '' } = this.trial
+    const { workload, options } = this.context
+    const { generate, baseSeed = '' } = options
     return combinedProbes({
-      ...(await surveyPoints(workload, progress)),
+      ...(await surveyPoints(workload, progressOf(this.context))),
       ...(await this.conditions.plan()),
       seed: baseSeed,
       faults: sweptFaults(generate).filter(one => workload.facts!.restarts || (one !== 'kill' && one !== 'deploy')),
@@ -76,8 +63,8 @@ export class ProbeSchedule {
 
   /** Where each record has a key of its own, only a variant has an order to keep. */
   private async probeOfOrder(): Promise<RiskProbe | undefined> {
-    const { workload, progress } = this.trial
-    const all = (await variantsOf(workload, progress)).filter(name => workload.variants!.workload(name))
+    const { workload } = this.context
+    const all = (await variantsOf(workload, progressOf(this.context))).filter(name => workload.variants!.workload(name))
     for (const variant of [undefined, ...all]) {
       if ((await this.conditions.plan(variant)).forOrder && (await this.conditions.unlessDropped(variant)) === variant)
         return { ...(await this.conditions.plan(variant, variant)).forOrder!, variant }

@@ -1,16 +1,18 @@
 /**
  * One simulated trial from its seed to its report, in the manner of Jepsen's `run!`. A campaign calls this once for
  * each index, in any order and on any thread. `schedule.ts` says what the trial with a given index tests.
+ * The campaign goes on after a failing trial, unless `--max-failures` ends it.
  */
 import { runInputs } from './experiment-inputs.ts'
-import { scheduledTrial } from './schedule.ts'
 import type { Runner, TrialOutcome } from './trial-context.ts'
 import { TrialProbes } from './trial-probes.ts'
 import type { TrialStages } from './trial-stages.ts'
 
 /** The caller turns an exception into an unknown verdict, which names the user's mistake or the harness's error. */
 export async function runScheduledTrial(trial: TrialStages): Promise<TrialOutcome> {
-  const scheduled = await scheduledTrial(trial.context)
+  const scheduled = await trial.schedule() // run the baseline once for each thread, and take this trial's entry
+  // Only trials learn the length of a schedule, so a campaign may hand out an index after its end.
+  if (scheduled === undefined) return { kind: 'abandoned' }
   const probes = new TrialProbes(scheduled, trial.context)
 
   const runOnce: Runner = async run => {
@@ -23,7 +25,8 @@ export async function runScheduledTrial(trial: TrialStages): Promise<TrialOutcom
 
   // An experiment may run with several inputs, and gets a second try if its fault does not fire.
   const own = await runInputs(scheduled, trial.context, runOnce)
-  // Some trials go on with probes. A violation beyond the stated bounds is a risk, and does not change the verdict.
+  // Then come the trial's share of the probes, and faults at the writes that the service has made after an error.
+  // A violation there is only a risk if it needs something that the definition does not state.
   const run = own && (await probes.runAfter(own, runOnce))
   if (run === undefined) return { kind: 'abandoned' }
   if (run.failed === undefined) return { kind: run.summary.verdict === 'valid' ? 'valid' : 'unknown', run }

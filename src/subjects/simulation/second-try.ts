@@ -8,10 +8,10 @@ import type { GenerateOptions } from '../../plan/generate-options.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { atFirstOccurrence } from '../../plan/sweep/scenario-plan.ts'
 import { wasInjected } from '../../trial/users/scenario-trial.ts'
-import type { CheckedRun, Run, Runner } from './trial-context.ts'
+import type { CheckedRun, TrialRun, Runner } from './trial-context.ts'
 
 /** The second try gives the verdict. The first was valid, and may still have shown allowed damage. */
-export async function runUntilInjected(run: Run, generate: GenerateOptions, runOnce: Runner): Promise<CheckedRun> {
+export async function runUntilInjected(run: TrialRun, generate: GenerateOptions, runOnce: Runner): Promise<CheckedRun> {
   const first = await runOnce(run)
   const { plan, result, failed, summary } = first
   const isMissed = result.verdict === 'valid' && !(failed ?? summary.nondeterminism) && !wasInjected(plan, result)
@@ -27,7 +27,11 @@ export async function runUntilInjected(run: Run, generate: GenerateOptions, runO
  * because its point comes from a baseline without them, and it gets a larger input of its own.
  * @returns undefined if the plan would be the same, or if the trial has random faults
  */
-export function secondTryOf({ seed, choice, experiment }: Run, generate: GenerateOptions, plan: Plan): Run | undefined {
+export function secondTryOf(
+  { seed, choice, experiment }: TrialRun,
+  generate: GenerateOptions,
+  plan: Plan,
+): TrialRun | undefined {
   if (experiment === undefined) {
     const scenario = atFirstOccurrence(choice.scenario ?? generate.scenario ?? [], plan)
     return scenario && { seed, choice: { ...choice, scenario } }

@@ -12,7 +12,7 @@ import { rootOf, trialSeed } from '../../plan/seed-random.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 import { hasConditionSchedule, hasUsualFaults } from './condition-schedule.ts'
 import type { WorkerOptions } from './options.ts'
-import type { Run, TrialContext } from './trial-context.ts'
+import type { TrialRun, TrialContext } from './trial-context.ts'
 
 /** These conditions change the records, so each combination needs its own reference run whatever its seed is. */
 const CHANGE_INPUT: readonly ConditionName[] = ['fullBatches', 'keyBursts', 'idlePartitions']
@@ -30,9 +30,9 @@ const SIZES = { experiment: 1 / 3, bound: 1 / 2, usual: 1, race: 2 }
 
 /** Adds the seed and the size of the input to one run of a trial, which must have its input variant already. */
 export function withInput(
-  run: Run,
+  run: TrialRun,
   { job, options, workload }: Pick<TrialContext, 'job' | 'options' | 'workload'>,
-): Run {
+): TrialRun {
   const { choice, experiment } = run
   const faults = experiment?.faults ?? choice.scenario
   if (!choosesInput(options, workload) || hasPause(faults)) return run

@@ -67,6 +67,7 @@ export class SimulatedSubject implements Subject<number> {
 
   async run(scheduler: Scheduler<number>): Promise<void> {
     if (this.scheduler !== scheduler) this.plan(scheduler)
+    this.learnLength()
     const { options } = this
     const { signal, executor = executorOf(options) } = options
     // The learning search chooses its trials one after the other.
@@ -80,6 +81,8 @@ export class SimulatedSubject implements Subject<number> {
       onShrinking: (job, executions) => options.onShrinking?.(job, executions),
       onShrunk: summary => options.onShrunk?.(summary),
       onResult: summary => {
+        this.learnLength(summary)
+        if (!this.isScheduled(summary.index) && summary.isAbandoned === true) return this.skip(summary.index)
         if (this.postponed.isRunning(summary.index)) return this.postponed.finish(summary.index, summary)
         if (summary.isAbandoned === true) return
         if (!this.unfinished.has(summary.index)) return this.settle(summary)
@@ -137,11 +140,28 @@ export class SimulatedSubject implements Subject<number> {
       if (job === undefined) {
         scheduler.putBack([index])
         await new Promise<void>(resolve => (this.wake = resolve))
-      } else if (earlier === undefined) return job
-      else scheduler.settle(index, () => this.learnFrom(earlier))
+      } else if (earlier !== undefined) scheduler.settle(index, () => this.learnFrom(earlier))
+      else if (this.isScheduled(index)) return job
+      else this.skip(index)
     }
     if (scheduler.isIdle) this.postponed.expire(Infinity)
     return this.postponedJob()
+  }
+
+  private learnLength(summary?: TrialSummary): void {
+    const { length } = this.options
+    if (length === undefined) return
+    if (summary !== undefined) length.learn(summary)
+    this.scheduler.endSeriesAt(length.endOf(this.scheduler.shard))
+  }
+
+  private isScheduled(index: number): boolean {
+    return this.options.length?.includes(index) !== false
+  }
+
+  /** The schedules of several workloads differ in length, and a worker may take an index before any length is known. */
+  private skip(index: number): void {
+    this.scheduler.settle(index, () => this.postponed.expire(index + 1))
   }
 
   private postponedJob(): CampaignJob | undefined {

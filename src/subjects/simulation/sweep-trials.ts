@@ -1,25 +1,10 @@
-/** Decides which trials of a user's workload or service are the experiments of its sweep, and sums up their results. */
+/** Says whether a user's workload or service has a sweep, and sums up the results of its experiments. */
 import type { Workload } from '../../../workloads/contract.ts'
 import type { Sweep, TriedExperiment } from '../../plan/sweep/sweep.ts'
 import { experimentText } from '../../plan/sweep/experiment.ts'
-import { planSweep } from '../../plan/sweep/plan-sweep.ts'
-import { hasRandomTrials, positionAt, RANDOM_EVERY, sweptFaults, turnsFor } from '../../plan/sweep/sweep-turns.ts'
-import type { RunOptions } from '../../trial/run-plan.ts'
-import { recordPointNames, surveyPoints } from '../../trial/users/scenario-trial.ts'
-import { sweptPoints } from './experiment-inputs.ts'
+import { sweptFaults } from '../../plan/sweep/sweep-turns.ts'
 import type { WorkerOptions } from './options.ts'
-import type { CampaignJob, TrialExperiment, TrialSummary } from '../trial-summary.ts'
-
-export interface SweepTurn {
-  /** Undefined: the trial is a random combination of faults. */
-  readonly experiment: Omit<TrialExperiment, 'isInjected'> | undefined
-  /** The index of the first trial of the campaign after the first tier. */
-  readonly firstTierEnd: number
-  /** The number of this workload's trials after which each experiment has begun. */
-  readonly sweepTurns: number
-  /** The number of this workload's earlier trials that were no experiment of the sweep. */
-  readonly othersBefore: number
-}
+import type { TrialExperiment, TrialSummary } from '../trial-summary.ts'
 
 export const hasSweep = (
   { generate, search }: Pick<WorkerOptions, 'generate' | 'search'>,
@@ -32,46 +17,31 @@ export const hasSweep = (
   search !== 'learning' &&
   generate.scenario === undefined
 
-/** @returns undefined if the workload has no sweep in this campaign */
-export async function sweepTurnOf(
-  { index, seed }: CampaignJob,
-  options: WorkerOptions,
-  workload: Workload,
-  progress: Pick<RunOptions, 'progress'>,
-): Promise<SweepTurn | undefined> {
-  const { generate, sweepsEvery } = options
-  if (sweepsEvery === undefined || !hasSweep(options, workload)) return undefined
-  // The first trial is random, and should not wait for the baselines of the mixed input.
-  const isFirst = index < sweepsEvery && hasRandomTrials(generate)
-  const survey = await (isFirst ? surveyPoints(workload, progress) : sweptPoints(workload, options, progress))
-  const { singles, firstTier } = planSweep(survey.points, { faults: sweptFaults(generate, workload), seed })
-  const turn = Math.floor(index / sweepsEvery)
-  const position = positionAt(turn, generate)
-  const chosen =
-    position === undefined ? undefined : singles[hasRandomTrials(generate) ? position : position % singles.length]
-  return {
-    experiment: chosen && { faults: chosen, points: recordPointNames(survey), sweep: singles.map(experimentText) },
-    firstTierEnd: turnsFor(firstTier.length, generate) * sweepsEvery,
-    sweepTurns: turnsFor(singles.length, generate),
-    othersBefore: Math.max(Math.ceil(turn / RANDOM_EVERY), turn - singles.length),
-  }
-}
+type FinishedTrial = Omit<TrialSummary, 'failure' | 'clusterBug'> & { readonly failure?: { anomaly: string } }
 
-type FinishedTrial = Pick<TrialSummary, 'seed' | 'verdict' | 'wallMs'> & { readonly failure?: { anomaly: string } }
-
-/** The experiments that the trials of one workload have tried. */
+/** The experiments that the trials of one workload have tried, and the trials beside them. */
 export class SweepTally {
   /** The number of valid trials whose fault did not fire. */
   missed = 0
-  private readonly experiment: TrialExperiment
+  private experiment: TrialExperiment | undefined
   /** A sweep that repeats keeps the first run of each outcome, so that it does not grow without end. */
   private readonly tried = new Map<string, TriedExperiment>()
+  private readonly others = { bounds: 0, variants: 0, random: 0, withProbes: 0 }
+  private trials = 0
+  private scheduleLength = Infinity
 
-  constructor(first: TrialExperiment) {
-    this.experiment = first
+  add(trial: FinishedTrial): void {
+    const { experiment, choice, hasProbes, scheduleLength = this.scheduleLength } = trial
+    this.trials++
+    this.scheduleLength = scheduleLength
+    if (hasProbes) this.others.withProbes++
+    if (experiment !== undefined) this.addExperiment(trial, experiment)
+    else this.others[choice?.scenario === undefined ? 'random' : choice.variant === undefined ? 'bounds' : 'variants']++
   }
 
-  add({ seed, verdict, wallMs, failure }: FinishedTrial, { faults, isInjected, isWeak }: TrialExperiment): void {
+  private addExperiment({ seed, verdict, wallMs, failure }: FinishedTrial, experiment: TrialExperiment): void {
+    const { faults, isInjected, isWeak } = experiment
+    this.experiment ??= experiment
     const round = experimentText(faults)
     if (verdict === 'valid' && !isInjected) this.missed++
     const key = `${round} ${verdict} ${isInjected} ${isWeak}`
@@ -89,9 +59,13 @@ export class SweepTally {
       })
   }
 
-  get result(): Sweep {
-    const { points, sweep } = this.experiment
-    const tried = [...this.tried.values()].sort((a, b) => sweep.indexOf(a.round) - sweep.indexOf(b.round))
+  /** It is undefined if no experiment has run. */
+  get result(): Sweep | undefined {
+    if (this.experiment === undefined) return undefined
+    const { points, sweep, pruned } = this.experiment
+    const positionOf = ({ round }: TriedExperiment): number =>
+      sweep.includes(round) ? sweep.indexOf(round) : sweep.length
+    const tried = [...this.tried.values()].sort((a, b) => positionOf(a) - positionOf(b))
     const untried = sweep.filter(text => !tried.some(({ round }) => round === text))
     const isComplete = untried.length === 0
     return {
@@ -101,6 +75,8 @@ export class SweepTally {
       isComplete,
       untried,
       ...(!isComplete && { cutShort: 'seeds' }),
+      ...(pruned !== undefined && { pruned }),
+      ...(isComplete && this.trials >= this.scheduleLength && { otherTrials: { ...this.others } }),
     }
   }
 }

@@ -39,8 +39,12 @@ export interface TrialContext {
   readonly list: RunList | undefined
 }
 
+/** The options for a baseline, during which the executor must still see that the thread works. */
+export const progressOf = ({ checkOptions: { progress } }: TrialContext): Pick<CheckPlanOptions, 'progress'> =>
+  progress === undefined ? {} : { progress }
+
 /** Together with the options of the campaign, this decides the plan of a run. */
-export interface Run {
+export interface TrialRun {
   /** It is the seed of the job, unless the run repeats a probe. */
   readonly seed: string
   readonly choice: TrialChoice
@@ -48,7 +52,7 @@ export interface Run {
   readonly experiment?: Omit<TrialExperiment, 'isInjected'> | undefined
 }
 
-export interface CheckedRun extends Run {
+export interface CheckedRun extends TrialRun {
   readonly plan: Plan
   readonly result: TrialResult
   /** Repeats the run from its seed. */
@@ -60,7 +64,7 @@ export interface CheckedRun extends Run {
   readonly notTried?: Readonly<Record<string, string>> | undefined
 }
 
-export type Runner = (run: Run) => Promise<CheckedRun>
+export type Runner = (run: TrialRun) => Promise<CheckedRun>
 
 export interface InvalidOutcome extends Pick<TrialSummary, 'cause' | 'countsFrom'> {
   readonly kind: 'invalid'
@@ -77,5 +81,5 @@ export type TrialOutcome =
   | { readonly kind: 'valid'; readonly run: CheckedRun }
   | { readonly kind: 'unknown'; readonly run: CheckedRun }
   | InvalidOutcome
-  /** An interrupt has left required runs undone, so the trial does not count. */
+  /** The trial does not count, because an interrupt has left required runs undone, or it lies after the schedule. */
   | { readonly kind: 'abandoned' }

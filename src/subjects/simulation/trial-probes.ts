@@ -7,13 +7,15 @@ import { type Execute, RiskSearch } from '../../plan/conditions/risk-search.ts'
 import { countsAs, type ListedRun, type RunEntry } from '../../plan/conditions/run-list.ts'
 import { sweptFaults } from '../../plan/sweep/sweep-turns.ts'
 import { originOf } from '../../replay/seed-origin.ts'
+import { hasConditionSchedule } from './condition-schedule.ts'
 import { ErrorPaths } from './error-paths.ts'
 import { sweptPoints } from './experiment-inputs.ts'
 import { ProbeRuns, reasonOfError } from './probe-runs.ts'
 import { ProbeSchedule } from './probe-schedule.ts'
-import type { Scheduled } from './schedule.ts'
+import type { ProbeShare } from './schedule.ts'
+import type { Scheduled } from './scheduled-run.ts'
 import { runUntilInjected } from './second-try.ts'
-import type { CheckedRun, Runner, TrialContext } from './trial-context.ts'
+import { type CheckedRun, progressOf, type Runner, type TrialContext } from './trial-context.ts'
 import { outcomeOf, summaryOfOutcome } from './trial-outcome.ts'
 
 const DID_NOT_END = coded('trial-error', 'a run did not end, or exhausted its thread')
@@ -41,13 +43,17 @@ export class TrialProbes {
 
   /** @returns `own`, or a probe within the bounds that has not passed, or undefined after an interrupt */
   async runAfter(own: CheckedRun, runOnce: Runner): Promise<CheckedRun | undefined> {
-    const { options, list, checkOptions } = this.context
-    const { probing, notTried } = this.scheduled
+    const { options, workload, list, checkOptions } = this.context
+    const { notTried } = this.scheduled
     const endsCampaign = own.summary.isHopeless === true || (own.failed !== undefined && options.hasOneFailure === true)
-    const hasWork = probing && (new ProbeSchedule(probing).slot || (!this.paths.isEmpty && own.failed === undefined))
-    if (!hasWork || endsCampaign) return own
+    const hasErrorPaths = hasConditionSchedule(options, workload) && !this.paths.isEmpty && own.failed === undefined
+    if (endsCampaign || (this.share === undefined && !hasErrorPaths)) return own
     await this.probe(own)
-    const finished = (run: CheckedRun): CheckedRun => ({ ...run, summary: this.runs.addedTo(run.summary), notTried })
+    const finished = (run: CheckedRun): CheckedRun => ({
+      ...run,
+      summary: { ...this.runs.addedTo(run.summary), ...(this.share && { hasProbes: true }) },
+      notTried,
+    })
     if (own.failed !== undefined) return finished(own)
     if (checkOptions.isInterrupted?.() === true) return undefined
     // The deciding run takes the place of the trial's own, so that it is shrunk and reported. An error has no report.
@@ -61,22 +67,28 @@ export class TrialProbes {
     return finished({ ...again, summary: { ...again.summary, ...(experiment && { experiment }) } })
   }
 
+  private get share(): ProbeShare | undefined {
+    const { entry } = this.scheduled
+    return entry.kind === 'random' && this.context.options.skipsRisks !== true ? entry.probes : undefined
+  }
+
   private async probe(own: CheckedRun): Promise<void> {
-    const { options, workload } = this.context
-    const probing = this.scheduled.probing!
-    const { list, progress } = probing
+    const { context, share } = this
+    const { options, workload } = context
+    const list = context.list!
     const facts = workload.facts!
     const execute: Execute = run => {
       this.prepareForHang(own, { ...run, result: 'unknown' })
       return this.runs.run(run)
     }
     const onRisk = async (risk: FoundRisk): Promise<void> => void list.risks.push(await this.runs.riskOf(risk))
-    const { points } = await sweptPoints(workload, options, progress)
+    const { points } = await sweptPoints(workload, options, progressOf(context))
     const search = new RiskSearch(list, execute)
     this.prepareForHang(own)
-    await new ProbeSchedule(probing)
-      .run(search)
-      .catch((error: unknown) => list.add({ ...NOT_RUN, name: 'further probes', ...reasonOfError(error) }))
+    if (share !== undefined)
+      await new ProbeSchedule(context)
+        .run(search, share)
+        .catch((error: unknown) => list.add({ ...NOT_RUN, name: 'further probes', ...reasonOfError(error) }))
     for (const found of search.risks)
       for (const risk of await byBrokenKinds(found, facts.input, run => execute({ ...run, kind: 'conditions' })))
         await onRisk(risk)

@@ -6,7 +6,6 @@ import { partsOf } from '../../plan/conditions/needed-conditions.ts'
 import { type ConditionsAndVariant, withConditions } from '../../plan/conditions/with-conditions.ts'
 import type { TrialChoice } from '../../plan/generate-options.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { hasRandomTrials } from '../../plan/sweep/sweep-turns.ts'
 import { homeOf, reproduceLines, seedCommand } from '../../replay/reproduce-lines.ts'
 import { type ReportedFailure, reportFailure } from '../../replay/run-store/report-failure.ts'
 import { originOf, planBitsOf, type SeedOrigin } from '../../replay/seed-origin.ts'
@@ -31,15 +30,17 @@ import { summaryOf, type TrialSummary } from '../trial-summary.ts'
 import { earlyFindings } from './early-findings.ts'
 import { planOfJob } from './jobs.ts'
 import { differenceOf } from './nondeterminism.ts'
-import type { Scheduled } from './schedule.ts'
+import { type Scheduled, scheduledRun } from './scheduled-run.ts'
 import { hasSweep } from './sweep-trials.ts'
-import type { CheckedRun, InvalidOutcome, Run, TrialContext } from './trial-context.ts'
+import { type CheckedRun, type InvalidOutcome, progressOf, type TrialRun, type TrialContext } from './trial-context.ts'
 import { followUpFields, summaryOfOutcome } from './trial-outcome.ts'
 
 const PROGRESS_EVERY_MS = 1_000
 
 export class TrialStages {
   readonly context: TrialContext
+  /** It is known as soon as the trial is scheduled, even if a later stage throws. */
+  scheduleLength: number | undefined
   private readonly checkOptions: CheckPlanOptions
   /** The time at which the latest run began. */
   private started = 0
@@ -51,16 +52,23 @@ export class TrialStages {
     this.checkOptions = { ...(isSwept && { select: worstOf }), ...checkOptions }
   }
 
-  async generate(run: Run): Promise<Plan> {
-    const { job, options, workload, host, checkOptions } = this.context
+  /** @returns undefined if the campaign ends with its schedule, and the trial lies after it */
+  async schedule(): Promise<Scheduled | undefined> {
+    const scheduled = await scheduledRun(this.context)
+    this.scheduleLength = scheduled.scheduleLength
+    const isTooLate = scheduled.turn >= (scheduled.scheduleLength ?? Infinity)
+    return isTooLate && this.context.options.endsWithSchedule ? undefined : scheduled
+  }
+
+  async generate(run: TrialRun): Promise<Plan> {
+    const { job, options, workload, host } = this.context
     this.started = performance.now()
     host.onOrigin?.(this.originOf(run))
     const generate = { ...options.generate, ...run.choice }
     const scenario = run.experiment?.faults ?? generate.scenario
     if (scenario === undefined) return planOfJob(job, generate, workload)
-    const { progress } = checkOptions
     return {
-      ...(await planOfSeed(run.seed, { ...generate, scenario }, workload, progress && { progress })),
+      ...(await planOfSeed(run.seed, { ...generate, scenario }, workload, progressOf(this.context))),
       seed: job.seed,
     }
   }
@@ -69,7 +77,7 @@ export class TrialStages {
     return executePlan(plan, this.context.workload, this.checkOptions)
   }
 
-  async check(run: Run, plan: Plan, executed: CheckedPlan, scheduled: Scheduled): Promise<CheckedRun> {
+  async check(run: TrialRun, plan: Plan, executed: CheckedPlan, scheduled: Scheduled): Promise<CheckedRun> {
     const { job, options, workload } = this.context
     const { choice, experiment } = run
     const { result } = executed
@@ -79,7 +87,7 @@ export class TrialStages {
     const nondeterminism =
       isVerified && differenceOf(result, await runTrial(await this.generate(run), workload, this.checkOptions))
     const origin = { ...this.originOf(run), planBits: planBitsOf(plan) }
-    const lacksFaults = scheduled.turn?.sweepTurns === 0 && !hasRandomTrials(options.generate)
+    const { lacksFaults } = scheduled
     const isValid = result.verdict === 'valid'
     const why = isValid && failed === undefined ? await this.whyUntested(plan, result, lacksFaults) : undefined
     if (isValid && why === undefined) this.listMetConditions(plan, result)
@@ -97,7 +105,7 @@ export class TrialStages {
       ...(why && { origin: { ...origin, ...(lacksFaults && { lacksFaults }) } }),
       ...(nondeterminism && { nondeterminism }),
     }
-    const notTried = job.index < (options.sweepsEvery ?? 1) ? scheduled.notTried : undefined
+    const notTried = scheduled.turn === 0 ? scheduled.notTried : undefined
     return { ...run, plan, result, origin, summary, failed, notTried }
   }
 
@@ -149,7 +157,7 @@ export class TrialStages {
     return reported
   }
 
-  private originOf({ seed, choice, experiment }: Run): SeedOrigin {
+  private originOf({ seed, choice, experiment }: TrialRun): SeedOrigin {
     const { job, options, workload } = this.context
     const origin = originOf({ ...job, seed, choice, experiment }, options, workload)
     return { ...origin, ...(options.generate.conditions && { requiresConditions: true }) }

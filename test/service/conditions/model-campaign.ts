@@ -9,6 +9,7 @@ import { pointOfName } from '../../../src/plan/sweep/scenario.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { SENT_WRITES, sentWrites } from '../../../src/service/injection/sent-writes.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
+import { CampaignLength } from '../../../src/subjects/simulation/campaign-length.ts'
 import { ProbeRuns } from '../../../src/subjects/simulation/probe-runs.ts'
 import { runCampaign } from '../../../src/subjects/simulation/simulated-subject.ts'
 import { TrialStages } from '../../../src/subjects/simulation/trial-stages.ts'
@@ -56,7 +57,16 @@ async function resultOf(model: Model, fault: string): Promise<TrialResult> {
   const outside = SENT_WRITES.given(new Map(topics.map(sink => [sink.replace('topic', 'before Produce'), sink])))
   const results = [{ ...checked, ...sentWrites(compared.definition, outside, name => name) }]
   const digests = { events: '0'.repeat(16), history: '0'.repeat(16), eventCount: 0 }
-  return { ...checked, results, digests, history: [], faults: [], marks: {}, virtualUs: 0 } as unknown as TrialResult
+  return {
+    ...checked,
+    results,
+    digests,
+    history: [],
+    faults: [],
+    choicesFired: [],
+    marks: {},
+    virtualUs: 0,
+  } as unknown as TrialResult
 }
 
 const withoutWrites = (result: TrialResult): TrialResult => ({
@@ -107,6 +117,8 @@ export async function modelCampaign({ outcome, alerts, definition }: ModelCampai
     failure: unshrunk(checked.failed!),
     isRepeated: true,
   }))
-  const options = { generate, baseSeed, trials: 100, jobs: 1, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
-  return runCampaign({ ...options, ownWorkloads: [workload], onResult() {} }).finally(() => vi.restoreAllMocks())
+  const options = { generate, baseSeed, jobs: 1, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
+  const byDefault = { trials: Infinity, endsWithSchedule: true, length: new CampaignLength(1) }
+  const all = { ...options, ...byDefault, ownWorkloads: [workload], onResult() {} }
+  return runCampaign(all).finally(() => vi.restoreAllMocks())
 }

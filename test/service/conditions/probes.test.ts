@@ -2,25 +2,18 @@
 import { expect, it } from 'vitest'
 import { CATALOGUE } from '../../../src/plan/conditions/catalogue.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
-import { RANDOM_EVERY } from '../../../src/plan/sweep/sweep-turns.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { createTrialRunner } from '../../../src/subjects/simulation/campaign-trial.ts'
-import { ConditionSchedule } from '../../../src/subjects/simulation/condition-schedule.ts'
-import { sweepTurnOf } from '../../../src/subjects/simulation/sweep-trials.ts'
+import type { Scheduled } from '../../../src/subjects/simulation/scheduled-run.ts'
 import { runTrials } from '../../../src/vitest/index.ts'
 import { LONG } from '../../long.ts'
+import { scheduledRuns } from '../variants/scheduled-runs.ts'
 import { stockroom } from '../variants/stockroom.ts'
-import { RunList } from '../../../src/plan/conditions/run-list.ts'
-import { ProbeSchedule } from '../../../src/subjects/simulation/probe-schedule.ts'
 import type { TrialSummary } from '../../../src/subjects/trial-summary.ts'
 
 const OPTIONS = { generate: DEFAULT_GENERATE_OPTIONS, shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
 const ALL_OFF = Object.fromEntries(CATALOGUE.map(({ name }) => [name, false]))
-const withList = (workload: ReturnType<typeof defineService>) => ({
-  workload,
-  list: new RunList(workload.facts!.conditions),
-})
 const jobAt = (index: number) => ({ index, seed: `a${index}`, workload: 'sessions' })
 
 /** It handles only the first 25 records of a batch. */
@@ -42,47 +35,32 @@ it.each([{ latncy: 5 }, { latency: 'slow' }, { latency: true }, { backlog: 0 }, 
 )
 
 it('gives no trial a condition, a variant or another scenario without `conditions`', async () => {
-  const workload = stockroom()
-  for (let index = 0; index < 20; index++) {
-    const turn = { experiment: undefined, firstTierEnd: 5, sweepTurns: 5, othersBefore: index }
-    const schedule = new ConditionSchedule({
-      ...OPTIONS,
-      job: jobAt(index),
-      ...withList(workload),
-      workloads: 1,
-      turn,
-      progress: {},
-    })
-    expect(await schedule.withinBounds()).toEqual({})
-  }
+  const runs = await scheduledRuns(stockroom(), { ...OPTIONS, skipsRisks: true }, 20)
+  expect(runs.filter(({ run }) => Object.keys(run.choice).length > 0)).toEqual([])
 })
 
 const passing = sessions({ conditions: { ...ALL_OFF, backlog: 5 }, variants: false })
 const bounded = sessions({ conditions: { ...ALL_OFF, backlog: 40 }, variants: false })
 
+const hasProbes = ({ entry }: Scheduled): boolean => entry.kind === 'random' && entry.probes !== undefined
+
 it.each([
-  [{ families: [], experiments: ['kill'] }, 2, [2, 3]],
-  [{ families: [], experiments: ['kill'] }, 0, []],
-  [{ families: ['network'] }, 4, [4]],
-  [{ families: [] }, undefined, [1]],
-  [{ exotic: true }, undefined, [1]],
-] as const)('with %j and a sweep of %s trials, trials %j have the bound', async (more, sweepTurns, expected) => {
-  const turn =
-    sweepTurns === undefined ? undefined : { experiment: undefined, firstTierEnd: 2, sweepTurns, othersBefore: 0 }
-  const common = { generate: { ...OPTIONS.generate, ...more }, ...withList(bounded), workloads: 1, turn, progress: {} }
-  const atBound: number[] = []
-  for (let index = 0; index < 10; index++) {
-    const schedule = new ConditionSchedule({ ...common, job: jobAt(index) })
-    if ((await schedule.withinBounds()).conditions?.backlog === 40) atBound.push(index)
-    expect(new ProbeSchedule({ ...common, job: jobAt(index) }).slot).toBeUndefined()
-  }
-  expect(atBound).toEqual(expected)
+  [{ families: [], experiments: ['kill'] }, ['experiment', 'bound', 'bound', 'experiment']],
+  [{ families: [], experiments: ['move-leader'], brokers: 1 }, ['experiment', 'bound', 'experiment']],
+  [{ families: ['network'] }, ['experiment', 'bound', 'random']],
+  [{ families: [] }, ['random', 'bound', 'random']],
+  [{ exotic: true }, ['random', 'bound', 'random']],
+] as const)('with %j, the trials at the bound lie among %j, and no trial has probes', async (more, expected) => {
+  const runs = await scheduledRuns(bounded, { ...OPTIONS, generate: { ...OPTIONS.generate, ...more } }, 30)
+  const atBound = runs.filter(({ run }) => run.choice.conditions?.backlog === 40)
+  const around = runs.slice(atBound[0]!.turn - 1, atBound.at(-1)!.turn + 2)
+  expect([around.map(({ entry }) => entry.kind), runs.some(hasProbes)]).toEqual([expected, false])
 })
 
 it('adds no condition to chosen faults unless the definition names it', async () => {
-  const common = { generate: { ...OPTIONS.generate, families: [] }, workloads: 1, turn: undefined, progress: {} }
-  const workload = sessions({ conditions: {}, variants: false })
-  expect(await new ConditionSchedule({ ...common, ...withList(workload), job: jobAt(1) }).withinBounds()).toEqual({})
+  const options = { ...OPTIONS, generate: { ...OPTIONS.generate, families: [] } }
+  const runs = await scheduledRuns(sessions({ conditions: {}, variants: false }), options, 2)
+  expect(runs[1]!.run.choice).toEqual({})
 })
 
 it('fails at a stated bound although only kills are chosen', LONG, async () => {
@@ -102,8 +80,8 @@ it('fails a valid trial whose probe finds a violation within the bounds', LONG, 
     onExecution() {},
     onProbe: summary => ifHanging.push(summary),
   })
-  const { firstTierEnd } = (await sweepTurnOf(jobAt(0), OPTIONS, bounded, {}))!
-  const { verdict, failure, conditions } = await run(jobAt(RANDOM_EVERY * Math.ceil(firstTierEnd / RANDOM_EVERY)))
+  const { turn } = (await scheduledRuns(bounded, OPTIONS, 60)).find(hasProbes)!
+  const { verdict, failure, conditions } = await run(jobAt(turn))
   for (const one of ifHanging) expect(one.conditions?.gaps?.map(({ result }) => result)).toContain('not-run')
   expect([ifHanging[0]?.verdict, verdict]).toEqual(['valid', 'invalid'])
   expect([failure?.plan.conditions, conditions?.risks]).toEqual([{ backlog: 40 }, []])

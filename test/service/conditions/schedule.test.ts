@@ -14,8 +14,6 @@ import { unmetConditions } from '../../../src/trial/users/unmet-conditions.ts'
 import { runTrials } from '../../../src/vitest/index.ts'
 import { emptyFolder, ENTRY, removeFolders, sharedProcess } from '../../cli/run-cli.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
-import { RunList } from '../../../src/plan/conditions/run-list.ts'
-import { ProbeSchedule } from '../../../src/subjects/simulation/probe-schedule.ts'
 
 const FIELDS = {
   name: 'counter',
@@ -25,7 +23,6 @@ const FIELDS = {
   instances: 1,
 }
 const counter = defineService(FIELDS)
-const list = new RunList(counter.facts!.conditions)
 const optionsWith = (more: Partial<GenerateOptions>) => ({ ...DEFAULT_GENERATE_OPTIONS, workload: 'counter', ...more })
 
 afterAll(removeFolders)
@@ -69,27 +66,6 @@ describe('named conditions', () => {
 })
 
 describe('the schedule', () => {
-  it.each([1, 2, 7])('has all probes within 100 trials of %i workloads, however long the sweep is', workloads => {
-    const turn = { experiment: undefined, firstTierEnd: 500, sweepTurns: 500, othersBefore: 0 }
-    const common = { generate: optionsWith({}), workload: counter, workloads, turn, progress: {} }
-    const slots = Array.from({ length: 100 }, (_, index) => ({ index, seed: 'a', workload: 'counter' }))
-      .filter(({ index }) => index % workloads === workloads - 1)
-      .flatMap(job => new ProbeSchedule({ list, ...common, job }).slot ?? [])
-    expect(slots.map(({ at }) => at)).toEqual([...Array(slots[0]!.of).keys()])
-  })
-
-  it.each([
-    [5, 6],
-    [60, 60],
-    [500, 99],
-  ])('has no probe before a first tier of %i trials is over, or the campaign is', (firstTierEnd, expected) => {
-    const turn = { experiment: undefined, firstTierEnd, sweepTurns: 500, othersBefore: 0 }
-    const common = { generate: optionsWith({}), workload: counter, workloads: 1, turn, progress: {} }
-    const jobs = Array.from({ length: 100 }, (_, index) => ({ index, seed: 'a', workload: 'counter' }))
-    expect(jobs.findIndex(job => new ProbeSchedule({ list, ...common, job }).slot)).toBe(expected)
-    expect(jobs.filter(job => new ProbeSchedule({ list, ...common, job, skipsRisks: true }).slot)).toEqual([])
-  })
-
   it.each([
     [{}, true],
     [{ conditions: {} }, false],
@@ -130,10 +106,8 @@ describe('a campaign', () => {
   it('passes with a risk, whose command shows the violation', LONG, async () => {
     const { code, risks, anomalies, replay } = await run({}, ...PROBING)
     expect({ code, anomalies }).toEqual({ code: 0, anomalies: {} })
-    expect(risks).toMatchObject([
-      { conditions: { offsetGaps: 1 } },
-      { anomaly: 'never-handled', conditions: { transactionMarkers: 1 } },
-    ])
+    for (const conditions of [{ offsetGaps: 1 }, { transactionMarkers: 1 }])
+      expect(risks).toContainEqual(expect.objectContaining({ anomaly: 'never-handled', conditions }))
     expect(await replay(risks[0].command)).toBe(1)
   })
 

@@ -32,8 +32,8 @@ function severityOf({ invalid, unknown, crashes, conditions }: Awaited<ReturnTyp
 const check = () => true
 
 it('reports a risk if only the role of a topic could explain the records on an error path', async () => {
-  const { valid, conditions } = await campaign('errorPath', { alerts: true })
-  expect(valid).toBe(100)
+  const { trials, valid, conditions } = await campaign('errorPath', { alerts: true })
+  expect(valid).toBe(trials)
   expect(conditions!.risks[0]).toMatchObject({ unexplained: 1, require: expect.stringContaining("'topic alerts'") })
 })
 
@@ -77,8 +77,8 @@ it('is unknown after an error in a required run, and has a gap after an error in
     })
   expect(severityOf(await failIn(false))).toBe('unknown')
   // The same fault passes after the usual refusal, which must not erase the gap.
-  const { valid, conditions } = await failIn(true)
-  expect(valid).toBe(100)
+  const { trials, valid, conditions } = await failIn(true)
+  expect(valid).toBe(trials)
   expect(conditions!.gaps).toContainEqual(
     expect.objectContaining({ name: 'kill before Produce dlq', result: 'unknown' }),
   )

@@ -9,7 +9,7 @@ import type { Fault } from '../../../src/nemesis/fault.ts'
 import { matches, type Occurrence } from '../../../src/nemesis/trigger.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { scenarioOf, type ScenarioStep } from '../../../src/plan/sweep/scenario.ts'
-import { positionAt, sweptFaults, turnsFor } from '../../../src/plan/sweep/sweep-turns.ts'
+import { sweptFaults, turnsFor } from '../../../src/plan/sweep/sweep-turns.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { planOfSeed, recordPointNames, surveyPoints, wasInjected } from '../../../src/trial/users/scenario-trial.ts'
@@ -58,9 +58,7 @@ async function tried(workload: Workload, steps: string | readonly ScenarioStep[]
 }
 
 describe('the trials of a campaign', () => {
-  it('are random at every third turn, and the others go through the sweep', () => {
-    const positions = Array.from({ length: 7 }, (_, turn) => positionAt(turn, DEFAULT_GENERATE_OPTIONS))
-    expect(positions).toEqual([undefined, 0, 1, undefined, 2, 3, undefined])
+  it('include a random trial for every two experiments', () => {
     expect([1, 2, 3, 4].map(experiments => turnsFor(experiments, DEFAULT_GENERATE_OPTIONS))).toEqual([2, 3, 5, 6])
   })
 

@@ -4,6 +4,7 @@ import { RunList } from '../../../src/plan/conditions/run-list.ts'
 import { createTrialRunner } from '../../../src/subjects/simulation/campaign-trial.ts'
 import { runInputs } from '../../../src/subjects/simulation/experiment-inputs.ts'
 import type { WorkerOptions } from '../../../src/subjects/simulation/options.ts'
+import { type Scheduled, scheduledRun } from '../../../src/subjects/simulation/scheduled-run.ts'
 import type { CheckedRun } from '../../../src/subjects/simulation/trial-context.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 
@@ -11,6 +12,17 @@ const host = { onFailure: async () => false, onExecution() {} }
 
 export async function firstTrial(workload: Workload, seed: string, options: WorkerOptions) {
   return (await createTrialRunner(options, [workload], host))({ index: 0, seed, workload: workload.name })
+}
+
+/** The entries of the first trials of a campaign, with their runs. Only baselines run. */
+export async function scheduledRuns(workload: Workload, options: WorkerOptions, trials: number): Promise<Scheduled[]> {
+  const all = []
+  for (let index = 0; index < trials; index++) {
+    const job = { index, seed: `a${index}`, workload: workload.name }
+    const list = new RunList(workload.facts!.conditions)
+    all.push(await scheduledRun({ job, workload, options, list, host, checkOptions: { shrinkBudget: 0 } }))
+  }
+  return all
 }
 
 export async function fakeExperiment(
@@ -22,10 +34,14 @@ export async function fakeExperiment(
   const job = { index: 0, seed: 'a', workload: workload.name }
   const run = { seed: 'a', choice: {}, experiment: { faults: [], points: [], sweep: [] } }
   const context = { job, workload, options, list, host, checkOptions: { shrinkBudget: 0 } }
-  const checked = await runInputs({ run, turn: undefined }, context, async ({ choice }) => {
-    const verdict = verdictOf(choice.variant)
-    const result = { verdict, faults: [], findings: [], results: [] }
-    return { plan: { faults: [] }, result, summary: { verdict, wallMs: 0, token: 'token' } } as unknown as CheckedRun
-  })
+  const checked = await runInputs(
+    { entry: { kind: 'random' }, run, turn: 0, firstTierEnd: undefined },
+    context,
+    async ({ choice }) => {
+      const verdict = verdictOf(choice.variant)
+      const result = { verdict, faults: [], findings: [], results: [] }
+      return { plan: { faults: [] }, result, summary: { verdict, wallMs: 0, token: 'token' } } as unknown as CheckedRun
+    },
+  )
   return { verdict: checked!.summary.verdict, list }
 }

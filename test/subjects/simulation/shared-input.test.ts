@@ -10,7 +10,7 @@ import { plannedOrder } from '../../../src/service/baseline/commit-order.ts'
 import type { ObservedStep } from '../../../src/service/observation/observation.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { withInput, withProbeInput } from '../../../src/subjects/simulation/shared-input.ts'
-import type { Run } from '../../../src/subjects/simulation/trial-context.ts'
+import type { TrialRun } from '../../../src/subjects/simulation/trial-context.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { serialSteps } from '../../../src/trial/users/serial-plan.ts'
 import { LONG } from '../../long.ts'
@@ -27,12 +27,12 @@ const service = (more: object = {}) =>
   })
 
 const KILL = scenarioOf('kill before OffsetCommit')
-const experimentOf = (faults: Experiment, choice: TrialChoice = {}): Run => ({
+const experimentOf = (faults: Experiment, choice: TrialChoice = {}): TrialRun => ({
   seed: experimentText(faults),
   choice,
   experiment: { faults, points: [], sweep: [] },
 })
-const choiceAt = (index: number, run: Run, workload = service(), options = OPTIONS): TrialChoice =>
+const choiceAt = (index: number, run: TrialRun, workload = service(), options = OPTIONS): TrialChoice =>
   withInput(run, { job: { index, seed: run.seed, workload: workload.name }, options, workload }).choice
 
 it('keeps the input of a user who has chosen its size', () => {
