@@ -172,13 +172,14 @@ function verdictSection(input: ReportInput): VerdictSection {
   }
 }
 
-function reportStep({ text, time, source, isAdded, isDecisive }: StoryStep): ReportStep {
+function reportStep({ text, time, source, isAdded, isDecisive, isOnChain }: StoryStep): ReportStep {
   return {
     text,
     ...(time === null ? {} : { time }),
     ...(source === null ? {} : { source }),
     ...(isAdded ? { isAdded } : {}),
     ...(isDecisive && { isDecisive }),
+    ...(isOnChain && { isOnChain }),
   }
 }
 

@@ -25,6 +25,8 @@ export interface ReportStep {
   readonly isAdded?: boolean
   /** Marks the step that makes the failure inevitable. Older reports mark none. */
   readonly isDecisive?: true
+  /** Marks a step of the chain of effects that leads to the finding. Older reports mark none. */
+  readonly isOnChain?: true
 }
 
 /** An event that may explain the failure. */

@@ -220,6 +220,8 @@ export interface UserCode {
   readonly hosts: { readonly [id: string]: { readonly label: string; readonly program?: string } }
   /** The user knows a record by this number plus the id of its send. */
   readonly firstId: number
+  /** Runs the checker of operations with this name on another history. It returns undefined if it cannot decide. */
+  readonly recheck?: (checker: string, history: History) => CheckResult['findings'] | undefined
 }
 
 /** What the real process behind a machine has done, as `receive` will get it. */

@@ -199,6 +199,29 @@ export const MISTAKES = {
     evidence: 'Two handlers looked for the same row before either had committed it, and both inserted it.',
     fix: 'Add a unique constraint, and let the insert decide, with `ON CONFLICT DO NOTHING` or an upsert.',
   },
+  'check-then-act': {
+    evidence: 'Two operations read the same state before either had written, and both acted on it.',
+    fix:
+      'Let the write decide: make it conditional on what was read, and check that it has changed a row. Or hold a ' +
+      'lock from the read to the write, as with `FOR UPDATE` in a transaction.',
+  },
+  'unchecked-write': {
+    harm: 'loss',
+    evidence: 'An operation returned ok, although its write had changed nothing.',
+    fix: 'Check how many rows the write has changed. If it has changed none, read again and retry, or fail.',
+  },
+  'failed-but-applied': {
+    evidence: 'An operation ended with `fail` but took effect. With an unknown outcome instead, the history is valid.',
+    fix:
+      'Throw `OperationFailed` only if the operation certainly had no effect. After a timeout or a lost connection, ' +
+      'throw any other error, which leaves the outcome unknown.',
+  },
+  'waits-without-request': {
+    evidence: 'After an error, an operation never ends, although its process has no request in progress.',
+    fix:
+      'On the path that handles the error, settle every promise that a caller awaits, and release every lock and ' +
+      'pooled connection. Work that is queued again must keep the promise of its caller.',
+  },
   'key-in-parallel': {
     evidence: 'One process began the write for a record before that for an earlier record of its key had ended.',
     fix: 'Process the records of one key one after the other. Run only different keys in parallel.',

@@ -43,13 +43,14 @@ export function stepMessages(story: readonly StoryStep[], run: Run): number[] {
   return all
 }
 
-function messagesOf({ operation, event, time }: StoryStep, { timeline, trace, history }: Run): number[] {
+function messagesOf({ operation, event, time, isOnChain }: StoryStep, { timeline, trace, history }: Run): number[] {
   if (time === null) return []
-  const done = history[operation ?? -1]
-  if (done?.node === undefined) {
-    const { host = '', code = '' } = timeline.events[event ?? -1] ?? {}
-    return nextRequest(host, APIS[code], time, timeline)
-  }
+  const { host = '', code = '', message = -1 } = timeline.events[event ?? -1] ?? {}
+  if (isOnChain && code === 'service-queried') return nextRequest(host, timeline.messages.apis, time, timeline)
+  if (isOnChain && code === 'client-polled') return message < 0 ? [] : [message]
+  // The operations of a suite have the user's names, which say nothing about Kafka's APIs.
+  const done = isOnChain ? undefined : history[operation ?? -1]
+  if (done?.node === undefined) return nextRequest(host, APIS[code], time, timeline)
   const { node, f, type, value } = done
   if (f !== 'send') return (type === 'invoke' ? nextRequest : lastResponse)(node, APIS[f], time, timeline)
   // A send is `[['send', partition, record]]`, and an acknowledged record is `[offset, id]`.

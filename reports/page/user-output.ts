@@ -8,7 +8,7 @@ import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { messageOf } from '../../src/base/log-message.ts'
 import { callsIn } from '../story/attempts.ts'
-import { type Effect, effectOf, isChange, queriesIn } from '../story/service-queries.ts'
+import { type StatementEffect, effectOf, isChange, queriesIn } from '../story/service-queries.ts'
 import type { SentInput } from '../story/input-steps.ts'
 import { factsOf, idsIn } from '../story/user-facts.ts'
 import type { OutputLine, PageOperation, PageOutput, UserPart } from './page-data.ts'
@@ -135,7 +135,7 @@ function nearest<T extends { readonly time: number }>(given: readonly T[], focus
   return { lines: all.slice(from, from + MAX_LINES), omitted: Math.max(0, all.length - MAX_LINES) }
 }
 
-const failureOf = ({ outcome, loss }: Effect): string =>
+const failureOf = ({ outcome, loss }: StatementEffect): string =>
   loss === undefined ? showInvisible(outcome ?? '') : 'is lost in a power failure'
 
 /** Captures the columns, the values and the remaining clauses of an INSERT with one row of literals. */

@@ -10,6 +10,9 @@ import type { Plan } from '../../src/plan/plan.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { chainOf } from '../chain/chain.ts'
+import { operationSteps } from '../chain/operation-steps.ts'
+import { suiteQuestion } from '../chain/suite-question.ts'
 import { callSteps } from './call-steps.ts'
 import { checkerSteps, namesInSteps } from './checker-steps.ts'
 import { rewindSteps } from './client-calls.ts'
@@ -26,7 +29,6 @@ import type { SentInput } from './input-steps.ts'
 import { leaderChangeSteps } from './leader-changes.ts'
 import { lostMembershipSteps } from './lost-membership.ts'
 import { monitorStory } from './monitor-steps.ts'
-import { storyOfOperations } from './operation-story.ts'
 import { withOutputs } from './output-steps.ts'
 import { withPassingCommit } from './passed-record.ts'
 import { findRemoved, type RecordRemovals, removedRecordSteps } from './removed-record.ts'
@@ -76,7 +78,10 @@ export function buildStory(input: StoryInput): StoryStep[] {
   if (finding === undefined) return withoutRepeats(ofCauses)
   const isOfUser = isUsersFinding(finding, input)
   const run = { ...input, finding, isOfUser, nameOf: namesOf(plan), programs: programsOf(plan) }
-  const story = completed(draftOf(run), run)
+  const question = suiteQuestion(run)
+  // A cause that was derived from the chain has all of the chain's steps as its evidence.
+  const draft = question && (ofCauses.length > 0 ? [] : operationSteps(chainOf(question, run), run))
+  const story = completed(draft ?? draftOf(run), run)
   // Add handovers only for a workload's clients. For a service, the causes already include the relevant rebalances.
   if (!isOfUser || finding.anomaly === 'no-progress' || story.some(({ isOfKafka }) => isOfKafka)) return story
   if (!timeline.events.some(({ code }) => code === 'call-begun')) return story
@@ -90,7 +95,6 @@ function draftOf(run: StoryRun): StoryStep[] {
   const { finding, timeline, isOfUser, ofCauses = [], cause } = run
   const calls = callSteps(finding, run)
   if (calls !== undefined) return calls
-  if (finding.historyChecker !== undefined) return storyOfOperations(run)
   const rewind = rewindSteps(run)
   if (rewind.length > 0) return rewind
   const isStuck = finding.anomaly === 'no-progress'

@@ -43,6 +43,8 @@ function neededFaults(finding: Finding, until: number, run: FaultyRun): number[]
     code === 'fault' && kind === 'fault' && time <= until ? [index] : [],
   )
   if (run.isMinimal === true || all.length <= FEW_FAULTS) return all
+  // A chain has the faults that have touched it.
+  if (story.some(({ isOnChain }) => isOnChain)) return []
   const chain = chainTo(timeline, whatBroke(finding, run))
   const causing = all.filter(index => chain.some(({ event }) => event === index))
   const isNear = (index: number): boolean => {

@@ -6,7 +6,7 @@ import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { PartitionOffset } from './find-subject.ts'
 import type { StoryFact } from './story.ts'
-import { type Fact, factsOf, processOf } from './user-facts.ts'
+import { type Act, type Fact, factsOf, processOf } from './user-facts.ts'
 
 export interface ServiceCommit extends Fact<'service-commits'> {
   /** The offset to commit for the record's partition. */
@@ -32,13 +32,13 @@ export interface ServiceCommit extends Fact<'service-commits'> {
  * process's next read of the record, to which later commits belong.
  */
 export function commitAfter(
-  read: Fact<'client-polled'>,
+  read: Act,
   record: PartitionOffset,
   timeline: Timeline,
   trace: ColumnarTrace,
   until = Infinity,
 ): ServiceCommit | undefined {
-  const isInTime = (one: Pick<Fact<'client-polled'>, 'event' | 'incarnation' | 'index'>): boolean =>
+  const isInTime = (one: Act): boolean =>
     one.index > read.index && one.index < until && processOf(one) === processOf(read)
   const ofHost = factsOf('service-commits', 'call', timeline, trace).filter(one => one.event.host === read.event.host)
   const asked = ofHost.filter(isInTime)

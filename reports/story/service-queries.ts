@@ -47,6 +47,11 @@ export const isInsert = (data: Statement): boolean => verbOf(data) === 'INSERT'
 
 export const isDelete = (data: Statement): boolean => ['DELETE', 'TRUNCATE', 'DEL', 'UNLINK'].includes(verbOf(data))
 
+/** Whether the server computes the new value from the stored one, as for `SET n = n + 1`, `INCRBY` or `$inc`. */
+export const isRelativeChange = (data: Statement): boolean =>
+  data.place === undefined
+    ? /\bSET\b.*?\b(\w+)["`]?\s*=[^,]*?\b\1\b/is.test((data.uncut ?? data.sql).replace(/\bWHERE\b.*/is, ''))
+    : !/^[HM]?SET\b|\$set\b/i.test(data.sql)
 /** A control statement, such as SQL's BEGIN, COMMIT or SET, neither reads nor writes data. */
 export const isControl = (data: Statement): boolean => !isChange(data) && !isRead(data)
 
@@ -113,7 +118,7 @@ export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace)
   }
 }
 
-export interface Effect {
+export interface StatementEffect {
   /** A phrase that says why the statement had no confirmed effect, or undefined if it had one. */
   readonly outcome: string | undefined
   /** The power failure that lost the write after its commit. */
@@ -124,7 +129,7 @@ export interface Effect {
   readonly last: Query
 }
 
-export function effectOf(query: Query, all: readonly Query[], losses: readonly Loss[]): Effect {
+export function effectOf(query: Query, all: readonly Query[], losses: readonly Loss[]): StatementEffect {
   const transaction = restOfTransaction(query, all)
   const outcome = outcomeOf(query, transaction)
   const last = transaction.at(-1)!

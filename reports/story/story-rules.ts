@@ -48,7 +48,9 @@ function decided(story: readonly StoryStep[], run: StoryRun): StoryStep[] {
 /** Shortens a long story by dropping log lines first, and then the last steps that only give context. */
 function shortened(story: readonly StoryStep[], needed: readonly StoryStep[]): StoryStep[] {
   const kept = positionsIn(story, needed)
-  const spare = story.filter(({ isAdded, isDecisive }, at) => isAdded && !isDecisive && !kept.includes(at)).reverse()
+  const spare = story
+    .filter((step, at) => step.isAdded && !step.isDecisive && !step.isOnChain && !kept.includes(at))
+    .reverse()
   const surplus = [
     ...spare.filter(({ code }) => code === 'logged'),
     ...spare.filter(({ code }) => OF_CONTEXT.has(code)),

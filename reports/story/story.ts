@@ -43,6 +43,7 @@ export type StoryFact =
         | 'commit-requested'
         | 'deploy'
         | 'first-violation'
+        | 'invoked'
         | 'isr-shrunk'
         | 'logged'
         | 'member-removed'
@@ -64,6 +65,7 @@ export type StoryFact =
         | 'renumbered'
         | 'request'
         | 'retried'
+        | 'returned'
         | 'revoked'
         | 'row-read'
         | 'session-expired'
@@ -93,6 +95,8 @@ export type StoryStep = StoryFact & {
   readonly staysWithNext?: true
   /** Marks the step that makes the failure inevitable. Every story has one, unless none of its steps has a time. */
   readonly isDecisive?: true
+  /** Marks a step of the chain that leads to the finding. No such step is left out to save room. */
+  readonly isOnChain?: true
   /** Marks a step that shows how Kafka lost or duplicated the record on which the user's code failed. */
   readonly isOfKafka?: true
 }

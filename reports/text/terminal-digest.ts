@@ -54,6 +54,8 @@ export function terminalDigest(model: ReportModel, report: string | null, isVerb
 
 /** Shortens a long story from its end, but keeps the evidence of the causes, and the decisive step with its lead-up. */
 function mainSteps({ whatHappened, causes = [] }: ReportModel['verdict']): readonly ReportStep[] {
+  // A chain has its own limit, and would not explain the failure with a gap in it.
+  if (whatHappened.some(({ isOnChain }) => isOnChain)) return whatHappened
   const decisive = whatHappened.findIndex(({ isDecisive }) => isDecisive) + 1
   const numbers = new Set([decisive - 2, decisive - 1, decisive].filter(number => number > 0))
   for (const number of causes.flatMap(({ steps = [] }) => steps)) numbers.add(number)

@@ -1,5 +1,4 @@
 /** The parts of the reference that list a catalogue of the source: faults, known issues, defects and others. */
-import { posix } from 'node:path'
 import { ANOMALIES } from '../../checkers/anomalies.ts'
 import { entryOf } from '../../checkers/catalogue/cause-entries.ts'
 import { type CauseCode, type Mistake, MISTAKES } from '../../checkers/catalogue/mistakes.ts'
@@ -92,7 +91,7 @@ export const CATALOGUES: Readonly<Record<string, () => string>> = {
     table(
       ['code', 'named when'],
       Object.entries<Mistake>(MISTAKES).map(([name, { evidence }]) => [
-        `[${code(name)}](${posix.relative('docs/reference', entryOf(name as CauseCode))})`,
+        `[${code(name)}](${entryOf(name as CauseCode).replace(/^[^#]*/, '')})`,
         evidence,
       ]),
     ),

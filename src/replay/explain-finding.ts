@@ -1,14 +1,17 @@
 /** Finds the program at fault, the first difference from the reference run, and the cause of a finding. */
 import type { Finding } from '../../checkers/contract.ts'
+import { chainCauses } from '../../reports/causes/chain-causes.ts'
 import type { AskControl } from '../../reports/causes/controls.ts'
 import { findCauses } from '../../reports/causes/find-causes.ts'
 import { programAtFault } from '../../reports/causes/program-at-fault.ts'
+import { suiteQuestion } from '../../reports/chain/suite-question.ts'
 import { sideBySide } from '../../reports/side-by-side.ts'
 import { namesOf } from '../../reports/story/build-story.ts'
 import { firstDifference } from '../../reports/story/first-difference.ts'
 import { programsOf } from '../../reports/story/host-names.ts'
 import { type LoggedRun, type WorkLog, workLog } from '../../reports/story/work-log.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import type { History } from '../history/operation.ts'
 import type { Plan } from '../plan/plan.ts'
 import { buildTimeline } from '../trace/timeline/build-timeline.ts'
 import type { TracedReference } from '../trial/running-trial.ts'
@@ -17,6 +20,7 @@ import { filesIn } from './user-code.ts'
 
 interface SeenRun extends LoggedRun {
   readonly plan: Plan
+  readonly history: History
   readonly control: AskControl | undefined
   readonly references: readonly TracedReference[] | undefined
 }
@@ -25,6 +29,11 @@ interface SeenRun extends LoggedRun {
 export function explain(finding: Finding, { plan, references = [], ...seen }: SeenRun, workload: Workload) {
   const { userCode } = workload
   const run = { ...seen, finding, nameOf: namesOf(plan), programs: programsOf(plan), isReal: plan.served !== undefined }
+  const question = finding.known === undefined ? suiteQuestion(run) : undefined
+  if (question !== undefined) {
+    const causes = chainCauses(question, { ...run, plan, recheck: userCode?.recheck })
+    return { program: undefined, told: finding, causes, sideBySide: undefined }
+  }
   const program = programAtFault(run, userCode?.hosts)
   const told = program?.ownFinding ?? finding
   const [first, second] = finding.isUsers === true ? references.map(one => logOf(one, workload)) : []

@@ -181,7 +181,8 @@ export function describeRun(
   const [{ userCode }, varied] = [workload, inVariant(workload, plan.variant)]
   const applied = applyConditions(plan, varied.facts)
   const inputs = sentInputs(applied, varied, result.history)
-  const seen = { plan: applied, timeline, trace, inputs, references: request.references, control: request.control }
+  const { references, control } = request
+  const seen = { plan: applied, timeline, trace, history: result.history, inputs, references, control }
   const { program, told, sideBySide, causes = [] } = subject === undefined ? {} : explain(subject, seen, varied)
   const story = publishedStory({
     ...seen,

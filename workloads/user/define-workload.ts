@@ -66,6 +66,7 @@ import { clientScript } from './operations/client-script.ts'
 import { DEFAULT_REQUIRES, needsCleanElections } from './required-settings.ts'
 import { OPERATION_PROGRESS } from './operations/progress.ts'
 import { compareRecovery, recoveryVerdict } from './operations/recovery.ts'
+import { withRecheck } from './scripts/recheck.ts'
 
 /** The argument of `defineWorkload`. */
 export interface WorkloadDefinition {
@@ -221,7 +222,7 @@ export function defineWorkload<Op extends Invocation, const Final extends Invoca
     needsCleanElections: needsCleanElections(definition.requires),
     isAsync: true,
     injectionPoints: runs => surveyClients(runs, Object.keys(definition.clients).length),
-    userCode: { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 },
+    userCode: withRecheck({ folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 }, definition),
     async runUserCheck(history, outside) {
       await runUserCheck(definition, history, outside)
       await runUserCheckers(definition, history, outside, hostLabelsOf(definition))

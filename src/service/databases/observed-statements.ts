@@ -15,6 +15,8 @@ import { uncutField } from '../../sim-api/observations/service.ts'
 /** The codes of SSLRequest and GSSENCRequest, each of which the server answers with a single byte. */
 const ASKS: ReadonlySet<number> = new Set([80_877_103, 80_877_104])
 const MAX_ROWS = 3
+/** A report searches this many rows for the values of a failure. */
+const MAX_SEARCHED_ROWS = 200
 const LONGEST = 400
 
 interface Statement {
@@ -26,6 +28,7 @@ interface Statement {
   /** The number of the ReadyForQuery that ends the statement. A client may pipeline several batches. */
   readonly batch: number
   result: string
+  uncut?: string
   error: string | null
 }
 
@@ -121,9 +124,17 @@ export class ObservedStatements implements ByteTap {
     this.endedBatches++
     const count = this.running.filter(({ batch }) => batch < this.endedBatches).length
     for (const statement of [...this.ended, ...this.running.splice(0, count)]) {
-      const { id, result, error, source } = statement
+      const { id, result, uncut = result, error, source } = statement
       const isOpen = one.bytes[5] !== 'I'.charCodeAt(0)
-      this.env.observe({ kind: 'service-query-ended', id, result, error, isOpen, source })
+      this.env.observe({
+        kind: 'service-query-ended',
+        id,
+        result,
+        ...uncutField(uncut, result.length),
+        error,
+        isOpen,
+        source,
+      })
     }
     this.ended.length = 0
     this.result = []
@@ -140,7 +151,11 @@ export class ObservedStatements implements ByteTap {
     // A Sync during a COPY gets no response, so counting alone would fall behind.
     if (type !== 'E') this.endedBatches = statement.batch
     if (type === 'E') statement.error = errorText(bytes)
-    else if (type === 'C') statement.result = [textsOf(bytes, 5)[0]!, ...rowTexts(this.result)].join(' ')
+    else if (type === 'C') {
+      const parts = [textsOf(bytes, 5)[0]!, ...rowTexts(this.result, this.env.isTraced ? MAX_SEARCHED_ROWS : MAX_ROWS)]
+      statement.result = parts.slice(0, MAX_ROWS + 1).join(' ')
+      statement.uncut = parts.join(' ')
+    }
     this.result = []
     if (!statement.isSimple) this.ended.push(this.running.shift()!)
   }
@@ -154,11 +169,11 @@ function errorText(bytes: Uint8Array): string {
 /**
  * Returns the first rows as JSON, or none if the result lacks a RowDescription, which a client may ask for only once.
  */
-function rowTexts(result: readonly Message[]): string[] {
+function rowTexts(result: readonly Message[], count: number): string[] {
   const described = result.findIndex(({ type }) => type === 'T')
   if (described < 0) return []
   const rows = result.slice(described).filter(({ type }) => type === 'T' || type === 'D')
-  return rowsOf(Buffer.concat(rows.slice(0, MAX_ROWS + 1).map(inText))).map(row => JSON.stringify(row))
+  return rowsOf(Buffer.concat(rows.slice(0, count + 1).map(inText))).map(row => JSON.stringify(row))
 }
 
 /** Converts a DataRow to the text format, since a driver may have asked for the binary format. */

@@ -13,6 +13,7 @@ import {
 } from '../../../workloads/user/operations/generate.ts'
 import { compareRecovery, recoveryVerdict } from '../../../workloads/user/operations/recovery.ts'
 import { needsClientEnds, trialCheckers } from '../../../workloads/user/scripts/history-checkers.ts'
+import { withRecheck } from '../../../workloads/user/scripts/recheck.ts'
 import { recordedStats, withoutRecorded } from '../../../workloads/user/scripts/run-checkers.ts'
 import { compareResults, runUserCheckers } from '../../../workloads/user/scripts/user-check.ts'
 import { map } from '../../base/shrinkable.ts'
@@ -53,6 +54,7 @@ export function withOperations(workload: Workload, module: Module): Workload {
     input: inputOf(module, workload.input!),
     checkers: [...new Set([...workload.checkers, ...trialCheckers(definition.checkers)])],
     kafkaHistory: withoutRecorded,
+    userCode: withRecheck(workload.userCode!, definition),
     recordsClientEnds: needsClientEnds(definition.checkers),
     async injectionPoints(runs) {
       const { survey } = await baselineOf(runs)

@@ -83,6 +83,8 @@ export type ServiceObservation =
       readonly records: number
       readonly ids: readonly number[]
     }
+  /** Within one send, its client is about to repeat a request. `software` is the name of the client. */
+  | { readonly kind: 'service-retries-send'; readonly software: string }
   /** Within one send, its client has sent a batch twice, and brokers have acknowledged both copies. */
   | {
       readonly kind: 'service-records-resent'
@@ -160,6 +162,8 @@ export type ServiceObservation =
       readonly id: number
       /** Such as `INSERT 0 1`, and the first rows. */
       readonly result: string
+      /** More of the rows, if `result` leaves some out. */
+      readonly uncut?: string
       /** Null: it has succeeded. */
       readonly error: string | null
       /** A transaction is open: what the statement changed does not count yet. */

@@ -34,7 +34,7 @@ export function timelineEvent(
   const isLong = rows > LONG_RUN
   if (isLong && event.type === 'observation' && isRoutine(event.event)) return undefined
   const words = describeEvent(event, names)
-  if (words === undefined || (isLong && words.weight === 0)) return undefined
+  if (words === undefined || (isLong && words.weight === 0 && !isOfUser(host, words.kind))) return undefined
   const { kind, weight, text, label, about } = words
   // `source` is the line of the user's code that made the call which led here. Only what its own client did is shown
   // with that line: not what brokers did for the call, and no fault that hit the client meanwhile.
@@ -68,6 +68,10 @@ function coded(
 }
 
 const NOT_OF_CODE: ReadonlySet<TimelineEvent['kind']> = new Set(['fault', 'fault-ended', 'started', 'stopped'])
+
+/** The story of a failure needs every request of the user's code, with its response. */
+const isOfUser = (host: string, kind: TimelineEvent['kind']): boolean =>
+  host.startsWith('client') && (kind === 'call' || kind === 'database')
 
 const isRoutine = (event: Observation): boolean =>
   ROUTINE.has(event.kind) || (event.kind === 'log-append' && !event.asLeader)

@@ -142,6 +142,13 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     label: 'records dropped',
     about: [topic],
   }),
+  'service-retries-send': ({ software }) => ({
+    kind: 'retry',
+    weight: 1,
+    text: `waits while ${shown(software)} retries its send`,
+    label: 'send is retried',
+    about: [],
+  }),
   'service-records-resent': ({ software, topic }) => ({
     kind: 'retry',
     weight: 2,

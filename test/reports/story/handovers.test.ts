@@ -39,10 +39,7 @@ describe('the story of a workload', LONG, () => {
 
   it('shows the same before the operation that a history checker cannot explain', NIGHTLY, async () => {
     const { story } = await tracedRun(storedPlan('lease-pause'), leaseWithChecker)
-    expect(withCodes(story, ...HANDOVER)).toMatchObject([
-      ...BEFORE_TICKET,
-      { code: 'checker', host: 'client-1', isDecisive: true },
-    ])
+    expect(withCodes(story, ...HANDOVER)).toMatchObject([...BEFORE_TICKET, { code: 'returned', isDecisive: true }])
   })
 })
 

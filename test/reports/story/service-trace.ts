@@ -10,6 +10,8 @@ export class ServiceTrace {
   readonly trace = new ColumnarTrace()
   /** Null: the process is real, so no line of its code is known. */
   lineOfSends: string | null = 'billing.js:12'
+  /** The broker takes a batch for an offset below this one for a duplicate. */
+  duplicatesBelow = 0
   private frames = 0
   /** How often the process of a host was started again, and the number of its next request: each begins with 0. */
   private readonly processes = new Map<string, { incarnation: number; next: number }>()
@@ -33,10 +35,20 @@ export class ServiceTrace {
     const body = { acks: -1, topicData: [{ name: topic, partitionData: [{ index: 0, records }] }] }
     const id = ++this.frames
     const frame = { apiKey: ApiKey.Produce, apiVersion: 9, isResponse: false, correlationId: id, clientId: '', body }
-    this.trace.frame('sent', time, { id, connection: 1, from, to: 'broker-1', frame, size: records.length })
+    const traced = { id, connection: 1, from, to: 'broker-1', frame, size: records.length }
+    this.trace.frame('sent', time, traced)
+    this.trace.cause = this.trace.length - 1
+    this.trace.frame('delivered', time + 1_000, traced)
+    this.trace.cause = this.trace.length - 1
     stampOffsets(records, 0, offset, 0)
     const batch = { baseOffset: offset, lastOffset: lastOffsetOf(records, 0), crc: crcOf(records, 0), producerId }
-    return this.append(time + 1_000, topic, { ...batch, isControl: false })
+    if (offset < this.duplicatesBelow) {
+      const producer = { producerId, producerEpoch: 0, firstSequence: 0 }
+      const place = { topic, topicId: topic, partition: 0, baseOffset: offset }
+      this.observe(time + 1_000, 'broker-1', { kind: 'duplicate-batch', ...place, ...producer })
+    } else this.append(time + 1_000, topic, { ...batch, isControl: false })
+    this.trace.cause = -1
+    return this
   }
 
   /** The leader of bills-0 writes the end of a transaction into the log. */
@@ -95,8 +107,8 @@ export class ServiceTrace {
     return this.observe(time, host, { kind: 'service-stored', id, ...place, source: null })
   }
 
-  read(time: number, host: string, firstOffset: number, lastOffset = firstOffset): this {
-    const partitions = [{ topic: 'orders', partition: 0, firstOffset, lastOffset }]
+  read(time: number, host: string, firstOffset: number, lastOffset = firstOffset, topic = 'orders'): this {
+    const partitions = [{ topic, partition: 0, firstOffset, lastOffset }]
     return this.observe(time, host, { kind: 'client-polled', partitions, source: null, isFetched: true })
   }
 

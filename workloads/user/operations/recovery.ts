@@ -101,8 +101,7 @@ function noProgress(progress: OperationProgress, stuck: ClientProgress | undefin
     title: stuck ? `${call} never ended.` : `No client recovered after the faults: ${lastError(client)}`,
     because:
       `All faults had ended, and the cluster had been healthy for ${duration(waitedUs)}. Without faults, every ` +
-      `client finishes. ${stuck ? 'An operation that can block needs a timeout. ' : ''}` +
-      'If your code needs more time, set `recoveryMs`.',
+      'client finishes. If your code needs more time, set `recoveryMs`.',
     evidence: {
       client: host,
       f: (stuck ? pending?.operation : indefinite.at(-1))?.f ?? null,

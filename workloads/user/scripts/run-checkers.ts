@@ -97,7 +97,7 @@ export async function runCheckers(
       if (wrong !== undefined) return void (mistake ??= { ...wrong, checker, subject })
       const shown = needsEvents(checker) ? withEvents(operations, history, hosts) : operations
       // A copy: the checker may sort or change it, and the report is made from the history.
-      const outcome = run(checker, structuredClone(shown), subject)
+      const outcome = runChecker(checker, structuredClone(shown), subject)
       return isPromise(outcome) ? outcome.then(keepResult) : keepResult(outcome)
     }
     const own = await findingsOfCall(subject, check, isMisfit)
@@ -122,7 +122,7 @@ export function operationsFor(checker: NamedChecker | HistoryChecker, history: H
 }
 
 /** Adds the faults and the ends of processes. Nodes get the names of their clients, which a model's states show. */
-function withEvents(operations: History, history: History, hosts: UserCode['hosts']): History {
+export function withEvents(operations: History, history: History, hosts: UserCode['hosts']): History {
   const named = (node: string) => ({ node: hosts[node]?.label ?? node })
   const faultId = ({ value }: Operation) => (value as { readonly id: number }).id
   const stopped = new Set(history.filter(one => one.process === 'nemesis' && one.f === 'fault-stop').map(faultId))
@@ -154,7 +154,7 @@ const isPromise = (outcome: unknown): outcome is Promise<unknown> =>
 
 const isMisfit = (error: unknown): boolean => error instanceof TrialError && error.code === 'config'
 
-function run(checker: NamedChecker | HistoryChecker, operations: History, subject: string): unknown {
+export function runChecker(checker: NamedChecker | HistoryChecker, operations: History, subject: string): unknown {
   try {
     if (hasCheck(checker)) return checker.check(operations, checkContext())
     const budget = checker.name === LINEARIZABLE ? { budget: SEARCH_STEPS } : {}

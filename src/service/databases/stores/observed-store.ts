@@ -44,6 +44,7 @@ export function observeStore(
         kind: 'service-query-ended',
         id,
         result: shortened(result, MAX_TEXT),
+        ...uncutField(result, MAX_TEXT),
         error: shown,
         isOpen,
         source,

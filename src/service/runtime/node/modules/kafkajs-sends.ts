@@ -62,7 +62,14 @@ export class KafkajsSends {
   }
 
   requests(send: Send, request: Request): void {
-    if (this.env.isTraced) this.attempts.set(send, [...(this.attempts.get(send) ?? []), request])
+    if (!this.env.isTraced) return
+    const earlier = this.attempts.get(send) ?? []
+    const isRetry = request.some(({ topic }) => {
+      const sent = messagesIn(earlier, topic)
+      return [...messagesIn([request], topic)].some(message => sent.has(message))
+    })
+    if (isRetry) this.env.observe({ kind: 'service-retries-send', software: 'kafkajs' })
+    this.attempts.set(send, [...earlier, request])
   }
 
   acknowledged(send: Send, request: Request, response: Response, version: string): void {

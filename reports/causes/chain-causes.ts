@@ -1,0 +1,92 @@
+/** Derives the cause of a property suite's failure from the shape of its chain, and tests it before it is reported. */
+import { type Cause, causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { duration } from '../../src/base/words.ts'
+import { chainOf, isInProcessOf, type FindingQuestion } from '../chain/chain.ts'
+import { effectsOf, isAcknowledged, isRequest } from '../chain/effects.ts'
+import { operationSteps, type PlannedRun } from '../chain/operation-steps.ts'
+import { pendingRequests } from '../chain/pending.ts'
+import { lateStartOf } from '../chain/positions.ts'
+import { operationOf } from '../chain/suite-question.ts'
+import { isDirect } from '../chain/trails.ts'
+import { attemptText } from '../story/attempts.ts'
+import { isSameProcess } from '../story/user-facts.ts'
+import { type RecheckedRun, isGoneAfter } from './predictions.ts'
+import { faultsDuring, type FoundCause } from './scene.ts'
+import { beginsAtEnd, SHAPES, type Suspicion } from './shapes.ts'
+
+type Run = PlannedRun & RecheckedRun
+
+/** Each costs one more search by the checker. */
+const MAX_TRIED_ALONE = 8
+
+export function chainCauses(question: FindingQuestion, run: Run): FoundCause[] {
+  const found = question.isStall ? causeOfStall(question, run) : confirmedSuspicion(question, run)
+  if (found === undefined) return []
+  return [{ cause: found.cause, steps: operationSteps(chainOf(question, run, found.trails), run, found.decisive) }]
+}
+
+function confirmedSuspicion(question: FindingQuestion, run: Run): Suspicion | undefined {
+  const holdsWith = (suspicions: readonly Suspicion[]): boolean | undefined =>
+    isGoneAfter(
+      suspicions.flatMap(({ corrections }) => corrections),
+      question,
+      run,
+    )
+  const isDuplicate = question.value !== undefined && run.finding.anomaly.startsWith('duplicate-')
+  // A test proves nothing unless it fails without the corrections.
+  if (!isDuplicate && holdsWith([]) !== false) return undefined
+  for (const shape of SHAPES) {
+    const all = shape(question, run)
+    if (isDuplicate) {
+      const shown = all.find(({ showsDuplicate }) => showsDuplicate)
+      if (shown !== undefined) return shown
+    } else if (all.length > 0 && holdsWith(all) === true) {
+      // The mistake may have happened several times, and not every time with an effect on the result.
+      const isNeeded = (one: Suspicion): boolean => holdsWith(all.filter(other => other !== one)) === false
+      const tried = all.slice(0, MAX_TRIED_ALONE)
+      return tried.find(isNeeded) ?? tried.find(one => holdsWith([one])) ?? all[0]
+    }
+  }
+  return undefined
+}
+
+/** The checker has seen that the same operations end without faults. The trace shows what this one is waiting for. */
+function causeOfStall(
+  { readers, trails }: FindingQuestion,
+  run: Run,
+): Pick<Suspicion, 'cause' | 'trails' | 'decisive'> | undefined {
+  const stuck = readers.at(-1)
+  if (stuck === undefined || operationOf(stuck).end !== undefined) return undefined
+  const { begin, invoked } = operationOf(stuck)
+  const [who, { name }] = [run.nameOf(begin.event.host), stuck.origin]
+  const found = (cause: Cause, decisive: number) => ({ cause, trails: [], decisive })
+  const start = lateStartOf(stuck, stuck, run)
+  if (start?.isAtEnd === true) return found(beginsAtEnd(start, stuck, run), start.index)
+
+  const own = stuck.links.flatMap(link => (isDirect(link) && isRequest(link.effect) ? link.effect : []))
+  const pending = pendingRequests(begin, run)
+  const last = own.at(-1)
+  if (last?.work !== undefined && last.kind !== 'send' && pending.includes(last)) {
+    // A statement that no fault has hit may be waiting for a lock, and a timeout would only hide why that is never freed.
+    const isHit = last.work.isInjected || faultsDuring(last.event.time, last.event.time, run.timeline).length > 0
+    const others = effectsOf(run)
+      .filter(isRequest)
+      .filter(one => one.work?.query?.end?.data.isOpen === true)
+    if (!isHit || others.some(({ work }) => work!.outcome === 'never commits it')) return undefined
+    const waited = duration(run.timeline.end - last.event.time)
+    const text = `The ${attemptText(last.work)} of ${name} has had no response for ${waited}.`
+    return found(
+      causeOf('never-returns', text, { operation: last.kind, text: last.work.detail }, last.event.source),
+      last.index,
+    )
+  }
+  // After a successful request, the operation may rightly be waiting for a reply that another process owes it.
+  if (pending.length > 0 || own.some(one => isAcknowledged(one) || one.outcome === 'done')) return undefined
+  const failed = effectsOf(run).findLast(one => isRequest(one) && isSameProcess(one, begin) && !isAcknowledged(one))
+  const hasThrown = trails.some(one => isInProcessOf(one, begin) && operationOf(one).completed?.type === 'info')
+  if (failed === undefined && !hasThrown) return undefined
+  const text =
+    `${name} waits although ${who} has no request in progress for it. After an earlier error, it waits for something within ` +
+    'the process, such as a promise that nothing settles.'
+  return found(causeOf('waits-without-request', text, { operation: invoked.index }), begin.index)
+}

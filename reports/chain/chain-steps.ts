@@ -1,0 +1,219 @@
+/** Turns a chain into the steps of a story, in the order of time. Events that directly follow each other share a step. */
+import { groupBy } from '../../src/base/group-by.ts'
+import { count, duration, listed } from '../../src/base/words.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { offsets } from '../../src/trace/words/phrases.ts'
+import { lastCopyStep } from '../story/leader-appends.ts'
+import { commitAfter, commitFact, commitText } from '../story/service-commits.ts'
+import type { ServiceRun } from '../story/service-steps.ts'
+import type { StoryStep } from '../story/story.ts'
+import { isSameProcess, processOf } from '../story/user-facts.ts'
+import type { EffectChain, ChosenLink } from './chain.ts'
+import { type Clause, clauseAt, withSentence } from './clause.ts'
+import { type Fetch, isAcknowledged, isLate, isWrite, type UserRequest } from './effects.ts'
+import { endClauses, faultClauses } from './fault-clauses.ts'
+import { lateStartOf } from './positions.ts'
+import { brokerText, requestText } from './request-texts.ts'
+import { isDirect, isSameWrite } from './trails.ts'
+
+/** A longer chain loses its earliest reads first, and then its earliest other steps. */
+const MAX_STEPS = 18
+
+/**
+ * @param ofOrigins the beginnings and ends of the operations or inputs
+ * @param decisive the index of the event at which the mistake takes effect
+ */
+export function chainSteps(chain: EffectChain, ofOrigins: readonly Clause[], run: ServiceRun, decisive?: number) {
+  const effects = [...effectClauses(chain, run), ...commitClauses(chain, run), ...startClauses(chain, run)]
+  const own = [...ofOrigins, ...effects]
+  const ends = endClauses(own, run)
+  const touching = faultClauses(own, chain, run).filter(({ at }) => ends.every(end => end.at !== at))
+  const clauses = [...own, ...ends, ...touching].sort((a, b) => a.at - b.at)
+  const faults = run.timeline.events.flatMap(({ kind }, index) => (kind === 'fault' ? index : []))
+  const joined: Clause[] = []
+  for (const clause of clauses) {
+    const previous = joined.at(-1)
+    const isNext = previous !== undefined && !faults.some(index => index > previous.at && index < clause.at)
+    const step = isNext ? clause.joinedTo?.(previous) : undefined
+    const isDecisive = clause.step.event === decisive || (step !== undefined && previous!.step.isDecisive === true)
+    if (step !== undefined) joined.pop()
+    joined.push({ ...clause, step: { ...(step ?? clause.step), ...(isDecisive && { isDecisive }) } })
+  }
+  const marked = joined.find(({ step }) => step.isDecisive)
+  const spare = joined.slice(0, -1).filter(one => one !== marked && one.step.code !== 'event')
+  const isRead = ({ step }: Clause): boolean => step.code === 'row-read'
+  const surplus = [...spare.filter(isRead), ...spare.filter(one => !isRead(one))].slice(
+    0,
+    Math.max(0, joined.length - MAX_STEPS),
+  )
+  return joined.flatMap((clause): StoryStep[] => {
+    const { isDecisive: _, ...step } = clause.step
+    return surplus.includes(clause)
+      ? []
+      : [{ ...step, isOnChain: true, ...(clause === marked && { isDecisive: true }) }]
+  })
+}
+
+function effectClauses(chain: EffectChain, run: ServiceRun): Clause[] {
+  const byEffect = [...groupBy(chain.links, ({ effect }) => effect).values()]
+  // A loop may repeat a request or a fetch hundreds of times. The first and the last time show what happens.
+  const repeats = groupBy(byEffect, links => `${processOf(links[0]!.effect)} ${summaryOf(links)}`)
+  return [...repeats.values()].flatMap(all =>
+    (all.length > 2 ? [all[0]!, all.at(-1)!] : all).flatMap((links, nth) => {
+      const { effect } = links[0]!
+      const times = nth > 0 && all.length > 2 ? ` (${all.length} times in all)` : ''
+      return effect.kind === 'fetch'
+        ? fetchClause(effect, links, times, chain, run)
+        : requestClauses(effect, links, times, chain, run)
+    }),
+  )
+}
+
+function summaryOf(links: readonly ChosenLink[]): string {
+  const { effect } = links[0]!
+  if (effect.kind === 'fetch') return `${effect.partition} ${links.flatMap(link => link.offsets)}`
+  return `${effect.shape} ${effect.given} ${effect.got} ${effect.error} ${effect.outcome}`
+}
+
+/** Returns a phrase such as `add 1 and add 2`. */
+function originsText(links: readonly ChosenLink[]): string {
+  const names = [...new Set(links.flatMap(({ trail }) => trail?.origin.name ?? []))]
+  return names.length > 3 ? `${names.slice(0, 2).join(', ')} and ${count(names.length - 2, 'other')}` : listed(names)
+}
+
+function fetchClause(
+  fetch: Fetch,
+  links: readonly ChosenLink[],
+  times: string,
+  chain: EffectChain,
+  run: ServiceRun,
+): Clause {
+  const earlier = chain.links.filter(
+    ({ effect, offsets: held }) =>
+      effect.kind === 'fetch' &&
+      effect.index < fetch.index &&
+      effect.partition === fetch.partition &&
+      links.some(link => link.offsets?.some(offset => held?.includes(offset))),
+  )
+  const isRepeat = earlier.some(({ effect }) => isSameProcess(effect, fetch))
+  const sentence = (all: readonly ChosenLink[]): string => {
+    const held = [...new Set(all.flatMap(link => link.offsets ?? []))].sort((a, b) => a - b)
+    const where = held.length === 1 ? offsets(held[0]!, held[0]!) : `offsets ${listed(held.map(String))}`
+    const what = `${where} of ${fetch.partition}${isRepeat ? ' again' : ''}`
+    return `${run.nameOf(fetch.event.host)} fetches ${what}, with ${originsText(all)}${times}.`
+  }
+  const clause = clauseAt({ code: 'polled', isRepeat: earlier.length > 0 }, sentence(links), fetch)
+  return {
+    ...clause,
+    effect: fetch,
+    joinedTo({ effect, step }) {
+      if (isRepeat || effect?.kind !== 'fetch' || effect.partition !== fetch.partition) return undefined
+      const isJoined = ({ effect: one }: ChosenLink): boolean =>
+        one.kind === 'fetch' &&
+        one.partition === fetch.partition &&
+        one.index >= step.event! &&
+        one.index <= fetch.index
+      return isSameProcess(effect, fetch) ? { ...step, text: sentence(chain.links.filter(isJoined)) } : undefined
+    },
+  }
+}
+
+function requestClauses(
+  request: UserRequest,
+  links: readonly ChosenLink[],
+  times: string,
+  chain: EffectChain,
+  run: ServiceRun,
+) {
+  const { send, event } = request
+  const who = run.nameOf(event.host)
+  const { trail, value } = { ...links.find(link => link.value), trail: (links.find(isDirect) ?? links[0]!).trail }
+  const operation = trail?.origin.operation
+  const isOwn = links.some(isDirect)
+  const isRepeat = chain.links.some(
+    ({ effect }) => effect.index < request.index && isSameProcess(effect, request) && isSameWrite(effect, request),
+  )
+  const what = send?.records.length === 1 ? 'record' : 'records'
+  const verb = isRepeat && send ? `sends the same ${what} again` : requestText(request, value)
+  const but = send && !send.action ? `, but ${request.error ? `gets ${request.error}` : 'no broker stores it'}` : ''
+  const text = `${verb}${but}${times}.`
+  const whose =
+    trail === undefined || (isOwn && operation && chain.shown.includes(trail) && request.index < operation.until)
+      ? ''
+      : isOwn && operation && request.index > operation.until
+        ? `After ${trail.origin.name} has returned, `
+        : `For ${isOwn && operation ? trail.origin.name : originsText(links)}, `
+  const subject = send?.retriedBy && isRepeat ? `${send.retriedBy} in ${who} retries by itself, and` : `${whose}${who}`
+  const clause = clauseAt({ code: isWrite(request) ? 'written' : 'row-read' }, `${subject} ${text}`, request)
+  const sent: Clause = {
+    ...clause,
+    effect: request,
+    trail: isOwn ? trail : undefined,
+    joinedTo: previous =>
+      previous.step.code === 'invoked' && previous.trail === trail && isOwn
+        ? {
+            ...clause.step,
+            operation: previous.step.operation,
+            text: `${previous.step.text.slice(0, -1)}, and ${text}`,
+          }
+        : undefined,
+  }
+  return send?.action === undefined ? [sent] : [sent, ...brokerClauses(request, sent, run)]
+}
+
+function brokerClauses(request: UserRequest, sent: Clause, { timeline, nameOf }: ServiceRun): Clause[] {
+  const action = request.send!.action!
+  const who = nameOf(request.event.host)
+  const sentence = `${brokerText(request)}${responseText(request, who, timeline)}.`
+  const apart = sentence.replace(
+    / (it|them)\b/,
+    ` the ${request.send!.records.length > 1 ? 'batch' : 'record'} of ${who}`,
+  )
+  const appended: Clause = {
+    ...clauseAt({ code: 'appended' }, apart, action),
+    trail: sent.trail,
+    joinedTo: ({ effect, step }) => (effect === request ? withSentence(step, sentence) : undefined),
+  }
+  if (action.fate !== 'lost') return [appended]
+  const step = lastCopyStep(action.records[0]!, 'No broker has the record any more.', timeline)
+  return [appended, { step, at: step.event ?? timeline.events.findIndex(({ time }) => time >= step.time) }]
+}
+
+function responseText(request: UserRequest, who: string, timeline: Timeline): string {
+  const { acks, fate } = request.send!.action!
+  if (acks === 0) return ' (acks=0)'
+  if (!isAcknowledged(request)) return `, but ${who} gets ${request.error ?? 'no response'}`
+  if (acks === 1 && fate === 'lost') return ', and acknowledges it before any follower has it (acks=1)'
+  const waited = timeline.events[request.ended!]!.time - request.event.time
+  return isLate(request, timeline) ? `, but the response reaches ${who} only after ${duration(waited)}` : ''
+}
+
+/** A commit decides whether a record comes again. */
+function commitClauses({ links }: EffectChain, { timeline, trace, nameOf }: ServiceRun): Clause[] {
+  const fetches = links.filter(({ effect }) => effect.kind === 'fetch')
+  const clauses = fetches.flatMap(({ effect, offsets: held = [], trail }): Clause[] => {
+    const record = { partition: (effect as Fetch).partition, offset: held[0] ?? Infinity }
+    const again = fetches.find(
+      one =>
+        one.effect.index > effect.index &&
+        one.offsets?.[0] === held[0] &&
+        one.trail === trail &&
+        isSameProcess(one.effect, effect),
+    )
+    const commit = commitAfter(effect, record, timeline, trace, again?.effect.index)
+    if (commit === undefined) return []
+    const text = commitText(commit, `offset ${commit.offset} of ${record.partition}`, trail!.origin.name)
+    return [clauseAt(commitFact(commit, record), `${nameOf(commit.event.host)} ${text}.`, commit)]
+  })
+  return [...new Map(clauses.map(clause => [clause.at, clause])).values()]
+}
+
+function startClauses({ readers, shown }: EffectChain, run: ServiceRun): Clause[] {
+  const starts = readers.flatMap(reader => shown.flatMap(writer => lateStartOf(reader, writer, run) ?? []))
+  return starts.slice(0, 1).map(start => {
+    const { record, offset, isAtEnd } = start
+    const how = isAtEnd ? `begins at the end of ${record.partition},` : `reads ${record.partition} from`
+    const text = `${run.nameOf(start.event.host)} ${how} offset ${offset}, and so skips offset ${record.offset}.`
+    return clauseAt({ code: 'record-missed' }, text, start)
+  })
+}

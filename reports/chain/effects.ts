@@ -1,0 +1,158 @@
+/**
+ * Lists what the user's processes did to the outside, and what they got from it, in one form: sends, statements and
+ * HTTP calls with their outcomes, and fetches. A chain is a selection of these effects.
+ */
+import { partitionName } from '../../src/base/partition-name.ts'
+import { hostOf, isSameSink, sinkName } from '../../src/base/sink-name.ts'
+import { accessOf } from '../../src/base/sql/classify.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { isControl, placesOf, readsFrom } from '../story/service-queries.ts'
+import { isHarness } from '../story/telling-events.ts'
+import { type Act, factsOf } from '../story/user-facts.ts'
+import { type LoggedRun, type Work, workLog } from '../story/work-log.ts'
+import { type Send, sendsIn } from './sends.ts'
+
+export interface UserRequest extends Act {
+  readonly kind: 'send' | 'statement' | 'call'
+  /** It is the same whenever one line of code makes this request, whatever the values. */
+  readonly shape: string
+  /** The records, the statement, or the URL with the body. */
+  readonly given: string
+  /** The content of a successful response. */
+  readonly got: string
+  /** The sinks that it tries to change. */
+  readonly writes: readonly string[]
+  /** Whether its response may show the state of this sink. */
+  reads(sink: string): boolean
+  /** The index of the event with its response, if it got one. */
+  readonly ended: number | undefined
+  /** The index of the event by which others can see its write, if it took effect. */
+  readonly settled: number
+  readonly error: string | undefined
+  /** Whether it changed a sink. `unknown` means that the trace does not show it. */
+  readonly outcome: 'done' | 'none' | 'unknown'
+  /** Absent for the clients of `defineWorkload`, which call the trial's own producer and database. */
+  readonly work?: Work
+  readonly send?: Send
+}
+
+/** The records of one partition that a response brought to a process. */
+export interface Fetch extends Act {
+  readonly kind: 'fetch'
+  readonly partition: string
+  readonly firstOffset: number
+  readonly lastOffset: number
+}
+
+export type Effect = UserRequest | Fetch
+
+export const isRequest = (effect: Effect): effect is UserRequest => effect.kind !== 'fetch'
+export const isWrite = (effect: Effect): effect is UserRequest => isRequest(effect) && effect.writes.length > 0
+export const mayHaveWritten = (effect: Effect): effect is UserRequest => isWrite(effect) && effect.outcome !== 'none'
+export const isAcknowledged = ({ ended, error }: UserRequest): boolean => ended !== undefined && error === undefined
+/** A response usually takes milliseconds. After this time, the client may have given up. */
+const LATE_US = 1_000_000
+export const isLate = ({ ended, event }: UserRequest, { events }: Timeline): boolean =>
+  ended !== undefined && events[ended]!.time - event.time >= LATE_US
+/** Whether it only begins or ends a transaction, or sets up a session. */
+export const isOfSession = ({ work }: UserRequest): boolean => work?.query !== undefined && isControl(work.query.data)
+
+const cache = new WeakMap<Timeline, readonly Effect[]>()
+
+/** Returns the effects in chronological order. */
+export function effectsOf(run: LoggedRun): readonly Effect[] {
+  if (!cache.has(run.timeline)) {
+    const others = workLog(run).works.filter(({ kind }) => kind !== 'send')
+    const all = [...sendsIn(run), ...others.map(ofWork), ...rowAccessesIn(run), ...fetchesIn(run)]
+    cache.set(
+      run.timeline,
+      all.sort((a, b) => a.index - b.index),
+    )
+  }
+  return cache.get(run.timeline)!
+}
+
+function ofWork(work: Work): UserRequest {
+  const { index, event, incarnation, kind, query, place, error, settled } = work
+  const writes = !work.isWrite ? [] : query === undefined ? [hostOf(place)] : placesOf(query.data)
+  return {
+    index,
+    event,
+    incarnation,
+    kind,
+    shape: `${event.source} ${work.step}`,
+    given: work.uncut ?? work.contents.join(' '),
+    got: query?.end?.data.uncut ?? work.result ?? '',
+    writes,
+    reads: sink =>
+      query === undefined
+        ? hostOf(place) === sink
+        : readsFrom(query.data, sink) || writes.some(own => isSameSink(own, sink)),
+    ended: work.end?.index,
+    settled,
+    error,
+    outcome: work.isWrite ? work.effect : 'none',
+    work,
+  }
+}
+
+/** Lists the reads and writes of `context.transaction` and `context.sql`. Each of their transactions is atomic. */
+function rowAccessesIn({ timeline, trace }: LoggedRun): UserRequest[] {
+  const access = ({ index, event, incarnation }: Act, source: string | null, given: string, got: string) =>
+    ({
+      index,
+      event: { ...event, source },
+      incarnation,
+      kind: 'statement',
+      shape: `${source}`,
+      given,
+      got,
+      ended: index,
+      settled: index,
+      error: undefined,
+    }) as const
+  // The key of a row in `context.sql` begins with its table.
+  const sinksOf = (key: string): string[] => [sinkName('key', key), sinkName('table', key.split('/')[0]!)]
+  const reads = factsOf('database-read', 'database', timeline, trace).flatMap(fact => [
+    ...fact.data.rows.map(({ key, value, source }): UserRequest => {
+      const isOfRow = (sink: string): boolean => sink === sinkName('key', key)
+      return { ...access(fact, source, `get ${key}`, value ?? 'no row'), writes: [], reads: isOfRow, outcome: 'none' }
+    }),
+    ...fact.data.statements.map(({ sql, result, source }): UserRequest => {
+      const tables = accessOf(sql)
+      return {
+        ...access(fact, source, sql, result ?? 'no row'),
+        writes: tables.writes.map(table => sinkName('table', table)),
+        reads: sink => tables.reads.some(table => isSameSink(sinkName('table', table), sink)),
+        outcome: 'none',
+      }
+    }),
+  ])
+  const writes = factsOf('database-written', 'database', timeline, trace).flatMap(fact =>
+    fact.data.rows.map(({ key, value, previous, source }): UserRequest => ({
+      ...access(
+        fact,
+        source,
+        value === null ? `delete ${key}` : `put ${key} = ${value}`,
+        `was ${previous ?? 'no row'}`,
+      ),
+      writes: sinksOf(key),
+      reads: () => false,
+      outcome: 'done',
+    })),
+  )
+  return [...reads, ...writes]
+}
+
+const fetchesIn = ({ timeline, trace }: LoggedRun): Fetch[] =>
+  factsOf('client-polled', 'polled', timeline, trace)
+    .filter(({ event }) => !isHarness(event.host))
+    .flatMap(({ data, ...act }) =>
+      data.partitions.map(({ topic, partition, firstOffset, lastOffset }): Fetch => ({
+        ...act,
+        kind: 'fetch',
+        partition: partitionName(topic, partition),
+        firstOffset,
+        lastOffset,
+      })),
+    )

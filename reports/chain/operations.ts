@@ -1,0 +1,36 @@
+/** Lists the operations of a property suite, each with the events at which it began and ended. */
+import { masked } from '../../src/base/secrets/secrets.ts'
+import type { Operation } from '../../src/history/operation.ts'
+import { valueText } from '../page/value-text.ts'
+import type { FindingRun } from '../story/checker-steps.ts'
+import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
+
+export interface SuiteOperation {
+  readonly invoked: Operation
+  /** Undefined if the operation never ended, or if its process died. */
+  readonly completed: Operation | undefined
+  readonly begin: Act
+  /** The event of its completion. */
+  readonly end: Act | undefined
+  /** The index of the event from which on it no longer runs: its completion, or the end of its process. */
+  readonly until: number
+}
+
+/** Returns the operations in the order of their invocations. */
+export function operationsIn({ timeline, trace, history }: FindingRun): SuiteOperation[] {
+  const recorded = factsOf('operation-recorded', 'call', timeline, trace)
+  const ends = new Map(recorded.flatMap(one => (one.data.type === 'invoke' ? [] : [[one.data.invocation, one]])))
+  const stops = factsOf('process-stopped', 'stopped', timeline, trace)
+  return recorded.flatMap(begin => {
+    const invoked = history[begin.data.invocation]
+    if (begin.data.type !== 'invoke' || invoked === undefined) return []
+    const end = ends.get(invoked.index)
+    const completed = end && history.find(({ index, process }) => index > invoked.index && process === invoked.process)
+    const until = (end ?? stops.find(stop => isSameProcess(stop, begin)))?.index ?? Infinity
+    return { invoked, completed, begin, end, until }
+  })
+}
+
+/** Returns a name such as `add 1`. */
+export const nameOfOperation = ({ invoked: { f, value } }: SuiteOperation): string =>
+  value === null ? f : `${f} ${valueText(masked(value))}`

@@ -1,0 +1,31 @@
+/** Finds the requests for whose responses a process is still waiting when its trial gives up. */
+import type { ServiceRun } from '../story/service-steps.ts'
+import { type Act, isSameProcess } from '../story/user-facts.ts'
+import { effectsOf, isRequest, type UserRequest } from './effects.ts'
+
+/**
+ * A client that has given up on a request sends no message to say so. But it closes the connection, and the requests
+ * on one connection are answered in order. So a request counts as abandoned once a later one of its kind has succeeded.
+ */
+export function pendingRequests(process: Act, run: ServiceRun): UserRequest[] {
+  const own = effectsOf(run).filter((one): one is UserRequest => isRequest(one) && isSameProcess(one, process))
+  return own.filter(request => {
+    if (request.ended !== undefined || request.send?.action?.acks === 0) return false
+    if (request.kind === 'send') return !hasLostConnection(request, run)
+    return !own.some(({ index, given, ended }) => index > request.index && given === request.given && ended)
+  })
+}
+
+/** Whether the connection of a send has ended, other than at the end of its process. */
+function hasLostConnection({ event }: UserRequest, { timeline, trace }: ServiceRun): boolean {
+  let connection: number | undefined
+  const stop = timeline.events.find(
+    one => one.row > event.row && one.host === event.host && one.code === 'service-signalled',
+  )
+  for (let row = event.row; row < (stop?.row ?? trace.length); row++) {
+    const traced = trace.at(row)
+    if (traced.type === 'frame' && traced.from === event.host) connection ??= traced.connection
+    if (traced.type === 'connection' && traced.node === event.host && traced.connection === connection) return true
+  }
+  return false
+}

@@ -1,0 +1,62 @@
+/** Finds the records of a chain that a reader's process never got, and where that process began to read instead. */
+import { partitionName } from '../../src/base/partition-name.ts'
+import type { PartitionOffset } from '../story/find-subject.ts'
+import type { ServiceRun } from '../story/service-steps.ts'
+import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { isInProcessOf } from './chain.ts'
+import { type Effect, effectsOf, type Fetch } from './effects.ts'
+import { holds, recordsOf, type Trail } from './trails.ts'
+
+/** A process began to read a partition after a record of the chain. */
+export interface LateStart extends Act {
+  readonly record: PartitionOffset
+  /** The send that appended the record. */
+  readonly write: Effect
+  readonly offset: number
+  /** Whether the consumer chose the end of the log, rather than an offset that its group had committed. */
+  readonly isAtEnd: boolean
+}
+
+export const fetchesOf = (reader: Trail, partition: string, run: ServiceRun): Fetch[] =>
+  effectsOf(run).filter(
+    (one): one is Fetch => one.kind === 'fetch' && one.partition === partition && isInProcessOf(reader, one),
+  )
+
+/** A client drops the records that arrive after it has lost their partition. */
+const isDiscarded = (fetch: Fetch, { timeline, trace }: ServiceRun): boolean =>
+  (factsOf('client-rebalance', 'group', timeline, trace).findLast(
+    one => one.index < fetch.index && isSameProcess(one, fetch) && one.event.about.includes(fetch.partition),
+  )?.data.change ?? 'assigned') !== 'assigned'
+
+/** The records that the trail has in a log at the end, each with its send. */
+export const storedRecords = (trail: Trail) =>
+  trail.links.flatMap(link =>
+    link.effect.kind === 'send' && link.effect.outcome === 'done'
+      ? recordsOf(link, trail).map(record => ({ record, write: link.effect }))
+      : [],
+  )
+
+/** Returns undefined if the reader's process has got all records of `writer` in the partitions that it reads. */
+export function lateStartOf(reader: Trail, writer: Trail, run: ServiceRun): LateStart | undefined {
+  const { timeline, trace } = run
+  const { until } = reader.origin.operation!
+  const starts = [
+    ...factsOf('client-position-reset', 'polled', timeline, trace)
+      .filter(({ data }) => data.reason === 'initial')
+      .map(({ data, ...act }) => ({ ...act, partition: partitionName(data.topic, data.partition), offset: data.to })),
+    ...factsOf('service-begins-at-end', 'note', timeline, trace).map(({ data, ...act }) => ({ ...act, ...data })),
+  ].filter(one => isInProcessOf(reader, one) && one.index < until)
+  for (const { record, write } of storedRecords(writer)) {
+    const fetches = fetchesOf(reader, record.partition, run).filter(({ index }) => index < until)
+    if (fetches.some(fetch => holds(fetch, record) && !isDiscarded(fetch, run))) continue
+    const reset = starts.find(({ partition, offset }) => partition === record.partition && offset > record.offset)
+    if (reset !== undefined) {
+      // The client looks up the end by itself, so the only line is the one that runs the consumer.
+      const source = fetchesOf(reader, record.partition, run)[0]?.event.source ?? reset.event.source
+      return { ...reset, event: { ...reset.event, source }, record, write, isAtEnd: true }
+    }
+    const next = fetches.find(({ firstOffset }) => firstOffset > record.offset)
+    if (next !== undefined) return { ...next, record, write, offset: next.firstOffset, isAtEnd: false }
+  }
+  return undefined
+}

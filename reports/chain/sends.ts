@@ -1,0 +1,163 @@
+/** Lists the sends of the user's processes, each with what the broker did: which offsets it gave, or which it reused. */
+import { groupBy } from '../../src/base/group-by.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
+import { sinkName } from '../../src/base/sink-name.ts'
+import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import { type AppendedRecord, isAborted, isLost, leaderAppends, topicOf } from '../story/leader-appends.ts'
+import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
+import { type LoggedRun, workLog } from '../story/work-log.ts'
+import type { UserRequest } from './effects.ts'
+
+/** What a leader did with a batch. */
+export interface BrokerAction {
+  readonly index: number
+  readonly event: TimelineEvent
+  readonly partition: string
+  /** The host of the producer. */
+  readonly client: string
+  /** The row of the trace at which the request was sent. */
+  readonly row: number
+  readonly acks: number
+  /** The records that it appended. For a duplicate, those of the earlier batch with the same sequence number. */
+  readonly records: readonly AppendedRecord[]
+  readonly fate: 'stored' | 'lost' | 'aborted' | 'duplicate'
+}
+
+export interface Send {
+  /** The partition, or only the topic if no broker has got the request of a workload's producer. */
+  readonly target: string
+  readonly records: readonly string[]
+  /** Undefined if no leader accepted the request. */
+  readonly action: BrokerAction | undefined
+  /** Set if the trace proves that the client library repeated the request within one call of the user's code. */
+  readonly retriedBy?: string
+}
+
+/** The text of a call shows at least this many letters and digits of a long record. */
+const COMPARED = 24
+
+export function sendsIn(run: LoggedRun): UserRequest[] {
+  const actions = groupBy(brokerActions(run), ({ client }) => client)
+  return [...sendsOfServices(run, actions), ...sendsOfScripts(run, actions)]
+}
+
+function brokerActions({ timeline, trace }: LoggedRun): BrokerAction[] {
+  const { events, messages } = timeline
+  const batches = groupBy(leaderAppends(timeline), ({ partition, batch }) => `${partition} ${batch.firstOffset}`)
+  return events.flatMap((event, index): BrokerAction[] => {
+    if (event.code !== 'duplicate-batch' && (event.code !== 'log-append' || !event.fields.asLeader)) return []
+    const { fields, message, time } = event
+    if (message < 0 || messages.apis[messages.api[message]! >> 1] !== 'Produce') return []
+    const partition = partitionName(fields.topic, fields.partition)
+    const offset = fields.kind === 'log-append' ? fields.batch.baseOffset : fields.baseOffset
+    // After a truncation, several batches have had this offset.
+    const earlier = (batches.get(`${partition} ${offset}`) ?? []).filter(({ batch }) => batch.from <= time)
+    const records = earlier.filter(({ batch }) => batch === earlier.at(-1)!.batch)
+    const row = messages.row[message]!
+    const request = trace.at(row)
+    if (records.length === 0 || request.type !== 'frame') return []
+    const { acks } = request.frame.body as { readonly acks: number }
+    const kept = isLost(records[0]!, timeline) ? 'lost' : isAborted(records[0]!, timeline) ? 'aborted' : 'stored'
+    const fate = fields.kind === 'duplicate-batch' ? 'duplicate' : kept
+    return [{ index, event, partition, client: request.from, row, acks, records, fate }]
+  })
+}
+
+type ActionsByHost = ReadonlyMap<string, readonly BrokerAction[]>
+
+function sendsOfServices(run: LoggedRun, actions: ActionsByHost): UserRequest[] {
+  const { timeline, trace } = run
+  const works = groupBy(workLog(run).works, ({ index }) => index)
+  const retries = [
+    ...factsOf('service-retries-send', 'retry', timeline, trace).map(one => ({ ...one, by: one.data.software })),
+    ...factsOf('client-retry', 'retry', timeline, trace).map(one => ({ ...one, by: 'The client library' })),
+  ]
+  const sent = factsOf('service-sent', 'call', timeline, trace).flatMap(({ data, ...act }) =>
+    data.batches.map(({ topic, partition, records }, nth) => ({
+      ...act,
+      target: partitionName(topic, partition),
+      records,
+      work: works.get(act.index)![nth]!,
+    })),
+  )
+  return [...groupBy(sent, ({ event, target }) => `${event.host} ${target}`).values()].flatMap(own =>
+    own.map(({ target, records, work, ...act }, nth): UserRequest => {
+      const until = own[nth + 1]?.event.row ?? Infinity
+      const action = actions
+        .get(act.event.host)
+        ?.find(({ partition, row }) => partition === target && row > act.event.row && row < until)
+      const first = own.findLast((one, at) => at < nth && one.records[0] === records[0] && isSameProcess(one, act))
+      // kafkajs reports a retry before its request, and the tap directly after it.
+      const retry = retries.find(
+        one => first && one.index > first.index + 1 && one.index <= act.index + 1 && isSameProcess(one, act),
+      )
+      const send = { target, records, action, ...(retry && { retriedBy: retry.by }) }
+      // An error names no request, so one that comes after the next send to the partition is taken to be of that send.
+      const end = work.error === undefined || work.end!.event.row < until ? work.end : undefined
+      return { ...requestOf(act, send, work.place), ended: end?.index, error: end && work.error, work }
+    }),
+  )
+}
+
+/** A workload's producer batches the records of several calls, so each record is matched to its call by its text. */
+function sendsOfScripts({ timeline, trace }: LoggedRun, actions: ActionsByHost): UserRequest[] {
+  const lettersOf = (text: string): string => text.replace(/[^\p{L}\p{N}]/gu, '').slice(0, COMPARED)
+  const ends = (['call', 'failed'] as const).flatMap(kind => factsOf('call-ended', kind, timeline, trace))
+  const calls = factsOf('call-begun', 'call', timeline, trace)
+    .filter(({ data }) => data.call === 'send')
+    .map(({ data: { id, given }, ...act }) => {
+      const [, target = '', text = ''] = /^(\S+), (.*)$/s.exec(given) ?? []
+      return { ...act, id, target, text, letters: lettersOf(text) }
+    })
+  return calls.flatMap(({ id, target, text, letters, ...act }) => {
+    const isAlike = (one: (typeof calls)[number]): boolean =>
+      one.event.host === act.event.host && one.target === target && one.letters === letters
+    const until = calls.find(one => one.index > act.index && isAlike(one))?.event.row ?? Infinity
+    const own = (actions.get(act.event.host) ?? []).flatMap(action => {
+      const records = action.records.filter(record => lettersOf(record.text) === letters)
+      const isInTime = action.row > act.event.row && action.row < until
+      return isInTime && records.length > 0 && [action.partition, topicOf(action)].includes(target)
+        ? { ...action, records }
+        : []
+    })
+    const end = ends.find(one => one.data.id === id && isSameProcess(one, act))
+    return (own.length > 0 ? own : [undefined]).map((action, nth, all): UserRequest => {
+      const records = [action?.records[0]!.text ?? text]
+      const send = {
+        target: action?.partition ?? target,
+        records,
+        action,
+        ...(nth > 0 && { retriedBy: 'The producer' }),
+      }
+      const last = nth === all.length - 1 ? end : undefined
+      const start =
+        nth === 0 ? act : { ...act, index: action!.index, event: { ...act.event, time: action!.event.time } }
+      const request = requestOf(start, send, sinkName('topic', action ? topicOf(action) : target))
+      return { ...request, ended: last?.index, error: last?.data.error ?? undefined }
+    })
+  })
+}
+
+function requestOf(act: Act, send: Send, sink: string): Omit<UserRequest, 'ended' | 'error'> {
+  const { action, records } = send
+  return {
+    ...act,
+    kind: 'send',
+    shape: `${act.event.source} ${sink}`,
+    given: records.join(' '),
+    got: '',
+    writes: [sink],
+    reads: () => false,
+    settled: action?.index ?? act.index,
+    outcome: action?.fate === 'stored' ? 'done' : 'none',
+    send,
+  }
+}
+
+/** The records that the send has put into a log, even if they were lost or aborted later. */
+export const appendedBy = ({ send }: UserRequest): readonly AppendedRecord[] =>
+  send?.action === undefined || send.action.fate === 'duplicate' ? [] : send.action.records
+
+/** Whether the broker skipped the batch as a duplicate, although the earlier batch had other records. */
+export const isMistakenForDuplicate = ({ send }: UserRequest): boolean =>
+  send?.action?.fate === 'duplicate' && !send.action.records.some(({ text }) => text === send.records[0])

@@ -1,0 +1,80 @@
+/** Reads from a finding about a property suite which operations and values it is about. */
+import { isDeepStrictEqual } from 'node:util'
+import type { Finding } from '../../checkers/contract.ts'
+import { evidenceOf } from '../../checkers/evidence/evidence.ts'
+import type { History, Json } from '../../src/history/operation.ts'
+import { impossibleOperation } from '../history/cycle-story.ts'
+import type { ServiceRun } from '../story/service-steps.ts'
+import type { FindingQuestion } from './chain.ts'
+import { effectsOf, mayHaveWritten } from './effects.ts'
+import { type SuiteOperation, nameOfOperation, operationsIn } from './operations.ts'
+import { isDirect, type Trail, trailsOf } from './trails.ts'
+import { valuesIn, valuesOf } from './values.ts'
+
+export type SuiteRun = ServiceRun & { readonly history: History }
+
+export const operationOf = (trail: Trail): SuiteOperation => trail.origin.operation!
+
+/** The element, message or id that a built-in checker of collections reports. */
+export function namedValue(finding: Pick<Finding, 'evidence'>): Json | undefined {
+  const { element, message, id } = evidenceOf(finding)
+  return [element, message, id].find(one => one !== undefined) as Json | undefined
+}
+
+/** Returns undefined unless the finding is about recorded operations. */
+export function suiteQuestion(run: SuiteRun): FindingQuestion | undefined {
+  const { finding, inputs = [] } = run
+  const { historyChecker, isUsers, isBuiltIn, records } = finding
+  // The check of a workload's scripts, or of a service with other input, is about records rather than operations.
+  const isModule = inputs.length === 0 && !run.timeline.events.some(({ code }) => code === 'call-begun')
+  const isOfCheck = isUsers === true && isBuiltIn !== true && isModule
+  if (records !== undefined || (historyChecker === undefined && !isOfCheck)) return undefined
+  const origins = operationsIn(run).map(operation => ({
+    name: nameOfOperation(operation),
+    values: valuesOf(operation.invoked.value),
+    since: operation.begin.index,
+    operation,
+  }))
+  if (origins.length === 0) return undefined
+  const trails = trailsOf(origins, effectsOf(run))
+  const steps = finding.steps.filter(({ time }) => time === undefined)
+  const named = trails.filter(trail => steps.some(({ operation }) => isAt(operationOf(trail), operation)))
+  const isStall = finding.anomaly === 'no-progress' && historyChecker?.isBuiltIn === true
+  const value = historyChecker?.isBuiltIn === true ? namedValue(finding) : undefined
+  const readers = isStall ? named : readersOf(named, value, finding)
+  const writers = isStall ? [] : writersOf(trails, readers, value, finding)
+  return { trails, named, readers, writers, isStall, ...(value !== undefined && { value }) }
+}
+
+export const isAt = ({ invoked, completed }: SuiteOperation, index: number | undefined): boolean =>
+  index !== undefined && (invoked.index === index || completed?.index === index)
+
+const hasValue = ({ origin }: Trail, value: Json): boolean =>
+  origin.values.length > 0 && valuesOf(value).every(one => origin.values.includes(one))
+
+function readersOf(named: readonly Trail[], value: Json | undefined, finding: Finding): readonly Trail[] {
+  const byEnd = named.toSorted((a, b) => operationOf(a).until - operationOf(b).until)
+  if (value !== undefined) return byEnd.filter(trail => !hasValue(trail, value))
+  const impossible = finding.historyChecker?.isBuiltIn === true ? impossibleOperation(finding) : undefined
+  return impossible === undefined ? byEnd.slice(-1) : named.filter(trail => isAt(operationOf(trail), impossible))
+}
+
+function writersOf(trails: readonly Trail[], readers: readonly Trail[], value: Json | undefined, finding: Finding) {
+  const reader = readers.at(-1) && operationOf(readers.at(-1)!)
+  const earlier = trails.filter(trail => !readers.includes(trail) && trail.origin.since < (reader?.until ?? Infinity))
+  if (value !== undefined) return earlier.filter(trail => hasValue(trail, value))
+  const { key = null } = evidenceOf(finding)
+  const wanted = reader === undefined ? [...valuesIn(finding.title)] : valuesOf(reader.completed?.value)
+  const isWanted = ({ origin }: Trail): boolean =>
+    origin.values.some(one => wanted.includes(one) && !valuesOf(key).includes(one))
+  const candidates = earlier.filter(trail => {
+    const { invoked, completed } = operationOf(trail)
+    const argument = key !== null && Array.isArray(invoked.value) ? (invoked.value[1] as Json) : invoked.value
+    if (argument !== invoked.value && !isDeepStrictEqual((invoked.value as readonly Json[])[0], key)) return false
+    const writes = trail.links.filter(link => isDirect(link) && mayHaveWritten(link.effect))
+    if (completed?.type === 'fail') return isWanted(trail) || (writes.length > 0 && invoked.f !== reader?.invoked.f)
+    // An operation without an argument may be a write too, as an increment or a lock is.
+    return argument !== null || writes.some(({ effect }) => effect.kind !== 'send' || invoked.f !== reader?.invoked.f)
+  })
+  return [...candidates.filter(trail => !isWanted(trail)), ...candidates.filter(isWanted)]
+}

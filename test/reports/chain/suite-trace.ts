@@ -1,0 +1,103 @@
+/** Writes the trace and the history of a property suite by hand, and explains what its checker finds in them. */
+import { chainCauses } from '../../../reports/causes/chain-causes.ts'
+import { suiteQuestion } from '../../../reports/chain/suite-question.ts'
+import { buildStory } from '../../../reports/story/build-story.ts'
+import type { Json, Operation } from '../../../src/history/operation.ts'
+import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import { findingOf } from '../../../workloads/user/scripts/finished-trial.ts'
+import type { NamedChecker } from '../../../workloads/user/scripts/history-checkers.ts'
+import { recheckWith } from '../../../workloads/user/scripts/recheck.ts'
+import type { Finding } from '../../../checkers/contract.ts'
+import { SMALL } from '../../plan/fixture.ts'
+import { ServiceTrace } from '../story/service-trace.ts'
+
+const STEP_US = 10_000
+
+/** Each call happens a little later than the one before. Clients are numbered, and run on `client-1` and so on. */
+export class SuiteTrace {
+  readonly run = new ServiceTrace()
+  private readonly history: Operation[] = []
+  private time = 0
+
+  get now(): number {
+    return (this.time += STEP_US)
+  }
+
+  invoke(client: number, f: string, value: Json = null): this {
+    return this.record(client, 'invoke', f, value, this.history.length)
+  }
+
+  /** Without a result, the completion repeats the argument. */
+  end(client: number, result?: Json, type: Operation['type'] = 'ok'): this {
+    const { f, value, index } = this.history.findLast(({ process }) => process === client)!
+    return this.record(client, type, f, result === undefined ? value : result, index)
+  }
+
+  private record(process: number, type: Operation['type'], f: string, value: Json, invocation: number): this {
+    const [time, node] = [this.now, `client-${process}`]
+    const error = type === 'fail' || type === 'info' ? { error: 'timed out' } : {}
+    this.history.push({ index: this.history.length, time, process, node, type, f, value, ...error })
+    this.run.observe(time, node, { kind: 'operation-recorded', invocation, type, f, source: null })
+    return this
+  }
+
+  /** With `error`, or with a null `result`, the statement fails or gets no response. */
+  sql(client: number, statement: string, result: string | null, error?: string): this {
+    this.run.query(this.now, `client-${client}`, statement, result)
+    if (error !== undefined) this.run.fail(this.now, `client-${client}`, error)
+    return this
+  }
+
+  /** Sends to `bills-0`. With a null `offset`, no broker gets the request. */
+  send(client: number, value: string, offset: number | null, isAcknowledged = offset !== null): this {
+    this.run.bill(this.now, `client-${client}`, offset, value)
+    if (isAcknowledged) this.run.confirm(this.now, `client-${client}`, offset!)
+    return this
+  }
+
+  fetch(client: number, first: number, last = first): this {
+    this.run.read(this.now, `client-${client}`, first, last, 'bills')
+    return this
+  }
+
+  beginAtEnd(client: number, to: number): this {
+    const reset = { kind: 'client-position-reset', topic: 'bills', partition: 0, from: -1, to } as const
+    this.run.observe(this.now, `client-${client}`, { ...reset, reason: 'initial' })
+    return this
+  }
+
+  /** @throws Error if the checker finds nothing */
+  checkedBy(checker: NamedChecker) {
+    const recheck = recheckWith([checker])
+    const [found] = recheck(checker.name, this.history) ?? []
+    if (found === undefined) throw new Error('the history is valid')
+    const explanation = {
+      checker: { name: checker.name, isBuiltIn: true },
+      steps: found.steps.map(({ time: _, ...step }) => step),
+    }
+    return this.explained(findingOf(SMALL.workload, { ...found, records: [], explanation } as never), recheck)
+  }
+
+  /** Explains why the last operation that was invoked never ends. */
+  stalled() {
+    const steps = [{ text: '', operation: this.history.findLastIndex(({ type }) => type === 'invoke') }]
+    const explanation = { checker: { name: 'recovery', isBuiltIn: true }, steps }
+    return this.explained(findingOf(SMALL.workload, { anomaly: 'no-progress', title: '', explanation }))
+  }
+
+  private explained(finding: Finding, recheck?: ReturnType<typeof recheckWith>) {
+    const { trace } = this.run
+    const timeline = buildTimeline(trace, { servers: [], faults: [] })
+    const run = { plan: SMALL, finding, timeline, trace, history: this.history, nameOf: String, recheck }
+    const [found] = chainCauses(suiteQuestion(run)!, run)
+    const story = buildStory({ ...run, cause: found?.cause, ofCauses: found?.steps ?? [] })
+    const events = story.flatMap(({ event }) => timeline.events[event ?? -1] ?? [])
+    return {
+      cause: found?.cause.code,
+      story,
+      statements: events.flatMap(({ code, fields }) => (code === 'service-queried' ? fields.sql : [])),
+      /** The host and the code of each step. */
+      outline: story.map(({ code, event }) => `${timeline.events[event ?? -1]?.host ?? 'run'} ${code}`),
+    }
+  }
+}
