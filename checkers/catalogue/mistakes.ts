@@ -9,6 +9,8 @@ import { CLUSTER_MISTAKES } from './cluster-mistakes.ts'
 export interface Mistake {
   /** `loss`: work is lost, so a report does not offer to accept the wrong state that results. */
   readonly harm?: 'loss'
+  /** It describes the failure, but does not explain it. A report shows it as an observation, without advice. */
+  readonly isSymptom?: true
   /** What the run must show. */
   readonly evidence: string
   /** The usual fix, if there is one. The settings of particular clients belong in `client-settings.ts`. */
@@ -175,6 +177,7 @@ export const MISTAKES = {
     fix: 'Store a version or the offset in the row, and update it only `WHERE` the stored one is lower.',
   },
   overwritten: {
+    isSymptom: true,
     harm: 'loss',
     evidence: 'A write gave a row, key or URL its expected state, and a later write to the same target replaced that.',
   },
@@ -227,15 +230,24 @@ export const MISTAKES = {
     fix: 'Process the records of one key one after the other. Run only different keys in parallel.',
   },
   'first-difference': {
+    isSymptom: true,
     evidence:
       'No other cause fits. For a record in question, the service made a write more or less than in the reference ' +
       'run, one with other values or one too late, or a DELETE removed the record.',
   },
   'poison-record': {
     evidence:
-      'The process fails each time at the record at which a partition stands, or its consumer stops there. No failed ' +
-      'connection, refused request or fault explains the error.',
+      'The process fails each time at the record at which a partition stands, or its consumer stops there. The ' +
+      'record is malformed, or also fails alone in a new process.',
     fix: 'Catch errors that a retry cannot cure, store the record in a dead-letter topic, and go on.',
+  },
+  'expired-credential': {
+    evidence: 'Every call of a process gets 401, and it does not log in again. In a new process, the record succeeds.',
+    fix: 'After a 401, fetch a new credential, and retry the call.',
+  },
+  'row-overtaken': {
+    evidence: 'A statement passed a row that another relay had taken and not yet sent, and returned a later one.',
+    fix: 'Let one relay at a time work on the rows of a key. For example, use `FOR UPDATE` without `SKIP LOCKED`.',
   },
   'batch-fails': {
     evidence:
@@ -277,8 +289,8 @@ export const MISTAKES = {
     fix: 'Exit or start the consumer again when it has stopped, or have your framework retry the record.',
   },
   'server-unavailable': {
+    isSymptom: true,
     evidence: 'A service refuses requests or does not respond to them, although all faults have ended.',
-    fix: 'Replace a connection that has failed, return it to its pool on every path, and give each call a timeout.',
   },
   'error-repeats': {
     evidence:
@@ -288,8 +300,14 @@ export const MISTAKES = {
       'Some errors leave a client unusable, such as the error of a fenced producer. Create the client again ' +
       'after such an error, or exit, so that the process is started again.',
   },
-  'process-fails': { evidence: 'The process ends with an error at each start, or is not started again.' },
-  'stuck-partition': { evidence: 'The partition stands at this record, and the run shows no reason of its own.' },
+  'process-fails': {
+    isSymptom: true,
+    evidence: 'The process ends with an error at each start, or is not started again.',
+  },
+  'stuck-partition': {
+    isSymptom: true,
+    evidence: 'The partition stands at this record, and the run shows no reason of its own.',
+  },
   'topic-after-subscription': {
     evidence: 'A topic that the service should read was created after it had subscribed, and no member ever got it.',
     fix:
@@ -399,6 +417,8 @@ export interface Cause {
 }
 
 export const losesWork = ({ code }: Cause): boolean => (MISTAKES[code] as Mistake).harm === 'loss'
+
+export const isSymptom = (code: CauseCode): boolean => (MISTAKES[code] as Mistake | undefined)?.isSymptom === true
 
 export function causeOf(code: CauseCode, text: string, evidence: Cause['evidence'], source?: string | null): Cause {
   const { fix }: Mistake = MISTAKES[code]

@@ -60,6 +60,8 @@ const REFINES: Readonly<Partial<Record<CauseCode, readonly CauseCode[]>>> = {
   'subscriptions-differ': ['stuck-partition'],
   'consumer-stopped': ['error-repeats'],
   'process-fails': ['consumer-stopped', 'server-unavailable'],
+  'expired-credential': ['poison-record', 'error-repeats', ...AFTER_AN_ERROR],
+  'row-overtaken': ['key-in-parallel'],
   'poison-record': AFTER_AN_ERROR,
   'batch-fails': AFTER_AN_ERROR,
   'connection-not-restored': AFTER_AN_ERROR,

@@ -1,6 +1,6 @@
 /** Adds to the fix of a cause the settings of the client or framework that the service was seen to use. */
 import { adviceFor, type ClientName, clientNamed, GOALS_OF_CAUSES } from '../../checkers/catalogue/client-settings.ts'
-import type { Cause } from '../../checkers/catalogue/mistakes.ts'
+import { type Cause, MISTAKES } from '../../checkers/catalogue/mistakes.ts'
 import { factsOf } from '../story/user-facts.ts'
 import type { Scene } from './scene.ts'
 
@@ -16,7 +16,8 @@ const FRAMEWORKS = [
 export function withClientAdvice(found: Cause, scene: Scene): Cause {
   const cause = withFramework(found, scene)
   const possible = GOALS_OF_CAUSES[cause.code]
-  if (possible === undefined) return cause
+  // The settings belong to the usual fix, and would contradict one that the run has called for.
+  if (possible === undefined || (cause.code === 'begins-at-end' && cause.fix !== MISTAKES[cause.code].fix)) return cause
   const client = clientOf(scene)
   const advised = client ?? presumedClient(scene)
   if (advised === undefined) return cause

@@ -1,12 +1,12 @@
 /** Defines the control runs with which a detector decides between causes that look alike in a single run. */
 import type { SentInput } from '../story/input-steps.ts'
-import type { Attempt } from '../story/attempts.ts'
+import { type Attempt, hasSucceeded } from '../story/attempts.ts'
 
 /** How a control run differs from the trial. */
 export type Control =
   /** The crash and all later faults are left out. */
   | { readonly kind: 'without-crash'; readonly crash: number; readonly keptFaults: readonly number[] }
-  /** Only this record and the earlier steps of its entity are sent, without faults. */
+  /** Only this record and the earlier steps of its entity are sent, without faults, to new processes. */
   | { readonly kind: 'record-alone'; readonly id: number }
   /** All input is sent with pauses and without faults, so that no batches build up. */
   | { readonly kind: 'spread-input' }
@@ -21,3 +21,12 @@ export interface ControlRun {
 
 /** Returns undefined if there is no such run, as for real processes and recordings. Each question costs a run. */
 export type AskControl = (control: Control) => ControlRun | undefined
+
+export const hasWritten = ({ attempts }: ControlRun, id: number): boolean =>
+  attempts.some(one => one.isWrite && one.ids.includes(String(id)) && hasSucceeded(one))
+
+/** Returns undefined if there is no control run, or if the service neither stalls in it nor writes the record. */
+export function failsInNewProcess(id: number, control: AskControl | undefined): boolean | undefined {
+  const run = control?.({ kind: 'record-alone', id })
+  return run === undefined ? undefined : run.hasStalled || (hasWritten(run, id) ? false : undefined)
+}

@@ -16,12 +16,14 @@ import { abortedRead } from './aborted-read.ts'
 import { chooseClaims } from './choose-claims.ts'
 import { withClientAdvice } from './client-advice.ts'
 import { droppedByClient } from './dropped-by-client.ts'
+import { expiredCredential } from './expired-credential.ts'
 import { seeksBack } from './fetch-controls.ts'
 import { keyInParallel } from './key-order.ts'
 import { lostByKafka } from './lost-by-kafka.ts'
 import { lostRequest } from './lost-request.ts'
 import { lostSend } from './lost-send.ts'
 import { lostWork } from './lost-work.ts'
+import { overtakenRow } from './overtaken-row.ts'
 import { unlessOvertaken } from './overtaken-work.ts'
 import { overwritten } from './overwritten.ts'
 import { racingDeliveries } from './races.ts'
@@ -59,6 +61,8 @@ const DETECTORS: readonly Detector[] = [
   callWithoutTimeout,
   slowHandler,
   stuckPartitions,
+  expiredCredential,
+  overtakenRow,
   unreadResult,
   keyInParallel,
   droppedByClient,
@@ -87,7 +91,7 @@ export function findCauses(
   const given = (finding.causes ?? []).map((cause): FoundCause => ({ cause, steps: [] }))
   // A failure caused by a bug in Kafka or in a client library is not the user's mistake.
   if (finding.isUsers !== true || finding.known !== undefined || finding.guarantee !== null) return given
-  // This finding names no record, and the detectors would mistake a number in its title for a record id.
+  // The chain explains this finding. The detectors would mistake a number in its title for a record id.
   if (finding.historyChecker !== undefined && finding.records === undefined) return given
   const ofCalls = callEvidenceOf(finding)
   if (ofCalls !== undefined) return [...staleView(ofCalls, run), ...given].slice(0, 1)

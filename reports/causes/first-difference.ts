@@ -4,11 +4,11 @@
  */
 import { type Cause, causeOf, losesWork } from '../../checkers/catalogue/mistakes.ts'
 import { evidenceFor, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { idsFound } from '../chain/input-trails.ts'
 import { resultOf } from '../story/compare-runs.ts'
 import { differenceSteps, removalSteps } from '../story/difference-steps.ts'
 import { isOfMissingResult } from '../story/finding-fields.ts'
 import { type FirstDifference, idsInQuestion, isEqualRepeat, removalOf } from '../story/first-difference.ts'
-import { idsFound } from '../story/relay-steps.ts'
 import { setsActualValue, touchesSink } from '../story/row-match.ts'
 import { isDelete, isInsert } from '../story/service-queries.ts'
 import { accessStep } from '../story/state-steps.ts'

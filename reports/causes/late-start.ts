@@ -2,10 +2,11 @@
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { holds } from '../story/find-subject.ts'
+import { topicOf } from '../story/leader-appends.ts'
 import { commitAfter } from '../story/service-commits.ts'
 import { stepAt } from '../story/story.ts'
 import { isHarness } from '../story/telling-events.ts'
-import { factsOf } from '../story/user-facts.ts'
+import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { claim } from './proofs.ts'
 import type { FoundCause, Scene } from './scene.ts'
 
@@ -43,4 +44,32 @@ export function lateStart(record: { id: number; partition: string; offset: numbe
       stepAt({ code: 'cause' }, text('begins'), index, event),
     ),
   ]
+}
+
+/** Looks up why a process that asked for its group's offset got none that it could use. */
+export function whyAtEnd(start: Act, partition: string, beganAt: number, { timeline, trace, programs }: Scene) {
+  const { event } = start
+  const began = `so the service began at the end, offset ${beganAt}`
+  if (event.code === 'client-position-reset' && event.fields.reason === 'out-of-range')
+    return { text: `Its offset ${event.fields.from} in ${partition} was out of range, ${began}.` }
+  const joins = factsOf('service-joins', 'call', timeline, trace).filter(
+    one => one.index < start.index && (one.data.topics?.includes(topicOf({ partition })) ?? true),
+  )
+  const group = joins.findLast(one => isSameProcess(one, start))?.data.groupId
+  const former = joins.filter(
+    one => !isSameProcess(one, start) && programs?.get(one.event.host) === programs?.get(event.host),
+  )
+  if (group !== undefined && former.length > 0 && former.every(({ data }) => data.groupId !== group))
+    return {
+      text: `Each process joins a group of its own, such as ${group}. A new group has no offset in ${partition}, ${began}.`,
+      fix: 'Give all processes of the service the same `groupId`, which stays the same across restarts.',
+    }
+  const commits = timeline.groups[group ?? '']?.committed[partition] ?? []
+  if (commits.some(([time, committed]) => time < event.time && committed !== null))
+    return { text: `The offset that the group had committed in ${partition} had expired or was deleted, ${began}.` }
+  return {
+    text:
+      `The group had committed nothing in ${partition}, ${began}. Until its first commit there, each restart of the ` +
+      'consumer skips what waits or has failed.',
+  }
 }

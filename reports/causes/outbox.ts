@@ -1,8 +1,8 @@
 /** Finds the outbox row of a missing result, and the work of its relay. */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import { groupBy } from '../../src/base/group-by.ts'
+import { idsFound, stepsOfTimers } from '../chain/input-trails.ts'
 import { isOfMissingResult, reportedIds } from '../story/finding-fields.ts'
-import { idsFound, stepsOfTimers } from '../story/relay-steps.ts'
 import { isInSink, placesWritten, touchesSink } from '../story/row-match.ts'
 import { processOf } from '../story/user-facts.ts'
 import { mayHaveChanged, type Work, workLog } from '../story/work-log.ts'

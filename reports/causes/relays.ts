@@ -1,9 +1,9 @@
 /** Recognizes outbox relays, and detects a relay whose cursor has skipped a row. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { groupBy } from '../../src/base/group-by.ts'
+import { idsFound } from '../chain/input-trails.ts'
 import { isOfMissingResult, reportedIds } from '../story/finding-fields.ts'
 import { removalOf } from '../story/first-difference.ts'
-import { idsFound } from '../story/relay-steps.ts'
 import { placesWritten, touchesSink } from '../story/row-match.ts'
 import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
 import { type Fact, isSameProcess } from '../story/user-facts.ts'

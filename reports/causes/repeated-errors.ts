@@ -14,7 +14,7 @@ import { hasSucceeded } from '../story/attempts.ts'
 import { holds, type PartitionOffset } from '../story/find-subject.ts'
 import { stepAt } from '../story/story.ts'
 import { type Act, factsOf, idsIn, isSameProcess } from '../story/user-facts.ts'
-import type { ControlRun } from './controls.ts'
+import { type ControlRun, failsInNewProcess, hasWritten } from './controls.ts'
 import { faultsDuring, type FoundCause, idAt, recordBefore, type Scene } from './scene.ts'
 import { decisiveAt, fieldsOf, hasStoppedAt, isNamedBy, readStep, type Stand, standsText } from './stands.ts'
 import type { Failure } from './thrown-errors.ts'
@@ -114,6 +114,25 @@ function errorsAt(
   ]
 }
 
+/**
+ * Tests what a poison record predicts: it also fails in a new process. If the process has gone bad instead, as when its
+ * token has expired, a dead-letter topic would get all further input.
+ */
+function isDueToRecord(stand: Stand, proof: Failure, scene: Scene): boolean {
+  const { inputs = [], attempts, control } = scene
+  const { partition, offset, id } = stand
+  if (inputs.some(({ isBroken, place }) => isBroken && place?.partition === partition && place.offset === offset))
+    return true
+  const fails = id === undefined ? undefined : failsInNewProcess(Number(id), control)
+  if (fails !== undefined) return fails
+  // Without a control run, the record is not to blame if the same request has since failed for other records too.
+  const failed = attempts.findLast(
+    one => one.index < proof.index && one.error !== undefined && one.ids.includes(id ?? ''),
+  )
+  const later = attempts.filter(one => one.index > proof.index && one.place === failed?.place && !one.ids.includes(id!))
+  return later.length === 0 || later.some(hasSucceeded)
+}
+
 /** Blames the record only if it fails alone. Without a control run, a failing batch proves neither cause. */
 function recordOrBatch(
   poison: FoundCause,
@@ -123,7 +142,8 @@ function recordOrBatch(
   scene: Scene,
 ): FoundCause[] {
   const stand = stands[0]!
-  if (stands.length === 1 && (records === 1 || isSingledOut(stand, proof, scene))) return [poison]
+  if (stands.length === 1 && (records === 1 || isSingledOut(stand, proof, scene)))
+    return isDueToRecord(stand, proof, scene) ? [poison] : []
   const failsAlone = (id: number, { partition, offset }: PartitionOffset): FoundCause[] => {
     const text = `${poison.cause.text} In a control run, record ${id} failed alone.`
     const evidence = { ...poison.cause.evidence, id, partition, offset }
@@ -147,9 +167,6 @@ function recordOrBatch(
     'control run with pauses between the same records, the service got past all of them.'
   return [{ ...poison, cause: causeOf('batch-fails', text, { ...poison.cause.evidence, records }, proof.source) }]
 }
-
-const hasWritten = ({ attempts }: ControlRun, id: number): boolean =>
-  attempts.some(one => one.isWrite && one.ids.includes(String(id)) && hasSucceeded(one))
 
 /** Returns the number of records in the smallest fetch after which the service failed. */
 function fewestFetched(stands: readonly Stand[], failures: readonly Failure[]): number {

@@ -13,7 +13,7 @@ import { stepAt } from '../story/story.ts'
 import { isHarness } from '../story/telling-events.ts'
 import { factsOf } from '../story/user-facts.ts'
 import { mayHaveChanged, workLog } from '../story/work-log.ts'
-import { lateStart } from './late-start.ts'
+import { lateStart, whyAtEnd } from './late-start.ts'
 import { decisive, type Detector, idAt, recordFrom } from './scene.ts'
 
 export const endlessLoop: Detector = ({ finding, timeline, reads, nameOf }) => {
@@ -43,9 +43,6 @@ export const beganAtEnd: Detector = scene => {
   if (finding.anomaly === 'never-handled' && typeof id === 'number' && typeof offset === 'number')
     return lateStart({ id, partition: name, offset }, scene)
   if (finding.anomaly !== 'skipped-by-new-group' || beganAt === undefined) return []
-  const text =
-    `The group had committed nothing in ${name}, so the service began at the end, offset ${beganAt}. Until its first ` +
-    'commit there, each restart of the consumer skips what waits or has failed.'
   const start =
     factsOf('client-position-reset', 'polled', timeline, trace).find(
       ({ data, event }) =>
@@ -54,7 +51,9 @@ export const beganAtEnd: Detector = scene => {
   if (start === undefined) return []
   const begins = `${nameOf(start.event.host)} begins to read ${name} at offset ${beganAt}, after record ${id}.`
   const steps = [decisive(stepAt({ code: 'cause' }, begins, start.index, start.event))]
-  return [{ cause: causeOf('begins-at-end', text, { id: id!, partition: name, offset: offset!, beganAt }), steps }]
+  const { text, fix } = whyAtEnd(start, name, beganAt, scene)
+  const cause = causeOf('begins-at-end', text, { id: id!, partition: name, offset: offset!, beganAt })
+  return [{ cause: { ...cause, ...(fix !== undefined && { fix }) }, steps }]
 }
 
 export const oldTimestamp: Detector = scene => {

@@ -3,8 +3,8 @@
  * that a statement changed, so the evidence is their number, and that nothing else can have removed the row.
  */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { idsFound } from '../chain/input-trails.ts'
 import { attemptText, hasSucceeded } from '../story/attempts.ts'
-import { idsFound } from '../story/relay-steps.ts'
 import { rowsChanged } from '../story/service-queries.ts'
 import { accessStep, transactionEndSteps } from '../story/state-steps.ts'
 import { isSameProcess, processOf } from '../story/user-facts.ts'

@@ -6,6 +6,7 @@
  * request was made during the operation, or it carries a value that its process has got from the trail.
  */
 import { isSameSink } from '../../src/base/sink-name.ts'
+import type { WriterDelivery } from '../story/deliveries.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
 import { processOf } from '../story/user-facts.ts'
 import { type Effect, type Fetch, isRequest, isWrite, mayHaveWritten, type UserRequest } from './effects.ts'
@@ -21,8 +22,10 @@ export interface Origin {
   /** The index of the first event that may be due to it. */
   readonly since: number
   readonly operation?: SuiteOperation
-  /** For an input, whether this effect delivers it, or was made for one of its deliveries. */
-  owns?(effect: Effect): boolean
+  /** For an input, each time that a process has received it. */
+  readonly deliveries?: readonly WriterDelivery[]
+  /** For an input, whether this request was made for it. */
+  owns?(request: UserRequest): boolean
 }
 
 export interface TrailLink {
@@ -105,8 +108,12 @@ class Linker {
           .filter(record => holds(effect, record))
           .map(({ offset }) => ({ write, offset })),
       )
-      if (held.length === 0 && trail.origin.owns?.(effect) !== true) continue
-      const link = { effect, ...(held[0] && { write: held[0].write, offsets: held.map(({ offset }) => offset) }) }
+      const delivered = (trail.origin.deliveries ?? []).flatMap(({ start, record }) =>
+        start.index === effect.index && record?.partition === effect.partition ? record.offset : [],
+      )
+      const offsets = [...new Set([...held.map(({ offset }) => offset), ...delivered])]
+      if (offsets.length === 0) continue
+      const link = { effect, offsets, ...(held[0] && { write: held[0].write }) }
       trail.links.push(link)
       trail.received.set(process, { link, row: new Set() })
       this.lastFetch.get(process)!.trails.push(trail)

@@ -12,7 +12,7 @@ import { sweepHtml } from './sweep-html.ts'
 import type { SweepTable } from '../../src/plan/sweep/sweep-table.ts'
 import { count, timeSpan } from '../../src/base/words.ts'
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
-import { toldCauses } from '../text/cause-lines.ts'
+import { causeTitle, toldCauses } from '../text/cause-lines.ts'
 
 export interface CampaignPage {
   readonly totals: ResultCounts & { readonly events: number }
@@ -173,7 +173,8 @@ function causesHtml({ causes, when }: CampaignFailure): string {
   const paragraph = (label: string, text: string | undefined): string =>
     text ? `<p><b>${label}:</b> ${sentence(text)}</p>` : ''
   const told = toldCauses(causes).map(
-    ({ code, texts, fix }) => paragraph(`Cause (${escapeHtml(code)})`, texts.join(' ')) + paragraph('Fix', fix),
+    ({ code, texts, fix, isSymptom }) =>
+      paragraph(`${causeTitle(isSymptom)} (${escapeHtml(code)})`, texts.join(' ')) + paragraph('Fix', fix),
   )
   return told.join('') + paragraph('Conditions', when?.text)
 }

@@ -3,7 +3,7 @@ import { findAnomaly } from '../../checkers/anomalies.ts'
 import { counterexampleParts } from '../counterexample.ts'
 import { escapeHtml, link } from '../html/escape.ts'
 import type { ReportModel, VerdictSection } from '../report-model.ts'
-import { type ToldCause, toldCauses } from '../text/cause-lines.ts'
+import { causeTitle, type ToldCause, toldCauses } from '../text/cause-lines.ts'
 import { sentence } from './page-text.ts'
 import { realKafkaNoteHtml } from './server-logs-html.ts'
 import { frameHtml, leadsWithContradiction } from './story-html.ts'
@@ -23,7 +23,11 @@ function answersHtml(model: ReportModel): string {
   const causes = toldCauses(
     model.verdict.causes?.map(({ source, steps, ...cause }) => ({
       ...cause,
-      ...(steps && { text: `${cause.text} See ${steps.length === 1 ? 'step' : 'steps'} ${steps.join(', ')}.` }),
+      // A cause that comes from a chain rests on all of its steps.
+      ...(steps &&
+        !model.verdict.whatHappened.some(({ isOnChain }) => isOnChain) && {
+          text: `${cause.text} See ${steps.length === 1 ? 'step' : 'steps'} ${steps.join(', ')}.`,
+        }),
       ...(source !== undefined && source !== sourceOfCause(model.verdict) && { source }),
     })),
   )
@@ -45,7 +49,12 @@ function answersHtml(model: ReportModel): string {
       ),
     diffHtml(model.verdict),
     programHtml(model.verdict),
-    causes.length > 0 && box('cause', 'Cause', causesHtml(causes) + sourceHtml(model) + (fixes.length > 0 ? '' : docs)),
+    causes.length > 0 &&
+      box(
+        'cause',
+        causeTitle(causes.every(({ isSymptom }) => isSymptom)),
+        causesHtml(causes) + sourceHtml(model) + (fixes.length > 0 ? '' : docs),
+      ),
     clocks,
     conditions,
     needed,

@@ -3,20 +3,14 @@
  * explain a missing or reordered side effect.
  */
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
+import { idsFound, stepsOfTimers } from '../chain/input-trails.ts'
 import { isOfMissingResult, isOfReordering, reportedIds } from './finding-fields.ts'
 import { placesWritten, touchesSink } from './row-match.ts'
 import { readsFrom } from './service-queries.ts'
 import type { ServiceRun } from './service-steps.ts'
 import { accessStep, transactionEndSteps } from './state-steps.ts'
 import type { StoryStep } from './story.ts'
-import { idsIn } from './user-facts.ts'
 import { type Work, workLog } from './work-log.ts'
-
-export const idsFound = ({ result = '' }: Work): readonly string[] => idsIn(result)
-
-/** Unlike a handler, a relay or a timer also runs while no record is being processed. */
-export const stepsOfTimers = (works: readonly Work[]): ReadonlySet<string> =>
-  new Set(works.filter(({ during }) => during.length === 0).map(({ step }) => step))
 
 export function relaySteps(run: ServiceRun): StoryStep[] {
   const { finding } = run

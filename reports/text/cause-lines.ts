@@ -1,12 +1,14 @@
 /** The labelled lines of a failure: its causes, their fixes, its report and its replay command. */
 import { entryOf } from '../../checkers/catalogue/cause-entries.ts'
-import type { Cause } from '../../checkers/catalogue/mistakes.ts'
+import { type Cause, isSymptom } from '../../checkers/catalogue/mistakes.ts'
 
 export interface ToldCause {
   /** The texts of all causes with this code. They share one fix. */
   readonly texts: readonly string[]
   readonly code: string
   readonly fix: string | undefined
+  /** It only describes the failure, so it is not shown as a cause. */
+  readonly isSymptom: boolean
   /** Its entry in the manual. Reports are read on other machines too, so the path begins with the package's name. */
   readonly docs: string
 }
@@ -33,17 +35,34 @@ const MAX_TEXTS = 6
 export function toldCauses(causes: readonly Cause[] = []): ToldCause[] {
   return [...new Set(causes.map(({ code }) => code))].map(code => {
     const own = causes.filter(cause => cause.code === code)
-    const texts = own
+    // The same line may fail in several partitions, but that is one mistake.
+    const distinct = own.filter(
+      ({ source }, at) => source === undefined || own.findIndex(one => one.source === source) === at,
+    )
+    const texts = distinct
       .slice(0, MAX_TEXTS)
       .map(({ text, source }) => (source === undefined ? text : `${text} (${source})`))
-    const more = own.length > MAX_TEXTS ? [`And ${own.length - MAX_TEXTS} more.`] : []
-    return { code, texts: [...texts, ...more], fix: own[0]!.fix, docs: `kafka-trial/${entryOf(code)}` }
+    const more = own.length > texts.length ? [`And ${own.length - texts.length} more.`] : []
+    return {
+      code,
+      texts: [...texts, ...more],
+      fix: own[0]!.fix,
+      isSymptom: isSymptom(code),
+      docs: `kafka-trial/${entryOf(code)}`,
+    }
   })
 }
 
 export const causeLines = (causes: readonly Cause[] | undefined, namesDocs = true): string[] =>
-  toldCauses(causes).flatMap(({ code, texts, fix, docs }) => [
-    ...field('cause', ...(fix === undefined ? [texts.join(' ')] : texts).map(text => `${code}: ${text}`)),
-    ...field('fix', fix),
-    ...(namesDocs || fix === undefined ? field('docs', docs) : []),
-  ])
+  toldCauses(causes).flatMap(({ code, texts, fix, docs, isSymptom: isSeen }) =>
+    isSeen
+      ? [...field('seen', texts.join(' ')), ...(namesDocs ? field('docs', docs) : [])]
+      : [
+          ...field('cause', `${code}: ${texts.join(' ')}`),
+          ...field('fix', fix),
+          ...(namesDocs || fix === undefined ? field('docs', docs) : []),
+        ],
+  )
+
+/** The heading of a cause in HTML and Markdown. */
+export const causeTitle = (isSeen: boolean): string => (isSeen ? 'Seen' : 'Cause')

@@ -5,7 +5,15 @@ import { NOT_YOUR_CODE } from '../cluster-bug-words.ts'
 import { faultList } from '../fault-sentence.ts'
 import { withLabels } from '../host-labels.ts'
 import type { ReportModel, ReportStep } from '../report-model.ts'
-import { acceptLines, causeLines, closingLines, field, ONLY_IF_INTENDED, toldCauses } from './cause-lines.ts'
+import {
+  acceptLines,
+  causeLines,
+  causeTitle,
+  closingLines,
+  field,
+  ONLY_IF_INTENDED,
+  toldCauses,
+} from './cause-lines.ts'
 import { markdownCode, markdownText } from './markdown.ts'
 import { counterexampleParts } from '../counterexample.ts'
 import { MAX_STORY } from '../story/story-rules.ts'
@@ -101,8 +109,8 @@ export function summaryMarkdown(model: ReportModel): string {
     '',
     ...(verdict.whyImpossible === '' ? [] : [`Why that is wrong: ${markdownText(verdict.whyImpossible)}`, '']),
     ...(verdict.program === undefined ? [] : [`**Program at fault:** ${markdownText(verdict.program.text)}`, '']),
-    ...toldCauses(verdict.causes).flatMap(({ code, texts, fix, docs }) => [
-      `**Cause** (\`${code}\`): ${markdownText(texts.join(' '))}`,
+    ...toldCauses(verdict.causes).flatMap(({ code, texts, fix, docs, isSymptom }) => [
+      `**${causeTitle(isSymptom)}** (\`${code}\`): ${markdownText(texts.join(' '))}`,
       '',
       ...(fix === undefined ? [] : [`**Usual fix:** ${markdownText(fix)}`, '']),
       `In the manual: ${markdownCode(docs)}`,

@@ -78,7 +78,10 @@ function controlPlan(control: Control, plan: Plan, firstId: number): Plan | unde
   if (control.kind === 'record-alone') {
     const entity = inputGroups(operations).find(group => group.includes(record))!
     const kept = operations.filter(one => !isInputOperation(one) || (entity.includes(one) && one.id <= record.id))
-    return { ...plan, operations: kept, faults: [] }
+    // A long wait before the input would age the processes.
+    const waitUs = Math.max(0, Math.min(...kept.filter(isInputOperation).map(({ at }) => at)) - START_US)
+    const early = kept.map(one => (isInputOperation(one) ? { ...one, at: one.at - waitUs } : one))
+    return { ...plan, operations: early, faults: [] }
   }
   const id = Math.max(...operations.map(one => one.id)) + 1
   const at = Math.max(control.readAt, timing.chaosUs) + QUIET_US

@@ -1,8 +1,7 @@
 /**
- * Workloads defined by users. Reference producers write to the topics. The user's `async` scripts consume them on
- * machines that crash and restart, and the user's check examines the result. The final drain, which reads all records
- * back after the faults, and the checkers of the history do not depend on the scripts, so that a failure of the cluster
- * is not reported as a failure of a script.
+ * Workloads defined by users. Reference producers write to the topics, the user's `async` scripts consume them on
+ * machines that crash and restart, and the user's check examines the result. The final drain and the checkers of the
+ * history do not depend on the scripts, so that a failure of the cluster is not reported as a failure of a script.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import type { CheckContext, CheckResult } from '../../checkers/contract.ts'

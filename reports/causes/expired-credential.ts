@@ -1,0 +1,46 @@
+/** Detects a process whose calls have all been refused as unauthorized since some time, and that never logs in again. */
+import { causeOf } from '../../checkers/catalogue/mistakes.ts'
+import { hostOf } from '../../src/base/sink-name.ts'
+import { count, duration } from '../../src/base/words.ts'
+import { type Attempt, hasSucceeded } from '../story/attempts.ts'
+import { stepAt } from '../story/story.ts'
+import { isSameProcess } from '../story/user-facts.ts'
+import { failsInNewProcess } from './controls.ts'
+import { claim } from './proofs.ts'
+import type { Detector } from './scene.ts'
+
+const UNAUTHORIZED = 'status 401'
+const MIN_REFUSALS = 3
+
+export const expiredCredential: Detector = scene => {
+  const { finding, attempts, nameOf } = scene
+  const last = attempts.findLast(({ error }) => error === UNAUTHORIZED)
+  if (finding.anomaly !== 'no-progress' || last === undefined) return []
+  const calls = attempts.filter(one => one.kind === 'call' && isSameProcess(one, last))
+  const since = calls.findLast(hasSucceeded)?.index ?? Infinity
+  const refused = calls.filter(({ index }) => index > since)
+  // The call that belongs to no record, and was made before all others, has fetched what they are authorized with.
+  const login = calls.findLast(one => one.ids.length === 0 && one.place !== last.place && hasSucceeded(one))
+  const isAlike = ({ error, place }: Attempt): boolean => error === UNAUTHORIZED && hostOf(place) === hostOf(last.place)
+  if (login === undefined || refused.length < MIN_REFUSALS || !refused.every(isAlike)) return []
+  // A credential that is wrong for this record would be refused in a new process too.
+  const [first, id] = [refused[0]!, refused[0]!.ids[0]]
+  const hasWorked = calls.some(one => one.place === last.place && hasSucceeded(one))
+  if ((id === undefined ? undefined : failsInNewProcess(Number(id), scene.control)) ?? !hasWorked) return []
+
+  const who = nameOf(last.event.host)
+  const age = duration(first.event.time - login.event.time)
+  const text =
+    `Every call ${last.place} of ${who} gets 401 (${count(refused.length, 'time')}), from ${age} after its call ` +
+    `${login.place} on. It never repeats that call, so it keeps a credential that is no longer valid.`
+  const evidence = { call: last.place, login: login.place, times: refused.length }
+  const step = (one: Attempt, rest: string) =>
+    stepAt({ code: 'cause' }, `${who} calls ${one.detail}${rest}.`, one.index, one.event)
+  return [
+    claim(
+      causeOf('expired-credential', text, evidence, login.event.source),
+      step(first, ', and gets 401, as for every later call'),
+      step(login, ' for the last time'),
+    ),
+  ]
+}
