@@ -12,8 +12,9 @@ import { FIRST_ID } from '../../src/service/side-effects.ts'
 import { defineService } from '../../src/service/workload/define-service.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { planOfSeed, surveyPoints } from '../../src/trial/users/scenario-trial.ts'
+import { runTrials } from '../../src/vitest/index.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import { LONG } from '../long.ts'
+import { LONG, NIGHTLY } from '../long.ts'
 
 const receipts = (MISTAKE: string, more: Partial<ServiceOptions> = {}) =>
   defineService({
@@ -25,6 +26,12 @@ const receipts = (MISTAKE: string, more: Partial<ServiceOptions> = {}) =>
     strict: true,
     ...more,
   })
+
+/** The baseline has only the first four orders, and none of them is a gift. Conditions add further orders. */
+const WITH_GIFTS: Partial<ServiceOptions> = {
+  feeds: [{ name: 'orders', value: id => ({ id, isGift: id > FIRST_ID + 5 }) }],
+  records: [4, 4],
+}
 
 const planOf = (workload: Workload, more: Partial<GenerateOptions>, seed = 'a'): Promise<Plan> =>
   planOfSeed(seed, { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, ...more }, workload)
@@ -42,14 +49,20 @@ it('a trial waits for the next tick of a timer that has written a result, unless
 })
 
 it('a random trial finds the loss of late work that short reference runs miss', LONG, async () => {
-  // The baseline has only the first four orders, and none of them is a gift.
-  const feeds = [{ name: 'orders', value: (id: number) => ({ id, isGift: id > FIRST_ID + 5 }) }]
-  const workload = receipts('digest-in-memory', { feeds, records: [4, 4] })
+  const workload = receipts('digest-in-memory', WITH_GIFTS)
   expect(await anomaliesOf(await planOf(workload, { operations: 12 }, 'c'), workload)).toEqual(['never-handled'])
   const scenario = [{ fault: 'deploy', point: 'before POST /receipts', nth: 10 }] as const
   const experiment = await planOf(workload, { operations: 12, scenario })
   expect(await anomaliesOf(experiment, workload)).toEqual([])
   expect(await anomaliesOf(without(experiment, ['hasShortReferences']), workload)).toEqual(['never-handled'])
+})
+
+it.each([
+  ['full-after-restart', {}],
+  ['digest-in-memory', WITH_GIFTS],
+])('a default campaign finds the mistake %s', NIGHTLY, async (mistake, more) => {
+  const campaign = runTrials({ workload: receipts(mistake, more), seed: 'a', shrink: false, report: 'never' })
+  await expect(campaign).rejects.toThrow(/never-handled/)
 })
 
 describe('a sweep without the experiments that others cover', () => {
