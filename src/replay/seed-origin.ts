@@ -114,6 +114,10 @@ export function originOf(
 export const planBitsOf = ({ seed: _seed, swarm: _swarm, ...plan }: Plan): number =>
   mixString(1, JSON.stringify(plan)) & 0xffff || 1
 
+/** Leaves out the fields that plans have had only since format 2 of seeds. */
+export const asInFirstFormat = (plan: Plan): Plan =>
+  without(plan, ['waitsForTimers', 'hasShortReferences', 'hasFurtherRounds'])
+
 /**
  * The plan as the campaign ran it, before shrinking.
  * @param onOtherPlan is called if the seed now generates a different plan
@@ -122,8 +126,7 @@ export async function planOfOrigin(origin: SeedOrigin, workload: Workload, onOth
   const { seed, descent, checkers, isFollowed } = origin
   const options = { ...defaultsOf(workload), ...origin.options }
   const latest = descent ? variedPlan(seed, descent, options, workload) : await planOfSeed(seed, options, workload)
-  const plan =
-    origin.format === undefined ? without(latest, ['waitsForTimers', 'hasShortReferences', 'hasFurtherRounds']) : latest
+  const plan = origin.format === undefined ? asInFirstFormat(latest) : latest
   if (origin.planBits && origin.planBits !== planBitsOf(plan)) onOtherPlan?.()
   if (isFollowed !== true) return plan
   const checkOptions = { shrinkBudget: 0, followWithin: boundsOf(options), failOnClusterBug: true }

@@ -5,13 +5,14 @@ import { dirname, join, relative } from 'node:path'
 import type { Workload } from '../../../workloads/contract.ts'
 import { shapeOf } from '../../base/text-shape.ts'
 import { isOptional, isShaped, isText } from '../../base/value-checks.ts'
+import { without } from '../../base/without.ts'
 import { supports } from '../../config/service-runtimes.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import type { ReportedFailure } from '../../replay/run-store/report-failure.ts'
 import { orNone } from '../../replay/run-store/seed-log.ts'
 import { prepareOut } from '../../replay/run-store/write-artifacts.ts'
 import { writeWhole } from '../../replay/run-store/write-file.ts'
-import { isSeedOrigin, type SeedOrigin } from '../../replay/seed-origin.ts'
+import { asInFirstFormat, isSeedOrigin, type SeedOrigin } from '../../replay/seed-origin.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 
 const FORMAT = 1
@@ -50,14 +51,15 @@ export function toStored(failure: ReportedFailure, cause: string | undefined): S
 
 /**
  * A token brings its own cluster, faults, conditions and input, so it would still fail after the user has ruled them
- * out. The name of the file therefore depends on all of them, but not on the code under test.
+ * out. The name of the file therefore depends on all of them, but not on the code under test. It leaves out what
+ * later releases have added to every plan, so that they still find the failures that an earlier one has stored.
  */
 export function storeFile(folder: string, request: CampaignRequest, workload: Workload): string {
   const { configFile, checkers, commands, switches } = request
   const { name, given, facts } = workload
-  const generate = { ...request.generate, workload: name }
+  const generate = { ...without(request.generate, ['givesRequired']), workload: name }
   const trials = supports(workload, 'random-trials')
-    ? generatePlan('sample', generate, workload)
+    ? asInFirstFormat(generatePlan('sample', generate, workload))
     : [commands.faults, commands.scenario, commands.words, switches.isolate === true]
   const config = configFile && relative(folder, configFile)
   const settings = [FORMAT, config, generate, checkers, given, facts, trials]

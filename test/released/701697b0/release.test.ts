@@ -3,8 +3,11 @@
  * digest of each field of the plan that the release generated from a seed.
  */
 import { createHash } from 'node:crypto'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
+import { readFailures } from '../../../src/campaign/earlier/failure-store.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { readPortableSeed } from '../../../src/replay/portable-seed.ts'
 import { planOfOrigin } from '../../../src/replay/seed-origin.ts'
@@ -22,6 +25,7 @@ import tokens from './tokens.json' with { type: 'json' }
 afterAll(removeFolders)
 
 const cwd = releasedProject('701697b0')
+const STORED = fileURLToPath(new URL('project/earlier/.seeds', import.meta.url))
 const { seed: failing } = seeds.find(({ what }) => what.endsWith('with `requires`'))!
 
 itReplays(cwd, [...tokens.runs, { what: 'a seed', anomaly: 'nonlinearizable', run: failing }])
@@ -62,3 +66,12 @@ it('the plan of a module fails until the module is fixed', LONG, async () => {
 it('a program that uses the new exports and options compiles and runs', LONG, async () => {
   expect((await import('./program.ts')).workload.name).toBe('own')
 })
+
+for (const workload of ['ids', 'register'])
+  it(`a campaign of ${workload} begins with the failure that the release has stored`, LONG, async () => {
+    const [campaign] = await runAll(cwd, `run ${workload} -x 1 --jobs 1 --no-shrink --out earlier --reporter json`)
+    const [stored] = readdirSync(STORED).flatMap(name =>
+      readFailures(join(STORED, name)).filter(({ origin }) => origin?.workload === workload),
+    )
+    expect(JSON.parse(campaign!.stdout)).toMatchObject({ trials: 1, failures: [{ seed: stored!.seed }] })
+  })
