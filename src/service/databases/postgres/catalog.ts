@@ -24,10 +24,11 @@ export const ROUTINES = `
 const UNLOGGED = `select oid::regclass::text as name from pg_class where relkind = 'r' and relpersistence = 'u'`
 
 export class Catalog {
-  /** The source of all functions and procedures: any statement may call one, also through a trigger. */
-  routines = ''
   /** The names of the routines that PostgreSQL allows to write, in lower case. */
   volatileRoutines: readonly string[] = []
+  /** The source of all functions and procedures: any statement may call one, also through a trigger. */
+  private routines = ''
+  private readonly foundInRoutines = new Map<unknown, unknown>()
   private restricted: readonly unknown[] = []
   private settings: readonly { readonly role: string; readonly setting: Setting }[] = []
   private readonly database: PostgresDatabase
@@ -40,6 +41,17 @@ export class Catalog {
   /** Reads the catalogs again if needed. Call it with the command tags of each transaction that has ended. */
   update(tags: readonly string[]): void {
     if (tags.some(tag => /FUNCTION|PROCEDURE|ROLE|DATABASE|GRANT|POLICY|^DO$/.test(tag))) this.read()
+  }
+
+  /** Searches the source of the routines. It can be long, so the result of each function `search` is cached. */
+  inRoutines<T>(search: (sql: string) => T): T {
+    if (!this.foundInRoutines.has(search)) this.foundInRoutines.set(search, search(this.routines))
+    return this.foundInRoutines.get(search) as T
+  }
+
+  /** Whether `test` holds for the statements, or for the routines that they may call. */
+  mayRun(statements: readonly string[], test: (sql: string) => boolean): boolean {
+    return this.inRoutines(test) || statements.some(test)
   }
 
   /** Returns the initial settings of a user's session. `asked` holds those that the client sent at login. */
@@ -60,6 +72,7 @@ export class Catalog {
     const { database } = this
     const routines = database.query(ROUTINES)
     this.routines = routines.map(({ source }) => source).join('\n')
+    this.foundInRoutines.clear()
     this.volatileRoutines = routines.flatMap(({ name, volatility }) => (volatility === 'v' ? String(name) : []))
     this.restricted = database.query(RESTRICTED_ROLES).map(({ rolname }) => rolname)
     this.settings = database.query(ROLE_SETTINGS).map(({ role, setting }) => {

@@ -110,7 +110,9 @@ export type StreamImage = readonly (readonly [FileStream, number, number] | null
 
 /** Saves the open file descriptors of one process, with their positions and flags. */
 export function takeStreams({ streams }: FileSystem): StreamImage {
-  return Array.from(streams, stream => (stream ? [stream, stream.position, stream.flags] : null))
+  // PostgreSQL opens a thousand descriptors at its start to see how many it may have, which leaves the list that long.
+  const open = streams.slice(0, streams.findLastIndex(Boolean) + 1)
+  return Array.from(open, stream => (stream ? [stream, stream.position, stream.flags] : null))
 }
 
 export function restoreStreams(files: FileSystem, image: StreamImage): void {

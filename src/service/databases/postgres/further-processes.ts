@@ -54,7 +54,10 @@ export class FurtherProcesses {
   start({ outside, readings, libraries, join }: Joining): PostgresProcess {
     const { engine, present } = this
     const guest: Guest = { copy: new MemoryCopy(), turns: 0 }
-    const process = new PostgresProcess(() => guest.ownEngine ?? this.enter(guest))
+    const process = new PostgresProcess(
+      () => guest.ownEngine ?? this.enter(guest),
+      () => guest.ownEngine ?? engine,
+    )
     this.guests.set(process, guest)
     this.enter(guest)
     placeOwn(present, (this.unstarted ??= takeOwn(present, new MemoryCopy(), [])))

@@ -22,10 +22,15 @@ export class PostgresProcess {
   /** Address of the latch with which other processes wake this one. */
   latch = 0
   private readonly enter: () => Engine
+  private readonly engine: () => Engine
 
-  /** `enter` returns the engine of the process, with the memory of the process in place. */
-  constructor(enter: () => Engine) {
+  /**
+   * `enter` returns the engine of the process, with the memory of the process in place. `engine` returns it as it is,
+   * which is much cheaper if several processes share it.
+   */
+  constructor(enter: () => Engine, engine = enter) {
     this.enter = enter
+    this.engine = engine
   }
 
   get outside(): Outside {
@@ -45,6 +50,11 @@ export class PostgresProcess {
     return this.enter().memory
   }
 
+  /** Use this only for addresses in shared memory. The rest may belong to another process at the moment. */
+  get sharedMemory(): Memory {
+    return this.engine().memory
+  }
+
   private get module(): EngineModule {
     return this.enter().module
   }
@@ -59,7 +69,7 @@ export class PostgresProcess {
 
   /** Address of a global variable of the program. */
   addressOf(name: string): number {
-    return (this.exports[name] as { readonly value: number }).value
+    return (this.engine().exports[name] as { readonly value: number }).value
   }
 
   /** Where the memory in use ends. */
@@ -105,6 +115,10 @@ export class PostgresProcess {
 
   read(address: number): number {
     return new DataView(this.memory.buffer).getUint32(address, true)
+  }
+
+  readShared(address: number): number {
+    return new DataView(this.sharedMemory.buffer).getUint32(address, true)
   }
 
   write(address: number, value: number): void {

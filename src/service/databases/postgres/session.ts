@@ -186,17 +186,18 @@ export class Session implements SessionState {
     this.hasLocks = isInTransaction && (this.hasLocks || prepares.length > 0 || !isWithoutLocks(statements, completed))
     this.notePrepared(prepares, messages.filter(({ type }) => type === PARSED).length)
     this.isListening ||= completed.includes('LISTEN')
-    const sql = [...statements, this.catalog.routines].join(';')
-    if (this.bound === 'yes' || mayBind(sql)) this.bound = 'maybe'
-    if (maySet(sql)) {
+    const { catalog } = this
+    if (this.bound === 'yes' || catalog.mayRun(statements, mayBind)) this.bound = 'maybe'
+    if (catalog.mayRun(statements, maySet)) {
       this.settings = undefined
-      for (const name of customSettingsIn(sql)) this.customSettings.add(name)
+      const names = [...statements.flatMap(customSettingsIn), ...catalog.inRoutines(customSettingsIn)]
+      for (const name of names) this.customSettings.add(name)
     }
     tags.push(...completed)
     if (isInTransaction) return
     if (tags.some(tag => tag === 'RESET' || tag === 'DISCARD ALL'))
       this.defaultsDue = this.defaults.map(defaultStatement)
-    this.catalog.update(tags.splice(0))
+    catalog.update(tags.splice(0))
   }
 
   /** `parsed` is the number of Parse messages that succeeded. */

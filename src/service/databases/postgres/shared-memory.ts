@@ -33,6 +33,11 @@ const FREE_PAGES = 56
 /** The first of several free pages begins with this magic number, and then the number of these pages. */
 const FREE_SPAN = 0xea40_20f0
 
+/** The offset of nextXid in PostgreSQL's TransamVariablesData, after nextOid and oidCount. */
+const NEXT_XID_OFFSET = 8
+/** The offset of maxMsgNum in PostgreSQL's SISeg. */
+const MAX_MESSAGE_OFFSET = 4
+
 const LOCK_TABLES = ['LOCK hash', 'PROCLOCK hash', 'PREDICATELOCKTARGET hash', 'PREDICATELOCK hash']
 
 /** The names of PostgreSQL's SLRU caches. They take a fifth of shared memory, and most of their pages are empty. */
@@ -58,6 +63,10 @@ export class SharedMemory {
   readonly all: readonly Range[]
   readonly segment: Range
   readonly lockEntries: UnusedEntries
+  /** The address of the transaction id that the next writing transaction will get. */
+  readonly nextTransactionIdAt: number
+  /** The address of the number of messages with which commits have announced changes to the system catalogs. */
+  readonly invalidationsAt: number
   private readonly control: Range
   /** The area reserved for dynamic segments, which are allocated from its start. */
   private readonly room: Range
@@ -76,6 +85,8 @@ export class SharedMemory {
     const [room] = rowsOf(process.handle(queryMessage(ROOM_FOR_SEGMENTS)))
     invariant(room !== undefined, 'PostgreSQL has no room for dynamic shared memory')
     this.room = [this.segment[0] + Number(room['off']), Number(room['size'])]
+    this.nextTransactionIdAt = process.read(process.addressOf('TransamVariables')) + NEXT_XID_OFFSET
+    this.invalidationsAt = this.rangeOf(process, 'shmInvalBuffer')[0] + MAX_MESSAGE_OFFSET
     this.cachePages = CACHES.flatMap(name => this.pagesOf(process, name))
     this.lockEntries = new UnusedEntries(
       process.memory,
@@ -85,16 +96,16 @@ export class SharedMemory {
 
   private rangeOf(process: PostgresProcess, name: string): Range {
     const [start, length] = this.segment
-    const entry = Buffer.from(process.memory.buffer, start, length).indexOf(name.padEnd(NAME_SIZE, '\0'))
+    const entry = Buffer.from(process.sharedMemory.buffer, start, length).indexOf(name.padEnd(NAME_SIZE, '\0'))
     invariant(entry >= 0, `PostgreSQL has no shared memory called ${name}`)
-    return [process.read(start + entry + NAME_SIZE), process.read(start + entry + NAME_SIZE + 4)]
+    return [process.readShared(start + entry + NAME_SIZE), process.readShared(start + entry + NAME_SIZE + 4)]
   }
 
   private pagesOf(process: PostgresProcess, cache: string): CachePage[] {
     const [header] = this.rangeOf(process, cache)
-    const [pages, statuses] = [process.read(header + CACHE_PAGES), process.read(header + CACHE_STATUSES)]
-    return Array.from({ length: process.read(header) }, (_, slot) => ({
-      range: [process.read(pages + 4 * slot), CACHE_PAGE_SIZE],
+    const [pages, statuses] = [process.readShared(header + CACHE_PAGES), process.readShared(header + CACHE_STATUSES)]
+    return Array.from({ length: process.readShared(header) }, (_, slot) => ({
+      range: [process.readShared(pages + 4 * slot), CACHE_PAGE_SIZE],
       statusAt: statuses + 4 * slot,
     }))
   }
@@ -103,19 +114,26 @@ export class SharedMemory {
   used(process: PostgresProcess): readonly Range[] {
     const [control] = this.control
     const [room, size] = this.room
-    const unused = [...this.lockEntries.rangesIn(process.memory)]
-    for (let index = process.read(control + ITEM_COUNT) - 1; index >= 0; index--) {
+    const unused = [...this.lockEntries.rangesIn(process.sharedMemory)]
+    for (let index = process.readShared(control + ITEM_COUNT) - 1; index >= 0; index--) {
       const item = control + ITEMS + index * ITEM_SIZE
-      this.usedPages = Math.max(this.usedPages, process.read(item + FIRST_PAGE) + process.read(item + PAGE_COUNT))
-      if (process.read(item + REFERENCES) > 1)
+      this.usedPages = Math.max(
+        this.usedPages,
+        process.readShared(item + FIRST_PAGE) + process.readShared(item + PAGE_COUNT),
+      )
+      if (process.readShared(item + REFERENCES) > 1)
         unused.push(
-          ...freePagesOf(process, room + process.read(item + FIRST_PAGE) * PAGE_SIZE, process.read(item + PAGE_COUNT)),
+          ...freePagesOf(
+            process,
+            room + process.readShared(item + FIRST_PAGE) * PAGE_SIZE,
+            process.readShared(item + PAGE_COUNT),
+          ),
         )
     }
     const [start, length] = this.segment
     const usedEnd = room + Math.min(size, (this.usedPages + MANAGER_PAGES) * PAGE_SIZE)
     // PostgreSQL overwrites the whole of an empty page when it takes the page into use.
-    const numbers = new Uint32Array(process.memory.buffer)
+    const numbers = new Uint32Array(process.sharedMemory.buffer)
     const empty = this.cachePages.filter(({ statusAt }) => numbers[statusAt >>> 2] === EMPTY).map(({ range }) => range)
     unused.push([usedEnd, room + size - usedEnd], ...empty)
     unused.sort((a, b) => a[0] - b[0])
@@ -125,9 +143,9 @@ export class SharedMemory {
 
 /** Returns the free pages of a segment if they lie side by side. The statistics fill only a small part of theirs. */
 function freePagesOf(process: PostgresProcess, segment: number, pages: number): readonly Range[] {
-  const [first, count] = [process.read(segment + FIRST_FREE_PAGE), process.read(segment + FREE_PAGES)]
-  if (process.read(segment + TREE_DEPTH) !== 0 || count < 2 || first + count > pages) return []
+  const [first, count] = [process.readShared(segment + FIRST_FREE_PAGE), process.readShared(segment + FREE_PAGES)]
+  if (process.readShared(segment + TREE_DEPTH) !== 0 || count < 2 || first + count > pages) return []
   const span = segment + first * PAGE_SIZE
-  const isFree = process.read(span) === FREE_SPAN && process.read(span + 4) === count
+  const isFree = process.readShared(span) === FREE_SPAN && process.readShared(span + 4) === count
   return isFree ? [[span + PAGE_SIZE, (count - 1) * PAGE_SIZE]] : []
 }

@@ -168,6 +168,16 @@ it('shows checks the time at the end of the trial', async () => {
   expect(Math.abs(Number(row!['now']) - Number(lines[0]))).toBeLessThan(1_000)
 })
 
+it('lists the tables again when a function has changed their definitions', () => {
+  const sessions = new Sessions(database)
+  const keyOfTickets = (): unknown => database.tables().find(({ name }) => name === 'tickets')?.primaryKey
+  expect(keyOfTickets()).toEqual([])
+  sessions.run(0, "do 'begin alter table tickets add primary key (n); end'")
+  expect(keyOfTickets()).toEqual(['n'])
+  sessions.run(0, 'alter table tickets rename to vouchers')
+  expect(keyOfTickets()).toBeUndefined()
+})
+
 it('runs the same way each time', async () => {
   const source = `
     await Promise.all([1, 2, 1, 2, 1].map(async id => {
