@@ -42,6 +42,24 @@ const HANDLERS = {
       [accountId, version],
     ),
 
+  async mirror({ accountId, units }) {
+    const request = { method: 'PUT', body: JSON.stringify({ units }) }
+    const put = host =>
+      fetch(`http://${host}.example.com/${host}/${accountId}`, request).then(
+        ({ ok }) => ok,
+        () => false,
+      )
+    const backOff = () => new Promise(resolve => setTimeout(resolve, 1_000))
+    // An update must not overtake one that is still being retried.
+    if (cache.has(accountId)) return
+    while (!(await put('crm'))) await backOff()
+    while (!(await put('search'))) {
+      cache.set(accountId, 'retrying')
+      await backOff()
+    }
+    if (!MISTAKE) cache.delete(accountId)
+  },
+
   async copy({ accountId, units }, offset, { topic, partition }) {
     if (MISTAKE) await consumer.commitOffsets([{ topic, partition, offset: String(offset + 1) }])
     await fetch(`http://crm.example.com/accounts/${accountId}`, { method: 'PUT', body: JSON.stringify({ units }) })

@@ -21,7 +21,8 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import { experimentInputs } from '../../../src/trial/users/input-variants.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { inVariant } from '../../../workloads/in-variant.ts'
-import { fakeExperiment, firstTrial } from './scheduled-runs.ts'
+import { fakeExperiment, firstTrial, scheduledRuns } from './scheduled-runs.ts'
+import { createTrialRunner } from '../../../src/subjects/simulation/campaign-trial.ts'
 import { LONG, NIGHTLY } from '../../long.ts'
 import { stockroom } from './stockroom.ts'
 import { variedDefinition } from '../../../src/service/variants/variation.ts'
@@ -41,6 +42,7 @@ const SERVICES = {
   balance: { feeds: [DEPOSITS], postgres },
   version: { feeds: [{ name: 'versions', samples: { file, ids: ['key', 'value.accountId'] } }], postgres },
   copy: { feeds: [USAGE] },
+  mirror: { feeds: [USAGE] },
 }
 
 function accounts(KEEPS: keyof typeof SERVICES, MISTAKE = '', more: Partial<ServiceOptions> = { strict: true }) {
@@ -231,4 +233,20 @@ it('gives only a risk without `strict`', NIGHTLY, async () => {
   const { verdict, failure, conditions } = await runTrialOf(accounts('version', 'yes', {}), '1', { scenario })
   expect({ verdict, failure }).toEqual({ verdict: 'valid', failure: undefined })
   expect(conditions!.risks).toMatchObject([{ anomaly: 'wrong-state', variant: expect.stringContaining(SHARED) }])
+})
+
+it('finds by default that an entity loses its later steps after an error at the second write', LONG, async () => {
+  const workload = accounts('mirror', 'yes', { strict: true, instances: 1 })
+  const options = { generate: OPTIONS, baseSeed: 'a', shrinkBudget: 0, verifyEvery: 0, sweepsEvery: 1 }
+  expect((await experimentInputs(workload)).all).toEqual([undefined, expect.stringContaining(SHARED)])
+  const refusals = (await scheduledRuns(workload, options, 50)).filter(({ run }) => {
+    const [first] = run.experiment?.faults ?? []
+    return first?.fault === 'refuse' && first.point.startsWith('before PUT')
+  })
+  const run = await createTrialRunner({ ...options, hasOneFailure: true }, [workload])
+  // With this seed, the refusal hits a step that is not the last of its entity.
+  const { failure, experiment } = await run({ index: refusals[1]!.turn, seed: '3', workload: 'accounts' })
+  expect(experiment!.faults[0]!.point).toContain('search')
+  // The run with single records comes first, and has passed.
+  expect(failure?.plan.variant).toEqual(expect.stringContaining(SHARED))
 })
