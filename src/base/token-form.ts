@@ -19,3 +19,6 @@ export const isLibraryToken = (name: string): boolean => /^c[12]-[\w-]+$/.test(n
 
 /** The seed of a trial, followed by its workload and options. */
 export const isPortableSeed = (name: string): boolean => /^[\da-z]{1,16}_s\d[\da-zA-Z]*$/.test(name)
+
+/** The text that the checksum of a portable seed covers beside its letters. Format 1 left out its own number. */
+export const checkedPrefixOf = (seed: string, format: number): string => (format === 1 ? seed : `${seed}_s${format}`)

@@ -1,5 +1,5 @@
 /** Searches any text for seeds and tokens. Their checksums show where they end, even if they are broken into lines. */
-import { isExperimentToken, isLibraryToken, isPortableSeed, isToken } from '../base/token-form.ts'
+import { checkedPrefixOf, isExperimentToken, isLibraryToken, isPortableSeed, isToken } from '../base/token-form.ts'
 import { hasValidChecksum } from '../plan/token/letters.ts'
 
 /** A word, and the space before the next word if nothing else is between them. A shell continues a line with `\`. */
@@ -9,8 +9,8 @@ const BEGINNING = /^(?:t5[\da-zA-Z]*|[\da-z]{1,16}(?:_(?:s(?:\d[\da-zA-Z]*)?)?)?
 
 /** Does not decode the seed, because every command loads this module, and the decoder needs the generator. */
 function isIntactSeed(word: string): boolean {
-  const [seed = '', letters = ''] = word.split(/_s\d/)
-  return hasValidChecksum(letters, seed)
+  const [seed = '', format, letters = ''] = word.split(/_s(\d)/)
+  return hasValidChecksum(letters, checkedPrefixOf(seed, Number(format)))
 }
 
 /** Tokens of real processes have no checksum. */

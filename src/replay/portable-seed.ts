@@ -3,6 +3,7 @@
  * has the trial's seed, then `_s` and its format, and then the workload and its options in the letters of a token.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { checkedPrefixOf } from '../base/token-form.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { decodeLetters, encodeLetters, hasValidChecksum } from '../plan/token/letters.ts'
 import { shortened } from '../plan/token/token.ts'
@@ -38,7 +39,8 @@ export function portableSeedOf({
   const head = Buffer.alloc(HEAD_BYTES)
   head.writeUInt16BE(buildBits & 0xffff)
   head.writeUInt16BE(planBits & 0xffff, 2)
-  return `${prefix}_s${format ?? FIRST_FORMAT}${encodeLetters(Buffer.concat([head, packed]), prefix)}`
+  const number = format ?? FIRST_FORMAT
+  return `${prefix}_s${number}${encodeLetters(Buffer.concat([head, packed]), checkedPrefixOf(prefix, number))}`
 }
 
 /** For a record that may lack an origin, as those of real processes do. */
@@ -49,7 +51,8 @@ export const seedOf = ({ seed, origin }: { readonly seed: string; readonly origi
 export function originIn(text: string): SeedOrigin | undefined {
   const [, seed = '', format, letters = ''] = /^([\da-z]+)_s(\d)(\w+)$/.exec(text) ?? []
   const isFirst = Number(format) === FIRST_FORMAT
-  if ((!isFirst && Number(format) !== ORIGIN_FORMAT) || !hasValidChecksum(letters, seed)) return undefined
+  if (!isFirst && Number(format) !== ORIGIN_FORMAT) return undefined
+  if (!hasValidChecksum(letters, checkedPrefixOf(seed, Number(format)))) return undefined
   try {
     const bytes = Buffer.from(decodeLetters(letters))
     const json = inflateRawSync(bytes.subarray(HEAD_BYTES), { dictionary: DICTIONARY, maxOutputLength: MAX_BYTES })

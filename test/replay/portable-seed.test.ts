@@ -52,9 +52,9 @@ it('a seed of format 1 generates a plan without the fields that were added later
   expect([first.waitsForTimers, latest]).toEqual([undefined, { ...first, waitsForTimers: true }])
 })
 
-it('a seed that is cut off or has a changed letter is refused', () => {
-  const seed = portableSeedOf(EXPERIMENT)
-  const changed = [...seed].map((letter, at) => [...seed].with(at, letter === '2' ? '3' : '2').join(''))
+it.each([{}, { format: 2 as const }])('a seed with %j is refused if it is cut off or has a changed letter', format => {
+  const seed = portableSeedOf({ ...EXPERIMENT, ...format })
+  const changed = [...seed].map((letter, at) => [...seed].with(at, letter === '2' ? '1' : '2').join(''))
   const cut = [...seed].map((_, at) => seed.slice(0, at))
   expect([...changed, ...cut].filter(originIn)).toEqual([])
   expect(() => readPortableSeed(cut.at(-1)!)).toThrow(expect.objectContaining({ code: 'token' }))
