@@ -1,4 +1,4 @@
-/** Decides whether the dequeues and drains of unknown outcome can have taken the messages that never came out. */
+/** Decides whether operations of unknown outcome can have taken the messages that never came out. */
 import type { QueueHistory } from './queue-history.ts'
 
 /**
@@ -6,9 +6,14 @@ import type { QueueHistory } from './queue-history.ts'
  * have begun before a drain showed that the message was gone. A dequeue takes one message, and a drain any number.
  * @param acknowledged for each missing message, the event that acknowledged its enqueue
  * @param proof which of the drains that began after this event shows that the message was gone
+ * @param firstUnknownDrain the invocation of the first drain of unknown outcome, if such drains count
  */
-export function canHaveTaken(queue: QueueHistory, acknowledged: readonly number[], proof: 'first' | 'last'): boolean {
-  const { drains, unknownDequeues, firstUnknownDrain } = queue
+export function canHaveTaken(
+  { drains, unknownDequeues }: QueueHistory,
+  acknowledged: readonly number[],
+  proof: 'first' | 'last',
+  firstUnknownDrain = Infinity,
+): boolean {
   // Drains are in the order of their completions, so a later acknowledgement never has an earlier first drain.
   const last = drains.at(-1)?.completed ?? Infinity
   let first = 0

@@ -9,7 +9,8 @@
  *   recovered   came out although its enqueue was never acknowledged; correct
  *
  * Unlike in Jepsen's checker, a duplicate makes a history invalid, and a message must not come out if its enqueue
- * failed. No message is lost if the dequeues of unknown outcome can have taken all that are missing.
+ * failed. No message is lost if the dequeues of unknown outcome can have taken all that are missing. A drain of
+ * unknown outcome would explain the loss of every message, so with it the verdict is unknown.
  */
 import type { Json } from '../../src/history/operation.ts'
 import type { Checker, CheckContext, CheckResult, HistoryCheck } from '../contract.ts'
@@ -81,6 +82,8 @@ function checkTaken(message: QueueMessage, duplicates: QueueOptions['duplicates'
 function whyLossIsUnknown(missing: readonly number[], queue: QueueHistory, { drained }: CheckContext) {
   const notDequeued = `${missing.length === 1 ? '1 message was' : `${missing.length} messages were`} not dequeued`
   if (!drained) return `${notDequeued}, and the queue was not drained.`
+  if (canHaveTaken(queue, missing, 'last', queue.firstUnknownDrain) && !canHaveTaken(queue, missing, 'last'))
+    return `${notDequeued}, but a drain with an unknown outcome may have removed any number of messages.`
   // A drain need not return everything, for example if each client drains only its own node.
   return canHaveTaken(queue, missing, 'last')
     ? `${notDequeued}. An operation with an unknown outcome explains that only if an earlier drain was incomplete.`

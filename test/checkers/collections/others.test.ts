@@ -98,6 +98,11 @@ const QUEUE: readonly CollectionCase[] = [
   {
     name: 'a loss after a drain of unknown outcome',
     history: h('1 enqueue 1 ok', '1 enqueue 2 ok', '3 drain null info', '2 drain [] ok'),
+    verdict: 'unknown',
+  },
+  {
+    name: 'a drain of unknown outcome, and a loss that a dequeue of unknown outcome explains',
+    history: h('1 enqueue 1 ok', '4 dequeue null info', '3 drain null info', '2 drain [] ok'),
     verdict: 'valid',
   },
   {
