@@ -7,7 +7,9 @@ import type { Json, Operation, Process } from '../src/history/operation.ts'
 import { PackedHistory } from '../src/history/packed-history.ts'
 import { mergeVerdicts } from './compose.ts'
 import type { Checker, CheckContext, CheckResult } from './contract.ts'
+import { isSame } from './identity.ts'
 import { NumberColumn } from './number-column.ts'
+import type { ResultTypes } from './result-types.ts'
 import { show } from './show.ts'
 import { ValueTable } from './value-table.ts'
 import { reasonIn, reworded, type UnknownReason } from './verdict.ts'
@@ -29,29 +31,45 @@ export const TUPLES_HINT =
  * merge all keys. False for a history without operations.
  */
 export class IndependenceTest {
+  /**
+   * Describes the first checked result that lacks the key of its invocation. Either that result is wrong, or the pairs
+   * have no keys. The latter is assumed only if the history then has no violation.
+   */
+  missingKey: TrialError | undefined = undefined
+  private readonly results: readonly ResultTypes[]
+  private readonly keys = new Map<Process, Json>()
   private any = false
   private broken = false
+
+  /** @param results what each checker has declared */
+  constructor(results: readonly ResultTypes[]) {
+    this.results = results
+  }
 
   get holds(): boolean {
     return this.any && !this.broken
   }
 
   /** Returns false as soon as the history cannot be one of independent objects. */
-  add({ process, type, f, value }: Operation): boolean {
-    if (process !== 'nemesis' && type === 'invoke') {
-      this.any = true
-      // The argument of a compare-and-set is a pair even without a key.
-      this.broken ||= !isTuple(value) || (f === 'cas' && !Array.isArray(value[1]))
-    }
+  add(operation: Operation): boolean {
+    const { process, type, f, value } = operation
+    if (process === 'nemesis' || this.broken) return !this.broken
+    this.any = true
+    if (type !== 'invoke') this.complete(operation)
+    // The argument of a compare-and-set is a pair even without a key.
+    else if (isTuple(value) && (f !== 'cas' || Array.isArray(value[1]))) this.keys.set(process, value[0])
+    else this.broken = true
     return !this.broken
   }
-}
 
-/** Returns the error for a result that the checker uses, but that has no tuple; the caller throws it. */
-export function missingTuple({ results }: Checker, { index, process, type, f, value }: Operation) {
-  if (process === 'nemesis' || type !== 'ok' || isTuple(value)) return undefined
-  if (results?.[f] === undefined || results[f].isIgnored === true) return undefined
-  return new TrialError('input', `operation ${index}: the result of ${f} has no [key value] tuple.`, TUPLES_HINT)
+  private complete({ index, process, type, f, value }: Operation): void {
+    const key = this.keys.get(process) ?? null
+    this.keys.delete(process)
+    if (type !== 'ok' || this.missingKey !== undefined || (isTuple(value) && isSame(value[0], key))) return
+    if (!this.results.some(types => Object.hasOwn(types, f) && types[f]!.isIgnored !== true)) return
+    const problem = `operation ${index}: the result of ${f} has no [key value] tuple with the key of its invocation.`
+    this.missingKey = new TrialError('input', problem, TUPLES_HINT)
+  }
 }
 
 /**

@@ -2,6 +2,7 @@
  * One check of a recorded history, for `trial check` and `checkHistory`: passes each operation to every checker, and
  * merges their results. The history stays in memory only if a checker or the caller needs all of it at once.
  */
+import { TrialError } from '../../src/base/trial-error.ts'
 import { count, listed } from '../../src/base/words.ts'
 import type { HistoryReader } from '../../src/history/history-reader.ts'
 import type { Operation } from '../../src/history/operation.ts'
@@ -47,7 +48,7 @@ export class RecordedCheck {
   private readonly report: (progress: CheckProgress) => void
   private readonly checks: readonly RunningCheck[]
   private readonly usesKeys: boolean
-  private readonly keys = new IndependenceTest()
+  private readonly keys: IndependenceTest
   /** Makes the verdict `unknown` if a checker found nothing in the history that it can check. */
   private readonly checked: CheckedOperations
   private hasClients = false
@@ -64,7 +65,9 @@ export class RecordedCheck {
     this.expired = expired
     this.report = report
     this.checks = selected.map(one => beginCheck(one, context, settings.independent))
-    this.usesKeys = selected.some(({ keys }) => keys !== 'none')
+    const keyed = selected.filter(({ keys }) => keys !== 'none')
+    this.keys = new IndependenceTest(keyed.map(({ make }) => make(false).results ?? {}))
+    this.usesKeys = keyed.length > 0
     this.checked = new CheckedOperations(this.checks, settings.model)
   }
 
@@ -92,9 +95,22 @@ export class RecordedCheck {
 
   /** @throws TrialError('input') */
   finish(): CheckedHistory {
+    const { holds, missingKey } = this.keys
+    if (this.settings.independent !== undefined || !holds || missingKey === undefined)
+      return this.finishWith(this.settings.independent ?? holds)
+    try {
+      const asOneObject = this.finishWith(false)
+      if (asOneObject.verdict !== 'invalid') return asOneObject
+    } catch (error) {
+      if (!(error instanceof TrialError)) throw error
+    }
+    throw missingKey
+  }
+
+  private finishWith(hasKeys: boolean): CheckedHistory {
     const { operations, isWhole } = this.seen
     const notes = [...this.seen.notes, ...(this.isOfTrial ? [] : this.checked.notes)]
-    const independent = isWhole && this.usesKeys && (this.settings.independent ?? this.keys.holds)
+    const independent = isWhole && this.usesKeys && hasKeys
     const results: CheckResult[] = []
     const withVerdict = (...more: Verdict[]): CheckedHistory => {
       const verdict = mergeVerdicts([...results.map(one => one.verdict), ...more])

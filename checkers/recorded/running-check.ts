@@ -7,7 +7,7 @@
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { Checker, CheckContext, CheckResult, HistoryCheck } from '../contract.ts'
 import { runCheckersOnTrial } from '../compose.ts'
-import { checkEachKey, KeyedHistory, missingTuple } from '../independent.ts'
+import { checkEachKey, KeyedHistory } from '../independent.ts'
 import { OWED } from '../kafka-log/owed-by-topic.ts'
 import type { History, Operation } from '../../src/history/operation.ts'
 import type { SelectedChecker } from './select-checkers.ts'
@@ -92,8 +92,6 @@ class KeyedCheck implements RunningCheck {
   private readonly isCertain: boolean
   private keyed: KeyedHistory | undefined = new KeyedHistory()
   private plain: Attempt | undefined = undefined
-  /** Counts only if the rest of the history shows that the arguments are tuples. */
-  private error: TrialError | undefined = undefined
 
   /** `isCertain`: the values are tuples, whatever they look like. */
   constructor(checker: Checker, context: CheckContext, isCertain: boolean) {
@@ -113,13 +111,11 @@ class KeyedCheck implements RunningCheck {
 
   add(operation: Operation, keyed: boolean): void {
     if (!keyed && !this.isCertain) this.takeAll()
-    if (keyed && !this.isCertain) this.error ??= missingTuple(this.checker, operation)
     if (this.plain === undefined) this.keyed!.add(operation)
     else this.plain.add(operation)
   }
 
   finish(independent: boolean): CheckResult {
-    if (independent && this.error !== undefined) throw this.error
     if (independent) return checkEachKey(this.checker, this.keyed!, this.context)
     this.takeAll()
     return this.plain!.finish()

@@ -59,6 +59,31 @@ it.each([
   expect(() => check(ofA)).toThrow(expect.objectContaining({ code: 'input' }))
 })
 
+it('a result with another key does not count as one of its own key', () => {
+  const history = calls(['write', ['a', 1], 'OK'], ['read', ['a', null], ['b', 1]])
+  expect(() => checkHistory(history, { model: 'register' })).toThrow(expect.objectContaining({ code: 'input' }))
+})
+
+it.each<[NamedChecker, readonly Call[], faulty: Call]>([
+  [{ name: 'unique-ids' }, [['generate', ['eu', 1], 7]], ['generate', ['us', 1], 7]],
+  [
+    model('fifo-queue'),
+    [
+      ['enqueue', ['jobs', 1], 'OK'],
+      ['dequeue', ['jobs', 500], ['jobs', 1]],
+      ['dequeue', ['jobs', 500], null],
+    ],
+    ['dequeue', ['jobs', 500], ['jobs', 1]],
+  ],
+])('%j accepts arguments that are pairs without being keys, as earlier releases did', (checker, correct, faulty) => {
+  const { name, ...options } = checker
+  const check = (...all: readonly Call[]) => checkHistory(calls(...all), { ...options, checkers: [name] })
+  expect(check(...correct)).toMatchObject({ verdict: 'valid', independent: false })
+  expect(wrongResultsFor(checker, calls(...correct))).toEqual([])
+  expect(() => check(...correct, faulty)).toThrow(expect.objectContaining({ code: 'input' }))
+  expect(wrongResultsFor(checker, calls(...correct, faulty))).not.toEqual([])
+})
+
 it('the argument of a compare-and-set is not taken for a key and a value', () => {
   const history = calls(['cas', [null, 1], true], ['cas', [1, 2], [1, 2]])
   expect(checkHistory(history, { model: 'cas-register' })).toMatchObject({ verdict: 'valid', independent: false })

@@ -42,7 +42,7 @@ const apart = (name: string): SelectedChecker => ({ keys: 'apart', make: () => f
 
 function streamed(selected: SelectedChecker, history: readonly Operation[], independent?: boolean) {
   const check = beginCheck(selected, CONTEXT, independent)
-  const keys = new IndependenceTest()
+  const keys = new IndependenceTest([])
   for (const operation of history) check.add(operation, keys.add(operation))
   return { needsHistory: check.needsHistory, result: check.finish(independent ?? keys.holds, history) }
 }
@@ -68,7 +68,7 @@ const PLAIN = operations(
 )
 
 function isIndependent(history: readonly Operation[]): boolean {
-  const test = new IndependenceTest()
+  const test = new IndependenceTest([])
   return history.every(operation => test.add(operation)) && test.holds
 }
 

@@ -2,7 +2,8 @@
 import type { CheckContext, Checker, CheckResult } from '../../../checkers/contract.ts'
 import { HISTORY_CHECKERS } from '../../../checkers/index.ts'
 import { kafkaLogChecker } from '../../../checkers/kafka-log/kafka-log-checker.ts'
-import { checkHistory } from '../../../checkers/recorded/check-history.ts'
+import { LINEARIZABLE } from '../../../checkers/linearizability/linearizability-checker.ts'
+import { checkHistory, type HistoryVerdict } from '../../../checkers/recorded/check-history.ts'
 import type { CheckHistoryOptions } from '../../../checkers/recorded/check-options.ts'
 import { checkerNames, selectCheckers } from '../../../checkers/recorded/select-checkers.ts'
 import { closest } from '../../../src/base/closest.ts'
@@ -87,8 +88,17 @@ export function trialCheckers(entries: readonly WorkloadChecker[] = [kafkaLogChe
   return names.length === entries.length ? names : [...new Set([kafkaLogChecker.name, ...names])]
 }
 
-export function optionsOf({ name, concerns: _, ...options }: NamedChecker): CheckHistoryOptions {
+function optionsOf({ name, concerns: _, ...options }: NamedChecker): CheckHistoryOptions {
   return { ...options, checkers: [name] }
+}
+
+/** Many operations with an unknown outcome make a search exponential, and a trial must end. */
+export const SEARCH_STEPS = 5_000_000
+
+/** @throws TrialError if the checker does not understand an operation */
+export function checkNamed(entry: NamedChecker, operations: History): HistoryVerdict {
+  const budget = entry.name === LINEARIZABLE ? { budget: SEARCH_STEPS } : {}
+  return checkHistory(operations, { ...budget, ...optionsOf(entry) })
 }
 
 /** The checker that an entry names, and whether it detects `[key, value]` tuples. */

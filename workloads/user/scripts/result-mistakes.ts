@@ -5,12 +5,13 @@
 import type { Checker } from '../../../checkers/contract.ts'
 import type { EvidenceByAnomaly } from '../../../checkers/evidence/evidence.ts'
 import { IndependenceTest } from '../../../checkers/independent.ts'
+import type { ResultTypes } from '../../../checkers/result-types.ts'
 import { type WrongResult, wrongResults } from '../../../checkers/wrong-results.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import type { History } from '../../../src/history/operation.ts'
 import type { ExplainedFinding } from './finished-trial.ts'
-import { builtInChecker, hasCheck, type HistoryChecker, type NamedChecker } from './history-checkers.ts'
+import { builtInChecker, checkNamed, hasCheck, type HistoryChecker, type NamedChecker } from './history-checkers.ts'
 
 export interface ResultMistake extends WrongResult {
   readonly checker: NamedChecker | HistoryChecker
@@ -25,9 +26,21 @@ export function wrongResultsFor(entry: NamedChecker | HistoryChecker, operations
     : builtInChecker(entry)
   const { independent, initial = null } = hasCheck(entry) ? (checker.linearizability ?? {}) : entry
   if (checker.results === undefined) return []
-  const keys = new IndependenceTest()
-  const isIndependent = independent ?? (usesKeys && operations.every(one => keys.add(one)))
+  const isIndependent = independent ?? (usesKeys && hasKeys(entry, checker.results, operations))
   return wrongResults(operations, { types: checker.results, isIndependent, hasInitialValues: initial !== null })
+}
+
+function hasKeys(entry: NamedChecker, types: ResultTypes, operations: History): boolean {
+  const keys = new IndependenceTest([types])
+  if (!operations.every(one => keys.add(one))) return false
+  if (keys.missingKey === undefined) return true
+  try {
+    return checkNamed(entry, operations).independent
+  } catch (error) {
+    // The history is wrong as that of a single object, too, so the result without its key is reported.
+    if (error instanceof TrialError) return true
+    throw error
+  }
 }
 
 /** `shownValue` would write NaN as null. */

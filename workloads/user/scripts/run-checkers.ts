@@ -11,7 +11,6 @@ import {
 } from '../../../checkers/contract.ts'
 import { concernOf } from '../../../checkers/compose.ts'
 import { LINEARIZABLE } from '../../../checkers/linearizability/linearizability-checker.ts'
-import { checkHistory } from '../../../checkers/recorded/check-history.ts'
 import { settingsOf } from '../../../checkers/recorded/check-settings.ts'
 import { CheckedOperations } from '../../../checkers/recorded/checked-operations.ts'
 import { contextOf } from '../../../checkers/recorded/recorded-check.ts'
@@ -22,12 +21,13 @@ import { OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 import { checkPipeline } from './check-pipeline.ts'
 import { DRAINED_LOG, type ExplainedFinding, type UserFinding } from './finished-trial.ts'
 import {
+  checkNamed,
   hasCheck,
   type HistoryChecker,
   type NamedChecker,
   needsEvents,
   operationCheckers,
-  optionsOf,
+  SEARCH_STEPS,
   type WorkloadChecker,
 } from './history-checkers.ts'
 import { isPipelineChecker } from './pipeline-checker.ts'
@@ -47,9 +47,6 @@ export const RECORDED_INVOCATIONS = new OutsideKey('recorded-invocations', () =>
 
 /** For each function that `context.record` has invoked, whether one of its operations has completed with `ok`. */
 export const RECORDED_FUNCTIONS = new OutsideKey('recorded-functions', () => new Map<string, boolean>())
-
-/** Many operations with an unknown outcome make a search exponential, and a trial must end. */
-const SEARCH_STEPS = 5_000_000
 
 export interface CheckersVerdict {
   readonly findings: readonly ExplainedFinding[]
@@ -156,9 +153,7 @@ const isMisfit = (error: unknown): boolean => error instanceof TrialError && err
 
 export function runChecker(checker: NamedChecker | HistoryChecker, operations: History, subject: string): unknown {
   try {
-    if (hasCheck(checker)) return checker.check(operations, checkContext())
-    const budget = checker.name === LINEARIZABLE ? { budget: SEARCH_STEPS } : {}
-    return checkHistory(operations, { ...budget, ...optionsOf(checker) })
+    return hasCheck(checker) ? checker.check(operations, checkContext()) : checkNamed(checker, operations)
   } catch (error) {
     if (!(error instanceof TrialError)) throw error
     throw new TrialError(
