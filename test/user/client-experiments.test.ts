@@ -1,6 +1,7 @@
 /** The sweep of clients leaves the outcome of a write unknown, and steps the clocks that they read. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { campaignRequestOf } from '../../src/campaign/request/campaign-settings.ts'
 import { defineWorkload } from '../../src/index.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { experimentText } from '../../src/plan/sweep/experiment.ts'
@@ -56,4 +57,15 @@ it('sets the clock both back and ahead', LONG, async () => {
   const offsets = done.map(({ value, time }) => Number(value) - time / 1000)
   const steps = offsets.slice(1).map((ms, at) => Math.round((ms - offsets[at]!) / 1000))
   expect(steps).toEqual(expect.arrayContaining([-60, 60]))
+})
+
+it.each([
+  ['network,isolate', ['isolate']],
+  ['isolate, skew-clock', ['isolate', 'skew-clock']],
+])('--faults %s names faults that real processes lack', (faults, experiments) => {
+  const workload = defineWorkload({ name: 'idle', clients: { async idle() {} }, check: () => true })
+  const reports = { out: '', unknown: 'fail', report: 'never', trace: 'off' }
+  const flags = { ...reports, faults, seeds: '1', maxFailures: '1', shrink: false, shrinkBudget: '0' }
+  const subject = { workloads: [workload], areNamed: true, configFile: undefined, hasDefaultSeeds: true }
+  expect(campaignRequestOf(flags, { ...subject, hasTypedFaults: true }).generate.experiments).toEqual(experiments)
 })

@@ -9,6 +9,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignRequest } from '../campaign-request.ts'
 import { defaultJobs } from '../../subjects/simulation/options.ts'
 import { belongsTo } from '../../config/metadata-modes.ts'
+import { isClientFault, SIMULATED_FAULTS } from '../../plan/sweep/fault-catalogue.ts'
 import { chosenFaults } from '../../plan/sweep/chosen-faults.ts'
 import { checkMetadata, metadataOf } from '../../plan/metadata-mode.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
@@ -64,7 +65,7 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
   const hasOnlyCommands = hasOnlySweeps(chosen)
   const { faults, ...withoutFaults } = flags
   const hasServices = chosen.some(({ isService }) => isService === true)
-  // `trial replay` keeps the default `any`, with which the commands that earlier versions have printed give their plans.
+  // `trial replay` keeps the default `any`, so that commands which earlier versions have printed give their plans.
   const isRequired = flags.configuration === undefined && chosen.some(one => one.needsCleanElections)
   const asked = { ...(hasOnlyCommands ? withoutFaults : flags), ...(isRequired && { configuration: 'required' }) }
   const generate = generateOptionsOf(asked, chosen[0]!.name, hasServices)
@@ -104,13 +105,21 @@ export function campaignRequestOf(flags: CampaignSettings, subject: Subject): Ca
     switches: switchesFrom(name => flags[name] === true),
     saveCorpus: flags.saveCorpus,
     commands: {
-      ...chosenFaults(hasOnlyCommands || hasTypedFaults || faults === 'none' ? faults : 'all', !hasOnlyCommands),
+      ...chosenFaults(hasOnlyCommands ? faults : sharedFaults(faults, hasTypedFaults), !hasOnlyCommands),
       rounds: flags.rounds === undefined ? undefined : wholeNumber('--rounds', flags.rounds, 0, 100_000),
       scenario: generate.scenario,
       shrinks: flags.shrink,
     },
     stored: undefined,
   }
+}
+
+/** The part of `faults` that also applies to real processes beside simulated workloads. */
+function sharedFaults(faults = 'all', isTyped: boolean): string {
+  if (!isTyped) return faults === 'none' ? faults : 'all'
+  const isSimulatedOnly = (name: string) => SIMULATED_FAULTS.some(fault => fault === name && isClientFault(fault))
+  const names = faults.split(',').map(name => name.trim())
+  return names.filter(name => !isSimulatedOnly(name)).join() || 'all'
 }
 
 /** Infinity with --until-failure or --time, unless --seeds was given, too. */
