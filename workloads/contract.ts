@@ -271,7 +271,7 @@ export interface Workload extends InModes {
   readonly checkers: readonly string[]
   /** The part of the history that `kafka-log` checks. Absent: all of it. */
   kafkaHistory?(history: Iterable<Operation>, outside: ReadonlyOutside): History
-  /** A model needs the ends of the clients' processes. Other histories lack them, and so keep their digests. */
+  /** A model needs the ends of processes and the hosts of faults. Other histories lack them, to keep their digests. */
   readonly recordsClientEnds?: boolean
   /** Anomalies that are no failures of this workload, whatever the configuration guarantees. */
   readonly allowed?: readonly string[]

@@ -4,7 +4,7 @@
  */
 import type { Json, Operation, Process } from '../../src/history/operation.ts'
 import { CLIENT_ENDED } from '../../src/history/history-recorder.ts'
-import { identityOf, type Identity } from '../identity.ts'
+import { identityOf, type Identity, isSame } from '../identity.ts'
 import { type Call, describeCall, type Model, type Output } from './model.ts'
 import type { OperationTable } from './operation-table.ts'
 
@@ -17,13 +17,22 @@ export const INSTANT_FAULT = 'fault-instant'
 const END = 'nemesis/client-ended'
 const FAULTS = 'nemesis/faults'
 
+type Affected = 'all' | readonly string[]
+
+/** The value of an operation of the nemesis. A fault without `nodes` may hit any client. */
+interface NemesisValue {
+  readonly id?: Json
+  readonly node?: string
+  readonly nodes?: readonly string[]
+}
+
 export const usesEvents = ({ onClientEnd, onFaults }: Model): boolean => (onClientEnd ?? onFaults) !== undefined
 
 /** The same model, with a function for each kind of event. */
 export function withEvents(model: Model): Model {
   const isEvent = ({ f }: Call): boolean => f === END || f === FAULTS
   const after = (state: unknown, { f, value, client }: Call): unknown =>
-    f === END ? model.onClientEnd!(state, client!) : model.onFaults!(state, value === true)
+    f === END ? model.onClientEnd!(state, client!) : model.onFaults!(state, value as Affected)
   const branches = (state: unknown, call: Call, output: Output): readonly unknown[] => {
     if (isEvent(call)) return [after(state, call)]
     if (model.branches !== undefined) return model.branches(state, call, output)
@@ -44,7 +53,9 @@ export function withEvents(model: Model): Model {
 
 function textOf({ f, value, client }: Call): string {
   if (f === END) return `the process of ${client} has ended`
-  return value === true ? 'a fault begins' : 'all faults have ended'
+  const affected = value as Affected
+  if (affected === 'all') return 'a fault is active'
+  return affected.length === 0 ? 'all faults have ended' : `a fault hits only ${affected.join(', ')}`
 }
 
 export class ModelEvents {
@@ -55,7 +66,10 @@ export class ModelEvents {
   /** By client: the keys that it has used. */
   private readonly keysOfClient = new Map<string, Map<Identity, Json>>()
   private readonly keys = new Map<Identity, Json>()
-  private readonly activeFaults = new Set<Identity>()
+  /** By fault: the nodes that it hits. */
+  private readonly activeFaults = new Map<Identity, Affected>()
+  /** The clients that the active faults hit. */
+  private affected: Affected = []
 
   constructor(table: OperationTable, model: Model) {
     this.table = table
@@ -92,17 +106,21 @@ export class ModelEvents {
       for (const phase of ['fault-start', 'fault-stop']) this.addNemesis({ ...operation, f: phase })
       return
     }
-    const { node, id = null } = (value ?? {}) as { readonly node?: string; readonly id?: Json }
+    const { node, nodes, id = null } = (value ?? {}) as NemesisValue
     if (f === CLIENT_ENDED && node !== undefined) {
       this.addEnd(this.clientOf(process, node), index)
       this.ends.set(node, (this.ends.get(node) ?? 0) + 1)
-      return
-    }
-    const wasActive = this.activeFaults.size > 0
+    } else if (f === 'fault-stop') this.activeFaults.delete(identityOf(id))
+    else if (f === 'fault-start') this.activeFaults.set(identityOf(id), Array.isArray(nodes) ? nodes : 'all')
     // In Jepsen's histories, `start` may begin a partition or end a crash, so their faults never count as ended.
-    if (f === 'fault-stop') this.activeFaults.delete(identityOf(id))
-    else this.activeFaults.add(f === 'fault-start' ? identityOf(id) : f)
-    if (wasActive !== this.activeFaults.size > 0) for (const key of this.keys.values()) this.addFaults(key, index)
+    else this.activeFaults.set(f, 'all')
+    const active = [...this.activeFaults.values()]
+    const affected = active.includes('all')
+      ? 'all'
+      : [...new Set(active.flat())].map(one => this.clientOf(process, one))
+    if (isSame(affected, this.affected)) return
+    this.affected = affected
+    for (const key of this.keys.values()) this.addFaults(key, index)
   }
 
   /** A server notices the end at some later time, or never, so it is an operation of unknown outcome. */
@@ -114,7 +132,6 @@ export class ModelEvents {
   }
 
   private addFaults(key: Json, index: number): void {
-    if (this.model.onFaults !== undefined)
-      this.table.addEvent(index, key, { f: FAULTS, value: this.activeFaults.size > 0 }, 'ok')
+    if (this.model.onFaults !== undefined) this.table.addEvent(index, key, { f: FAULTS, value: this.affected }, 'ok')
   }
 }

@@ -63,8 +63,11 @@ export interface Model<State = any> {
    * outcome, this may happen at any time after the end, or never.
    */
   onClientEnd?(state: State, client: string): State
-  /** Returns the state when the first of some overlapping faults begins (true), and when the last one ends (false). */
-  onFaults?(state: State, areActive: boolean): State
+  /**
+   * Returns the state when faults begin or end. `affected` lists the clients that the active faults hit, or is `'all'`
+   * if one of them may hit any client, as a fault of a server or of the network does.
+   */
+  onFaults?(state: State, affected: 'all' | readonly string[]): State
   /**
    * Equal states have equal hashes.
    * @default the state as JSON with sorted keys

@@ -79,9 +79,12 @@ export class HistoryRecorder {
     return client
   }
 
-  /** Records a fault as an operation of process `nemesis`, always of type `info`, as in Jepsen. */
-  fault(phase: 'start' | 'stop', id: number, text: string): void {
-    this.history.add(this.next('nemesis', 'info', `fault-${phase}`, { id, text }, undefined))
+  /**
+   * Records a fault as an operation of process `nemesis`, always of type `info`, as in Jepsen.
+   * @param nodes the only machines that the fault hits, for a model that needs to know
+   */
+  fault(phase: 'start' | 'stop', id: number, text: string, nodes?: readonly string[]): void {
+    this.history.add(this.next('nemesis', 'info', `fault-${phase}`, { id, text, ...(nodes && { nodes }) }, undefined))
   }
 
   /**

@@ -120,6 +120,10 @@ export function targetsOf(action: FaultAction): readonly Target[] {
   return targets
 }
 
+/** Whether a fault acts only on the processes or clocks of its hosts, unlike one of the network or of a dependency. */
+export const staysOnItsHosts = (kind: string): boolean =>
+  ['crash', 'clock', 'deploy'].includes(DEFINITIONS.get(kind)?.family ?? '')
+
 /** Data loss and crashes that an action may cause. */
 export function costOf(action: FaultAction): Cost {
   return definitionOf(action.kind).cost(action)

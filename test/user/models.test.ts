@@ -47,6 +47,30 @@ it.each([
   expect(await anomaliesOf(lock(model, kind === 'a faulty'))).toEqual(expected)
 })
 
+it.each([
+  ['valid', 'leaves the lock alone', false],
+  ['invalid', 'frees the lock when it starts', true],
+])('a session lock is %s if another client that has crashed %s', async (verdict, _, freesAtStart) => {
+  const client: GeneratorDefinition['client'] = async context => {
+    if (freesAtStart && context.incarnation > 0) await context.transaction(tx => tx.put('isHeld', false))
+    return async () => {
+      const wasHeld = await context.transaction(tx => {
+        const isHeld = tx.get('isHeld') === true
+        tx.put('isHeld', true)
+        return isHeld
+      })
+      if (wasHeld) throw new OperationFailed('held')
+    }
+  }
+  const nemesis: GeneratorDefinition['nemesis'] = async faults => {
+    const refused = () => faults.history.find(({ type }) => type === 'fail')
+    const holder = () => faults.history.find(({ type }) => type === 'ok')
+    while (refused() === undefined || holder() === undefined) await faults.sleep(10)
+    faults.crash(holder()!.client === 'n1' ? 'n2' : 'n1')
+  }
+  expect((await anomaliesOf({ ...lock('session-lock', false), client, nemesis }))[0]).toBe(verdict)
+})
+
 const counter = (isText: (incarnation: number, isFinal: boolean) => boolean): Omit<GeneratorDefinition, 'name'> => ({
   generator: fc.constant({ f: 'read' }),
   finalOperations: [{ f: 'read' }],

@@ -4,17 +4,21 @@
  *
  * A server also frees such a lock when it loses the holder's connection, or when the holder is paused until its lease
  * expires. The holder learns of that later, if ever. So another client may acquire a lock that was held during a fault,
- * but then the former holder's `release` must not succeed.
+ * but then the former holder's `release` must not succeed. A fault that hits only other clients is no such reason.
  */
 import { SUCCESS } from '../../result-types.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 
 interface LockState {
   readonly holder: string | null
-  /** A fault has been active since the holder acquired the lock. */
+  /** A fault may have hit the holder since it acquired the lock. */
   readonly mayBeLost: boolean
-  readonly hasFaults: boolean
+  /** The clients that the active faults hit. */
+  readonly affected: 'all' | readonly string[]
 }
+
+const hits = (affected: LockState['affected'], client: string): boolean =>
+  affected === 'all' || affected.includes(client)
 
 const freed = (state: LockState): LockState => ({ ...state, holder: null, mayBeLost: false })
 
@@ -23,13 +27,19 @@ export const sessionLock: ShippedModel<LockState> = {
   describes: "a lock that ends with its holder's session: acquire, release",
   functions: ['acquire', 'release'],
   results: { acquire: SUCCESS, release: SUCCESS },
-  init: { holder: null, mayBeLost: false, hasFaults: false },
+  init: { holder: null, mayBeLost: false, affected: [] },
   step: (state, { f, client }) =>
     f === 'acquire'
-      ? [state.holder === null || state.mayBeLost, { ...state, holder: client!, mayBeLost: state.hasFaults }]
+      ? [
+          state.holder === null || state.mayBeLost,
+          { ...state, holder: client!, mayBeLost: hits(state.affected, client!) },
+        ]
       : [state.holder === client, freed(state)],
   onClientEnd: (state, client) => (state.holder === client ? freed(state) : state),
-  // When faults begin or end, one is active or has just been.
-  onFaults: ({ holder }, hasFaults) => ({ holder, mayBeLost: holder !== null, hasFaults }),
+  onFaults: ({ holder, mayBeLost }, affected) => ({
+    holder,
+    mayBeLost: mayBeLost || (holder !== null && hits(affected, holder)),
+    affected,
+  }),
   describeState: ({ holder }) => (holder === null ? 'free' : `held by ${holder}`),
 }

@@ -2,14 +2,14 @@
 import { expect, it } from 'vitest'
 import { checkHistory, checkLinearizability, type Json, type Model, type Operation } from '../../../src/index.ts'
 
-/** `a acquire` is an operation of node `a` that ends with `ok`. The nemesis has `end a`, `start 1` and so on. */
+/** `a acquire` is an operation of node `a` that ends with `ok`. The nemesis has `end a`, `start 1` and `start 1 a`. */
 function historyOf(lines: string, keyOf?: (line: number) => Json): Operation[] {
   const events = lines.split(', ').flatMap((line, process): object[] => {
     const [node, f, type = 'ok', result = 'null'] = line.split(' ')
     const nemesis = { process: 'nemesis', type: 'info' }
     if (node === 'end') return [{ ...nemesis, f: 'client-ended', value: { node: f } }]
     if (['start', 'stop', 'instant'].includes(node!))
-      return [{ ...nemesis, f: `fault-${node}`, value: { id: Number(f) } }]
+      return [{ ...nemesis, f: `fault-${node}`, value: { id: Number(f), ...(type !== 'ok' && { nodes: [type] }) } }]
     const invocation = { process, node, type: 'invoke', f, value: keyOf ? [keyOf(process), null] : null }
     return [invocation, { ...invocation, type, value: JSON.parse(result) }]
   })
@@ -32,6 +32,11 @@ const LOCKS = [
   ['valid', 'the holder loses it in an instant', 'a acquire, instant 1, b acquire'],
   ['invalid', 'that instant was before the holder acquired it', 'instant 1, a acquire, b acquire'],
   ['invalid', 'the fault begins only later', 'a acquire, b acquire, start 1'],
+  ['valid', 'a fault of one client hits the holder', 'a acquire, start 1 a, stop 1, b acquire'],
+  ['valid', 'that fault outlasts a restart of the holder', 'start 1 a, end a, a acquire, b acquire'],
+  ['valid', 'a fault of all overlaps one of a client', 'start 1 c, a acquire, start 2, stop 2, b acquire'],
+  ['invalid', 'the fault hits only another client', 'a acquire, start 1 c, b acquire, stop 1, a release fail'],
+  ['invalid', 'only the fault of another client goes on', 'start 1 c, start 2, stop 2, a acquire, b acquire'],
 ] as const
 
 it.each(LOCKS)('a session lock is %s if %s', (verdict, _, lines) => {

@@ -123,12 +123,16 @@ export function withEvents(operations: History, history: History, hosts: UserCod
   const named = (node: string) => ({ node: hosts[node]?.label ?? node })
   const faultId = ({ value }: Operation) => (value as { readonly id: number }).id
   const stopped = new Set(history.filter(one => one.process === 'nemesis' && one.f === 'fault-stop').map(faultId))
+  const clients = new Set(operations.map(({ node }) => node))
   const events = history.flatMap(one => {
     if (one.process !== 'nemesis') return []
     if (one.f === CLIENT_ENDED) return { ...one, value: named((one.value as { readonly node: string }).node) }
+    if (!one.f.startsWith('fault-')) return []
+    const { id, nodes } = one.value as { readonly id: number; readonly nodes?: readonly string[] }
+    // A machine without operations, such as that of a database, may serve all clients.
+    const value = { id, ...(nodes?.every(node => clients.has(node)) && { nodes: nodes.map(node => named(node).node) }) }
     // A fault without a duration, such as the reset of a connection, has no end in the history.
-    if (one.f === 'fault-start' && !stopped.has(faultId(one))) return { ...one, f: INSTANT_FAULT }
-    return one.f.startsWith('fault-') ? one : []
+    return { ...one, value, f: stopped.has(id) ? one.f : INSTANT_FAULT }
   })
   return [...operations.map(one => ({ ...one, ...named(one.node!) })), ...events].sort((a, b) => a.index - b.index)
 }
