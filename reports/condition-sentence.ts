@@ -16,7 +16,11 @@ export function failureConditions(plan: Plan, areNeeded = false): { readonly whe
   // A test of a client library has no migrations and no service definition, and reports its conditions elsewhere.
   const isOfLibrary = served !== undefined && served.migratedAtMs === undefined
   if (isOfLibrary || (entries.length === 0 && variant === undefined)) return {}
-  const clauses = entries.map(([name, value]) => describeConditions({ [name]: value }))
+  const clauses = entries.map(([name, value]) =>
+    name === 'clockSkew' && plan.skewedHosts?.length === 0
+      ? 'a deploy replaces the instances, even with equal clocks'
+      : describeConditions({ [name]: value }),
+  )
   const when = listed([...(variant === undefined ? [] : [describeVariant(variant)]), ...clauses])
   const off = [
     ...(variant === undefined ? [] : [variantOffLine(variant)]),

@@ -24,11 +24,13 @@ export type RunCandidate = (plan: Plan) => Promise<TrialResult | undefined>
 
 /**
  * @param keepsSkew true: only hosts are removed
- * @returns a trial whose plan has `needsWrongClock`, or `failed` itself unless a run with right clocks has passed
+ * @returns a trial whose plan has `needsWrongClock`, a trial without skew if the deploy of `clockSkew` is enough, or
+ * else `failed` itself
  */
 export async function shrinkClocks(failed: FailedTrial, run: RunCandidate, keepsSkew = false): Promise<FailedTrial> {
   const search = new ClockSearch(failed, run)
-  if (search.clocks.length === 0 || !(await search.passesWithRightClocks())) return failed
+  if (search.clocks.length === 0) return failed
+  if (!(await search.passesWithRightClocks())) return search.withoutSkew ?? failed
   const hasLostFault = await search.removeClocks()
   if (hasLostFault && !(await search.passesWithRightClocks())) return failed
   if (!keepsSkew) await search.lowerSkews()
@@ -39,6 +41,8 @@ export async function shrinkClocks(failed: FailedTrial, run: RunCandidate, keeps
 
 class ClockSearch {
   smallest: FailedTrial
+  /** Set if the failure needs only the deploy of the condition `clockSkew`, and not its skew. */
+  withoutSkew: FailedTrial | undefined
   private readonly run: RunCandidate
 
   constructor(failed: FailedTrial, run: RunCandidate) {
@@ -56,7 +60,13 @@ class ClockSearch {
   /** A valid run may still show the anomaly, if the configuration allows it or a known issue explains it. */
   async passesWithRightClocks(): Promise<boolean> {
     const { plan, finding } = this.smallest
-    const result = await this.run(withRightClocks(plan))
+    const right = withRightClocks(plan)
+    const result = await this.run(right)
+    const same = result?.findings.find(other =>
+      sameReason(plan.workload, finding, other, hasStoredInput(plan.operations)),
+    )
+    if (same !== undefined && this.clocks.every(({ fault }) => fault === undefined))
+      this.withoutSkew = { ...this.smallest, plan: right, result: result!, finding: same }
     if (result?.verdict !== 'valid' || !result.drained) return false
     return result.findings.every(({ anomaly }) => anomaly !== finding.anomaly)
   }

@@ -1,7 +1,10 @@
-/** Where shrinking starts for the failure of a service: at the records that its finding names. */
+/** Where shrinking starts for a failure of a user's code: at the records, or the key, that its finding names. */
+import { isDeepStrictEqual } from 'node:util'
 import type { Finding } from '../../checkers/contract.ts'
-import { builtInEvidence, callEvidenceOf, serviceEvidence } from '../../checkers/evidence/evidence.ts'
+import { builtInEvidence, callEvidenceOf, evidenceOf, serviceEvidence } from '../../checkers/evidence/evidence.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import { invocationOf } from '../../workloads/user/operations/generate.ts'
+import type { PlanOperation } from '../config/workload.ts'
 import type { Plan } from '../plan/plan.ts'
 import { focusedPlans } from '../plan/shrink/focused-plans.ts'
 import { laggingPlans } from '../plan/shrink/lagging-plans.ts'
@@ -28,6 +31,16 @@ export function startingPlans(plan: Plan, { workload, result, finding }: Failure
       skippedFaults: idsOf(result.skippedFaults),
     }),
   )
+}
+
+/** The keys of a history are checked independently, so a violation on one key seldom needs the operations on others. */
+export function isOfOtherKey(finding: Finding): (operation: PlanOperation) => boolean {
+  const { key = null, impossible } = finding.historyChecker?.isBuiltIn === true ? evidenceOf(finding) : {}
+  return operation => {
+    if (key === null || impossible === undefined || operation.f !== 'request') return false
+    const value: unknown = Object(invocationOf(operation)).value
+    return Array.isArray(value) && value.length === 2 && !isDeepStrictEqual(value[0], key)
+  }
 }
 
 const idsOf = (all: readonly { readonly id: number }[]): number[] => all.map(({ id }) => id)

@@ -73,6 +73,14 @@ it('claims nothing if the plan also fails with right clocks', async () => {
   expect(await clocksOf(failed)).toBeUndefined()
 })
 
+it('keeps only the deploy of `clockSkew` if the plan also fails with equal clocks', async () => {
+  const failed = await failureUnder(timer(2_000))
+  const plan = { ...failed.plan, conditions: { clockSkew: 100 }, skewedHosts: [JOB.host] }
+  const shrunk = await shrinkClocks({ ...failed, plan }, async () => failed.result)
+  expect(shrunk.plan.skewedHosts).toEqual([])
+  expect((await resolveToken(unshrunk(shrunk).token!, [failed.workload])).plan.skewedHosts).toEqual([])
+})
+
 it('claims nothing if the run with right clocks has no verdict, or did not take place', async () => {
   const failed = await failureUnder(timer(0), step(JOB, -300_000))
   expect(await clocksOf(failed, async () => ({ ...failed.result, findings: [], verdict: 'unknown' }))).toBeUndefined()

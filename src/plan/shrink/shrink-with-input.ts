@@ -20,16 +20,25 @@ const SHARE_OF_FAULTS = 0.2
 const SHARE_OF_REMOVAL = 0.6
 const MAX_EARLIER = 3
 
-export async function shrinkWithInput(plan: Plan, input: WorkloadInput, options: ShrinkOptions): Promise<Shrunk> {
+/** @param isUnrelated selects input that the finding rules out, such as that of other keys. It is removed first. */
+export async function shrinkWithInput(
+  plan: Plan,
+  input: WorkloadInput,
+  options: ShrinkOptions,
+  isUnrelated: (operation: PlanOperation) => boolean = () => false,
+): Promise<Shrunk> {
   const { budget } = options
-  const first = await shrink(plan, {
+  const related = new FailingPlan({ plan, executions: 0 }, options)
+  related.limit = SHARE_OF_FAULTS * budget
+  if (plan.operations.some(isUnrelated)) await related.tryOperations(plan.operations.filter(one => !isUnrelated(one)))
+  const first = await shrink(related.plan, {
     ...options,
     budget: Math.ceil(SHARE_OF_FAULTS * budget),
     // The search for a way out of a local minimum is cheaper at the end, with little input.
     fewFaults: Infinity,
     keeps: element => !DISTURBANCES.includes(element.kind) || options.keeps?.(element) === true,
   })
-  const failing = new FailingPlan(first, options)
+  const failing = new FailingPlan({ ...first, executions: related.executions + first.executions }, options)
   failing.limit = SHARE_OF_REMOVAL * budget
   await removeGroups(failing)
   if (await failing.trySingleFault()) await removeGroups(failing)
@@ -64,7 +73,7 @@ class FailingPlan implements FailingInput {
   limit = 0
   private readonly options: ShrinkOptions
 
-  constructor({ plan, executions }: Shrunk, options: ShrinkOptions) {
+  constructor({ plan, executions }: Pick<Shrunk, 'plan' | 'executions'>, options: ShrinkOptions) {
     this.plan = plan
     this.executions = executions
     this.options = options
