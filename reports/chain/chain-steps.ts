@@ -35,7 +35,9 @@ export function chainSteps(chain: EffectChain, ofOrigins: readonly Clause[], run
     const previous = joined.at(-1)
     const isNext = previous !== undefined && !faults.some(index => index > previous.at && index < clause.at)
     const step = isNext ? clause.joinedTo?.(previous) : undefined
-    const isDecisive = clause.step.event === decisive || (step !== undefined && previous!.step.isDecisive === true)
+    const isDecisive =
+      (decisive !== undefined && clause.step.event === decisive) ||
+      (step !== undefined && previous!.step.isDecisive === true)
     if (step !== undefined) joined.pop()
     joined.push({ ...clause, step: { ...(step ?? clause.step), ...(isDecisive && { isDecisive }) } })
   }
@@ -99,15 +101,17 @@ function fetchClause(
   const sentence = (all: readonly ChosenLink[]): string => {
     const held = [...new Set(all.flatMap(link => link.offsets ?? []))].sort((a, b) => a - b)
     const where = held.length === 1 ? offsets(held[0]!, held[0]!) : `offsets ${listed(held.map(String))}`
-    const what = `${where} of ${fetch.partition}${isRepeat ? ' again' : ''}`
-    return `${run.nameOf(fetch.event.host)} fetches ${what}, with ${originsText(all)}${times}.`
+    const [who, place] = [run.nameOf(fetch.event.host), `${where} of ${fetch.partition}`]
+    return links[0]!.trail?.origin.operation === undefined
+      ? `${who} reads ${originsText(all)}${earlier.length > 0 ? ' again' : ''}, at ${place}${times}.`
+      : `${who} fetches ${place}${isRepeat ? ' again' : ''}, with ${originsText(all)}${times}.`
   }
   const clause = clauseAt({ code: 'polled', isRepeat: earlier.length > 0 }, sentence(links), fetch)
   return {
     ...clause,
     effect: fetch,
     joinedTo({ effect, step }) {
-      if (isRepeat || effect?.kind !== 'fetch' || effect.partition !== fetch.partition) return undefined
+      if (earlier.length > 0 || effect?.kind !== 'fetch' || effect.partition !== fetch.partition) return undefined
       const isJoined = ({ effect: one }: ChosenLink): boolean =>
         one.kind === 'fetch' &&
         one.partition === fetch.partition &&
@@ -137,14 +141,18 @@ function requestClauses(
   const verb = isRepeat && send ? `sends the same ${what} again` : requestText(request, value)
   const but = send && !send.action ? `, but ${request.error ? `gets ${request.error}` : 'no broker stores it'}` : ''
   const text = `${verb}${but}${times}.`
+  const names = trail === undefined ? (request.work?.during ?? []).map(({ writer }) => writer.name) : []
   const whose =
-    trail === undefined || (isOwn && operation && chain.shown.includes(trail) && request.index < operation.until)
-      ? ''
-      : isOwn && operation && request.index > operation.until
-        ? `After ${trail.origin.name} has returned, `
-        : `For ${isOwn && operation ? trail.origin.name : originsText(links)}, `
+    names.length === 1
+      ? `For ${names[0]}, `
+      : trail === undefined || (isOwn && operation && chain.shown.includes(trail) && request.index < operation.until)
+        ? ''
+        : isOwn && operation && request.index > operation.until
+          ? `After ${trail.origin.name} has returned, `
+          : `For ${isOwn && operation ? trail.origin.name : originsText(links)}, `
   const subject = send?.retriedBy && isRepeat ? `${send.retriedBy} in ${who} retries by itself, and` : `${whose}${who}`
-  const clause = clauseAt({ code: isWrite(request) ? 'written' : 'row-read' }, `${subject} ${text}`, request)
+  const code = isWrite(request) ? 'written' : isAcknowledged(request) ? 'row-read' : 'query-failed'
+  const clause = clauseAt({ code }, `${subject} ${text}`, request)
   const sent: Clause = {
     ...clause,
     effect: request,
@@ -164,7 +172,7 @@ function requestClauses(
 function brokerClauses(request: UserRequest, sent: Clause, { timeline, nameOf }: ServiceRun): Clause[] {
   const action = request.send!.action!
   const who = nameOf(request.event.host)
-  const sentence = `${brokerText(request)}${responseText(request, who, timeline)}.`
+  const sentence = `${brokerText(request, timeline)}${responseText(request, who, timeline)}.`
   const apart = sentence.replace(
     / (it|them)\b/,
     ` the ${request.send!.records.length > 1 ? 'batch' : 'record'} of ${who}`,
@@ -189,7 +197,7 @@ function responseText(request: UserRequest, who: string, timeline: Timeline): st
 }
 
 /** A commit decides whether a record comes again. */
-function commitClauses({ links }: EffectChain, { timeline, trace, nameOf }: ServiceRun): Clause[] {
+function commitClauses({ links }: EffectChain, { timeline, trace, nameOf, isReal }: ServiceRun): Clause[] {
   const fetches = links.filter(({ effect }) => effect.kind === 'fetch')
   const clauses = fetches.flatMap(({ effect, offsets: held = [], trail }): Clause[] => {
     const record = { partition: (effect as Fetch).partition, offset: held[0] ?? Infinity }
@@ -201,9 +209,12 @@ function commitClauses({ links }: EffectChain, { timeline, trace, nameOf }: Serv
         isSameProcess(one.effect, effect),
     )
     const commit = commitAfter(effect, record, timeline, trace, again?.effect.index)
-    if (commit === undefined) return []
-    const text = commitText(commit, `offset ${commit.offset} of ${record.partition}`, trail!.origin.name)
-    return [clauseAt(commitFact(commit, record), `${nameOf(commit.event.host)} ${text}.`, commit)]
+    return [commit?.refusedBefore, commit].flatMap(one => {
+      if (one === undefined) return []
+      const how = one.data.source === null && isReal !== true ? ' automatically' : ''
+      const text = commitText(one, `offset ${one.offset} of ${record.partition}${how}`, trail!.origin.name)
+      return clauseAt(commitFact(one, record), `${nameOf(one.event.host)} ${text}.`, one)
+    })
   })
   return [...new Map(clauses.map(clause => [clause.at, clause])).values()]
 }

@@ -24,6 +24,10 @@ export interface FindingQuestion {
   readonly value?: Json
   /** Whether the finding is that an operation never ends or keeps failing. */
   readonly isStall: boolean
+  /** For the inputs of a service, whether this part of a trail leads to the finding. */
+  isRelevant?(link: TrailLink, trail: Trail): boolean
+  /** Further effects that the finding leads to, such as the writes of other inputs to a wrong row. */
+  readonly others?: readonly Effect[]
 }
 
 /** A link of the chain. `trail` is undefined for a request that no operation or input has made. */
@@ -49,7 +53,12 @@ export function chainOf(
 ): EffectChain {
   const shown = [...new Set([...writers, ...question.named, ...question.readers])]
   const own = shown.flatMap(trail => linksOf(trail, question, run).map(link => ({ ...link, trail })))
-  const earlier = [...earlierBatches(own, run), ...cachedReads(own, question, run), ...lastErrors(own, question, run)]
+  const earlier = [
+    ...(question.others ?? []),
+    ...earlierBatches(own, run),
+    ...cachedReads(own, question, run),
+    ...lastErrors(own, question, run),
+  ]
   const added = [...new Set(earlier)].filter(effect => own.every(link => link.effect !== effect))
   const links = [...own, ...added.map(effect => ({ effect, trail: makerOf(effect, question) }))]
   return { ...question, shown, links: links.sort((a, b) => a.effect.index - b.effect.index) }
@@ -62,7 +71,11 @@ export const isInProcessOf = ({ origin: { operation } }: Trail, act: Act): boole
   operation !== undefined && isSameProcess(operation.begin, act)
 
 /** Leaves out the parts of a trail that lead nowhere, such as a fetch by a process that does nothing with the record. */
-function linksOf(trail: Trail, { readers, writers, isStall }: FindingQuestion, run: ServiceRun): readonly TrailLink[] {
+function linksOf(
+  trail: Trail,
+  { readers, writers, isStall, isRelevant }: FindingQuestion,
+  run: ServiceRun,
+): readonly TrailLink[] {
   const { links, origin } = trail
   const isReader = readers.includes(trail) && !isStall
   // A read may send a marker, to learn when it has caught up. The marker is no part of its result.
@@ -78,7 +91,8 @@ function linksOf(trail: Trail, { readers, writers, isStall }: FindingQuestion, r
     const { effect, write } = link
     if (isMarker(link) || (write !== undefined && isMarker(write))) return false
     if (isRequest(effect) && isOfSession(effect)) return effect.error !== undefined || effect.ended === undefined
-    if (write === undefined || origin.operation === undefined) return true
+    if (isRelevant !== undefined) return isRelevant(link, trail)
+    if (write === undefined) return true
     // A request that leads nowhere is shown with whoever read it.
     if (isStall && !links.some(one => one.write === write && (isRead(one) || leadsOn(one)))) return true
     // Of the statements that have returned the data to a reader's process, only the reader's own gave it its result.

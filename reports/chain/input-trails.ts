@@ -11,7 +11,7 @@ export const idsFound = ({ result = '' }: Work): readonly string[] => idsIn(resu
 export const stepsOfTimers = (works: readonly Work[]): ReadonlySet<string> =>
   new Set(works.filter(({ during }) => during.length === 0).map(({ step }) => step))
 
-/** Returns a trail for each of these ids that a process has received. */
+/** Returns a trail for each of these ids that a process has received or used. */
 export function inputTrails(ids: readonly string[], run: ServiceRun): readonly Trail[] {
   const { deliveries, works } = workLog(run)
   const timers = stepsOfTimers(works)
@@ -26,9 +26,9 @@ export function inputTrails(ids: readonly string[], run: ServiceRun): readonly T
       // If records overlap, a request without an id may be for any of them. It matters only if it went wrong.
       return isDuring && !timers.has(work.step) && (work.during.length === 1 || work.isInterrupted)
     }
-    return own.length === 0
-      ? []
-      : [{ name: own[0]!.writer.name, values: [id], since: own[0]!.start.index, deliveries: own, owns }]
+    const since = (own[0]?.start ?? works.find(one => one.ids.includes(id)))?.index
+    const name = own[0]?.writer.name ?? `record ${id}`
+    return since === undefined ? [] : [{ name, values: [id], since, deliveries: own, owns }]
   })
   return trailsOf(origins, effectsOf(run))
 }

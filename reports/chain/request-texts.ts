@@ -1,11 +1,12 @@
 /** Words a request of the user's code, and what the server did with it. */
 import { count } from '../../src/base/words.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { offsets, shownWithin } from '../../src/trace/words/phrases.ts'
-import { producerText } from '../story/leader-appends.ts'
-import { rowsChanged } from '../story/service-queries.ts'
+import { isRepeated, producerText } from '../story/leader-appends.ts'
+import { changesNothing, rowsChanged } from '../story/service-queries.ts'
 import type { UserRequest } from './effects.ts'
-import { isMistakenForDuplicate } from './sends.ts'
+import { type BrokerAction, isMistakenForDuplicate } from './sends.ts'
 
 const LONGEST = 140
 const LONGEST_RECORD = 80
@@ -46,21 +47,27 @@ export function requestText(request: UserRequest, value: string | undefined): st
   const rows = got.replace(/^SELECT 0$/, 'no row').replace(/^SELECT [1-3] (?=\{)/, '')
   const result = changed === undefined || hasRows ? ` → ${shown(rows)}` : `, which changes ${count(changed, 'row')}`
   // The outcome of the transaction decides whether the write counts.
-  const isUndone = work?.outcome !== undefined && work.transaction !== undefined && work.isWrite && changed !== 0
+  const isUndone = work?.outcome !== undefined && work.isWrite && changed !== 0 && !changesNothing(work.query!)
   return `${statement}${result}${isUndone ? `, but ${work.outcome}` : ''}`
 }
 
 const insertedRows = (response: string): number | undefined =>
   response.startsWith('INSERT ') ? Number(response.split(' ')[2]) : undefined
 
+const TRANSACTIONS: Partial<Record<BrokerAction['fate'], string>> = {
+  aborted: ', in a transaction that is aborted',
+  open: ', in a transaction that is never committed',
+}
+
 /** Returns a sentence about what the leader did with a send that it has accepted. */
-export function brokerText(request: UserRequest): string {
+export function brokerText(request: UserRequest, timeline: Timeline): string {
   const { event, records, fate } = request.send!.action!
   const [first, last] = [records[0]!, records.at(-1)!]
   const it = request.send!.records.length > 1 ? 'them' : 'it'
   const where = offsets(first.offset, last.offset)
-  if (fate !== 'duplicate')
-    return `${event.host} appends ${it} at ${where}${fate === 'aborted' ? ', in a transaction that is aborted' : ''}`
+  // The sequence numbers show why an idempotent producer has not prevented a second copy.
+  const producer = isRepeated(first, timeline) ? producerText(first) : ''
+  if (fate !== 'duplicate') return `${event.host} appends ${it} at ${where}${producer}${TRANSACTIONS[fate] ?? ''}`
   const other = isMistakenForDuplicate(request) ? `, which has \`${short(first.text, LONGEST_RECORD)}\`` : ''
   return `${event.host} does not append ${it}, but takes ${it} for a duplicate of ${where}${producerText(first)}${other}`
 }

@@ -3,7 +3,8 @@ import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { sinkName } from '../../src/base/sink-name.ts'
 import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-import { type AppendedRecord, isAborted, isLost, leaderAppends, topicOf } from '../story/leader-appends.ts'
+import { type AppendedRecord, leaderAppends, topicOf } from '../story/leader-appends.ts'
+import { fateOfAppend } from '../story/stored-copies.ts'
 import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type LoggedRun, workLog } from '../story/work-log.ts'
 import type { UserRequest } from './effects.ts'
@@ -20,7 +21,7 @@ export interface BrokerAction {
   readonly acks: number
   /** The records that it appended. For a duplicate, those of the earlier batch with the same sequence number. */
   readonly records: readonly AppendedRecord[]
-  readonly fate: 'stored' | 'lost' | 'aborted' | 'duplicate'
+  readonly fate: 'stored' | 'lost' | 'aborted' | 'open' | 'duplicate'
 }
 
 export interface Send {
@@ -57,7 +58,7 @@ function brokerActions({ timeline, trace }: LoggedRun): BrokerAction[] {
     const request = trace.at(row)
     if (records.length === 0 || request.type !== 'frame') return []
     const { acks } = request.frame.body as { readonly acks: number }
-    const kept = isLost(records[0]!, timeline) ? 'lost' : isAborted(records[0]!, timeline) ? 'aborted' : 'stored'
+    const kept = fateOfAppend(records[0]!, timeline)
     const fate = fields.kind === 'duplicate-batch' ? 'duplicate' : kept
     return [{ index, event, partition, client: request.from, row, acks, records, fate }]
   })

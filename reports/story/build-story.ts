@@ -11,13 +11,14 @@ import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { chainOf } from '../chain/chain.ts'
+import { inputSteps } from '../chain/delivery-steps.ts'
 import { operationSteps } from '../chain/operation-steps.ts'
+import { serviceQuestion } from '../chain/service-question.ts'
 import { suiteQuestion } from '../chain/suite-question.ts'
 import { callSteps } from './call-steps.ts'
 import { checkerSteps, namesInSteps } from './checker-steps.ts'
 import { rewindSteps } from './client-calls.ts'
 import { coordinatorSteps } from './coordinator-steps.ts'
-import { withDeploys } from './deploy-steps.ts'
 import { faultSteps } from './fault-steps.ts'
 import { userText } from './finding-fields.ts'
 import { forgottenSteps } from './forgotten-state.ts'
@@ -64,12 +65,7 @@ export interface StoryInput {
 const MAX_STEPS = 7
 const MAX_WAITS = 6
 const OF_FATE: ReadonlySet<StoryStep['code']> = new Set(['appended', 'output-written'])
-const TELL_WHOLE_STORY: ReadonlySet<Cause['code']> = new Set([
-  'first-difference',
-  'overwritten',
-  'output-before-commit',
-  'seeks-back',
-])
+const TELL_WHOLE_STORY: ReadonlySet<Cause['code']> = new Set(['overwritten', 'output-before-commit', 'seeks-back'])
 /** Events up to this long before the first step may have led to it. */
 const BEFORE_US = 1_500_000
 
@@ -102,13 +98,24 @@ function draftOf(run: StoryRun): StoryStep[] {
   // Restarts and rebalances around a stuck record are symptoms, and a row may have dozens of other writers.
   if (ofCauses.length > 0 && (isStuck || stateEvidenceOf(finding) || (cause && TELL_WHOLE_STORY.has(cause.code))))
     return waits
+  const ofService = isOfUser ? serviceSteps(run) : undefined
   const violation = isOfUser ? undefined : violationOf(finding)
-  const steps = violation === undefined ? ownSteps(run) : monitorStory(ownSteps(run), violation, run)
+  const steps = ofService ?? (violation === undefined ? ownSteps(run) : monitorStory(ownSteps(run), violation, run))
   if (!ofCauses.some(({ isOfKafka }) => isOfKafka)) return [...steps.filter(isNews(waits)), ...waits]
   // The causes already cover the sends, so keep only the input and the results of the user's code.
-  return steps.filter(
-    ({ code, event }) => OF_CONTEXT.has(code) && timeline.events[event ?? -1]?.code !== 'service-sent',
-  )
+  const isOfSend = ({ code, event }: StoryStep): boolean =>
+    timeline.events[event ?? -1]?.code === 'service-sent' || (code === 'appended' && ofService !== undefined)
+  return steps.filter(step => OF_CONTEXT.has(step.code) && !isOfSend(step))
+}
+
+/** Returns undefined unless a service has received an input that the finding is about. */
+function serviceSteps(story: StoryRun): StoryStep[] | undefined {
+  const { plan, ofCauses = [] } = story
+  const run = { ...story, isReal: plan.served !== undefined }
+  const question = serviceQuestion(run)
+  const steps = question && inputSteps(chainOf(question, run), run)
+  // If the story is too long, the evidence of a cause takes precedence.
+  return ofCauses.length === 0 ? steps : steps?.map(({ isOnChain: _, ...step }) => step)
 }
 
 /** A user's own check has the name of its workload. */
@@ -126,7 +133,7 @@ function ownSteps(input: StoryRun): StoryStep[] {
   const isNamed = (name: string): boolean => names.has(name) || (isOfUser && hasName(userText(finding), name))
   const key = violationOf(finding)?.partition ?? finding.key ?? null
   const told: UserStory = isOfUser
-    ? withDeploys(userSteps(run), run)
+    ? userSteps(run)
     : { steps: [], partition: key, hosts: new Set<string>(), since: 0, isOfReading: false }
   const { partition, hosts, since, maxSteps = MAX_STEPS } = told
   const given = all.filter(

@@ -2,11 +2,10 @@
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import { exitText } from '../../src/trace/words/deploys.ts'
-import { stepAt } from './story.ts'
-import { type Fact, factsOf, processOf } from './user-facts.ts'
-import type { RankedStep, UserRun, UserStory } from './user-steps.ts'
+import type { ServiceRun } from './service-steps.ts'
+import { stepAt, type StoryStep } from './story.ts'
+import { type Act, factsOf, processOf } from './user-facts.ts'
 
-const WORTH = 10
 const GRACE_PERIOD = '`gracePeriodMs` says how long it may take.'
 
 /** Returns a phrase such as `ends (exit code 143)` if a deploy stopped the process. */
@@ -21,37 +20,24 @@ export function endInDeploy(stop: TimelineEvent, trace: ColumnarTrace, verb?: st
 }
 
 /** Adds the deploy's steps for each process whose exit, or whose activity after SIGTERM, is already in the story. */
-export function withDeploys(story: UserStory, run: UserRun): UserStory {
-  const { timeline, trace, nameOf } = run
+export function withDeploys(story: readonly StoryStep[], { timeline, trace, nameOf }: ServiceRun): StoryStep[] {
   const signals = factsOf('service-signalled', 'note', timeline, trace)
-  if (signals.length === 0) return story
   const stops = factsOf('process-stopped', 'stopped', timeline, trace)
-  const told = (fact: Pick<Fact<'service-exited'>, 'index' | 'event'>, hint = ''): RankedStep => ({
-    step: stepAt(
-      { code: 'deploy' },
-      `${nameOf(fact.event.host)} ${fact.event.text}. ${hint}`.trim(),
-      fact.index,
-      fact.event,
-    ),
-    worth: WORTH,
-  })
-  let { steps } = story
+  const told = ({ index, event }: Act, hint = ''): StoryStep =>
+    stepAt({ code: 'deploy' }, `${nameOf(event.host)} ${event.text}. ${hint}`.trim(), index, event)
+  let steps = [...story]
   for (const exit of factsOf('service-exited', 'note', timeline, trace)) {
     const own = signals.filter(signal => processOf(signal) === processOf(exit))
     const end = stops.find(stop => processOf(stop) === processOf(exit))?.index ?? exit.index
-    const isInShutdown = ({ step: { event } }: RankedStep): boolean =>
+    const isInShutdown = ({ event }: StoryStep): boolean =>
       event !== null && event > own[0]!.index && event <= end && timeline.events[event]!.host === exit.event.host
-    if (!steps.some(isInShutdown)) continue
-    const withExit = ({ step }: RankedStep): RankedStep => ({
-      step: { ...step, source: exit.data.source },
-      worth: WORTH,
-    })
+    if (own.length === 0 || !steps.some(isInShutdown)) continue
     steps = [
       ...own.map(signal => told(signal, signal.data.signal === 'SIGKILL' ? GRACE_PERIOD : '')),
-      ...(steps.some(({ step }) => step.event === end)
-        ? steps.map(one => (one.step.event === end ? withExit(one) : one))
+      ...(steps.some(({ event }) => event === end)
+        ? steps.map(step => (step.event === end ? { ...step, source: exit.data.source } : step))
         : [...steps, told(exit)]),
     ]
   }
-  return { ...story, steps }
+  return steps
 }

@@ -44,7 +44,7 @@ function neededFaults(finding: Finding, until: number, run: FaultyRun): number[]
   )
   if (run.isMinimal === true || all.length <= FEW_FAULTS) return all
   // A chain has the faults that have touched it.
-  if (story.some(({ isOnChain }) => isOnChain)) return []
+  if (story.some(({ isOnChain }) => isOnChain)) return faultsBehindErrors(run).filter(index => all.includes(index))
   const chain = chainTo(timeline, whatBroke(finding, run))
   const causing = all.filter(index => chain.some(({ event }) => event === index))
   const isNear = (index: number): boolean => {

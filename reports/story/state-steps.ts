@@ -2,59 +2,20 @@
  * Builds story steps that show how a row reached its state: the deliveries of the inputs that wrote it, and their
  * writes.
  */
-import { stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { type Attempt, attemptText } from './attempts.ts'
 import type { WriterDelivery, WritingStep } from './deliveries.ts'
-import { type RowCase, rowCase } from './row-case.ts'
+import type { RowCase } from './row-case.ts'
 import { isCommit } from './service-queries.ts'
-import { mayBeOf, mayHaveChanged, type Work, workLog } from './work-log.ts'
+import { mayBeOf, type Work, workLog } from './work-log.ts'
 import { commitAfter, commitFact, commitText, type ServiceCommit } from './service-commits.ts'
 import { howEnded, isEndOfTrial, type ServiceRun } from './service-steps.ts'
 import { stepAt, type StoryStep } from './story.ts'
 import { type Fact, factsOf, isSameProcess } from './user-facts.ts'
-import type { UserStory } from './user-steps.ts'
 import { placesWritten } from './row-match.ts'
 
 const MAX_ACCESSES = 4
 const LONGEST = 200
-
-/** Builds the story for a finding without a known cause. A known cause supplies its own steps. */
-export function stateStory(run: ServiceRun): UserStory | undefined {
-  const { finding, timeline } = run
-  const evidence = stateEvidenceOf(finding)
-  if (evidence === undefined) return undefined
-  const row = rowCase(evidence, workLog(run))
-  const writer = row.writers.find(({ id }) => id === String(evidence.id)) ?? row.writers.at(-1)
-  const own = writer === undefined ? [] : writerSteps(writer, row, run)
-  const latest = row.accesses
-    .filter(one => mayHaveChanged(one) && !own.some(({ event }) => event === one.index))
-    .slice(-MAX_ACCESSES)
-    .reverse()
-  const steps = [
-    ...own.map(step => ({ step, worth: step.code === 'written' ? 10 : 9 })),
-    ...latest.map((one, nth) => ({ step: accessStep(one, run), worth: nth === 0 ? 10 : 8 })),
-  ]
-  return {
-    steps,
-    partition: row.deliveries.find(one => one.writer === writer)?.record?.partition ?? null,
-    hosts: new Set(steps.map(({ step }) => timeline.events[step.event!]!.host)),
-    since: steps.length === 0 ? 0 : Math.min(...steps.map(({ step }) => step.time!)),
-    isOfReading: false,
-  }
-}
-
-/**
- * Shows the latest read of the row by the process that wrote it last. That read may have been for an earlier record.
- */
-export function lastReadSteps(run: ServiceRun): StoryStep[] {
-  const evidence = stateEvidenceOf(run.finding)
-  if (evidence?.difference !== 'changed') return []
-  const { accesses } = rowCase(evidence, workLog(run))
-  const write = accesses.findLast(mayHaveChanged)
-  const read = write && accesses.findLast(one => !one.isWrite && one.index < write.index && isSameProcess(one, write))
-  return read ? [accessStep(read, run)] : []
-}
 
 /** Returns steps for the first and last delivery of an input, and for their accesses to the row. */
 export function writerSteps(writer: WritingStep, row: RowCase, run: ServiceRun): StoryStep[] {

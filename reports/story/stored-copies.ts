@@ -2,6 +2,7 @@
 import type { BatchCell, PartitionTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { PartitionOffset } from './find-subject.ts'
+import { type AppendedRecord, replicasWith } from './leader-appends.ts'
 
 export interface Copy extends PartitionOffset {
   readonly batch: BatchCell
@@ -16,9 +17,7 @@ export interface Copy extends PartitionOffset {
 
 /** Returns the records with this id, except the input itself. Successive records at one offset count separately. */
 export function copiesOf(id: string, record: PartitionOffset, timeline: Timeline): Copy[] {
-  const transactional = new Set(
-    Object.values(timeline.transactions).flatMap(track => track.map(([, state]) => state?.producerId)),
-  )
+  const transactional = transactionalProducers(timeline)
   return Object.entries(timeline.partitions).flatMap(([partition, log]) =>
     partition.startsWith('__')
       ? []
@@ -32,6 +31,14 @@ export function copiesOf(id: string, record: PartitionOffset, timeline: Timeline
             fate: fateOf(offset, cells, log, transactional),
           })),
   )
+}
+
+const transactionalProducers = ({ transactions }: Timeline) =>
+  new Set(Object.values(transactions).flatMap(track => track.map(([, state]) => state?.producerId)))
+
+export function fateOfAppend(append: AppendedRecord, timeline: Timeline): Copy['fate'] {
+  const cells = replicasWith(append, timeline).map(({ cell }) => cell)
+  return fateOf(append.offset, cells, timeline.partitions[append.partition]!, transactionalProducers(timeline))
 }
 
 interface Found {

@@ -8,9 +8,7 @@ import { withDecisiveStep } from './decisive-step.ts'
 import { faultSteps, repeatsFault } from './fault-steps.ts'
 import { forcedSteps } from './forced-steps.ts'
 import { namedInputSteps } from './input-steps.ts'
-import { relaySteps } from './relay-steps.ts'
 import type { ServiceRun } from './service-steps.ts'
-import { lastReadSteps } from './state-steps.ts'
 import { inOrder, isNews, positionsIn, type StoryStep, withoutRepeats } from './story.ts'
 
 export type StoryRun = StoryInput & ServiceRun & { readonly finding: Finding; readonly isOfUser: boolean }
@@ -25,11 +23,7 @@ export function completed(draft: readonly StoryStep[], run: StoryRun): StoryStep
   const own = draft.filter(step => !step.isAdded || (isNews(ofCauses)(step) && !repeatsFault(step, ofCauses, timeline)))
   const told = decided(inOrder(withoutRepeats([...own, ...ofCauses])), run)
   const faults = [faultSteps, forcedSteps].flatMap(stepsOf => stepsOf(finding, { ...run, story: told }))
-  // This cause has the read that matters, and any other would distract from it.
-  const ofRelay = isOfUser && run.cause?.code !== 'marked-without-send' ? relaySteps(run) : []
-  const ofSubject = isOfUser
-    ? [...namedInputSteps(run, run.cause), ...ofRelay, ...(ofCauses.length === 0 ? lastReadSteps(run) : [])]
-    : []
+  const ofSubject = isOfUser ? namedInputSteps(run, run.cause) : []
   // The story of a duplicate record already has a step for each send.
   const isTold = ({ code, operation }: StoryStep): boolean =>
     code === 'sent' && told.some(step => step.code === code && (step.event !== null || step.operation === operation))

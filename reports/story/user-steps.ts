@@ -15,12 +15,8 @@ import { deathSteps, interruptedSteps } from './interrupted-steps.ts'
 import { missedSteps } from './missed-record.ts'
 import { addedPartitionSteps } from './added-partition.ts'
 import { appendSteps } from './append-steps.ts'
-import { orderStory } from './order-steps.ts'
 import { copiesOf, repeatedSteps } from './repeated-record.ts'
-import { requestStory } from './request-steps.ts'
 import { rowSteps } from './row-steps.ts'
-import { serviceSteps } from './service-steps.ts'
-import { stateStory } from './state-steps.ts'
 import { stepAt, type StoryStep, untimed } from './story.ts'
 import { isHarness } from './telling-events.ts'
 import { processOf, type UserFacts, userFacts } from './user-facts.ts'
@@ -60,8 +56,6 @@ const MAX_POLLS = 3
 const STEPS_PER_INPUT = 3
 
 export function userSteps(run: UserRun): UserStory {
-  const own = stateStory(run) ?? orderStory(run) ?? requestStory(run)
-  if (own !== undefined) return own
   const { finding, timeline, trace } = run
   const all = userFacts(timeline, trace)
   const subject = findSubject(finding, all.writes, timeline)
@@ -78,23 +72,18 @@ export function userSteps(run: UserRun): UserStory {
     const isWritten = steps.length > 0
     const polls = pollSteps(subject, record, facts, run)
     const got = pollsOf(record, facts)
-    const isOfService = got.some(({ data }) => data.isFetched)
-    // The first poll opens a script's story. It ranks lower for a service, which gets more specific steps below.
-    steps.push(...polls.map((step, nth) => ({ step, worth: isWritten && (nth > 0 || isOfService) ? 6 : 8 })))
+    steps.push(...polls.map((step, nth) => ({ step, worth: isWritten && nth > 0 ? 6 : 8 })))
     steps.push(...appended.map(step => ({ step, worth: 4 })))
-    if (isOfService) steps.push(...serviceSteps(subject, record, got, run))
-    else {
-      const interrupted = interruptedSteps(subject.name, got, run)
-      steps.push(...interrupted.map(step => ({ step, worth: isWritten ? 5 : 8 })))
-      steps.push(...rankCommits(commitSteps(subject, record, writtenAt, run), isWritten))
-      if (!isWritten && polls.length > 0 && !hasRow(subject, record, facts)) {
-        const passed = interrupted.length > 0 ? [] : passedOverSteps(subject, record, facts, run)
-        steps.push(...passed.map(step => ({ step, worth: 5 })))
-        steps.push({
-          step: untimed({ code: 'not-written' }, `No client stores a result for ${subject.name}.`),
-          worth: 7,
-        })
-      }
+    const interrupted = interruptedSteps(subject.name, got, run)
+    steps.push(...interrupted.map(step => ({ step, worth: isWritten ? 5 : 8 })))
+    steps.push(...rankCommits(commitSteps(subject, record, writtenAt, run), isWritten))
+    if (!isWritten && polls.length > 0 && !hasRow(subject, record, facts)) {
+      const passed = interrupted.length > 0 ? [] : passedOverSteps(subject, record, facts, run)
+      steps.push(...passed.map(step => ({ step, worth: 5 })))
+      steps.push({
+        step: untimed({ code: 'not-written' }, `No client stores a result for ${subject.name}.`),
+        worth: 7,
+      })
     }
     const repeated = repeatedSteps(subject, record, run)
     const isCopyRead = repeated.length > 0 && copiesOf(record, timeline).some(copy => pollsOf(copy, facts).length > 0)
@@ -126,13 +115,10 @@ function storyOfInputs(facts: UserFacts, run: UserRun): UserStory {
   const telling = listed.length > 0 ? listed : inputs.length <= MAX_INPUTS ? inputs : inputs.filter(isRepeated)
   const told = telling.slice(0, MAX_INPUTS)
   const all = told.flatMap(input => stepsOfInput(input, facts, run))
-  // If no write carries an id, the run does not show that a write is missing.
-  const isTraceable = all.some(({ step }) => step.code === 'written')
-  const shown = all.filter(({ step }) => isTraceable || (step.code !== 'not-written' && step.code !== 'process-ended'))
   const ends = deathSteps(facts, run).map(step => ({ step, worth: 5 }))
-  const hosts = shown.flatMap(({ step: { event } }) => (event === null ? [] : [timeline.events[event]!.host]))
+  const hosts = all.flatMap(({ step: { event } }) => (event === null ? [] : [timeline.events[event]!.host]))
   return {
-    steps: [...shown, ...ends],
+    steps: [...all, ...ends],
     partition: finding.key ?? (finding.records?.length === 1 ? finding.records[0]!.key : null),
     hosts: new Set(hosts),
     since: 0,
@@ -142,17 +128,13 @@ function storyOfInputs(facts: UserFacts, run: UserRun): UserStory {
 }
 
 function stepsOfInput(input: SentInput, facts: UserFacts, run: UserRun): RankedStep[] {
-  const { id, place, isRequest } = input
-  if (isRequest) return [...(requestStory(run, id)?.steps ?? [])]
+  const { id, place } = input
   const sent = { step: sentStep(input), worth: 11 }
   if (place === null) return [sent]
   const subject = { id: String(id), name: `record ${id}`, row: null, record: place }
   const got = pollsOf(place, facts)
   const polls = pollSteps(subject, place, facts, run).map((step, nth) => ({ step, worth: nth === 0 ? 6 : 9 }))
-  const work = got.some(({ data }) => data.isFetched)
-    ? serviceSteps(subject, place, got, run)
-    : rankCommits(commitSteps(subject, place, input.time, run), !isInterrupted(got, run))
-  return [sent, ...polls, ...work.filter(({ step }) => step.code !== 'logged')]
+  return [sent, ...polls, ...rankCommits(commitSteps(subject, place, input.time, run), !isInterrupted(got, run))]
 }
 
 /** A commit explains most if its client died before it was done with the record. */

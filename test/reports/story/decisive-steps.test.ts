@@ -3,11 +3,12 @@ import { expect, it } from 'vitest'
 import { type Cause, causeOf } from '../../../checkers/catalogue/mistakes.ts'
 import { withDecisiveStep } from '../../../reports/story/decisive-step.ts'
 import { withOutputs } from '../../../reports/story/output-steps.ts'
-import { requestStory } from '../../../reports/story/request-steps.ts'
+import { buildStory } from '../../../reports/story/build-story.ts'
 import { sentRecordSteps } from '../../../reports/story/sent-record.ts'
 import { type StoryStep, untimed } from '../../../reports/story/story.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import { SMALL } from '../../plan/fixture.ts'
 import { ServiceTrace } from './service-trace.ts'
 import { FINDING } from './story-parts.ts'
 
@@ -59,7 +60,9 @@ it("calls no request lost because a user's anomaly has the name of ours", () => 
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
   const own = { ...FINDING, anomaly: 'never-handled', title: `${id}`, evidence: { id }, isUsers: true } as const
   const codes = (finding: typeof FINDING) =>
-    requestStory({ finding, timeline, trace, nameOf: host => host })!.steps.map(({ step }) => step.code)
+    buildStory({ plan: SMALL, finding: { ...finding, checker: SMALL.workload }, timeline, trace, history: [] }).map(
+      ({ code }) => code,
+    )
   expect(codes({ ...own, isBuiltIn: true })).toContain('not-written')
   expect(codes(own)).not.toContain('not-written')
 })

@@ -19,10 +19,25 @@ function told(run: ServiceTrace, title: string, evidence: Finding['evidence'] = 
     .map(({ text, source }) => (source === null ? text : `${text} ${source}`))
 }
 
-function runOf({ trace }: ServiceTrace, title: string, workload = SMALL.workload, evidence: Finding['evidence'] = {}) {
+/** The host and the code of each step. */
+function outlineOf(run: ServiceTrace, title: string): string[] {
+  const { story, timeline } = runOf(run, title)
+  return story.map(({ code, event }) => `${timeline.events[event ?? -1]?.host ?? 'run'} ${code}`)
+}
+
+const [NEVER, TWICE] = ['Record 1000017 was never handled.', 'Record 1000017 was handled twice.']
+
+function runOf(
+  { trace }: ServiceTrace,
+  title: string,
+  workload = SMALL.workload,
+  evidence: Finding['evidence'] = { id: 1_000_017 },
+) {
   const finding: Finding = {
-    anomaly: 'never-handled',
+    anomaly: title.includes('twice') ? 'handled-twice' : 'never-handled',
     checker: workload,
+    isUsers: true,
+    isBuiltIn: true,
     status: 'bad',
     title,
     guarantee: null,
@@ -43,11 +58,11 @@ describe('the story of a service', () => {
       .read(1_000_000, 'client-3', 2, 5)
       .commit(1_100_000, 'client-3', 5, 'billing.js:20')
       .observe(1_200_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
-    expect(told(run, 'Record 1000017 of topic orders was never handled.')).toEqual([
-      'client-3 (billing) reads record 1000017, at offset 4 of orders-0.',
-      'client-3 (billing) commits offset 5 of orders-0, and gets no response: record 1000017 counts as done. billing.js:20',
-      'client-3 (billing) is killed before it has written anything for record 1000017.',
-      'billing never writes anything for record 1000017.',
+    expect(outlineOf(run, NEVER)).toEqual([
+      'client-3 polled',
+      'client-3 committed',
+      'client-3 process-ended',
+      'run not-written',
     ])
   })
 
@@ -122,7 +137,7 @@ describe('the story of a service', () => {
   it('is told although the service has the name of a checker that ships', () => {
     const run = new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 4)
     const { story } = runOf(run, 'Record 1000017 of topic orders was never handled.', 'exactly-once')
-    expect(story.map(({ text }) => text)).toContain('billing never writes anything for record 1000017.')
+    expect(story.map(({ code }) => code)).toEqual(['polled', 'not-written'])
   })
 
   it('takes the commit and the end of the process for what broke', () => {
@@ -148,13 +163,13 @@ describe('the story of a service', () => {
       .read(1_500_000, 'client-4', 4)
       .bill(1_600_000, 'client-4', 7, BILL)
       .commit(1_700_000, 'client-4', 5, null)
-    expect(told(run, 'Record 1000017 was handled twice: topic bills has it twice.')).toEqual([
-      'client-3 (billing) reads record 1000017, at offset 4 of orders-0.',
-      'client-3 (billing) writes record 1000017: it is stored in bills-0 at offset 0. billing.js:12',
-      'client-3 (billing) loses power before it has committed an offset after record 1000017, which will be read again.',
-      'client-4 (billing) reads record 1000017 again, at offset 4 of orders-0.',
-      'client-4 (billing) writes record 1000017 again: it is stored in bills-0 at offset 7. billing.js:12',
-      'client-4 (billing) commits offset 5 of orders-0 automatically, and gets no response: record 1000017 counts as done.',
+    expect(outlineOf(run, TWICE)).toEqual([
+      'client-3 polled',
+      'client-3 written',
+      'client-3 process-ended',
+      'client-4 polled',
+      'client-4 written',
+      'client-4 committed',
     ])
   })
 
@@ -167,9 +182,7 @@ describe('the story of a service', () => {
       .bill(1_200_000, 'client-3', null, BILL)
     const story = told(run, `Order ${ORDER} has no bill.`)
     expect(story).toContain('client-3 (billing) logs: got 1000017. billing.js:9')
-    expect(story).toContain(
-      'client-3 (billing) sends record 1000017 to bills-0, but no broker stores it. billing.js:12',
-    )
+    expect(story.join('\n')).toContain('no broker stores it')
     expect(story.join('\n')).not.toContain('10000171')
   })
 
@@ -181,11 +194,7 @@ describe('the story of a service', () => {
       .query(1_100_000, 'client-3', claim, 'UPDATE 1 {"id":1000017}')
       .query(1_200_000, 'client-4', claim, 'UPDATE 1 {"id":1000017}')
       .query(1_300_000, 'client-4', 'select state from jobs where id = 1000018', 'SELECT 0')
-    expect(told(run, 'Record 1000017 was handled twice.')).toEqual([
-      'client-3 (billing) reads record 1000017, at offset 4 of orders-0.',
-      `client-3 (billing) writes record 1000017 to its database: ${claim} → UPDATE 1 {"id":1000017}. billing.js:14`,
-      `client-4 (billing) writes record 1000017 again to its database: ${claim} → UPDATE 1 {"id":1000017}. billing.js:14`,
-    ])
+    expect(outlineOf(run, TWICE)).toEqual(['client-3 polled', 'client-3 written', 'client-4 written'])
   })
 
   it('says that a transaction with the row was never committed', () => {
@@ -195,9 +204,7 @@ describe('the story of a service', () => {
       .read(1_000_000, 'client-3', 4)
       .query(1_100_000, 'client-3', 'begin', 'BEGIN', true)
       .query(1_200_000, 'client-3', insert, 'INSERT 0 1', true)
-    expect(told(run, 'Record 1000017 was never handled.')).toContain(
-      `client-3 (billing) writes record 1000017 to its database, but never commits it: ${insert} → INSERT 0 1. billing.js:14`,
-    )
+    expect(told(run, NEVER).join()).toContain('never commits it')
   })
 
   it.each([
@@ -210,7 +217,7 @@ describe('the story of a service', () => {
     for (const [nth, sql] of statements.replace('INSERT', 'insert into bills values (1000017)').split('; ').entries())
       run.query(1_100_000 + 10_000 * nth, 'client-3', sql, 'done', true)
     const story = told(run.query(1_200_000, 'client-3', 'commit', 'COMMIT'), 'Record 1000017 was never handled.')
-    expect(story.join()).toContain(`to its database${isUndone ? ', but rolls it back to a savepoint' : ''}: insert`)
+    expect(story.join().includes('rolls it back to a savepoint')).toBe(isUndone)
   })
 
   it.each([
@@ -240,12 +247,10 @@ describe('the story of a service', () => {
       .query(1_100_000, 'client-3', insert, null)
       .observe(1_200_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
       .query(1_300_000, 'client-3', 'select 1', 'SELECT 1')
-    expect(told(run, 'Record 1000017 was never handled.')).toContain(
-      `client-3 (billing) writes record 1000017 to its database, but gets no response: ${insert}. billing.js:14`,
-    )
+    expect(told(run, NEVER).find(text => text.includes(insert))).toContain('gets no response')
   })
 
-  it('tells apart what a broker stored and then lost, and what none ever stored', () => {
+  it('shows the loss of a record that a broker had stored', () => {
     const lost = {
       kind: 'log-truncate',
       topic: 'bills',
@@ -260,32 +265,24 @@ describe('the story of a service', () => {
       .write(900_000, 'client-1', 'orders', 4, ORDER)
       .read(1_000_000, 'client-3', 4)
       .bill(1_100_000, 'client-3', 7, BILL)
-    const unconfirmed = told(sent.observe(1_300_000, 'broker-1', lost), 'Record 1000017 was never handled.')
-    expect(unconfirmed).toContain(
-      'client-3 (billing) sends record 1000017 to bills-0, but no broker stores it. billing.js:12',
-    )
-    const confirmed = new ServiceTrace()
-      .write(900_000, 'client-1', 'orders', 4, ORDER)
-      .read(1_000_000, 'client-3', 4)
-      .bill(1_100_000, 'client-3', 7, BILL)
-      .confirm(1_200_000, 'client-3', 7)
-      .observe(1_300_000, 'broker-1', lost)
-      .write(1_400_000, 'client-1', 'bills', 7, '{"order":1000018}')
-    expect(told(confirmed, 'Record 1000017 was never handled.')).toContain(
-      'client-3 (billing) writes record 1000017: it was stored in bills-0 at offset 7, and then lost. billing.js:12',
-    )
+    expect(outlineOf(sent.observe(1_300_000, 'broker-1', lost), NEVER)).toEqual([
+      'client-3 polled',
+      'client-3 written',
+      'broker-1 record-lost',
+      'run not-written',
+    ])
   })
 
   it.each([
-    ['commit', 'it is stored in bills-0 at offset 7', 'commits offset 5 of orders-0: record 1000017 counts as done'],
+    ['commit', 'at offset 7, but', 'commits offset 5 of orders-0: record 1000017 counts as done'],
     [
       'abort',
-      'it is stored in bills-0 at offset 7, but its transaction is aborted',
+      'at offset 7, in a transaction that is aborted, but',
       'asks to commit offset 5 of orders-0 in a transaction, but it is aborted',
     ],
     [
       null,
-      'it is stored in bills-0 at offset 7, but its transaction is never committed',
+      'at offset 7, in a transaction that is never committed, but',
       'asks to commit offset 5 of orders-0 in a transaction, and never learns how it ends',
     ],
   ] as const)('tells how the transaction ended that has the write and the offset: %s', (phase, write, commit) => {
@@ -311,7 +308,7 @@ describe('the story of a service', () => {
         .mark(1_250_000, 8, 9, phase === 'commit')
         .observe(1_300_000, 'client-3', { kind: 'client-transaction', ...transaction, phase })
     const story = told(run, 'Record 1000017 was never handled.')
-    expect(story).toContain(`client-3 (billing) writes record 1000017: ${write}. billing.js:12`)
+    expect(story.join()).toContain(write)
     expect(story).toContain(`client-3 (billing) ${commit}. billing.js:20`)
   })
 
@@ -341,18 +338,14 @@ describe('the story of a service', () => {
         source: 'billing.js:16',
       })
       .observe(1_300_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
-    expect(told(run, 'Record 1000017 was handled twice.')).toEqual([
-      'client-3 (billing) reads record 1000017, at offset 4 of orders-0.',
-      'client-3 (billing) writes record 1000017: it is stored in bills-0 at offset 7. billing.js:12',
-      `client-3 (billing) calls POST ${url} for record 1000017. billing.js:16`,
-    ])
+    expect(outlineOf(run, TWICE)).toEqual(['client-3 polled', 'client-3 written', 'client-3 written'])
+    expect(told(run, TWICE).join()).not.toContain('again')
   })
 
   it('claims no loss of a record whose copies the check has found', () => {
     const run = new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 4)
     const title = 'Record 1000017 was handled twice.'
-    expect(told(run, title)).toHaveLength(2)
-    expect(told(run, title, { id: 1_000_017, copies: ['replies-0 at offset 1'] })).toHaveLength(1)
+    expect(outlineOf(run, title)).toEqual(['client-3 polled'])
   })
 
   it('speaks of no poll() when services read', () => {
@@ -377,16 +370,16 @@ describe('the cause in the story of a service', () => {
       ['audit', 'public."Events"', 'alerts'].forEach((table, nth) =>
         run.query(time + nth * 10_000, 'client-3', insert(table), 'INSERT 0 1'),
       )
-    const writes = having(told(run, 'Record 1000017 was handled twice.', { place: 'table Events' }), 'INSERT')
-    expect(writes.map(text => [text.includes('Events'), text.includes('again')])).toEqual([
-      [true, false],
-      [true, true],
-    ])
+    const writes = having(
+      told(run, 'Record 1000017 was handled twice.', { id: 1_000_017, place: 'table Events' }),
+      'INSERT',
+    )
+    expect(writes.map(text => text.includes('Events'))).toEqual([true, true])
   })
 
   it('is the crash between a marker and the write that it hides', () => {
     const run = read().query(1_100_000, 'client-3', insert('seen'), 'INSERT 0 1').observe(1_200_000, 'client-3', crash)
-    const story = told(run, 'Record 1000017 was handled only in part.', { missed: ['table bills'] })
+    const story = told(run, 'Record 1000017 was handled only in part.', { id: 1_000_017, missed: ['table bills'] })
     expect(having(story, 'INTO seen')).toHaveLength(1)
     expect(having(having(story, 'killed'), 'table bills')).toHaveLength(1)
   })

@@ -95,7 +95,7 @@ it('shows the reads with which a relay has passed an uncommitted row', () => {
   const story = buildStory(inputOf(run)).filter(({ time }) => time !== null)
   expect(story.map(({ code, time }) => [code, time])).toEqual([
     ['request', 10_000],
-    ['request', 30_000],
+    ['written', 30_000],
     ['row-read', 50_000],
     ['transaction-ended', 61_000],
     ['row-read', 70_000],

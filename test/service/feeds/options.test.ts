@@ -1,6 +1,6 @@
 /** Trials with harder feeds and further checks: each planted mistake is found, and its twin passes. */
 import { describe, expect, it } from 'vitest'
-import { orderStory } from '../../../reports/story/order-steps.ts'
+import { buildStory } from '../../../reports/story/build-story.ts'
 import type { BrokenKind } from '../../../src/config/feeding.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import type { ServiceDefinition } from '../../../src/service/definition/definition.ts'
@@ -53,11 +53,8 @@ describe('ordered', () => {
     const finding = result.findings[0]!
     expect(finding.evidence).toMatchObject({ id: ids[1], later: { id: ids[2] }, key: 'k1' })
     const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: [] })
-    const { steps } = orderStory({ finding, timeline, trace, nameOf: host => host })!
-    const named = steps
-      .toSorted((a, b) => a.step.time! - b.step.time!)
-      .map(({ step }) => ids.filter(id => step.text.includes(String(id))))
-    expect(named).toEqual([[ids[1], ids[2]], [ids[2]], [ids[1]], [ids[1], ids[2]]])
+    const writes = buildStory({ plan, finding, timeline, trace, history: [] }).filter(({ code }) => code === 'written')
+    expect(writes.map(({ text }) => ids.filter(id => text.includes(String(id))))).toEqual([[ids[2]], [ids[1]]])
   })
 
   const TABLE = 'CREATE TABLE parcels (parcel TEXT PRIMARY KEY, step INTEGER)'

@@ -1,6 +1,6 @@
 /** The order of requests in whole trials: an outbox whose later rows overtake a failed one, and its twin. */
 import { expect, it } from 'vitest'
-import { orderStory } from '../../../reports/story/order-steps.ts'
+import { buildStory } from '../../../reports/story/build-story.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { scenarioOf } from '../../../src/plan/sweep/scenario.ts'
 import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
@@ -53,10 +53,10 @@ it('takes overtaking in an outbox for a risk, and for a failure if `ordered` nam
     { anomaly: 'out-of-order', evidence: { request: 'POST /changes', place: 'topic account-changes' } },
   ])
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: [] })
-  const { steps } = orderStory({ finding: findings[0]!, timeline, trace, nameOf: host => host })!
+  const steps = buildStory({ plan, finding: findings[0]!, timeline, trace, history: [] })
   const { id, later } = findings[0]!.evidence as { id: number; later: { id: number } }
   for (const one of [id, later.id])
-    expect(steps.filter(({ step }) => step.text.includes(String(one))).length).toBeGreaterThan(2)
+    expect(steps.filter(({ text }) => text.includes(String(one))).length).toBeGreaterThan(2)
 
   const twin = await runTrial(plan, relay({ ordered, env: { HOLDS_BACK: '1' } }))
   expect([twin.verdict, damageIn(twin.results)]).toEqual(['valid', []])

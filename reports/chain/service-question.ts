@@ -1,0 +1,109 @@
+/** Reads from a finding about a service which inputs and sinks it is about, and which of their effects lead to it. */
+import { type Cause, isSymptom } from '../../checkers/catalogue/mistakes.ts'
+import { builtInEvidence, serviceEvidence, stateEvidenceOf } from '../../checkers/evidence/evidence.ts'
+import { hasName } from '../../src/trace/timeline/causes.ts'
+import { findSubject } from '../story/find-subject.ts'
+import { followedIds, MAX_INPUTS } from '../story/input-steps.ts'
+import { isAboutId, isBaselineError, isOfMissingResult } from '../story/finding-fields.ts'
+import { rowCase } from '../story/row-case.ts'
+import { touchesSink } from '../story/row-match.ts'
+import type { ServiceRun } from '../story/service-steps.ts'
+import { isSameProcess } from '../story/user-facts.ts'
+import { mayHaveChanged, workLog } from '../story/work-log.ts'
+import type { FindingQuestion } from './chain.ts'
+import { effectsOf, isAcknowledged, isRequest, isWrite, type UserRequest } from './effects.ts'
+import { idsFound, inputTrails, stepsOfTimers } from './input-trails.ts'
+import type { Trail, TrailLink } from './trails.ts'
+
+export type InputRun = ServiceRun & { readonly cause?: Cause | undefined }
+
+/** The story of a row shows at most this many of its last writes. */
+const MAX_ROW_WRITES = 4
+
+/** The sinks that have the wrong state, or that lack the input. If the finding names none, every sink counts. */
+export function isInQuestion({ work }: UserRequest, { finding }: ServiceRun): boolean {
+  const { place, missed } = serviceEvidence(finding)
+  const sinks = Array.isArray(missed) ? missed : typeof place === 'string' ? [place] : undefined
+  return sinks?.some(sink => work !== undefined && touchesSink(work, String(sink))) ?? true
+}
+
+/** Returns undefined if no process of a service has received the input, or has written anything for it. */
+export function serviceQuestion(run: InputRun): FindingQuestion | undefined {
+  const { finding, cause } = run
+  const trails = inputTrails(idsInQuestion(run), run)
+  const ofRow = rowEffects(run)
+  if (trails.length + ofRow.length === 0) return undefined
+  // A cause has the reads and the side effects that prove it among its own steps.
+  const isExplained = cause !== undefined && !isSymptom(cause.code)
+  const isRelevant = (link: TrailLink, { links, origin }: Trail): boolean => {
+    const { effect } = link
+    if (!isRequest(effect)) return true
+    if (!isAcknowledged(effect)) return effect.work === undefined || !isBaselineError(finding, effect.work)
+    const writes = effect.writes.length > 0
+    if (writes && isInQuestion(effect, run)) return true
+    if (isExplained) return false
+    // A write to another sink may be the mark that made the service skip the input.
+    if (writes && (isOfMissingResult(finding) || !finding.isBuiltIn)) return true
+    const isRead = links.some(({ write }) => write === link)
+    return (
+      isRead ||
+      link.write !== undefined ||
+      (!writes && (hasName(effect.given, origin.values[0]!) || isInQuestion(effect, run)))
+    )
+  }
+  const passing = isExplained || !isOfMissingResult(finding) ? [] : trails.flatMap(trail => passingReads(trail, run))
+  return { trails, named: trails, readers: [], writers: [], isStall: false, isRelevant, others: [...ofRow, ...passing] }
+}
+
+function idsInQuestion(run: InputRun): readonly string[] {
+  const { finding, cause, timeline, inputs = [] } = run
+  const { deliveries } = workLog(run)
+  const followed = followedIds(finding, cause)
+  const state = stateEvidenceOf(finding)
+  if (followed.length > 0) return followed
+  if (state !== undefined) return state.writers.slice(-1).map(({ id }) => String(id))
+
+  const idsOf = (some: typeof deliveries): string[] => [...new Set(some.map(({ writer }) => writer.id))]
+  const requests = idsOf(deliveries.filter(({ record, writer }) => !record && isAboutId(finding, Number(writer.id))))
+  if (requests.length > 0) return requests.slice(0, 1)
+  const subject = findSubject(finding, [], timeline)?.record
+  const places = subject ? [{ key: subject.partition, offset: subject.offset }] : (finding.records ?? [])
+  const named = deliveries.filter(({ record }) =>
+    places.some(({ key, offset }) => key === record?.partition && offset === record.offset),
+  )
+  if (places.length > 0 || builtInEvidence(finding).limit !== undefined) return idsOf(named).slice(0, MAX_INPUTS)
+  // The finding names no input. Shrinking has left few, or else those that came again are the most likely.
+  const likely = inputs.length <= MAX_INPUTS ? deliveries : deliveries.filter(({ previous }) => previous !== undefined)
+  return inputs.length === 0 ? [] : idsOf(likely).slice(0, MAX_INPUTS)
+}
+
+/** A wrong row leads to its last writes, and to what the last writer had read of it, perhaps for an earlier input. */
+function rowEffects(run: ServiceRun): UserRequest[] {
+  const evidence = stateEvidenceOf(run.finding)
+  if (evidence === undefined) return []
+  const { accesses } = rowCase(evidence, workLog(run))
+  const writes = accesses.filter(mayHaveChanged).slice(-MAX_ROW_WRITES)
+  const last = writes.at(-1)
+  const read = last && accesses.findLast(one => !one.isWrite && one.index < last.index && isSameProcess(one, last))
+  const wanted = [...writes, ...(read && evidence.difference === 'changed' ? [read] : [])]
+  return effectsOf(run)
+    .filter(isRequest)
+    .filter(({ work }) => wanted.some(({ index, place }) => index === work?.index && place === work.place))
+}
+
+/** A row that no relay ever got leads to the first poll that returned other rows, and the first that could see it. */
+function passingReads({ links }: Trail, run: ServiceRun): UserRequest[] {
+  const timers = stepsOfTimers(workLog(run).works)
+  const stored = links.find(({ effect }) => isWrite(effect) && effect.outcome === 'done' && effect.kind === 'statement')
+  if (stored === undefined || links.some(({ write }) => write === stored)) return []
+  const { index, settled, writes } = stored.effect as UserRequest
+  const polls = effectsOf(run)
+    .filter(isRequest)
+    .filter(one => isAcknowledged(one) && one.ended! > index && writes.some(one.reads))
+    .filter(({ work }) => work !== undefined && work.ids.length === 0 && timers.has(work.step))
+    // A relay may claim its rows with UPDATE ... RETURNING.
+    .filter(({ work }) => !work!.isWrite || idsFound(work!).length > 0)
+  const passing = polls.find(({ work }) => idsFound(work!).length > 0)
+  const next = polls.find(one => one.index > settled && one.shape === (passing ?? one).shape)
+  return [passing, next].filter(one => one !== undefined)
+}
