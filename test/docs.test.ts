@@ -157,7 +157,7 @@ describe('the README and the manual', () => {
   })
 
   it('have every reporter in a table', () => {
-    const rows = PAGES.get('docs/reference/reporters.md')!
+    const rows = PAGES.get('docs/reference/command-line.md')!
       .split('\n')
       .filter(line => line.startsWith('| `'))
     for (const name of REPORTER_NAMES)

@@ -71,7 +71,7 @@ export const REASON_CODES = {
     'Give the field that may be long a text of three words or more, or set `conditions: { recordSize: false }`.',
   ],
   'variant-rejected': [
-    'An [input variant](../reference/input-variants.md) cannot be checked, even without faults.',
+    'An [input variant](sweep.md#input-variants) cannot be checked, even without faults.',
     'Correct what the reason names, or run without that variant.',
   ],
   'no-side-effects': [
@@ -168,7 +168,7 @@ export const REASON_CODES = {
       'and run new trials.',
   ],
   'condition-not-met': [
-    'A [condition](conditions.md) did not come about as planned.',
+    'A [condition](sweep.md#conditions) did not come about as planned.',
     'If the service did no work, read its last output. For `trial client`, raise `--time` or `--recovery`.',
     'Under `rewind`, leave the group at SIGTERM so that its offsets can be reset, or set `rewind: false`.',
     'Under `transactionMarkers`, set `isolation.level=read_committed`, or `transactionMarkers: false` if ' +

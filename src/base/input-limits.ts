@@ -1,4 +1,4 @@
-/** The limits on users' files, and how a reader reports one. `docs/reference/input-limits.md` lists them. */
+/** The limits on users' files, and how a reader reports one. docs/reference/command-line.md lists them. */
 import { plainText } from './plain-text.ts'
 import { TrialError } from './trial-error.ts'
 

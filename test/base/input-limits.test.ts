@@ -83,6 +83,6 @@ it('masks the secrets of a large file from which a service sets variables', () =
 })
 
 it.each(Object.keys(INPUT_LIMITS) as LimitName[])('states the limit %s in the manual', name => {
-  const page = readFileSync(new URL('../../docs/reference/input-limits.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../docs/reference/command-line.md', import.meta.url), 'utf8')
   expect(page).toContain(`| \`${name}\` | ${limitText(name)} |`)
 })
