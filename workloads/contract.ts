@@ -11,7 +11,7 @@ import type { Subjects } from '../checkers/known-issues/subjects.ts'
 import type { Future, Task } from '../src/base/task.ts'
 import type { Micros } from '../src/base/time.ts'
 import type { MetadataMode } from '../src/config/cluster.ts'
-import type { ConditionName, ServiceFacts } from '../src/config/conditions.ts'
+import type { ConditionName, Conditions, ServiceFacts } from '../src/config/conditions.ts'
 import type { InModes } from '../src/config/metadata-modes.ts'
 import type {
   InputMove,
@@ -93,6 +93,21 @@ export interface Orchestrator {
   stopPrograms(names: readonly string[]): () => void
 }
 
+/** What the plan and the backend have decided before a run starts. What the run collects is in `outside`. */
+export interface RunFacts {
+  /** The conditions of the plan. Control runs have only those that they keep from the trial. */
+  readonly conditions: Conditions
+  /** A condition asks for input in transactions, and the cluster supports them. */
+  readonly usesTransactions?: boolean
+  /** The injection points for which the faults wait. Absent: the run need not look for any points. */
+  readonly awaitedPoints?: readonly string[] | undefined
+  /** No second run can repeat this one. What a workload would learn from a longer one, it must wait for now. */
+  readonly isOnlyRun?: boolean
+  /** This field and the next are those of the plan. */
+  readonly readsItems?: boolean
+  readonly waitsForTimers?: boolean
+}
+
 /** Input of a client script, which runs as a process on its own machine. */
 export interface ClientContext {
   readonly env: Env
@@ -124,6 +139,7 @@ export interface ClientContext {
   addClient?(host: string, script: (env: Env, recorder: ClientRecorder) => Task<void>): void
   /** Only beside real processes: waits until it is known whether the send with this id is wanted. */
   isAsked?(id: number): Task<boolean>
+  readonly facts: RunFacts
   readonly outside: Outside
 }
 
@@ -163,12 +179,19 @@ export interface EndOfClient {
   readonly time: Micros
   /** `none`: no fault has been injected yet. */
   readonly faults: 'none' | 'active' | 'healed'
+  readonly facts: RunFacts
   readonly outside: Outside
 }
 
-/** A run that has ended, and has no verdict yet. */
-export interface FinishedRun {
+/** What a check may read of a run. */
+export interface CheckedRun {
   readonly history: History
+  readonly facts: RunFacts
+  readonly outside: ReadonlyOutside
+}
+
+/** A run that has ended, and has no verdict yet. */
+export interface FinishedRun extends CheckedRun {
   readonly outside: Outside
   /** True when the drain has read every partition to its end. */
   readonly isDrained: boolean
@@ -208,7 +231,7 @@ export interface ControlRuns {
   serial(options: SerialRunOptions, given: ReadonlyOutside): Promise<FinishedRun>
   /** The plan of the trial without its faults, and without other conditions than those in `kept`. */
   withoutFaults(given?: ReadonlyOutside, kept?: readonly ConditionName[]): Promise<FinishedRun>
-  /** The plan of the trial, with these entries in `outside` from the start. With `IS_ONLY_RUN`: the trial itself. */
+  /** The plan of the trial, with these entries in `outside` from the start. With `isOnlyRun`: the trial itself. */
   again(given: ReadonlyOutside): Promise<FinishedRun>
 }
 
@@ -285,7 +308,7 @@ export interface Workload extends InModes {
    */
   runUserCheck?(history: History, outside: Outside): Promise<void>
   /** The workload's own check beside the checkers, run once after the trial. */
-  check?(history: History, context: CheckContext, outside: ReadonlyOutside): CheckResult
+  check?(history: History, context: CheckContext & Pick<CheckedRun, 'facts'>, outside: ReadonlyOutside): CheckResult
   /**
    * Only with `isAsync`. Called before `check` if the trial has faults or tests a service; leaves what it finds in
    * `outside`. Control runs reset what trials share, such as a database, so `check` must not read that.

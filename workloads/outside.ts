@@ -1,6 +1,6 @@
 /** State outside the cluster that outlives a client's process, such as a database, and the typed keys to it. */
 import { Future } from '../src/base/task.ts'
-import type { ConditionName, Conditions } from '../src/config/conditions.ts'
+import type { ConditionName } from '../src/config/conditions.ts'
 import type { ClockRange } from '../src/base/time.ts'
 import type { PlanOperation, TopicSpec } from '../src/config/workload.ts'
 import type { UnknownReason } from '../checkers/verdict.ts'
@@ -44,14 +44,6 @@ export class OutsideKey<T> {
 export const optionalKey = <T>(name: string): OutsideKey<T | undefined> =>
   new OutsideKey<T | undefined>(name, () => undefined)
 
-/**
- * True in a trial that no second run can repeat. What a workload would learn from a longer one, it must wait for now.
- */
-export const IS_ONLY_RUN = new OutsideKey('is-only-run', () => false)
-
-/** The conditions of the plan. Control runs have none, except when they repeat the trial. */
-export const CONDITIONS = new OutsideKey<Conditions>('conditions', () => ({}))
-
 /** The conditions that have fallen short of the plan, with the value that they really had. 0 stands for no effect. */
 export const REDUCED_CONDITIONS = new OutsideKey<{ [Name in ConditionName]?: number }>('reduced-conditions', () => ({}))
 
@@ -61,17 +53,11 @@ export const LOG_STARTS = new OutsideKey<ReadonlyMap<string, number>>('log-start
 /** By the id of a send, how many fillers precede its record. */
 export const FILLERS = optionalKey<ReadonlyMap<number, number>>('fillers')
 
-/** A condition asks for input in transactions, and the cluster supports them. */
-export const USES_TRANSACTIONS = new OutsideKey('uses-transactions', () => false)
-
 /** What the wall clock of each machine has shown. It is set when the run has finished. */
 export const CLOCK_RANGES = optionalKey<readonly ClockRange[]>('clock-ranges')
 
 /** A fault may have aborted a transaction of the input, and a service has fetched with `read_uncommitted`. */
 export const UNPLANNED_ABORT = new OutsideKey('unplanned-abort', () => ({ isPossible: false, isVisible: false }))
-
-/** The injection points for which the faults of a run wait. A run without this key need not look for any points. */
-export const AWAITED_POINTS = optionalKey<readonly string[]>('awaited-injection-points')
 
 /** Beside real processes, the late topics of a plan are created when this is complete. */
 export const LATE_TOPICS_DUE = new OutsideKey('late-topics-due', () => new Future<void>())
@@ -105,9 +91,3 @@ export interface RecoverablePlan {
 
 /** The plan as it has run, if it has `checksRecovery` and a fault or a condition from which a service must recover. */
 export const RECOVERABLE_PLAN = optionalKey<RecoverablePlan>('recoverable-plan')
-
-/** The field `readsItems` of the plan. */
-export const READS_ITEMS = new OutsideKey('reads-items', () => false)
-
-/** The field `waitsForTimers` of the plan. */
-export const WAITS_FOR_TIMERS = new OutsideKey('waits-for-timers', () => false)

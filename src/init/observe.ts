@@ -155,7 +155,7 @@ const NO_WORK: Work = {
 }
 
 /** Collects the side effects of a run's input, ignoring the sinks and checks that the definition names. */
-function workOf(ended: Pick<FinishedRun, 'history' | 'outside' | 'isDrained'>, given: ResolvedService): Work {
+function workOf(ended: FinishedRun, given: ResolvedService): Work {
   const { history, outside, isDrained } = ended
   const [traffic, sideEffects, tables] = [TRAFFIC.in(outside), SIDE_EFFECTS.in(outside), tablesOf(outside)]
   if (!isDrained || traffic === undefined || traffic.reads === 0) return { ...NO_WORK, sideEffects, tables, history }
@@ -167,7 +167,7 @@ function workOf(ended: Pick<FinishedRun, 'history' | 'outside' | 'isDrained'>, g
     writes: named(given.writes),
   })
   // Records at which the service got stuck count, too: they are what a learner must correct.
-  const run = observeRun(definition, { history, outside, isDrained })
+  const run = observeRun(definition, ended)
   const steps = run.steps.map(step => ({ ...step, isWaiting: false }))
   const located = locateSteps({ ...run, steps, forwarded: [] }, new Sinks(definition))
   const all = withTopicsAsResults(located, () => true).filter(({ isRequired }) => isRequired)

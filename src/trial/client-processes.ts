@@ -16,7 +16,7 @@ import type { ClientSpec, PlanOperation } from '../config/workload.ts'
 import type { Observation, ObservationKind, Observer } from '../sim-api/observation.ts'
 import { CLIENT_ENDED, type HistoryRecorder } from '../history/history-recorder.ts'
 import type { Plan } from '../plan/plan.ts'
-import type { ClientContext, LogEnd, Workload } from '../../workloads/contract.ts'
+import type { ClientContext, Workload } from '../../workloads/contract.ts'
 import type { World } from '../backend/simulated/world.ts'
 import { recreatedTopics } from '../../workloads/clients/topic-incarnations.ts'
 import { Instances } from './instances.ts'
@@ -32,6 +32,9 @@ const MAX_ENDS = 8
 /** How many times a script is started again during the faults, and again after they have healed. */
 const MAX_RESTARTS = 5
 
+/** The part of the context that the trial gives to all its clients. */
+type Shared = Pick<ClientContext, 'facts' | 'outside' | 'logEnds'>
+
 /** How a client's process has fared under its supervisor. */
 interface Fate {
   startedAt: Micros
@@ -45,8 +48,7 @@ export class ClientProcesses implements Observer {
   private readonly workload: Workload
   private readonly history: HistoryRecorder
   private readonly stop: Future<void>
-  private readonly outside: Map<string, unknown>
-  private readonly logEnds: () => Iterable<LogEnd>
+  private readonly shared: Shared
   private readonly recreated: ReadonlySet<string>
   /** Machines with a client process that has not finished its operations. */
   private readonly busy = new Set<string>()
@@ -63,23 +65,13 @@ export class ClientProcesses implements Observer {
   private startedAt: Micros = 0
   private faultCount = 0
 
-  /**
-   * `stop` completes when the clients must finish; `outside` is the state that their scripts keep outside the
-   * cluster.
-   */
-  constructor(
-    plan: Plan,
-    workload: Workload,
-    history: HistoryRecorder,
-    stop: Future<void>,
-    { outside, logEnds }: Pick<ClientContext, 'outside' | 'logEnds'>,
-  ) {
-    this.logEnds = logEnds
+  /** `stop` completes when the clients must finish. */
+  constructor(plan: Plan, workload: Workload, history: HistoryRecorder, stop: Future<void>, shared: Shared) {
     this.plan = plan
     this.workload = workload
     this.history = history
     this.stop = stop
-    this.outside = outside
+    this.shared = shared
     this.recreated = recreatedTopics(plan.operations)
     this.instances = new Instances(
       plan.operations,
@@ -118,9 +110,9 @@ export class ClientProcesses implements Observer {
     if (event.kind !== 'process-stopped' || event.how !== 'halt' || this.workload.isAsync !== true) return
     const { restartsAfter } = this.workload
     if (restartsAfter === undefined) return this.restartScript(node, incarnation)
-    const { outside, faultCount, stop } = this
-    const faults = faultCount > 0 ? (stop.isSettled ? 'healed' : 'active') : 'none'
-    if (restartsAfter({ host: node, reason: event.reason, time: this.world!.simulation.now, faults, outside }))
+    const { facts, outside } = this.shared
+    const faults = this.faultCount > 0 ? (this.stop.isSettled ? 'healed' : 'active') : 'none'
+    if (restartsAfter({ host: node, reason: event.reason, time: this.world!.simulation.now, faults, facts, outside }))
       this.restartService(node, incarnation)
   }
 
@@ -161,7 +153,7 @@ export class ClientProcesses implements Observer {
     const operations = this.operationsOf(spec, now - this.startedAt)
     this.fates.set(host, { ends: 0, endsInPeace: 0, ...this.fates.get(host), startedAt: now })
     this.busy.add(host)
-    const { busy, history, outside, recreated, logEnds } = this
+    const { busy, history, shared, recreated } = this
     world.runClient(host, function* (env) {
       yield* workload.client({
         env,
@@ -175,8 +167,7 @@ export class ClientProcesses implements Observer {
         recorder: history.client(host),
         stop,
         edge: world.simulation.edge,
-        outside,
-        logEnds,
+        ...shared,
         settleUs: plan.timing.settleUs,
         isBusy: other => busy.has(other),
         orchestrator: instances,

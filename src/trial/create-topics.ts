@@ -1,5 +1,5 @@
 /** Creates the topics of a plan from a client machine of its own, before clients and faults start, or later. */
-import { LATE_TOPICS_DUE, LOG_STARTS, type Outside, USES_TRANSACTIONS } from '../../workloads/outside.ts'
+import { LATE_TOPICS_DUE, LOG_STARTS, type Outside } from '../../workloads/outside.ts'
 import { Future, type Task } from '../base/task.ts'
 import { US_PER_MS } from '../base/time.ts'
 import { Admin } from '../kafka/client/admin.ts'
@@ -60,7 +60,6 @@ export function createTopics(
       plan.topics.filter(({ createdAt }) => createdAt === undefined),
     )
     if (setup !== undefined) yield* setup.warmUp(env)
-    if (usesTransactions(plan)) USES_TRANSACTIONS.set(outside, true)
     if (plan.conditions?.logStartOffset !== undefined)
       LOG_STARTS.set(outside, yield* moveLogStarts(env, admin, bootstrapServers, inputTopics(plan, workload)))
     if (plan.timing.warmsUp === true) yield* warmUp(env, admin, plan)
@@ -81,7 +80,7 @@ export function createTopics(
 const hasTransactions = ({ cluster }: Plan): boolean =>
   cluster.server.transactionStateLogReplicationFactor <= brokersOf(cluster).length
 
-const usesTransactions = (plan: Plan): boolean =>
+export const usesTransactions = (plan: Plan): boolean =>
   (plan.conditions?.transactionMarkers ?? plan.conditions?.abortedRecords) !== undefined && hasTransactions(plan)
 
 /** Real processes may read topics that their definition does not name. */

@@ -245,7 +245,7 @@ function withoutTable(): CommandSurvey {
   const error = { code: '42P01', message: 'relation "lines" does not exist', isConflict: false }
   ROW_WRITES.of(outside).fail([], new Set(), error, 0)
   const topics = { ...noRequestedTopics(), reads: new Set(idle.reads) }
-  return { ...idle, run: { outside, history: [], isDrained: false, topics } }
+  return { ...idle, run: { facts: { conditions: {} }, outside, history: [], isDrained: false, topics } }
 }
 
 it('corrects topic, tables and records by what its tries show', async () => {
@@ -282,7 +282,8 @@ it('names a topic on whose records the service fails, with the error that it has
     const text = 'ERROR Invalid UUID string'
     SERVICE_ACTIVITY.of(outside).loggedErrors.push({ text, time: 1 }, { text, time: 2 })
     const history = [{ f: 'send', time: 0 }] as never
-    const run = { outside, history, isDrained: true, topics: { ...noRequestedTopics(), reads: new Set(reads) } }
+    const topics = { ...noRequestedTopics(), reads: new Set(reads) }
+    const run = { facts: { conditions: {} }, outside, history, isDrained: true, topics }
     return { ...idle, verdict: 'valid', reads, idle: ['refunds'], places: ['table stock'], run }
   })
   expect([draft.feeds.map(({ topic }) => topic), failingTopics]).toEqual([['sales'], ['refunds']])

@@ -14,6 +14,7 @@ it('starts a database again that ended by itself, although it had no operations 
   const workload = { isAsync: true, database: 'postgres', *client() {} } as unknown as Workload
   const history = { abandon() {}, client() {} } as unknown as HistoryRecorder
   const processes = new ClientProcesses(plan, workload, history, new Future<void>(), {
+    facts: { conditions: {} },
     outside: new Map(),
     logEnds: () => [],
   })

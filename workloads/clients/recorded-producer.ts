@@ -13,7 +13,7 @@ import { acknowledgedLogName } from './topic-incarnations.ts'
 import { UpstreamProducer } from './upstream-producer.ts'
 import type { ProducerRecord } from '../../src/kafka/client/producer.ts'
 import type { SendResult } from '../../src/kafka/client/send-result.ts'
-import { CONDITIONS, FILLERS, UNPLANNED_ABORT, USES_TRANSACTIONS } from '../outside.ts'
+import { FILLERS, UNPLANNED_ABORT } from '../outside.ts'
 import { REPEATED_EVENTS } from './repeated-events.ts'
 
 export class RecordedProducer {
@@ -31,7 +31,7 @@ export class RecordedProducer {
     this.context = context
     this.payload = payload
     const config = { ...DEFAULT_PRODUCER_CONFIG, clientId: spec.host, ...spec.config }
-    this.producer = new UpstreamProducer(env, config, context.outside, topic => isCompacted(topic, context.topics))
+    this.producer = new UpstreamProducer(context, config, topic => isCompacted(topic, context.topics))
     this.name = (env.incarnation === 0 ? spec.host : `${spec.host}#${env.incarnation}`) + suffix
   }
 
@@ -76,7 +76,7 @@ export class RecordedProducer {
       else if (result.ok) invoked.info('acks=0')
       else if (result.definite) invoked.fail(result.error)
       else invoked.info(result.error)
-      if (!result.ok && USES_TRANSACTIONS.in(context.outside)) UNPLANNED_ABORT.of(context.outside).isPossible = true
+      if (!result.ok && context.facts.usesTransactions) UNPLANNED_ABORT.of(context.outside).isPossible = true
       if (result.ok) this.repeat(operation, { ...message, partition: result.partition }, result.offset)
       onResult(result)
     })
@@ -88,15 +88,15 @@ export class RecordedProducer {
   }
 
   private partitionOf({ topic, partition, isInAddedPartition }: SendOperation): Pick<ProducerRecord, 'partition'> {
-    const { topics, outside } = this.context
-    if (isInAddedPartition === true && CONDITIONS.in(outside).addedPartitions !== undefined)
+    const { topics, facts } = this.context
+    if (isInAddedPartition === true && facts.conditions.addedPartitions !== undefined)
       return { partition: topics.find(({ name }) => name === topic)!.partitions }
     return partition === null ? {} : { partition }
   }
 
   private repeat({ id, repeatsAfterUs }: SendOperation, record: ProducerRecord, offset: number): void {
-    const { env, outside } = this.context
-    if (repeatsAfterUs === undefined || offset < 0 || CONDITIONS.in(outside).repeatedEvents === undefined) return
+    const { env, facts, outside } = this.context
+    if (repeatsAfterUs === undefined || offset < 0 || facts.conditions.repeatedEvents === undefined) return
     const done = new Future<void>()
     this.repeats.push(done)
     env.timer(repeatsAfterUs, () => {

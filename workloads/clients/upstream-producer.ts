@@ -10,7 +10,8 @@ import { Producer, type ProducerRecord } from '../../src/kafka/client/producer.t
 import type { SendResult } from '../../src/kafka/client/send-result.ts'
 import { fillerLike } from '../../src/kafka/protocol/records/filler.ts'
 import type { Env } from '../../src/sim-api/env.ts'
-import { CONDITIONS, type Outside, REDUCED_CONDITIONS, USES_TRANSACTIONS } from '../outside.ts'
+import type { ClientContext } from '../contract.ts'
+import { REDUCED_CONDITIONS } from '../outside.ts'
 
 /** The numbers of fillers before and after a record. Records take turns. */
 const GAPS = [
@@ -42,13 +43,13 @@ export class UpstreamProducer {
   private turn = 0
   private unacknowledgedBytes = 0
 
-  constructor(env: Env, config: ProducerConfig, outside: Outside, isCompacted = (_topic: string) => false) {
+  constructor({ env, facts, outside }: ClientContext, config: ProducerConfig, isCompacted = (_topic: string) => false) {
     this.env = env
     this.isCompacted = isCompacted
-    const wantsGaps = CONDITIONS.in(outside).offsetGaps !== undefined
+    const wantsGaps = facts.conditions.offsetGaps !== undefined
     this.hasGaps = wantsGaps && config.partitioner === 'default'
     if (wantsGaps && !this.hasGaps) REDUCED_CONDITIONS.of(outside).offsetGaps = 0
-    this.isTransactional = USES_TRANSACTIONS.in(outside) && config.enableIdempotence
+    this.isTransactional = facts.usesTransactions === true && config.enableIdempotence
     this.config = this.isTransactional ? { ...config, transactionalId: `upstream-${env.node}` } : config
     this.producer = new Producer(env, this.config)
     // Readers may wait for a transaction that an earlier process has left open.

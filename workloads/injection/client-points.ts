@@ -13,7 +13,6 @@ import { ConnectionTap, type Subscriber } from '../../src/kafka/wire/tap/tap.ts'
 import type { Env } from '../../src/sim-api/env.ts'
 import type { Connection, Network } from '../../src/sim-api/network.ts'
 import type { ClientContext } from '../contract.ts'
-import { AWAITED_POINTS } from '../outside.ts'
 import { afterDelay, FailingConnection } from './failing-connection.ts'
 import { POINT_SURVEY } from './point-survey.ts'
 import { topicLookup } from './topic-lookup.ts'
@@ -57,8 +56,8 @@ export class ClientPoints {
 
   /** Returns undefined in a run that does not use injection points. */
   static of(context: ClientContext): ClientPoints | undefined {
-    const { outside } = context
-    return AWAITED_POINTS.in(outside) || POINT_SURVEY.in(outside) !== undefined ? new ClientPoints(context) : undefined
+    const { facts, outside } = context
+    return facts.awaitedPoints || POINT_SURVEY.in(outside) !== undefined ? new ClientPoints(context) : undefined
   }
 
   reads(topics: readonly string[] | RegExp): void {

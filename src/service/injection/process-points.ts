@@ -4,7 +4,7 @@
  * the baseline to the `PointSurvey`.
  */
 import type { ClientContext } from '../../../workloads/contract.ts'
-import { AWAITED_POINTS, OutsideKey } from '../../../workloads/outside.ts'
+import { OutsideKey } from '../../../workloads/outside.ts'
 import type { SqlStatement } from '../../base/sql/classify.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
 import { type InjectionPoint, isOfStart, MAX_OCCURRENCES, pointName } from '../../config/injection-point.ts'
@@ -62,8 +62,8 @@ export class ProcessPoints {
 
   /** Returns undefined in a run that does not use injection points. */
   static of(context: ClientContext, definition: SeededDefinition): ProcessPoints | undefined {
-    const { outside, allOperations } = context
-    if (!AWAITED_POINTS.in(outside) && POINT_SURVEY.in(outside) === undefined) return undefined
+    const { facts, outside, allOperations } = context
+    if (!facts.awaitedPoints && POINT_SURVEY.in(outside) === undefined) return undefined
     const records = RECORDS.in(outside) ?? new InputRecords(definition, allOperations)
     return new ProcessPoints(context, RECORDS.set(outside, records)!)
   }

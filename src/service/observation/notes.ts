@@ -8,7 +8,8 @@ import type { ServiceFinding } from '../service-finding.ts'
 import { type Micros, msToUs, US_PER_MS } from '../../base/time.ts'
 import { count, duration } from '../../base/words.ts'
 import type { History } from '../../history/operation.ts'
-import { CONDITIONS, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import type { CheckedRun } from '../../../workloads/contract.ts'
+import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { Crash } from '../crashes.ts'
 import { DELAYED_CALLS } from '../dependencies/delayed-calls.ts'
 import { BROKEN_IDS } from '../feeds/broken-records.ts'
@@ -23,11 +24,6 @@ const LONG_WAIT_US = msToUs(20_000)
 /** This is longer than any delayed response, and than usual timeouts. `fetch` gives up after 300 s. */
 const NO_TIMEOUT_US = msToUs(150_000)
 
-interface Run {
-  readonly history: History
-  readonly outside: ReadonlyOutside
-}
-
 interface Wait {
   readonly id: number
   /** `topic-partition` */
@@ -37,7 +33,7 @@ interface Wait {
   readonly us: Micros
 }
 
-export const baselineNotes = (run: Run): readonly Note[] =>
+export const baselineNotes = (run: CheckedRun): readonly Note[] =>
   withoutFaults(run, Infinity).notes.map(note => ({ ...note, isOfBaseline: true }))
 
 /**
@@ -46,12 +42,12 @@ export const baselineNotes = (run: Run): readonly Note[] =>
  * @param ofBaseline the notes of the run without faults, which are kept if this run has none of their kind
  */
 export function withoutFaults(
-  run: Run,
+  run: CheckedRun,
   faultAt: Micros,
   { waitMs, crashes: maxCrashes }: ServiceLimits = {},
   ofBaseline: readonly Note[] = [],
 ) {
-  const { latency, jitter } = CONDITIONS.in(run.outside)
+  const { latency, jitter } = run.facts.conditions
   // Added latency is a fault that lasts for the whole run. Jitter lengthens a wait, but excuses no crash.
   const untilUs = latency === undefined ? faultAt : 0
   const [wait, crashes] = [longestWait(run, jitter === undefined ? untilUs : 0), crashesIn(run.outside, untilUs)]
@@ -121,7 +117,7 @@ function crashesIn(outside: ReadonlyOutside, untilUs: Micros): readonly Crash[] 
  * Finds the record that waited longest. A record waits from when it is the next in its partition, so the length of a
  * backlog does not count. It is done when it has reached the last of its sinks.
  */
-function longestWait({ history, outside }: Run, untilUs: Micros): Wait | undefined {
+function longestWait({ history, outside }: CheckedRun, untilUs: Micros): Wait | undefined {
   const lateWork = TRAFFIC.in(outside)?.lateWork
   if (lateWork?.firstFetchAt === undefined) return undefined
   const tables = new Map<string, readonly [number, Micros]>()

@@ -2,9 +2,9 @@
  * Builds the `RunObservation` that the checks read. It gathers what was recorded during a run of services: the history
  * of inputs, the traffic to the brokers, the writes to databases, and the final state.
  */
-import { CONDITIONS, CLOCK_RANGES, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import type { CheckedRun } from '../../../workloads/contract.ts'
+import { CLOCK_RANGES, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { isSameSink, sinkName } from '../../base/sink-name.ts'
-import type { History } from '../../history/operation.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { isNamedDeadLetterTopic } from '../definition/released-roles.ts'
 import { isOwnTopic } from '../definition/sinks.ts'
@@ -22,24 +22,18 @@ import { callsIn } from '../../../checkers/consistency/calls.ts'
 import { isListed } from '../definition/failure-responses.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 
-interface EndedRun {
-  readonly history: History
-  readonly outside: ReadonlyOutside
-  readonly isDrained: boolean
-}
-
-export function observeRun(definition: ResolvedService, run: EndedRun): RunObservation {
-  const { history, outside, isDrained } = run
+export function observeRun(definition: ResolvedService, run: CheckedRun & { isDrained: boolean }): RunObservation {
+  const { history, facts, outside, isDrained } = run
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const { neverRead = [], wasRebalancing = false, readTopics = new Set<string>(), reads = 0 } = traffic ?? {}
   const { outsideOrigins, responses } = DEPENDENCIES.in(outside)
   const groups = [...OPERATIONS.in(outside).groups]
   const isStuck = !isDrained || neverRead.length > 0 || activity.failedPrograms.length > 0 || wasRebalancing
-  const { backlog, fullBatches, keyBursts } = CONDITIONS.in(outside)
+  const { backlog, fullBatches, keyBursts } = facts.conditions
   const intervals = STEP_INTERVALS.in(outside)
   const intermediate = intermediateTopics(definition, readTopics)
   return {
-    steps: traffic && isDrained ? observeSteps(definition, history, outside, positionsOf(traffic, isStuck)) : [],
+    steps: traffic && isDrained ? observeSteps(definition, run, positionsOf(traffic, isStuck)) : [],
     ...(definition.api && { calls: callsIn(history) }),
     effects: SIDE_EFFECTS.in(outside),
     increments: INCREMENTS.in(outside),
@@ -59,8 +53,8 @@ export function observeRun(definition: ResolvedService, run: EndedRun): RunObser
     gotInput: reads > 0,
     hasCommits: traffic !== undefined && traffic.groupIds.length > 0,
     fetchBytes: traffic?.settings.fetchBytes,
-    hasConditions: Object.keys(CONDITIONS.in(outside)).length > 0,
-    mayOvertake: 'overtakingSteps' in CONDITIONS.in(outside),
+    hasConditions: Object.keys(facts.conditions).length > 0,
+    mayOvertake: 'overtakingSteps' in facts.conditions,
     hasAddedBatches: (backlog ?? fullBatches ?? keyBursts) !== undefined,
     isStuck,
     wasShort: traffic?.lateWork?.wasShort ?? true,

@@ -2,10 +2,10 @@
  * Lists the inputs (steps) of a finished run for the checks. For each record it finds the offset in Kafka and the times
  * of delivery, and for each HTTP request the response. It also marks the inputs that a service need not process.
  */
-import { CONDITIONS, type ReadonlyOutside, USES_TRANSACTIONS } from '../../../workloads/outside.ts'
+import type { CheckedRun } from '../../../workloads/contract.ts'
+import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { DRAINED_LOG, type FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../base/partition-name.ts'
-import type { History } from '../../history/operation.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
 import { BROKEN_IDS } from '../feeds/broken-records.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
@@ -39,17 +39,17 @@ export interface ReadPositions {
 
 export function observeSteps(
   definition: ResolvedService & SeededDefinition,
-  history: History,
-  outside: ReadonlyOutside,
+  run: CheckedRun,
   positions: ReadPositions,
 ): readonly ObservedStep[] {
+  const { outside } = run
   const log = DRAINED_LOG.in(outside).records
   const feeds = TRIAL_FEEDS.in(outside)
   const unchecked = new Set([...BROKEN_IDS.in(outside), ...(feeds?.uncheckedSteps ?? [])])
   const [byAll, bySome] = [idsBefore(positions.beginnings, log), idsBefore(positions.latestBeginnings, log)]
   const steps = [
-    ...recordSteps(definition, history, outside, log, positions),
-    ...requestSteps(definition, history, outside, idsBefore(positions.resets, log)),
+    ...recordSteps(definition, run, log, positions),
+    ...requestSteps(definition, run, idsBefore(positions.resets, log)),
   ]
   const all = steps.map((step): ObservedStep => ({
     ...step,
@@ -79,8 +79,7 @@ function repeaterOf({ id, record, deliveries }: ObservedStep, outside: ReadonlyO
 
 function recordSteps(
   { feeds }: ResolvedService,
-  history: History,
-  outside: ReadonlyOutside,
+  { history, facts, outside }: CheckedRun,
   log: Log,
   { resets, stuckAt }: ReadPositions,
 ): readonly ObservedStep[] {
@@ -95,7 +94,7 @@ function recordSteps(
     }
   }
   // A fault may abort an input transaction, but a service must skip aborted records only under `abortedRecords`.
-  const mayReadAborted = USES_TRANSACTIONS.in(outside) && CONDITIONS.in(outside).abortedRecords === undefined
+  const mayReadAborted = facts.usesTransactions && facts.conditions.abortedRecords === undefined
   const logged = loggedInput(log, new Set(feeds.map(({ name }) => name)))
   return [...new Set([...logged.keys(), ...sent.keys()])].map((id): ObservedStep => {
     const record = logged.get(id)
@@ -133,8 +132,7 @@ function recordSteps(
 /** @param resets by id, the offset to which a group was reset past a record that one service wrote for another */
 function requestSteps(
   { requests = [], api }: ResolvedService,
-  history: History,
-  outside: ReadonlyOutside,
+  { history, outside }: CheckedRun,
   resets: ReadonlyMap<number, number>,
 ): readonly ObservedStep[] {
   const routes = routeNames(requests)

@@ -79,7 +79,8 @@ export function withOperations(workload: Workload, module: Module): Workload {
       const ofInput = isAlone ? undefined : checksOf(checked).check(withoutRecorded(history, outside), context, outside)
       const result = operationsVerdict(module, context, outside, ofInput)
       const notes = [...(result.notes ?? []), ...ofSinks, ...recoveryVerdict(outside).notes]
-      return { ...metConditions(outside), ...result, ...recordedStats(history, outside), ...(notes[0] && { notes }) }
+      const met = metConditions({ history, facts: context.facts, outside })
+      return { ...met, ...result, ...recordedStats(history, outside), ...(notes[0] && { notes }) }
     },
   }
 }

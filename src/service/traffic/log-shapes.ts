@@ -2,7 +2,8 @@
  * Tracks where each partition begins, and which of its fetched offsets give a consumer no record: transaction markers,
  * aborted records and gaps. A trial needs this to see that a consumer has caught up although such offsets remain.
  */
-import { CONDITIONS, LOG_STARTS, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import type { ClientContext } from '../../../workloads/contract.ts'
+import { LOG_STARTS } from '../../../workloads/outside.ts'
 import { batchPositions, batchSizeOf, nextOffsetOf } from '../../kafka/protocol/records/record-batch.ts'
 import { abortedBatches, type AbortedTransaction } from './aborted-records.ts'
 import { dataIn } from './seen-records.ts'
@@ -14,8 +15,8 @@ export class LogShapes {
   private readonly starts: ReadonlyMap<string, number>
   private readonly gaps = new Map<string, Set<number>>()
 
-  constructor(outside: ReadonlyOutside) {
-    const { transactionMarkers, offsetGaps, abortedRecords } = CONDITIONS.in(outside)
+  constructor({ facts, outside }: Pick<ClientContext, 'facts' | 'outside'>) {
+    const { transactionMarkers, offsetGaps, abortedRecords } = facts.conditions
     this.hasGaps = (transactionMarkers ?? offsetGaps ?? abortedRecords) !== undefined
     this.starts = LOG_STARTS.in(outside)
   }

@@ -3,19 +3,14 @@
  * of the input, but only the condition `abortedRecords` requires a service to skip such records. Without that
  * condition, the run proves nothing about a service that reads uncommitted records.
  */
-import {
-  CONDITIONS,
-  EXCEEDED_LIMIT,
-  type Outside,
-  UNPLANNED_ABORT,
-  USES_TRANSACTIONS,
-} from '../../../workloads/outside.ts'
+import type { ClientContext } from '../../../workloads/contract.ts'
+import { EXCEEDED_LIMIT, type Outside, UNPLANNED_ABORT } from '../../../workloads/outside.ts'
 import { READ_COMMITTED } from '../../kafka/wire/tap/fetched-records.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { coded } from '../../../checkers/verdict.ts'
 
-export function noteUncommittedReads(outside: Outside): Subscriber {
-  if (!USES_TRANSACTIONS.in(outside) || CONDITIONS.in(outside).abortedRecords !== undefined) return {}
+export function noteUncommittedReads({ facts, outside }: ClientContext): Subscriber {
+  if (!facts.usesTransactions || facts.conditions.abortedRecords !== undefined) return {}
   const abort = UNPLANNED_ABORT.of(outside)
   return { fetch: ({ request }) => void (abort.isVisible ||= request.isolationLevel !== READ_COMMITTED) }
 }

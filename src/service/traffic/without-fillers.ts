@@ -2,7 +2,7 @@
  * Removes filler records from Fetch responses before a user's client gets them. A trial writes fillers only to use up
  * offsets, so the client sees gaps between offsets, as it would in a compacted topic.
  */
-import { CONDITIONS, type ReadonlyOutside } from '../../../workloads/outside.ts'
+import type { RunFacts } from '../../../workloads/contract.ts'
 import { removeFillers } from '../../kafka/protocol/records/filler.ts'
 import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 
@@ -19,11 +19,10 @@ const cleaned = <T extends Fetched>(response: T): T => ({
 })
 
 /** @param hasGaps the run writes fillers even without a condition */
-export function withoutFillers(outside: ReadonlyOutside, hasGaps = false): Subscriber {
+export function withoutFillers({ conditions }: RunFacts, hasGaps = false): Subscriber {
   // `logStartOffset` deletes its fillers, but they return if a broker crashes before it has stored the new start
   // offset.
-  const { offsetGaps, logStartOffset } = CONDITIONS.in(outside)
-  if ((offsetGaps ?? logStartOffset) === undefined && !hasGaps) return {}
+  if ((conditions.offsetGaps ?? conditions.logStartOffset) === undefined && !hasGaps) return {}
   return {
     fetch: ({ amendResponse }) => amendResponse(cleaned),
     shareFetch: ({ amendResponse }) => amendResponse(cleaned),

@@ -11,7 +11,6 @@
  * - accounting/account-for-steps.ts: what has the trial checked, and is that enough for a verdict?
  */
 import type { CheckContext, CheckResult, Note } from '../../../checkers/contract.ts'
-import type { History } from '../../history/operation.ts'
 import {
   checkFindings,
   type CheckFindingsOptions,
@@ -22,7 +21,7 @@ import { findNeverCommits } from './progress/never-commits.ts'
 import { findOffByOne } from './progress/off-by-one.ts'
 import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import type { ReadonlyOutside } from '../../../workloads/outside.ts'
+import type { CheckedRun } from '../../../workloads/contract.ts'
 import { metConditions } from './accounting/met-conditions.ts'
 import { checkKeyOrder, type KeyOrder, OUT_OF_ORDER } from './order/key-order.ts'
 import { recordSequences } from './order/ordered-steps.ts'
@@ -63,11 +62,11 @@ import { LOST_DEAD_LETTERS } from './ids/lost-dead-letters.ts'
  * the large records of `recordSize` has not been tested with them.
  */
 export function serviceVerdict(...given: Parameters<typeof checkService>): CheckResult {
-  const [definition, , , outside] = given
-  const [sinkWithoutRole] = COMPARISON.in(outside)?.baseline.topicsWithoutRole ?? []
-  const result = { ...checkService(...given), ...metConditions(outside), ...(sinkWithoutRole && { sinkWithoutRole }) }
-  const { unsupported } = SERVICE_ACTIVITY.in(outside)
-  const isRejected = hasNoVerdictOnLarge(definition, result, outside)
+  const [definition, trial] = given
+  const [sinkWithoutRole] = COMPARISON.in(trial.outside)?.baseline.topicsWithoutRole ?? []
+  const result = { ...checkService(...given), ...metConditions(trial), ...(sinkWithoutRole && { sinkWithoutRole }) }
+  const { unsupported } = SERVICE_ACTIVITY.in(trial.outside)
+  const isRejected = hasNoVerdictOnLarge(definition, result, trial)
   const why =
     coded('unsupported', unsupported) ?? (isRejected ? coded('large-record-rejected', REJECTED_LARGE) : undefined)
   if (why === undefined) return result
@@ -84,11 +83,11 @@ interface Programs {
 
 function checkService(
   definition: ResolvedService,
-  history: History,
+  trial: CheckedRun,
   context: CheckContext,
-  outside: ReadonlyOutside,
   { entries, observe = observeRun }: Programs,
 ): CheckResult {
+  const { outside } = trial
   const { name, requires, defaultCheck: isDefault } = definition
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const unfinished = REAL_TIME_END.in(outside)?.unknownReason
@@ -97,7 +96,7 @@ function checkService(
   if (!context.drained)
     return unknown(coded('final-read-incomplete', 'the final read did not reach the end, so the log is not known'))
   if (traffic === undefined) return unknown(coded('no-input', `no service ever got a record: ${activity.lastOutput}`))
-  const run = observe(definition, { history, outside, isDrained: true })
+  const run = observe(definition, { ...trial, isDrained: true })
   const comparison = COMPARISON.in(outside) ?? ownComparison(definition, run)
   const [isFaultFree, waitsForLateWork] = [context.faultFreeUntil === Infinity, traffic.deployment !== undefined]
   // The user must not be advised to accept a loss that a condition may have caused.
@@ -106,8 +105,8 @@ function checkService(
   const ofCalls = withApiVerdict(ofSinks, definition, run.calls, { context, outside })
   const verdict = withRecovery(ofCalls, definition, outside)
   const { baseline } = comparison
-  const order = checkOrder(definition, { history, outside }, run, baseline)
-  const limits = withoutFaults({ history, outside }, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
+  const order = checkOrder(definition, trial, run, baseline)
+  const limits = withoutFaults(trial, context.faultFreeUntil ?? 0, definition.limits, baseline.notes)
   const observed = observedBy(definition, verdict, order, [...limits.notes, ...verdict.warnings])
   const mayAllFail = isFaultFree ? [] : routesThatMayFail(run, baseline, outside)
   const refused = coded(
@@ -116,7 +115,7 @@ function checkService(
   )
   const notRun = whyNotRun(run, baseline, { traffic, activity }, whyNoInput(definition, refused, verdict))
   const unchecked = notRun ?? verdict.unchecked
-  if (unchecked !== undefined && !neverStarted(run, baseline, outside) && !explainsNoWork(verdict, activity))
+  if (unchecked !== undefined && !neverStarted(run, baseline, trial) && !explainsNoWork(verdict, activity))
     return { ...unknown(unchecked), ...observed }
 
   const stalls = run.isStuck ? [noProgress(traffic, activity)] : []
@@ -172,7 +171,7 @@ function whyNoInput(definition: ResolvedService, refused: UnknownReason | undefi
 
 function checkOrder(
   definition: ResolvedService,
-  trial: { readonly history: History; readonly outside: ReadonlyOutside },
+  trial: CheckedRun,
   run: RunObservation,
   baseline: ServiceBaseline,
 ): KeyOrder {

@@ -2,7 +2,7 @@
 import { below } from '../../base/random.ts'
 import { type Micros, msToUs, usToMs } from '../../base/time.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
-import { CONDITIONS, OutsideKey, REDUCED_CONDITIONS } from '../../../workloads/outside.ts'
+import { OutsideKey, REDUCED_CONDITIONS } from '../../../workloads/outside.ts'
 import type { Address, Delays } from '../runtime/runtime.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { POSTGRES_HOST } from '../databases/postgres-host.ts'
@@ -30,12 +30,12 @@ const SLOW_CALLS = new OutsideKey('service-slow-calls', () => new SlowCalls())
  * @returns undefined if the trial has neither condition, or the target is a broker or a program of the service
  */
 export function addedLatency(
-  { env, outside, stop, allOperations }: ClientContext,
+  { env, facts, outside, stop, allOperations }: ClientContext,
   traffic: ServiceTraffic,
   { name, target }: { readonly name: string; readonly target: Address | undefined },
   boundMs: number,
 ): Delays | undefined {
-  const { jitter = 0, latency = 0 } = CONDITIONS.in(outside)
+  const { jitter = 0, latency = 0 } = facts.conditions
   const host = target?.host ?? name
   if (jitter + latency === 0 || (target !== undefined && !DATABASES.includes(host))) return undefined
   const calls = SLOW_CALLS.of(outside)

@@ -7,7 +7,7 @@ import { whyFinalReadsFail } from '../../../checkers/consistency/check-calls.ts'
 import { openItemReads } from '../../../checkers/consistency/created-items.ts'
 import { waitUntil } from '../../../workloads/clients/client-script.ts'
 import type { ClientContext, ClientRecorder } from '../../../workloads/contract.ts'
-import { READS_ITEMS, OutsideKey } from '../../../workloads/outside.ts'
+import { OutsideKey } from '../../../workloads/outside.ts'
 import { all, type Future, spawned, type Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import type { Json, Operation, OperationType } from '../../history/operation.ts'
@@ -124,10 +124,10 @@ export class ApiCallers {
    */
   private *finalReads(): Task<boolean> {
     const { api, state } = this
-    const { env, orchestrator, outside } = this.context
+    const { env, orchestrator, facts, outside } = this.context
     if (api.finalReads.length === 0 || state.history.length === 0) return true
     const dueAt = env.now() + msToUs(api.convergesWithinMs)
-    const readsItems = READS_ITEMS.in(outside) || EXPERIMENT_STATE.in(outside).readsItems
+    const readsItems = facts.readsItems || EXPERIMENT_STATE.in(outside).readsItems
     let items = readsItems ? state.items.older(api, state.shared) : []
     for (let pauseUs = ROUND_PAUSE_US.first; ; pauseUs = Math.min(2 * pauseUs, ROUND_PAUSE_US.last)) {
       const targets = api.finalReads.map(f => ({ f, ...this.instancesFor(f) }))

@@ -15,7 +15,6 @@ import { apiRouteOf, type Listener, LOAD_BALANCER } from '../requests/load-balan
 import { REPEATED_REQUESTS, SENT_REQUESTS } from '../requests/sent-requests.ts'
 import { FIRST_ID } from '../side-effects.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { CONDITIONS } from '../../../workloads/outside.ts'
 import type { Json } from '../../history/operation.ts'
 
 /** How long to wait for a listener. A service may first join its group, which may wait 30 s for a killed member. */
@@ -125,8 +124,8 @@ export class Caller {
 
   /** A service may refuse either attempt as a duplicate, so the request counts as accepted if one of them is. */
   private withRepeat(first: Future<Outcome>, afterUs: Micros | undefined, repeat: () => Future<Outcome>) {
-    const { env, outside } = this.context
-    if (afterUs === undefined || CONDITIONS.in(outside).repeatedRequests === undefined) return first
+    const { env, facts } = this.context
+    if (afterUs === undefined || facts.conditions.repeatedRequests === undefined) return first
     const outcome = new Future<Outcome>()
     function* sendAgain(pauseUs: Micros): Task<void> {
       if (pauseUs > 0) yield* first.wait()

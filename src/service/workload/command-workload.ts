@@ -4,9 +4,8 @@
  * experiment runner decides when records are sent and when the processes stop. If the definition omits its feeds (input
  * topics) or output topics, they are learned from the run.
  */
-import type { ClientContext, Workload } from '../../../workloads/contract.ts'
+import type { ClientContext, RunFacts, Workload } from '../../../workloads/contract.ts'
 import {
-  CONDITIONS,
   LATE_TOPICS_DUE,
   optionalKey,
   type Outside,
@@ -79,8 +78,8 @@ export function commandWorkload(
   const { compare: _compare, injectionPoints: _injectionPoints, ...usual } = workloadOf(definition)
   const learned = (outside: ReadonlyOutside): ResolvedService => LEARNED.in(outside) ?? definition
   // The condition `lateTopics` creates the input topics late. A process may exit until then, and must be restarted.
-  const hasLateFeeds = (outside: ReadonlyOutside): boolean =>
-    CONDITIONS.in(outside).lateTopics !== undefined && lateTopicsOf(definition).length === 0
+  const hasLateFeeds = ({ conditions }: RunFacts): boolean =>
+    conditions.lateTopics !== undefined && lateTopicsOf(definition).length === 0
   return {
     ...usual,
     command: { ...service, factsOf: withTopics => workloadOf(withTopics).facts! } satisfies CommandService,
@@ -107,7 +106,7 @@ export function commandWorkload(
     restartsAfter: end =>
       !EXPERIMENT_STATE.in(end.outside).stop.isSettled &&
       // A process that exits whenever it is idle has not failed to start, so it is restarted as during faults.
-      usual.restartsAfter!(end.reason === CLEAN_EXIT || hasLateFeeds(end.outside) ? { ...end, faults: 'active' } : end),
+      usual.restartsAfter!(end.reason === CLEAN_EXIT || hasLateFeeds(end.facts) ? { ...end, faults: 'active' } : end),
     drain(context) {
       const { outside } = context
       const { faultFree, uncommitted, unknownReason, stall, commitWait } = EXPERIMENT_STATE.in(outside)

@@ -4,7 +4,7 @@
  */
 import { waitUntil } from '../../../workloads/clients/client-script.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
-import { CONDITIONS, EXCEEDED_LIMIT, REDUCED_CONDITIONS } from '../../../workloads/outside.ts'
+import { EXCEEDED_LIMIT, REDUCED_CONDITIONS } from '../../../workloads/outside.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
@@ -23,11 +23,11 @@ const PATIENCE_US = msToUs(150_000)
 
 export function* runOperator(context: ClientContext, definition: ResolvedService): Task<void> {
   const feeds = definition.feeds.map(({ name }) => name)
-  const { env, spec, outside, isAsked } = context
+  const { env, spec, facts, outside, isAsked } = context
   const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, ...spec.config, clientId: 'operator' })
   if (isAsked === undefined) {
     yield* addPartitions(context, admin)
-    if (CONDITIONS.in(outside).rewind !== undefined) yield* rewind(context, admin, feeds)
+    if (facts.conditions.rewind !== undefined) yield* rewind(context, admin, feeds)
   } else {
     // Beside real processes, the experiment runner says when each task is due.
     yield* EXPERIMENT_STATE.of(outside).serveOperator(task =>

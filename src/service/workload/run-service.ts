@@ -91,13 +91,14 @@ const seeding = ({ outside }: ClientContext, surroundings: TrialFeeds): Subscrib
   },
 })
 
-function dependencySubscribers({ env, outside }: ClientContext): readonly Subscriber[] {
+function dependencySubscribers(context: ClientContext): readonly Subscriber[] {
+  const { env, facts, outside } = context
   const dependencies = DEPENDENCIES.of(outside)
   return [
     dependencies.follow(env),
     brokerErrors(env, dependencies),
-    withoutFillers(outside, hasGaps(SERIAL_INPUT.in(outside)?.steps)),
-    noteUncommittedReads(outside),
+    withoutFillers(facts, hasGaps(SERIAL_INPUT.in(outside)?.steps)),
+    noteUncommittedReads(context),
   ]
 }
 
@@ -117,8 +118,8 @@ function noteUnsupported({ outside }: ClientContext, sentence: string): void {
 }
 
 export function* runService(runtime: ServiceRuntime, context: ClientContext, program: ServiceProgram): Task<void> {
-  const { env, edge, spec, stop, outside, logEnds } = context
-  const traffic = ServiceTraffic.of(outside, logEnds, () => env.now(), program.expected)
+  const { env, edge, spec, stop, outside } = context
+  const traffic = ServiceTraffic.of(context, () => env.now(), program.expected)
   const activity = SERVICE_ACTIVITY.of(outside)
   /** Ends the process at a livelock, which would otherwise use minutes of real time until the faults are over. */
   const endAtLivelock = (): void => {

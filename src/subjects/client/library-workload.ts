@@ -71,7 +71,7 @@ function apply(event: ExperimentEvent | { readonly outcome: RunOutcome }, outsid
 }
 
 function* runProcess(context: ClientContext): Task<void> {
-  const { env, outside, recorder, logEnds, edge } = context
+  const { env, facts, outside, recorder, logEnds, edge } = context
   const history = new ProcessHistory(env, recorder, REPORTED.of(outside))
   const observed = new ObservedService({ env, topicOf: topicLookup(logEnds).nameOf, line: () => null })
   const errors = brokerErrors(env, DEPENDENCIES.of(outside))
@@ -86,7 +86,7 @@ function* runProcess(context: ClientContext): Task<void> {
       route: () => undefined,
       hasOldVersions: context.metadata === 'zookeeper',
       followBroker: broker =>
-        observed.follow(broker, new ConnectionTap().subscribe(undefined, history, errors, withoutFillers(outside))),
+        observed.follow(broker, new ConnectionTap().subscribe(undefined, history, errors, withoutFillers(facts))),
       wrote(line) {
         history.wrote(line)
         // The history has the lines of the protocol, which would hide the library's own log in a report.

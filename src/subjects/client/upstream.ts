@@ -1,7 +1,7 @@
 /** A simulated producer beside the library's own. It writes the backlog, and gives the log its shape. */
 import { UpstreamProducer } from '../../../workloads/clients/upstream-producer.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
-import { CONDITIONS, OutsideKey } from '../../../workloads/outside.ts'
+import { OutsideKey } from '../../../workloads/outside.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Task } from '../../base/task.ts'
 import { type Millis, msToUs } from '../../base/time.ts'
@@ -32,10 +32,11 @@ const shapesLog = ({ transactionMarkers, offsetGaps, abortedRecords }: Condition
 export const needsUpstream = (conditions: Conditions = {}): boolean =>
   conditions.backlog !== undefined || shapesLog(conditions)
 
-export function* sendUpstream({ env, spec, outside, recorder }: ClientContext, closeMs: Millis): Task<void> {
-  const conditions = CONDITIONS.in(outside)
+export function* sendUpstream(context: ClientContext, closeMs: Millis): Task<void> {
+  const { env, spec, outside, recorder } = context
+  const { conditions } = context.facts
   const config = { ...DEFAULT_PRODUCER_CONFIG, clientId: spec.host, ...spec.config }
-  const producer = new UpstreamProducer(env, config, outside)
+  const producer = new UpstreamProducer(context, config)
   // Its acknowledgements are kept apart, because they would hide a stall of the library's producer.
   const history = new ProcessHistory(env, recorder, new LibraryReports())
   const upstream = UPSTREAM.of(outside)

@@ -51,7 +51,5 @@ export interface CommandSurvey {
   /** Only if the service commits so rarely that its trials are slow: how long a record may wait for a commit. */
   readonly rareCommits?: { readonly waitMs: Millis; readonly hasStreams: boolean }
   /** The finished run, or undefined if no process was started. */
-  readonly run?:
-    | (Pick<FinishedRun, 'history' | 'outside' | 'isDrained'> & { readonly topics: RequestedTopics })
-    | undefined
+  readonly run?: (FinishedRun & { readonly topics: RequestedTopics }) | undefined
 }

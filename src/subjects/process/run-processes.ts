@@ -3,7 +3,7 @@
  * some experiments, and checks the result.
  */
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
-import type { FinishedRun, Workload } from '../../../workloads/contract.ts'
+import type { FinishedRun, RunFacts, Workload } from '../../../workloads/contract.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { attributeRun } from '../../trial/attribution/attribute-findings.ts'
 import { runServed } from '../../trial/run-plan.ts'
@@ -78,6 +78,7 @@ export interface ProcessRun {
   readonly whyAlone: string | undefined
   /** The last lines of the process that has written most, and the statements that have failed. */
   readonly output: readonly string[]
+  readonly facts: RunFacts
   readonly outside: Outside
   readonly connections: Connections
   /** The feeds of which a record has led to a write. */
@@ -135,7 +136,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     return attributeRun({ plan, result: checked, seen: mechanisms.seen }, workload)
   })
   const { output, connections } = live
-  const { outside } = cluster.trial
+  const { facts, outside } = cluster.trial
   // The definition chooses broken records and late topics. They are stored, so that a token survives its changes.
   const isChosen = (plan.conditions?.brokenRecords && service.definition.brokenRecords) || plan.conditions?.lateTopics
   return {
@@ -151,6 +152,7 @@ export async function runProcesses(workload: Workload, options: ProcessRunOption
     notAwaited: [...runner.waits.notAwaited],
     crossesWindow: currentWindow() !== firstWindow,
     output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],
+    facts,
     outside,
     connections,
     ...trafficOf(live, options),

@@ -80,6 +80,12 @@ export function surveyOf(subject: ProcessSubject, { verdict, reason }: SubjectRe
       rejection === undefined && {
         rareCommits: { waitMs: baseline!.commitMs!, hasStreams: baseline!.hasStreams === true },
       }),
-    run: run && { history: run.result.history, outside: run.outside, isDrained: true, topics: run.topics },
+    run: run && {
+      history: run.result.history,
+      facts: run.facts,
+      outside: run.outside,
+      isDrained: true,
+      topics: run.topics,
+    },
   }
 }

@@ -103,12 +103,8 @@ describe('a stall', () => {
   ])('has a silent connection or not by a request %s one of a rebalance', (_, apiKeys, count) => {
     let now = 0
     const expected = { deployment: undefined, waitsLong: false, expectsRecords: false }
-    const traffic = ServiceTraffic.of(
-      new Map(),
-      () => [],
-      () => now,
-      expected,
-    )
+    const context = { facts: { conditions: {} }, outside: new Map(), logEnds: () => [] }
+    const traffic = ServiceTraffic.of(context, () => now, expected)
     const tap = traffic.follow('main', { node: 'client-3', isAlive: true } as Env, 'broker-1')
     for (const apiKey of apiKeys) tap.request({ apiKey, correlationId: apiKey, body: {} } as Frame)
     now = 40_000_000

@@ -300,7 +300,8 @@ it('fails a crash without any fault only beyond `limits.crashes`', () => {
   const outside = new Map<string, unknown>()
   TRAFFIC.set(outside, { lateWork: { firstFetchAt: 0, arrivals: [] } } as never)
   SERVICE_ACTIVITY.of(outside).crashes.ends('client-3', 'billing', 'exit code 1', 5)
+  const run = { history: [], facts: { conditions: {} }, outside }
   const anomalies = (crashes: number) =>
-    withoutFaults({ history: [], outside }, Infinity, { crashes }).findings.map(({ anomaly }) => anomaly)
+    withoutFaults(run, Infinity, { crashes }).findings.map(({ anomaly }) => anomaly)
   expect([anomalies(0), anomalies(1)]).toEqual([['consumer-crashed'], []])
 })

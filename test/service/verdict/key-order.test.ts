@@ -23,7 +23,10 @@ function reordered(traces: readonly SideEffect[], upserts: readonly number[] = [
       overwrites: true,
       time: 0,
     })
-  const { findings } = checkKeyOrder({ feeds: [{ name: 'steps' }], ordered: true }, { outside, history: [] })
+  const { findings } = checkKeyOrder(
+    { feeds: [{ name: 'steps' }], ordered: true },
+    { history: [], facts: { conditions: {} }, outside },
+  )
   return findings.map(({ records: both }) => both!.map(record => record!.offset))
 }
 
@@ -75,7 +78,7 @@ function orderOfRequests(events: number[], written: number[], definition = ROUTE
     outside,
     written.map(id => ({ ...sent(id, 0), position, fields: { key: keyOf(id) } })),
   )
-  const { findings, risks, pairs } = checkKeyOrder(definition, { outside, history })
+  const { findings, risks, pairs } = checkKeyOrder(definition, { history, facts: { conditions: {} }, outside })
   return { failures: findings.length, risks: risks.length, pairs }
 }
 

@@ -8,7 +8,6 @@ import {
   REJECTS_LARGE,
   rejectsLarge,
 } from '../../../src/service/verdict/exceptions/large-records.ts'
-import { CONDITIONS } from '../../../workloads/outside.ts'
 
 it.each<[Partial<ServiceOptions>, anomaly: string, isUnknown: boolean]>([
   [{ conditions: { recordSize: 5_000 } }, 'never-handled', false],
@@ -17,9 +16,9 @@ it.each<[Partial<ServiceOptions>, anomaly: string, isUnknown: boolean]>([
   [{ conditions: { recordSize: 5_000 }, allowed: ['never-handled'] }, 'never-handled', true],
 ])('with %j, %s for 5,000 bytes is unknown: %s', (options, anomaly, isUnknown) => {
   const service = resolveService({ name: 'shop', entry: 'main.js', feeds: [{ name: 'orders' }], ...options })
-  const outside = new Map([...REJECTS_LARGE.given(true), ...CONDITIONS.given({ recordSize: 5_000 })])
+  const run = { history: [], facts: { conditions: { recordSize: 5_000 } }, outside: REJECTS_LARGE.given(true) }
   const result = { findings: [{ anomaly }] } as unknown as CheckResult
-  expect(hasNoVerdictOnLarge(service, result, outside)).toBe(isUnknown)
+  expect(hasNoVerdictOnLarge(service, result, run)).toBe(isUnknown)
 })
 
 it.each([

@@ -6,7 +6,7 @@ import { BROKEN_IDS } from '../../../src/service/feeds/broken-records.ts'
 import { SENT_WRITES } from '../../../src/service/injection/sent-writes.ts'
 import type { RunObservation } from '../../../src/service/observation/observation.ts'
 import { lostDeadLetters } from '../../../src/service/verdict/ids/lost-dead-letters.ts'
-import { AWAITED_POINTS, type Outside } from '../../../workloads/outside.ts'
+import type { Outside } from '../../../workloads/outside.ts'
 
 const [ID, SINK, POINT] = [1_000_001, 'topic dead', 'before Produce dead']
 const STEP = { id: ID, source: 'in', record: { topic: 'in', partition: 0, offset: 0, value: '' }, deliveries: [0] }
@@ -23,7 +23,7 @@ it.each([
   const references = { baseline: async () => runWith(), withoutFaults: async () => runWith(SINK) } as ReferenceRuns
   const outside: Outside = new Map()
   BROKEN_IDS.set(outside, new Set([ID]))
-  AWAITED_POINTS.set(outside, [POINT])
   SENT_WRITES.of(outside).set(POINT, SINK)
-  expect(await lostDeadLetters(definition, runWith(), outside, references)).toHaveLength(losses)
+  const trial = { history: [], facts: { conditions: {}, awaitedPoints: [POINT] }, outside }
+  expect(await lostDeadLetters(definition, runWith(), trial, references)).toHaveLength(losses)
 })

@@ -15,7 +15,7 @@ import { runUserCheck } from '../../../workloads/user/scripts/user-check.ts'
 import { STRICT } from '../../checkers/history-fixture.ts'
 import { type Delivery, idOf, type Model, runModel } from './model-service.ts'
 
-const CONTEXT = { guarantees: guaranteesFor(STRICT), drained: true, logStart: {} }
+const CONTEXT = { guarantees: guaranteesFor(STRICT), drained: true, logStart: {}, facts: { conditions: {} } }
 
 export interface ModelTrial {
   readonly model: Model
@@ -33,21 +33,21 @@ export async function wholeVerdict(
   outside: Outside = new Map(),
 ) {
   const { definition, trial, runs } = runModel(model, deliveries)
-  const traffic = ServiceTraffic.of(
-    outside,
-    () => [],
-    () => trial.endedAt,
-    { deployment: 'running', waitsLong: false, expectsRecords: false },
-  )
+  const traffic = ServiceTraffic.of({ facts: CONTEXT.facts, outside, logEnds: () => [] }, () => trial.endedAt, {
+    deployment: 'running',
+    waitsLong: false,
+    expectsRecords: false,
+  })
   if (aborted !== undefined) {
     traffic.saw('model', 'two aborted transactions')
     traffic.gotAborted('model', idOf(aborted))
   }
+  const programs = { entries: new Map([['model', entry]]), observe: () => trial }
   let varied: VariedService | undefined
   const plain = withCommandVariants(definition, service => {
     varied = service
-    const check: Workload['check'] = (...given) =>
-      serviceVerdict(definition, ...given, { entries: new Map([['model', entry]]), observe: () => trial })
+    const check: Workload['check'] = (history, context) =>
+      serviceVerdict(definition, { history, facts: context.facts, outside }, context, programs)
     return { name: definition.name, check } as Workload
   })
   const workload = variant === undefined ? plain : plain.variants!.workload(variant)!

@@ -7,7 +7,6 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { IS_ONLY_RUN } from '../../../workloads/outside.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 
 it.each([true, false])('with a backend that is deterministic: %s, only that one runs again', async isDeterministic => {
@@ -15,8 +14,8 @@ it.each([true, false])('with a backend that is deterministic: %s, only that one 
   const workload: Workload = {
     ...produceConsume,
     isAsync: true,
-    async compare({ outside }, runs) {
-      seen.push(IS_ONLY_RUN.in(outside), (await runs.again(new Map())).outside === outside)
+    async compare({ facts, outside }, runs) {
+      seen.push(facts.isOnlyRun === true, (await runs.again(new Map())).outside === outside)
     },
   }
   const plan = generatePlan('a', { ...DEFAULT_GENERATE_OPTIONS, small: 'isolated-leader', chaosMs: 500 }, workload)

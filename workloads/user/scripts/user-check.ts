@@ -1,6 +1,6 @@
 /** Gives a finished trial to the user's check, and keeps the outcome until the verdict needs it. */
 import type { History } from '../../../src/history/operation.ts'
-import { CONDITIONS, type Outside, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
+import { type Outside, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 import {
   DATABASE,
   DRAINED_LOG,
@@ -39,13 +39,13 @@ export function userVerdict(outside: ReadonlyOutside): UserVerdict {
 }
 
 /** Makes a result of the wrong type a finding, if the same plan has no such result without its faults. */
-export async function compareResults({ history, outside }: FinishedRun, runs: ControlRuns): Promise<void> {
+export async function compareResults({ history, facts, outside }: FinishedRun, runs: ControlRuns): Promise<void> {
   const outcome = OUTCOME.in(outside)
   if ('error' in outcome || outcome.mistake === undefined) return
   const { mistake, ...verdict } = outcome
   const { checker, completion } = mistake
   const followsFault = history.some(({ f, index }) => f === 'fault-start' && index < completion.index)
-  if (!followsFault && Object.keys(CONDITIONS.in(outside)).length === 0) return
+  if (!followsFault && Object.keys(facts.conditions).length === 0) return
   const control = await runs.withoutFaults()
   const [wrong] = wrongResultsFor(checker, operationsFor(checker, control.history, control.outside))
   if (wrong !== undefined) OUTCOME.set(outside, { ...verdict, mistake: { ...mistake, ...wrong } })

@@ -3,20 +3,22 @@
  * for, and whether the service wrote its backlog in batches.
  */
 import type { CheckResult } from '../../../../checkers/contract.ts'
-import { CONDITIONS, type ReadonlyOutside, REDUCED_CONDITIONS } from '../../../../workloads/outside.ts'
+import type { CheckedRun } from '../../../../workloads/contract.ts'
+import { REDUCED_CONDITIONS } from '../../../../workloads/outside.ts'
 import { LONGEST_PAUSE_MS } from '../../../config/conditions.ts'
 import { OPERATIONS } from '../../operation-log.ts'
 
 /** A write with this many ids counts as a batch. The write of a single record may also name a few other ids. */
 const MIN_BATCH = 10
 
-export function metConditions(outside: ReadonlyOutside): Pick<CheckResult, 'reducedConditions' | 'writesBatches'> {
-  const { idleTime = 0, backlog } = CONDITIONS.in(outside)
+export function metConditions(run: CheckedRun): Pick<CheckResult, 'reducedConditions' | 'writesBatches'> {
+  const { idleTime = 0, backlog } = run.facts.conditions
   const reducedConditions = {
-    ...REDUCED_CONDITIONS.in(outside),
+    ...REDUCED_CONDITIONS.in(run.outside),
     ...(idleTime > LONGEST_PAUSE_MS && { idleTime: LONGEST_PAUSE_MS }),
   }
-  const writesBatches = backlog !== undefined && OPERATIONS.in(outside).writes.some(({ ids }) => ids.size >= MIN_BATCH)
+  const { writes } = OPERATIONS.in(run.outside)
+  const writesBatches = backlog !== undefined && writes.some(({ ids }) => ids.size >= MIN_BATCH)
   return {
     ...(Object.keys(reducedConditions).length > 0 && { reducedConditions }),
     ...(writesBatches && { writesBatches }),

@@ -3,7 +3,8 @@
  * record that a size limit drops is also missing there, and would seem to be filtered. A sink's error about the size
  * tells such a loss from a filter, and from a record that the service rejects as invalid.
  */
-import { CONDITIONS, OutsideKey, type ReadonlyOutside } from '../../../../workloads/outside.ts'
+import type { CheckedRun } from '../../../../workloads/contract.ts'
+import { OutsideKey } from '../../../../workloads/outside.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import { commitOrder } from '../../baseline/commit-order.ts'
 import type { ReferenceRuns } from '../../baseline/reference-runs.ts'
@@ -21,10 +22,10 @@ export const REJECTED_LARGE = 'the service does not accept the text that makes a
  * Whether the trial is unknown because the service rejects large records. A record within the stated `recordSize` may
  * be dead-lettered, but dropping it is still a failure.
  */
-export function hasNoVerdictOnLarge(service: ResolvedService, { findings }: CheckResult, outside: ReadonlyOutside) {
-  const isStated = (CONDITIONS.in(outside).recordSize ?? 0) <= (service.resolvedConditions.bounds.recordSize ?? 0)
+export function hasNoVerdictOnLarge(service: ResolvedService, { findings }: CheckResult, run: CheckedRun) {
+  const isStated = (run.facts.conditions.recordSize ?? 0) <= (service.resolvedConditions.bounds.recordSize ?? 0)
   const isDropped = findings[0]?.anomaly === 'never-handled' && !service.allowed.includes('never-handled')
-  return REJECTS_LARGE.in(outside) && !(isStated && isDropped)
+  return REJECTS_LARGE.in(run.outside) && !(isStated && isDropped)
 }
 
 /** The error codes for excess size of Kafka, HTTP, PostgreSQL and MySQL. */

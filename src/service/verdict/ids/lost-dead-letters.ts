@@ -3,7 +3,8 @@
  * record. But if it keeps the record in the same run without faults, the fault must not lose it.
  */
 import { withoutHost } from '../../../../workloads/injection/point-survey.ts'
-import { AWAITED_POINTS, OutsideKey, type ReadonlyOutside } from '../../../../workloads/outside.ts'
+import type { CheckedRun } from '../../../../workloads/contract.ts'
+import { OutsideKey } from '../../../../workloads/outside.ts'
 import { fitsPoint, withoutPlace } from '../../../config/injection-point.ts'
 import type { ReferenceRuns } from '../../baseline/reference-runs.ts'
 import type { ResolvedService } from '../../definition/resolved-service.ts'
@@ -21,10 +22,10 @@ export const LOST_DEAD_LETTERS = new OutsideKey<Losses>('service-lost-dead-lette
 export async function lostDeadLetters(
   definition: ResolvedService,
   run: RunObservation,
-  outside: ReadonlyOutside,
+  { facts, outside }: CheckedRun,
   references: ReferenceRuns,
 ): Promise<Losses> {
-  const [broken, awaited = []] = [BROKEN_IDS.in(outside), AWAITED_POINTS.in(outside)]
+  const [broken, awaited = []] = [BROKEN_IDS.in(outside), facts.awaitedPoints]
   if (!definition.defaultCheck || broken.size === 0 || run.isStuck || references.withoutFaults === undefined) return []
   const sinks = new Sinks(definition)
   const usual = new Set((await references.baseline()).writes.map(({ sink }) => sink))

@@ -17,9 +17,9 @@ import type { ServiceFinding } from '../../service-finding.ts'
 import type { ReorderedWrites } from '../../../../checkers/evidence/of-services.ts'
 import type { AllowedDamage } from '../../../../checkers/exceptions.ts'
 import type { Micros } from '../../../base/time.ts'
-import type { History } from '../../../history/operation.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
-import { CONDITIONS, type Outside, type ReadonlyOutside } from '../../../../workloads/outside.ts'
+import type { CheckedRun } from '../../../../workloads/contract.ts'
+import type { Outside, ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { withoutCredentials } from '../../definition/sinks.ts'
 import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../feeds/options.ts'
 import { ROW_WRITES, type RowWrite, tableOf } from '../../row-writes.ts'
@@ -86,10 +86,10 @@ function subjectOf({ position, fields, row }: SideEffect, key: string): string |
 
 export function checkKeyOrder(
   definition: WithFeeds,
-  { outside, history }: { readonly outside: ReadonlyOutside; readonly history: History },
+  { history, facts, outside }: CheckedRun,
   isResult = (_sink: string): boolean => true,
 ): KeyOrder {
-  const isTried = orderedFeedsOf(definition).length === 0 && CONDITIONS.in(outside).ordered !== undefined
+  const isTried = orderedFeedsOf(definition).length === 0 && facts.conditions.ordered !== undefined
   const routes = orderedRoutesOf(definition)
   const isNamed = ({ route }: OrderedStep): boolean => (route === undefined ? !isTried : routes.includes(route))
   const subjectIn = (trace: SideEffect | undefined, step: OrderedStep): string | undefined => {
