@@ -26,6 +26,9 @@ interface StepTarget {
   readonly nth: number
 }
 
+/** An unknown sink is undefined. */
+type Sinks = readonly (string | undefined)[]
+
 /** A scenario may leave out the feed of a point. */
 const pointIn = ({ points }: BaselineStep, wanted: string): StepPoint | undefined =>
   points.find(({ name }) => name === wanted || name.startsWith(`${wanted} for `))
@@ -37,8 +40,8 @@ const writesOf = ({ points }: BaselineStep): readonly StepPoint[] =>
 const changesOf = (step: BaselineStep): readonly StepPoint[] =>
   writesOf(step).filter(({ name }) => !pointIn(step, name.replace(/^before/, 'after'))?.isUnchanged)
 
-/** The sinks in which a fault at this point could lose a change. An unknown sink is undefined. */
-function sinksAt(step: BaselineStep, name: string): readonly (string | undefined)[] {
+/** The sinks in which a fault at this point could lose a change. */
+function sinksAt(step: BaselineStep, name: string): Sinks {
   const [point, writes] = [pointIn(step, name), writesOf(step)]
   if (point === undefined) return []
   // The write of a step that must have one may have come later, by a timer.
@@ -48,6 +51,8 @@ function sinksAt(step: BaselineStep, name: string): readonly (string | undefined
 
 export class StepTargets {
   private readonly baseline: readonly BaselineStep[]
+  /** The planner asks about each point in each trial, and compares each step of the input with each of the baseline. */
+  private readonly sinksByPoint = new Map<string, ReadonlyMap<BaselineStep, Sinks>>()
 
   constructor(baseline: readonly BaselineStep[] = []) {
     this.baseline = baseline
@@ -66,27 +71,45 @@ export class StepTargets {
     if (sample !== undefined) return true
     const hidesLoss = (step: BaselineStep): boolean =>
       pointIn(step, point) !== undefined &&
-      (sinksAt(step, point).length === 0 || this.isOverwritten(step, point, this.baseline))
+      (this.sinksAt(step, point).length === 0 || this.isOverwritten(step, point, this.baseline))
     return fault !== 'pause' && (this.samplesAt(point).length > 1 || this.baseline.some(hidesLoss))
   }
 
   /** Returns the steps for which all similar steps of the baseline have changed something at the point. */
   among(aim: Aim, steps: readonly StepLabel[] = this.baseline): readonly StepTarget[] {
+    const { point } = aim
+    return this.changingSteps(aim, steps).map(step => ({
+      step,
+      isOverwritten: this.isOverwritten(step, point, steps),
+      ...this.messageOf(step, point, steps),
+    }))
+  }
+
+  isPossible(aim: Aim): boolean {
+    return this.changingSteps(aim, this.baseline).length > 0
+  }
+
+  private changingSteps(aim: Aim, steps: readonly StepLabel[]): readonly StepLabel[] {
     const { fault, point } = aim
     // The sweep has further experiments for the other samples.
     const samples = FAULTS_BY_SAMPLE.includes(fault) ? this.samplesAt(point) : []
     const sample = aim.sample ?? (samples.length > 1 ? samples[0] : undefined)
-    return steps.flatMap(step => {
+    return steps.filter(step => {
+      if (sample !== undefined && step.sample !== sample) return false
       const models = this.modelsOf(step)
-      const changes = models.length > 0 && models.every(model => sinksAt(model, point).length > 0)
-      if (!changes || (sample !== undefined && step.sample !== sample)) return []
-      return { step, isOverwritten: this.isOverwritten(step, point, steps), ...this.messageOf(step, point, steps) }
+      return models.length > 0 && models.every(model => this.sinksAt(model, point).length > 0)
     })
+  }
+
+  private sinksAt(step: BaselineStep, point: string): Sinks {
+    if (!this.sinksByPoint.has(point))
+      this.sinksByPoint.set(point, new Map(this.baseline.map(one => [one, sinksAt(one, point)])))
+    return this.sinksByPoint.get(point)!.get(step)!
   }
 
   /** The samples of entities that change something at this point, in the order of their file. */
   private samplesAt(point: string): readonly number[] {
-    const steps = this.baseline.filter(step => step.entity !== undefined && sinksAt(step, point).length > 0)
+    const steps = this.baseline.filter(step => step.entity !== undefined && this.sinksAt(step, point).length > 0)
     return [...groupBy(steps, ({ sample }) => sample!).keys()].sort((a, b) => a - b)
   }
 
@@ -102,7 +125,7 @@ export class StepTargets {
     const models = this.modelsOf(step)
     const repeating = point.startsWith('after') ? 'write' : 'commit'
     if (models.some(model => pointIn(model, point)?.kind === repeating)) return false
-    const sinks = models.flatMap(model => sinksAt(model, point))
+    const sinks = models.flatMap(model => this.sinksAt(model, point))
     return steps
       .filter(({ entity, id }) => entity === step.entity && id > step.id)
       .flatMap(later => this.modelsOf(later).flatMap(changesOf))
