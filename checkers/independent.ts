@@ -9,7 +9,7 @@ import { mergeVerdicts } from './compose.ts'
 import type { Checker, CheckContext, CheckResult } from './contract.ts'
 import { isSame } from './identity.ts'
 import { NumberColumn } from './number-column.ts'
-import type { ResultTypes } from './result-types.ts'
+import type { BuiltInResultType, ResultTypes } from './result-types.ts'
 import { show } from './show.ts'
 import { ValueTable } from './value-table.ts'
 import { reasonIn, reworded, type UnknownReason } from './verdict.ts'
@@ -37,7 +37,7 @@ export class IndependenceTest {
    */
   missingKey: TrialError | undefined = undefined
   private readonly results: readonly ResultTypes[]
-  private readonly keys = new Map<Process, Json>()
+  private readonly invocations = new Map<Process, Tuple>()
   private any = false
   private broken = false
 
@@ -57,16 +57,18 @@ export class IndependenceTest {
     this.any = true
     if (type !== 'invoke') this.complete(operation)
     // The argument of a compare-and-set is a pair even without a key.
-    else if (isTuple(value) && (f !== 'cas' || Array.isArray(value[1]))) this.keys.set(process, value[0])
+    else if (isTuple(value) && (f !== 'cas' || Array.isArray(value[1]))) this.invocations.set(process, value)
     else this.broken = true
     return !this.broken
   }
 
   private complete({ index, process, type, f, value }: Operation): void {
-    const key = this.keys.get(process) ?? null
-    this.keys.delete(process)
+    const [key, argument] = this.invocations.get(process) ?? [null, null]
+    this.invocations.delete(process)
     if (type !== 'ok' || this.missingKey !== undefined || (isTuple(value) && isSame(value[0], key))) return
-    if (!this.results.some(types => Object.hasOwn(types, f) && types[f]!.isIgnored !== true)) return
+    // A lock takes no argument, so a pair such as `[owner, timeout]` need not have a key.
+    const needsKey = (one: BuiltInResultType) => !one.isIgnored || (one.hasNoArgument === true && argument !== null)
+    if (!this.results.some(types => Object.hasOwn(types, f) && needsKey(types[f]!))) return
     const problem = `operation ${index}: the result of ${f} has no [key value] tuple with the key of its invocation.`
     this.missingKey = new TrialError('input', problem, TUPLES_HINT)
   }

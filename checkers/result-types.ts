@@ -17,6 +17,8 @@ export interface ResultType {
 
 export interface BuiltInResultType extends ResultType {
   readonly hint?: string
+  /** With independent keys, the invocation of such a function is `[key, null]`. */
+  readonly hasNoArgument?: boolean
   /** The values that a call stores. */
   readonly stores?: (argument: Json) => readonly Json[]
   /** The stored values in an accepted result. Each must have the JSON type of some value that a call stores. */
@@ -59,6 +61,10 @@ export const WHOLE_NUMBER: BuiltInResultType = {
 export const ID: BuiltInResultType = { expected: 'an id', accepts: result => result !== null }
 
 export const SET_RESULTS: ResultTypes = { add: STORES_ARGUMENT, read: STORED_VALUES }
+export const LOCK_RESULTS: ResultTypes = {
+  acquire: { ...SUCCESS, hasNoArgument: true },
+  release: { ...SUCCESS, hasNoArgument: true },
+}
 export const QUEUE_RESULTS: ResultTypes = { enqueue: STORES_ARGUMENT, dequeue: STORED_VALUE }
 
 /** The elements of a list or of an EDN set; null is the empty set. Undefined for any other value. */

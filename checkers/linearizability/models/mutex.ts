@@ -3,7 +3,7 @@
  */
 import type { ShippedModel } from '../shipped-model.ts'
 import { PlainEncoding } from '../encoding.ts'
-import { SUCCESS } from '../../result-types.ts'
+import { LOCK_RESULTS } from '../../result-types.ts'
 
 const FUNCTIONS = ['acquire', 'release']
 
@@ -11,7 +11,7 @@ export const mutex: ShippedModel<boolean> = {
   name: 'mutex',
   describes: 'a lock: acquire, release',
   functions: FUNCTIONS,
-  results: { acquire: SUCCESS, release: SUCCESS },
+  results: LOCK_RESULTS,
   init: false,
   step: (held, { f }) => (f === 'acquire' ? [!held, true] : [held, false]),
   changes: () => true,

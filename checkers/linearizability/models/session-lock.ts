@@ -6,7 +6,7 @@
  * expires. The holder learns of that later, if ever. So another client may acquire a lock that was held during a fault,
  * but then the former holder's `release` must not succeed. A fault that hits only other clients is no such reason.
  */
-import { SUCCESS } from '../../result-types.ts'
+import { LOCK_RESULTS } from '../../result-types.ts'
 import type { ShippedModel } from '../shipped-model.ts'
 
 interface LockState {
@@ -26,7 +26,7 @@ export const sessionLock: ShippedModel<LockState> = {
   name: 'session-lock',
   describes: "a lock that ends with its holder's session: acquire, release",
   functions: ['acquire', 'release'],
-  results: { acquire: SUCCESS, release: SUCCESS },
+  results: LOCK_RESULTS,
   init: { holder: null, mayBeLost: false, affected: [] },
   step: (state, { f, client }) =>
     f === 'acquire'
