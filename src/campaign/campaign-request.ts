@@ -12,7 +12,7 @@ import type { StoredCampaign, StoredRequest } from './campaign-state.ts'
 import { type Search, trialsOfShard } from '../subjects/simulation/search/blocks.ts'
 import { type CampaignShard, WHOLE } from '../subjects/core/shards.ts'
 import type { CampaignLength } from '../subjects/simulation/campaign-length.ts'
-import { hasOwnLength } from '../subjects/simulation/scheduled-run.ts'
+import { hasServiceSchedule } from '../subjects/simulation/scheduled-run.ts'
 import type { Recipe } from '../subjects/simulation/search/knowledge.ts'
 import type { CampaignName } from './trial-record.ts'
 import type { CommandRun } from '../subjects/process/campaign/run-command.ts'
@@ -73,7 +73,7 @@ export function endsWithSchedule(request: CampaignRequest): boolean {
   const { hasDefaultLength, trials, kafka, workloads } = request
   if (hasDefaultLength !== true || !Number.isFinite(trials) || kafka !== undefined) return false
   const options = { ...request, sweepsEvery: workloads.length }
-  return workloads.some(one => supports(one, 'deterministic') && hasOwnLength(options, one))
+  return workloads.some(one => supports(one, 'deterministic') && hasServiceSchedule(options, one))
 }
 
 /**

@@ -31,12 +31,9 @@ export interface Scheduled {
 const isSwept = (options: ScheduleOptions, workload: Workload): boolean =>
   options.sweepsEvery !== undefined && hasSweep(options, workload)
 
-const hasServiceSchedule = (options: ScheduleOptions, workload: Workload): boolean =>
+/** A default campaign of such a service ends with its schedule. */
+export const hasServiceSchedule = (options: ScheduleOptions, workload: Workload): boolean =>
   isSwept(options, workload) && hasConditionSchedule(options, workload) && hasUsualFaults(options.generate)
-
-/** The operations of a `generator` differ in each trial, so such a service needs as many trials as a property suite. */
-export const hasOwnLength = (options: ScheduleOptions, workload: Workload): boolean =>
-  hasServiceSchedule(options, workload) && workload.hasGenerator !== true
 
 export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
   const { job, options, workload, list } = context
@@ -63,12 +60,14 @@ export async function scheduledRun(context: TrialContext): Promise<Scheduled> {
   }
   if (list !== undefined && turn === 0) listSwitchedOff(list, workload, options.skipsRisks)
   const usual = options.endsWithSchedule ? turnsByDefault(job.index, workloads) : undefined
-  const own = hasSweptWork ? schedule.trials.length : usual
+  // The operations of a `generator` differ in each trial, so such a service needs as many trials as a property suite.
+  const least = workload.hasGenerator === true ? (usual ?? 0) : 0
+  const own = hasSweptWork ? Math.max(least, schedule.trials.length) : usual
   return {
     entry,
     run: { seed: job.seed, choice, experiment },
     turn,
-    scheduleLength: !hasOwnLength(options, workload) ? usual : isFirst ? undefined : own,
+    scheduleLength: !hasServiceSchedule(options, workload) ? usual : isFirst ? undefined : own,
     firstTierEnd: isSwept(options, workload) ? turnsFor(work.firstTier.length, generate) * workloads : undefined,
     lacksFaults: isSwept(options, workload) && !hasSweptWork && !hasRandomTrials(generate),
     isFirstExperiment: faults !== undefined && faults === work.sweep[0],
