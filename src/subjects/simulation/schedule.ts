@@ -2,6 +2,7 @@
  * The schedule lists the trials of one workload in their order. It depends only on the options and on the baseline (the
  * workload's runs without faults), so every thread and shard derives the same list. The workloads of a campaign take
  * turns: with n workloads, the trial with index i is entry floor(i / n) of its workload's schedule.
+ * A workload whose trials have ended leaves its indices unused.
  *
  * A default campaign of a service ends after `trials`. With `--seeds` or `--time` it ends earlier, or goes on to
  * `pruned` and then repeats `repeated`. Other workloads, and services with chosen faults, get 100 trials by default.
@@ -9,12 +10,16 @@
 import { inTurns } from '../../base/in-turns.ts'
 import type { SurveyedPoints } from '../../config/injection-point.ts'
 import { sharesEntities } from '../../config/variants.ts'
+import type { FaultKind } from '../../nemesis/fault.ts'
 import type { TrialChoice } from '../../plan/generate-options.ts'
 import type { Experiment } from '../../plan/sweep/experiment.ts'
 
 export type ScheduledTrial =
-  /** Random faults, conditions within the stated bounds, and input. It may go on with a share of the probes. */
-  | { readonly kind: 'random'; readonly probes?: ProbeShare }
+  /**
+   * Random faults, conditions within the stated bounds, and input. It may go on with a share of the probes. With
+   * `includes`, its faults are drawn again until they have that kind.
+   */
+  | { readonly kind: 'random'; readonly probes?: ProbeShare; readonly includes?: FaultKind }
   /** An experiment of the sweep, which injects one fault at one injection point. */
   | { readonly kind: 'experiment'; readonly faults: Experiment; readonly inputs: Inputs }
   /** Conditions at the bounds that the definition states, such as its largest backlog, with or without a restart. */
@@ -54,17 +59,22 @@ export interface ScheduledWork {
   readonly mixed: string | undefined
   readonly variants: readonly string[]
   readonly hasSeveralInputs: boolean
+  /** The kinds of fault that no experiment has, and that a few random trials would often lack too. */
+  readonly rareFaults: readonly FaultKind[]
 }
 
 const RANDOM: ScheduledTrial = { kind: 'random' }
 /** More than one, so that several threads can share the probes. */
-const TRIALS_WITH_PROBES = 8
+export const TRIALS_WITH_PROBES = 8
 
 export function trialAt({ trials, pruned, repeated }: TrialSchedule, turn: number): ScheduledTrial {
   return [...trials, ...pruned][turn] ?? repeated[(turn - trials.length - pruned.length) % repeated.length]!
 }
 
-/** The schedule of a service with the default faults. What is most likely to fail comes first, and probes come last. */
+/**
+ * The schedule of a service with the default faults. What is most likely to fail comes first. The probes begin after
+ * the first tier, the variants and the bounds, and take turns with the remaining experiments.
+ */
 export function serviceSchedule(work: ScheduledWork): TrialSchedule {
   const experiments = work.sweep.map(faults => experiment(faults, inputsOf(faults, work)))
   const anyFault = work.variants.map(name => variant(name, 'any'))
@@ -78,7 +88,7 @@ export function serviceSchedule(work: ScheduledWork): TrialSchedule {
   const lackInputs = work.sweep.filter(faults => work.hasSeveralInputs && inputsOf(faults, work) !== 'all')
   const pruned = [...work.covered, ...lackInputs].map(faults => experiment(faults, 'all'))
   return {
-    trials: woven(experiments, [...others, ...probing], false),
+    trials: [...woven(experiments, [...others, ...probing], false), ...work.rareFaults.map(randomWith)],
     pruned: woven(pruned, [], true),
     repeated: anyFault.length === 0 ? [RANDOM] : anyFault.flatMap(one => [RANDOM, one, RANDOM]),
   }
@@ -131,6 +141,7 @@ function woven(main: readonly ScheduledTrial[], others: readonly ScheduledTrial[
 }
 
 const experiment = (faults: Experiment, inputs: Inputs): ScheduledTrial => ({ kind: 'experiment', faults, inputs })
+const randomWith = (includes: FaultKind): ScheduledTrial => ({ kind: 'random', includes })
 const bound = (choice: TrialChoice): ScheduledTrial => ({ kind: 'bound', choice })
 const variant = (name: string, fault: 'none' | 'redelivery' | 'any'): ScheduledTrial => {
   return { kind: 'variant', variant: name, fault }

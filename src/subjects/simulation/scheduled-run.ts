@@ -9,6 +9,7 @@ import { turnsByDefault } from './campaign-length.ts'
 import { ConditionSchedule, hasConditionSchedule, hasUsualFaults, NOT_SCHEDULED } from './condition-schedule.ts'
 import { mixesInput, sweptPoints } from './experiment-inputs.ts'
 import type { ScheduleOptions } from './options.ts'
+import { rareFaultsOf } from './rare-faults.ts'
 import { plainSchedule, type ScheduledTrial, serviceSchedule, trialAt, type ScheduledWork } from './schedule.ts'
 import { hasSweep } from './sweep-trials.ts'
 import { progressOf, type TrialRun, type TrialContext } from './trial-context.ts'
@@ -102,6 +103,7 @@ async function workOf(
     covered,
     bounds: conditions === undefined || lacksFaults ? [] : await conditions.bounds(isUsual),
     ...(conditions !== undefined && isUsual ? await conditions.variants() : { mixed: undefined, variants: [] }),
+    rareFaults: isUsual ? rareFaultsOf(context) : [],
     hasSeveralInputs: inputs !== undefined && inputs.all.length + inputs.updates.length > 1,
   }
 }

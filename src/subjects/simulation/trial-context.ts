@@ -45,7 +45,7 @@ export const progressOf = ({ checkOptions: { progress } }: TrialContext): Pick<C
 
 /** Together with the options of the campaign, this decides the plan of a run. */
 export interface TrialRun {
-  /** It is the seed of the job, unless the run repeats a probe. */
+  /** It is the seed of the job, unless the run repeats a probe or must have a certain fault. */
   readonly seed: string
   readonly choice: TrialChoice
   /** Only for an experiment of the sweep. */

@@ -66,7 +66,8 @@ export class TrialStages {
     host.onOrigin?.(this.originOf(run))
     const generate = { ...options.generate, ...run.choice }
     const scenario = run.experiment?.faults ?? generate.scenario
-    if (scenario === undefined) return planOfJob(job, generate, workload)
+    const ofJob = run.seed !== job.seed && { seed: job.seed }
+    if (scenario === undefined) return { ...planOfJob({ ...job, seed: run.seed }, generate, workload), ...ofJob }
     return {
       ...(await planOfSeed(run.seed, { ...generate, scenario }, workload, progressOf(this.context))),
       seed: job.seed,

@@ -31,6 +31,7 @@ function workWith(writes: number): ScheduledWork {
     mixed: 'mixed:entities',
     variants: ['large-amounts'],
     hasSeveralInputs: true,
+    rareFaults: ['scale-up'],
   }
 }
 
