@@ -79,6 +79,7 @@ export class CampaignProgress {
     const [trials, invalid, unknown] = [counts.trials - this.replayed, counts.invalid - this.replayed, counts.unknown]
     const { planned } = this
     const { maxFailures } = this.limits
+    const probes = this.awaitsProbes ? ' plus the probes' : ''
     // After enough failures a campaign only goes on for a while to look for worse ones.
     const left = maxFailures > 0 && counts.invalid >= maxFailures ? undefined : this.remainingMs(trials)
     const runs = [...this.shrinking.values()].reduce((sum, executions) => sum + executions, 0)
@@ -87,8 +88,7 @@ export class CampaignProgress {
       planned === null ? count(trials, 'trial') : `${trials}/${count(planned, 'trial')}`,
       invalid > 0 && `${invalid} failing`,
       unknown > 0 && `${unknown} unknown`,
-      left &&
-        `about ${timeSpan(roundedUp(left))} left${this.awaitsProbes ? ' plus the probes' : ''}${maxFailures > 0 ? ' if none fails' : ''}`,
+      left && `about ${timeSpan(roundedUp(left))} left${probes}${maxFailures > 0 ? ' if none fails' : ''}`,
     ]
     const detail =
       this.phase === 'shrinking' ? ` and reporting ${count(this.shrinking.size, 'failure')}, run ${runs}` : ''

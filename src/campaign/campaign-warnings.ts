@@ -1,4 +1,6 @@
 /** Warnings about the user's settings that only the trials of a campaign reveal. */
+import { count } from '../base/words.ts'
+import { DEFAULT_TRIALS } from '../subjects/simulation/campaign-length.ts'
 import { DELIVERY_TIMEOUT_RAISED } from '../config/client-problems.ts'
 import { warningsOn } from '../trial/users/notes.ts'
 import type { CampaignTotals } from '../subjects/totals.ts'
@@ -7,10 +9,26 @@ import type { CampaignOutcome } from './campaign-outcome.ts'
 export const NOT_STRICT = 'some violations are only warnings or risks. A config with `strict: true` fails on them'
 
 /** The warnings that limit the verdict on a service. Every reporter shows them. */
-export const warningLines = ({ workloads, withoutTrial = [] }: CampaignOutcome): readonly string[] => [
-  ...withoutTrial.map(name => `warning: ${name} got no trial, so it was not tested: raise --seeds`),
-  ...Object.entries(workloads).flatMap(([name, { notes }]) => warningsOn(name, notes)),
+export const warningLines = (outcome: CampaignOutcome): readonly string[] => [
+  ...(outcome.withoutTrial ?? []).map(name => `warning: ${name} got no trial, so it was not tested: raise --seeds`),
+  ...scheduleWarnings(outcome),
+  ...Object.entries(outcome.workloads).flatMap(([name, { notes }]) => warningsOn(name, notes)),
 ]
+
+/**
+ * Two kinds of campaign look whole, although they may lack probes or bounds: one whose sweep is complete, and one with
+ * 100 trials, within which earlier releases ran all probes.
+ */
+function scheduleWarnings({ passes = [], workloads, totals, campaign, ended }: CampaignOutcome): readonly string[] {
+  if (campaign.shard !== null || (ended !== 'complete' && ended !== 'time')) return []
+  const remedy = ended === 'time' || campaign.trials === null ? 'raise --time' : 'run without --seeds'
+  return passes.flatMap(({ workload, trialsLeft, isComplete }) =>
+    trialsLeft !== undefined && workloads[workload]!.invalid === 0 && (isComplete || totals.trials >= DEFAULT_TRIALS)
+      ? `warning: ${count(trialsLeft, 'trial')} of the schedule of ${workload} did not run, ` +
+        `so probes or faults may be missing: ${remedy}`
+      : [],
+  )
+}
 
 export function campaignWarnings({ marks }: CampaignTotals): readonly string[] {
   if ((marks[DELIVERY_TIMEOUT_RAISED] ?? 0) === 0) return []

@@ -82,6 +82,8 @@ export interface TrialSummary extends CampaignJob {
   readonly choice?: TrialChoice
   /** The number of this workload's trials in a default campaign. The first trial of a service does not know it. */
   readonly scheduleLength?: number
+  /** The trial belongs to a campaign that is longer than the default, and comes after the first `scheduleLength`. */
+  readonly isAfterSchedule?: true
   /** The trial has run a share of the probes of a simulated service. */
   readonly hasProbes?: true
   /** Only of services and client libraries. */

@@ -173,6 +173,7 @@ const TRIAL = {
   origin: isOptional(isSeedOrigin),
   token: isOptional(isToken),
   scheduleLength: isOptional(isCount),
+  isAfterSchedule: isOptional(isFlag),
   hasProbes: isOptional(isFlag),
   countsFrom: isOptional(isCount),
   cause: isOptional(isText),

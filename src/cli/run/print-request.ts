@@ -84,6 +84,8 @@ export function listTrials(request: RunRequest, output: CliOutput): ExitCode {
         `${plan.swarm.join(', ')}${workload.injectionPoints ? replacementOf(job.index, request, workload) : ''}`,
     )
   }
+  if (endsWithSchedule(request))
+    output.warn('a service gets more or fewer trials than these: its schedule follows from its baseline')
   if (search === 'learning')
     output.warn('further trials depend on the results of these; with --search random all are known in advance')
   return listed === 0 ? ExitCode.NothingRun : ExitCode.Valid

@@ -3,6 +3,7 @@ import { count, listed } from '../../base/words.ts'
 import { allProblems, type CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { distinctRisks } from '../../campaign/campaign-risks.ts'
 import { notesIn, shownFaults } from '../../subjects/totals.ts'
+import { TRIALS_WITH_PROBES } from '../../subjects/simulation/schedule.ts'
 import { joinShards } from '../../plan/sweep/join-shards.ts'
 import type { Sweep } from '../../plan/sweep/sweep.ts'
 import type { SweepCell, SweepTable } from '../../plan/sweep/sweep-table.ts'
@@ -95,18 +96,18 @@ export function printServices(outcome: CampaignOutcome, output: CliOutput): bool
 }
 
 /** Is empty unless the whole schedule has run. */
-function coveredParts({ planned, pruned, otherTrials }: Sweep, isVerbose: boolean): readonly string[] {
+export function coveredParts({ planned, tried, pruned, otherTrials }: Sweep, isVerbose: boolean): readonly string[] {
   if (otherTrials === undefined) return []
   const { bounds, variants, random, withProbes } = otherTrials
+  const unknown = tried.filter(({ verdict }) => verdict === 'unknown').length
   const parts = [
-    `the whole sweep of ${count(planned, 'experiment')}`,
+    `the whole sweep of ${count(planned, 'experiment')}${unknown === 0 ? '' : ` (${unknown} without a verdict)`}`,
     bounds > 0 && `${count(bounds, 'trial')} at the bounds`,
     variants > 0 && `${count(variants, 'trial')} of input variants`,
     count(random, 'random trial'),
-    withProbes > 0 && 'the probes',
+    withProbes > 0 && (withProbes < TRIALS_WITH_PROBES ? 'some of the probes' : 'the probes'),
   ]
-  const further =
-    isVerbose && pruned ? [`the sweep covers ${count(pruned, 'pruned experiment')}, which a longer campaign runs`] : []
+  const further = isVerbose && pruned ? [`a longer campaign also runs ${count(pruned, 'pruned experiment')}`] : []
   return [listed(parts.filter(part => part !== false)), ...further]
 }
 

@@ -43,6 +43,8 @@ export interface Sweep {
   readonly seedsNeeded?: number
   /** The number of further experiments that a planned one covers. Only a longer campaign of an `entry` runs them. */
   readonly pruned?: number
+  /** The number of trials in the schedule of a simulated service that have not run. Absent: none, or not known. */
+  readonly trialsLeft?: number
   /** The trials of a simulated service that were no experiments. It is set only if its whole schedule has run. */
   readonly otherTrials?: Readonly<Record<'bounds' | 'variants' | 'random' | 'withProbes', number>>
   /** A stall that does not count as a failure, because there is no evidence for it or it did not recur. */

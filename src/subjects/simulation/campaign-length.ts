@@ -1,12 +1,12 @@
 /**
- * Counts the trials of a campaign that ends with the schedules of its workloads. A schedule needs a baseline, which only
- * the workers run, so the campaign learns the length of each schedule from the results of its trials.
+ * Counts the trials of a campaign that ends with the schedules of its workloads. A schedule needs a baseline, which
+ * only the workers run, so the campaign learns the length of each schedule from the results of its trials.
  */
 import { type CampaignShard, indexInCampaign } from '../core/shards.ts'
 import type { TrialSummary } from '../trial-summary.ts'
 
 /** The workloads without a length of their own get their share of this many trials. */
-const DEFAULT_TRIALS = 100
+export const DEFAULT_TRIALS = 100
 
 /** The number of the first 100 trials that belong to the workload of the trial with this index. */
 export const turnsByDefault = (index: number, workloads: number): number =>

@@ -91,8 +91,7 @@ async function runJob(given: TrialContext): Promise<TrialSummary> {
   }
   const context = { ...given, host: { ...host, onOrigin } }
   const stages = new TrialStages(context)
-  const withLength = (summary: TrialSummary): TrialSummary =>
-    stages.scheduleLength === undefined ? summary : { ...summary, scheduleLength: stages.scheduleLength }
+  const withLength = (summary: TrialSummary): TrialSummary => ({ ...summary, ...stages.placeInSchedule })
   try {
     if (options.kafka === undefined) return withLength(summaryOfOutcome(await runScheduledTrial(stages), context))
     const trial = await (await import('./kafka-trial.ts')).runKafkaTrial(job, workload, options, host)

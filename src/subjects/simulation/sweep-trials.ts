@@ -19,6 +19,9 @@ export const hasSweep = (
 
 type FinishedTrial = Omit<TrialSummary, 'failure' | 'clusterBug'> & { readonly failure?: { anomaly: string } }
 
+/** Most workloads never name the length of a schedule, and their campaigns may have millions of trials. */
+const MAX_WITHOUT_LENGTH = 1_000
+
 /** The experiments that the trials of one workload have tried, and the trials beside them. */
 export class SweepTally {
   /** The number of valid trials whose fault did not fire. */
@@ -27,12 +30,14 @@ export class SweepTally {
   /** A sweep that repeats keeps the first run of each outcome, so that it does not grow without end. */
   private readonly tried = new Map<string, TriedExperiment>()
   private readonly others = { bounds: 0, variants: 0, random: 0, withProbes: 0 }
-  private trials = 0
-  private scheduleLength = Infinity
+  /** The indices of the trials within the schedule. Merged campaigns may have the same ones. */
+  private readonly scheduled = new Set<number>()
+  private scheduleLength: number | undefined
 
   add(trial: FinishedTrial): void {
     const { experiment, choice, hasProbes, scheduleLength = this.scheduleLength } = trial
-    this.trials++
+    if (trial.isAfterSchedule !== true && this.scheduled.size < (scheduleLength ?? MAX_WITHOUT_LENGTH))
+      this.scheduled.add(trial.index)
     this.scheduleLength = scheduleLength
     if (hasProbes) this.others.withProbes++
     if (experiment !== undefined) this.addExperiment(trial, experiment)
@@ -68,6 +73,7 @@ export class SweepTally {
     const tried = [...this.tried.values()].sort((a, b) => positionOf(a) - positionOf(b))
     const untried = sweep.filter(text => !tried.some(({ round }) => round === text))
     const isComplete = untried.length === 0
+    const trialsLeft = this.scheduleLength && Math.max(0, this.scheduleLength - this.scheduled.size)
     return {
       moments: points,
       planned: sweep.length,
@@ -76,7 +82,8 @@ export class SweepTally {
       untried,
       ...(!isComplete && { cutShort: 'seeds' }),
       ...(pruned !== undefined && { pruned }),
-      ...(isComplete && this.trials >= this.scheduleLength && { otherTrials: { ...this.others } }),
+      ...(trialsLeft && { trialsLeft }),
+      ...(isComplete && trialsLeft === 0 && { otherTrials: { ...this.others } }),
     }
   }
 }

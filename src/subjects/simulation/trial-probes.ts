@@ -26,6 +26,7 @@ export class TrialProbes {
   private readonly context: TrialContext
   private readonly paths: ErrorPaths
   private readonly runs: ProbeRuns
+  private hasRunShare = false
 
   constructor(scheduled: Scheduled, context: TrialContext) {
     const { job, options, workload, checkOptions } = context
@@ -51,7 +52,7 @@ export class TrialProbes {
     await this.probe(own)
     const finished = (run: CheckedRun): CheckedRun => ({
       ...run,
-      summary: { ...this.runs.addedTo(run.summary), ...(this.share && { hasProbes: true }) },
+      summary: { ...this.runs.addedTo(run.summary), ...(this.hasRunShare && { hasProbes: true }) },
       notTried,
     })
     if (own.failed !== undefined) return finished(own)
@@ -88,6 +89,7 @@ export class TrialProbes {
     if (share !== undefined)
       await new ProbeSchedule(context)
         .run(search, share)
+        .then(() => (this.hasRunShare = true))
         .catch((error: unknown) => list.add({ ...NOT_RUN, name: 'further probes', ...reasonOfError(error) }))
     for (const found of search.risks)
       for (const risk of await byBrokenKinds(found, facts.input, run => execute({ ...run, kind: 'conditions' })))

@@ -40,7 +40,7 @@ const PROGRESS_EVERY_MS = 1_000
 export class TrialStages {
   readonly context: TrialContext
   /** It is known as soon as the trial is scheduled, even if a later stage throws. */
-  scheduleLength: number | undefined
+  placeInSchedule: Pick<TrialSummary, 'scheduleLength' | 'isAfterSchedule'> = {}
   private readonly checkOptions: CheckPlanOptions
   /** The time at which the latest run began. */
   private started = 0
@@ -55,9 +55,11 @@ export class TrialStages {
   /** @returns undefined if the campaign ends with its schedule, and the trial lies after it */
   async schedule(): Promise<Scheduled | undefined> {
     const scheduled = await scheduledRun(this.context)
-    this.scheduleLength = scheduled.scheduleLength
-    const isTooLate = scheduled.turn >= (scheduled.scheduleLength ?? Infinity)
-    return isTooLate && this.context.options.endsWithSchedule ? undefined : scheduled
+    const { turn, scheduleLength } = scheduled
+    if (scheduleLength === undefined) return scheduled
+    const isAfterSchedule = turn >= scheduleLength
+    this.placeInSchedule = { scheduleLength, ...(isAfterSchedule && { isAfterSchedule }) }
+    return isAfterSchedule && this.context.options.endsWithSchedule ? undefined : scheduled
   }
 
   async generate(run: TrialRun): Promise<Plan> {
