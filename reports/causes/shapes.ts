@@ -5,14 +5,23 @@
 import { type Cause, type CauseCode, causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { isSameSink } from '../../src/base/sink-name.ts'
 import { isInProcessOf, type FindingQuestion } from '../chain/chain.ts'
-import { isAcknowledged, isLate, isRequest, isWrite, mayHaveWritten, type UserRequest } from '../chain/effects.ts'
+import {
+  isAcknowledged,
+  isAssignment,
+  isLate,
+  isRequest,
+  isWrite,
+  mayHaveWritten,
+  type UserRequest,
+} from '../chain/effects.ts'
 import { fetchesOf, lateStartOf, storedRecords } from '../chain/positions.ts'
 import { isMistakenForDuplicate } from '../chain/sends.ts'
 import { operationOf, type SuiteRun } from '../chain/suite-question.ts'
 import { holds, isDirect, isSameWrite, type Trail } from '../chain/trails.ts'
-import { valuesIn, valuesOf } from '../chain/values.ts'
+import { hasValues, rowsIn, valuesOf } from '../chain/values.ts'
+import { commitAfter } from '../story/service-commits.ts'
 import { changesNothing, holdsLock, isInsert, isRelativeChange } from '../story/service-queries.ts'
-import { isSameProcess } from '../story/user-facts.ts'
+import { factsOf, isSameProcess } from '../story/user-facts.ts'
 import type { Correction } from './predictions.ts'
 
 export interface Suspicion {
@@ -56,12 +65,6 @@ const RETRIED_SEND_FIX =
   'Give each record an id, and let the consumer ignore an id that it has applied already. An idempotent producer ' +
   'removes the copies of its own retries, but not those of a second `send()` or of a redelivery.'
 
-/** Whether a second execution changes the state again, unlike an assignment. */
-function addsUp({ work }: UserRequest): boolean {
-  const statement = work?.query?.data
-  return statement === undefined || isInsert(statement) || isRelativeChange(statement)
-}
-
 /** One operation made the same write twice. */
 const storedTwice: Shape = ({ writers, value }, { timeline }) =>
   writers.flatMap(trail => {
@@ -72,7 +75,7 @@ const storedTwice: Shape = ({ writers, value }, { timeline }) =>
         one => one.after === after && one.effect.index < second.index && isSameWrite(one.effect, second),
       )?.effect as UserRequest | undefined
       const by = second.send?.retriedBy
-      if (first === undefined || !addsUp(second)) return []
+      if (first === undefined || isAssignment(second)) return []
       const { name } = trail.origin
       const isInTime = isAcknowledged(first) && !isLate(first, timeline) && first.ended! < second.index
       const how = first.error !== undefined ? `got ${first.error}` : isInTime ? 'succeeded' : 'got no response in time'
@@ -83,7 +86,7 @@ const storedTwice: Shape = ({ writers, value }, { timeline }) =>
             (by === undefined ? 'the record was sent again.' : `${by} retried it.`)
       const cause = about('retried-write', text, trail, second, second.send && RETRIED_SEND_FIX)
       const corrections = [{ kind: 'repeated', trail } as const]
-      const showsDuplicate = valuesOf(value).every(one => valuesIn(second.given).has(one))
+      const showsDuplicate = hasValues(second.given, value)
       return [{ cause, trails: [trail], decisive: second.index, corrections, showsDuplicate }]
     })
   })
@@ -203,8 +206,15 @@ const failedButApplied: Shape = ({ writers, readers, trails }) =>
   })
 
 /** The last write of an operation, with the read of the same sink on which it rests. One statement may be both. */
-function readThenWrite(trail: Trail) {
+function readThenWrite(trail: Trail, { value }: FindingQuestion, { timeline }: SuiteRun) {
   const own = trail.links.flatMap(({ effect, after }) => (isRequest(effect) && after === undefined ? effect : []))
+  // A statement such as `UPDATE … RETURNING` takes the value itself. If its response is late, its commit may not be.
+  const taking = own.find(
+    one =>
+      one.work?.query && one.outcome === 'done' && value !== undefined && hasValues(rowsIn(one.got).join(' '), value),
+  )
+  if (taking !== undefined && own.every(one => one.index >= taking.index || !taking.writes.some(one.reads)))
+    return isLate(taking, timeline) ? undefined : { trail, read: taking, write: taking }
   const write = own.findLast(one => isWrite(one) && one.outcome === 'done')
   const read =
     write && own.findLast(one => one.writes.length === 0 && one.index < write.index && write.writes.some(one.reads))
@@ -214,26 +224,29 @@ function readThenWrite(trail: Trail) {
 /** Two operations read the same state, each before the other's write, and both acted on it. */
 const sameRead: Shape = (question, run) => {
   const { writers, named, trails } = question
-  const pairs = [...new Set([...writers, ...named])].filter(isOk).flatMap(trail => readThenWrite(trail) ?? [])
+  const pairs = [...new Set([...writers, ...named])]
+    .filter(isOk)
+    .flatMap(trail => readThenWrite(trail, question, run) ?? [])
   return pairs.flatMap((second): Suspicion[] => {
     const first = pairs.find(
       ({ read, write }) =>
         write.settled < second.write.settled &&
         read.given === second.read.given &&
-        read.got === second.read.got &&
+        (read === write || read.got === second.read.got || second.read.ended! < write.index) &&
         second.read.index < write.settled,
     )
     const { read, write } = second
     const [query, change] = [read.work?.query, write.work?.query?.data]
     if (first === undefined || (query !== undefined && holdsLock(query))) return []
     const isUpdate =
-      question.value === undefined && second.trail.origin.values.length > 0 && !(change && isInsert(change))
+      !question.readers.includes(first.trail) && second.trail.origin.values.length > 0 && !(change && isInsert(change))
     // A change such as `n = n + 1` does not depend on what was read.
     if (isUpdate && change !== undefined && isRelativeChange(change)) return []
-    const both = [first, second].map(({ trail }) => `${trail.origin.name} of ${clientOf(trail, run)}`).join(' and ')
-    const text =
-      `${both} read the same value from ${write.writes[0]} before either had written. ` +
-      (isUpdate ? 'The second write then overwrote the first.' : 'Then both acted on it.')
+    if (!isUpdate && read !== write && read.got !== first.read.got) return []
+    const [one, other] = [first, second].map(({ trail }) => `${trail.origin.name} of ${clientOf(trail, run)}`)
+    const text = isUpdate
+      ? `${other} read ${write.writes[0]} before the write of ${one} had taken effect, and then overwrote that write.`
+      : `${one} and ${other} read the same state of ${write.writes[0]} before either had written. Both acted on it.`
     const evidence = {
       place: write.writes[0]!,
       operations: [first, second].map(one => operationOf(one.trail).invoked.index),
@@ -305,12 +318,50 @@ const readTooEarly: Shape = ({ writers, trails }, run) =>
       return [{ cause, trails: [writer], decisive: until, corrections }]
     })
 
+/** A consumer committed an offset after the record, although it had not written the record, and never did. */
+const committedUndone: Shape = ({ writers, readers }, run) =>
+  writers.flatMap((trail): Suspicion[] => {
+    const { links, origin } = trail
+    const handled = links.filter(({ after }) => after?.effect.kind === 'fetch')
+    const fetched = handled.at(-1)?.after ?? links.findLast(({ effect }) => effect.kind === 'fetch')
+    const fetch = fetched?.effect
+    if (fetch?.kind !== 'fetch' || handled.some(({ effect }) => mayHaveWritten(effect) && effect.outcome === 'done'))
+      return []
+    const commit = commitAfter(
+      fetch,
+      { partition: fetch.partition, offset: fetched!.offsets![0]! },
+      run.timeline,
+      run.trace,
+    )
+    // A reader that asks no server has its result from memory, so no write is missing.
+    const isStored = readers.every(reader => reader.links.some(({ effect }) => effect.kind === 'statement'))
+    if (commit === undefined || !(commit.isConfirmed || commit.isStored) || readers.length === 0 || !isStored) return []
+    const write = handled.findLast(({ effect }) => isWrite(effect))?.effect as UserRequest | undefined
+    const stop = factsOf('process-stopped', 'stopped', run.timeline, run.trace).find(one => isSameProcess(one, fetch))
+    if (write === undefined && (stop === undefined || stop.index > operationOf(readers.at(-1)!).begin.index)) return []
+    const committed = `${run.nameOf(commit.event.host)} committed offset ${commit.offset} of ${fetch.partition}`
+    const [code, text] =
+      write === undefined || commit.index < write.index
+        ? (['commit-before-work', `${committed} before it had written anything for ${origin.name}.`] as const)
+        : write.error !== undefined && write.ended! < commit.index
+          ? ([
+              'swallowed-error',
+              `${committed}, although its write for ${origin.name} had got ${write.error}.`,
+            ] as const)
+          : (['write-not-awaited', `${committed} while its write for ${origin.name} had no response yet.`] as const)
+    if (code === 'write-not-awaited' && (write!.ended ?? Infinity) < commit.index) return []
+    const source = (code === 'commit-before-work' ? commit.data.source : null) ?? (write ?? fetch).event.source
+    const cause = causeOf(code, text, { partition: fetch.partition, committed: commit.offset }, source)
+    return [{ cause, trails: [trail], decisive: commit.index, corrections: [{ kind: 'unknown-outcome', trail }] }]
+  })
+
 /** Those that need the least inference come first. */
 export const SHAPES: readonly Shape[] = [
   acknowledgedInVain,
   storedTwice,
   failedButApplied,
   beganAfterRecord,
+  committedUndone,
   returnedEarly,
   sameRead,
   deliveredTwice,

@@ -193,7 +193,7 @@ function responseText(request: UserRequest, who: string, timeline: Timeline): st
   if (!isAcknowledged(request)) return `, but ${who} gets ${request.error ?? 'no response'}`
   if (acks === 1 && fate === 'lost') return ', and acknowledges it before any follower has it (acks=1)'
   const waited = timeline.events[request.ended!]!.time - request.event.time
-  return isLate(request, timeline) ? `, but the response reaches ${who} only after ${duration(waited)}` : ''
+  return isLate(request, timeline) ? `, but ${who} gets the response only ${duration(waited)} after its send` : ''
 }
 
 /** A commit decides whether a record comes again. */

@@ -6,7 +6,7 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import { hostOf, isSameSink, sinkName } from '../../src/base/sink-name.ts'
 import { accessOf } from '../../src/base/sql/classify.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
-import { isControl, placesOf, readsFrom } from '../story/service-queries.ts'
+import { isControl, isInsert, isRelativeChange, placesOf, readsFrom } from '../story/service-queries.ts'
 import { isHarness } from '../story/telling-events.ts'
 import { type Act, factsOf } from '../story/user-facts.ts'
 import { type LoggedRun, type Work, workLog } from '../story/work-log.ts'
@@ -54,6 +54,11 @@ export const isAcknowledged = ({ ended, error }: UserRequest): boolean => ended 
 const LATE_US = 1_000_000
 export const isLate = ({ ended, event }: UserRequest, { events }: Timeline): boolean =>
   ended !== undefined && events[ended]!.time - event.time >= LATE_US
+/** Whether the write replaces a stored value. To repeat it changes nothing, unlike an insert, an increment or a send. */
+export function isAssignment({ kind, work }: UserRequest): boolean {
+  const statement = work?.query?.data
+  return kind === 'statement' && (statement === undefined || !(isInsert(statement) || isRelativeChange(statement)))
+}
 /** Whether it only begins or ends a transaction, or sets up a session. */
 export const isOfSession = ({ work }: UserRequest): boolean => work?.query !== undefined && isControl(work.query.data)
 

@@ -6,10 +6,10 @@ import type { History, Json } from '../../src/history/operation.ts'
 import { impossibleOperation } from '../history/cycle-story.ts'
 import type { ServiceRun } from '../story/service-steps.ts'
 import type { FindingQuestion } from './chain.ts'
-import { effectsOf, mayHaveWritten } from './effects.ts'
+import { effectsOf, isAssignment, isRequest, mayHaveWritten } from './effects.ts'
 import { type SuiteOperation, nameOfOperation, operationsIn } from './operations.ts'
 import { isDirect, type Trail, trailsOf } from './trails.ts'
-import { valuesIn, valuesOf } from './values.ts'
+import { hasValues, valuesIn, valuesOf } from './values.ts'
 
 export type SuiteRun = ServiceRun & { readonly history: History }
 
@@ -59,10 +59,36 @@ function readersOf(named: readonly Trail[], value: Json | undefined, finding: Fi
   return impossible === undefined ? byEnd.slice(-1) : named.filter(trail => isAt(operationOf(trail), impossible))
 }
 
+/** If operations read and replace a whole value, the first one that wrote it without the element has removed that. */
+function overwriterOf(writer: Trail, trails: readonly Trail[], value: Json): Trail | undefined {
+  const requestsOf = ({ links }: Trail) =>
+    links
+      .filter(isDirect)
+      .map(({ effect }) => effect)
+      .filter(isRequest)
+  const own = requestsOf(writer)
+  const write = own.findLast(one => one.outcome === 'done' && isAssignment(one))
+  const read = write && own.find(one => one.index < write.index && write.writes.some(one.reads))
+  if (write === undefined || read === undefined) return undefined
+  const later = trails.flatMap(trail => {
+    const requests = requestsOf(trail)
+    const other = requests.find(
+      one => one.shape === write.shape && one.outcome === 'done' && one.settled > write.settled,
+    )
+    const removes =
+      other !== undefined && !hasValues(other.given, value) && requests.some(one => one.given === read.given)
+    return removes ? { trail, at: other.settled } : []
+  })
+  return later.toSorted((a, b) => a.at - b.at)[0]?.trail
+}
+
 function writersOf(trails: readonly Trail[], readers: readonly Trail[], value: Json | undefined, finding: Finding) {
   const reader = readers.at(-1) && operationOf(readers.at(-1)!)
   const earlier = trails.filter(trail => !readers.includes(trail) && trail.origin.since < (reader?.until ?? Infinity))
-  if (value !== undefined) return earlier.filter(trail => hasValue(trail, value))
+  if (value !== undefined) {
+    const own = earlier.filter(trail => hasValue(trail, value))
+    return [...own.flatMap(trail => overwriterOf(trail, earlier, value) ?? []), ...own]
+  }
   const { key = null } = evidenceOf(finding)
   const wanted = reader === undefined ? [...valuesIn(finding.title)] : valuesOf(reader.completed?.value)
   const isWanted = ({ origin }: Trail): boolean =>

@@ -9,7 +9,15 @@ import { isSameSink } from '../../src/base/sink-name.ts'
 import type { WriterDelivery } from '../story/deliveries.ts'
 import type { PartitionOffset } from '../story/find-subject.ts'
 import { processOf } from '../story/user-facts.ts'
-import { type Effect, type Fetch, isRequest, isWrite, mayHaveWritten, type UserRequest } from './effects.ts'
+import {
+  type Effect,
+  type Fetch,
+  isAssignment,
+  isRequest,
+  isWrite,
+  mayHaveWritten,
+  type UserRequest,
+} from './effects.ts'
 import type { SuiteOperation } from './operations.ts'
 import { appendedBy } from './sends.ts'
 import { isIdentifier, rowsIn, valuesIn } from './values.ts'
@@ -154,6 +162,10 @@ class Linker {
     const { link: after, row = [] } = trail.received.get(process) ?? {}
     const isOwnProcess = origin.operation !== undefined && processOf(origin.operation.begin) === process
     if (!isWrite(request) || (after === undefined && !isOwnProcess)) return undefined
+    // Each operation that reads a list and writes it back carries all earlier elements along.
+    const isSameCode = (link: TrailLink): boolean =>
+      isDirect(link) && (link.effect as UserRequest).shape === request.shape
+    if (after !== undefined && isAssignment(request) && trail.links.some(isSameCode)) return undefined
     const read = after?.effect
     const isOfRow = read !== undefined && read.kind !== 'fetch' && request.writes.some(sink => read.reads(sink))
     const isJustFetched = read?.kind === 'fetch' && this.lastFetch.get(process)!.index === read.index

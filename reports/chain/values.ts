@@ -16,6 +16,9 @@ export function valuesOf(value: Json | undefined): readonly string[] {
   return typeof value === 'object' ? Object.values(value).flatMap(valuesOf) : [...valuesIn(String(value))]
 }
 
+export const hasValues = (text: string, value: Json | undefined): boolean =>
+  valuesOf(value).every(one => valuesIn(text).has(one))
+
 /** Whether the value looks like a generated id, which does not occur in two places by chance. */
 export const isIdentifier = (value: string): boolean => value.length >= SHORTEST_ID && /\d/.test(value)
 

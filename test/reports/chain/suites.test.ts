@@ -78,6 +78,41 @@ describe('the cause of a wrong result', () => {
     expect(causeOfLoss(trace)).toBe(cause)
   })
 
+  it('is the operation that wrote a list back without the element', () => {
+    const [LIST, set] = ['SELECT items FROM lists', (value: number | string) => `UPDATE lists SET items = '[${value}]'`]
+    const trace = added()
+      .invoke(2, 'add', 9)
+      .sql(1, LIST, 'SELECT 1 {"items":"[]"}')
+      .sql(2, LIST, 'SELECT 1 {"items":"[]"}')
+    trace.sql(1, set(8), 'UPDATE 1').end(1).sql(2, set(9), 'UPDATE 1').end(2)
+    trace.invoke(1, 'add', 10).sql(1, LIST, 'SELECT 1 {"items":"[9]"}').sql(1, set('9,10'), 'UPDATE 1').end(1)
+    trace.invoke(1, 'read').sql(1, LIST, 'SELECT 1 {"items":"[9,10]"}')
+    expect(trace.end(1, [9, 10]).checkedBy(SET)).toMatchObject({
+      cause: 'lost-update',
+      statements: [LIST, LIST, set(8), set(9), LIST],
+    })
+  })
+
+  const commits = (trace: SuiteTrace): SuiteTrace => {
+    const commit = { groupId: 'g', offsets: [{ topic: 'bills', partition: 0, offset: 1 }] }
+    trace.run
+      .observe(trace.now, 'client-3', { kind: 'service-commits', ...commit, transactionalId: null, source: null })
+      .observe(trace.now, 'client-3', { kind: 'client-committed', ...commit, memberId: 'm', generationId: 1 })
+    return trace
+  }
+  const fetched = (): SuiteTrace => added().send(1, '8', 0).end(1).fetch(3, 0)
+
+  it.each([
+    ['swallowed-error', commits(fetched().sql(3, INSERT, null, '53100 full'))],
+    ['write-not-awaited', commits(fetched().sql(3, INSERT, null))],
+    ['commit-before-work', commits(fetched()).sql(3, INSERT, null, '53100 full')],
+    [undefined, commits(fetched().sql(3, INSERT, 'INSERT 0 1'))],
+    [undefined, commits(fetched())],
+  ])('is %s for commit %# of a consumer', (cause, trace) => {
+    trace.invoke(2, 'read').sql(2, 'SELECT * FROM items', 'SELECT 0')
+    expect(trace.end(2, []).checkedBy(SET).cause).toBe(cause)
+  })
+
   it('is a reused sequence number, and the story has the batch that had it first', () => {
     const trace = new SuiteTrace().invoke(1, 'add', 5).send(1, '5', 0).end(1)
     trace.run.duplicatesBelow = 1
@@ -117,6 +152,27 @@ describe('the cause of a wrong result', () => {
   it('is a record that the reader fetched twice', () => {
     const trace = added().send(1, '8', 0).end(1).fetch(2, 0).fetch(2, 0).invoke(2, 'read').end(2, 16)
     expect(trace.checkedBy(COUNTER).cause).toBe('not-idempotent')
+  })
+
+  it.each([
+    [true, 'check-then-act'],
+    [false, undefined],
+  ])('of a ticket that two single statements return, if they overlap (%s), is %s', (overlaps, cause) => {
+    const TAKE = 'INSERT INTO tickets SELECT max(n) + 1 FROM tickets RETURNING n'
+    const trace = new SuiteTrace().invoke(1, 'generate').invoke(2, 'generate').sql(1, TAKE, null)
+    const end = {
+      kind: 'service-query-ended',
+      id: 0,
+      result: 'INSERT 0 1 {"n":7}',
+      error: null,
+      isOpen: false,
+    } as const
+    const ends = (client: string) => trace.run.observe(trace.now, client, { ...end, source: null })
+    if (!overlaps) ends('client-1')
+    trace.sql(2, TAKE, null)
+    if (overlaps) ends('client-1')
+    ends('client-2')
+    expect(trace.end(1, 7).end(2, 7).checkedBy({ name: 'unique-ids' }).cause).toBe(cause)
   })
 
   it('is a counter that two operations read before either wrote it', () => {
