@@ -67,7 +67,7 @@ function causeOfStall(
   const pending = pendingRequests(begin, run)
   const last = own.at(-1)
   if (last?.work !== undefined && last.kind !== 'send' && pending.includes(last)) {
-    // A statement that no fault has hit may be waiting for a lock, and a timeout would only hide why that is never freed.
+    // A statement that no fault has hit may be waiting for a lock. A timeout would hide why that is held.
     const isHit = last.work.isInjected || faultsDuring(last.event.time, last.event.time, run.timeline).length > 0
     const others = effectsOf(run)
       .filter(isRequest)
@@ -86,7 +86,7 @@ function causeOfStall(
   const hasThrown = trails.some(one => isInProcessOf(one, begin) && operationOf(one).completed?.type === 'info')
   if (failed === undefined && !hasThrown) return undefined
   const text =
-    `${name} waits although ${who} has no request in progress for it. After an earlier error, it waits for something within ` +
-    'the process, such as a promise that nothing settles.'
+    `${name} waits although ${who} has no request in progress for it. After an earlier error, it waits for ` +
+    'something within the process, such as a promise that nothing settles.'
   return found(causeOf('waits-without-request', text, { operation: invoked.index }), begin.index)
 }

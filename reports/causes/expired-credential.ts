@@ -1,4 +1,4 @@
-/** Detects a process whose calls have all been refused as unauthorized since some time, and that never logs in again. */
+/** Detects a process whose calls keep being refused as unauthorized, and that never logs in again. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { hostOf } from '../../src/base/sink-name.ts'
 import { count, duration } from '../../src/base/words.ts'

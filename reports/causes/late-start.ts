@@ -61,7 +61,7 @@ export function whyAtEnd(start: Act, partition: string, beganAt: number, { timel
   )
   if (group !== undefined && former.length > 0 && former.every(({ data }) => data.groupId !== group))
     return {
-      text: `Each process joins a group of its own, such as ${group}. A new group has no offset in ${partition}, ${began}.`,
+      text: `Each process joins a group of its own, such as ${group}. It has no offset in ${partition}, ${began}.`,
       fix: 'Give all processes of the service the same `groupId`, which stays the same across restarts.',
     }
   const commits = timeline.groups[group ?? '']?.committed[partition] ?? []

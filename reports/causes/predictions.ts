@@ -11,10 +11,7 @@ import { namedValue, operationOf, type SuiteRun } from '../chain/suite-question.
 import type { Trail } from '../chain/trails.ts'
 
 /** Runs a checker of the workload. It returns undefined if the checker cannot decide. */
-export type Recheck = (
-  checker: string,
-  history: History,
-) => readonly Pick<Finding, 'anomaly' | 'evidence'>[] | undefined
+type Recheck = (checker: string, history: History) => readonly Pick<Finding, 'anomaly' | 'evidence'>[] | undefined
 
 export type RecheckedRun = SuiteRun & { readonly recheck?: Recheck | undefined }
 

@@ -14,7 +14,7 @@ import {
   mayHaveWritten,
   type UserRequest,
 } from '../chain/effects.ts'
-import { fetchesOf, lateStartOf, storedRecords } from '../chain/positions.ts'
+import { fetchesOf, type LateStart, lateStartOf, storedRecords } from '../chain/positions.ts'
 import { isMistakenForDuplicate } from '../chain/sends.ts'
 import { operationOf, type SuiteRun } from '../chain/suite-question.ts'
 import { holds, isDirect, isSameWrite, type Trail } from '../chain/trails.ts'
@@ -115,7 +115,7 @@ const deliveredTwice: Shape = ({ writers, readers }) =>
       )
       if (first === undefined) return []
       const done = work === undefined ? 'applied' : `written to ${work.writes[0]}`
-      const text = `The record of ${trail.origin.name}, at offset ${second.offsets![0]}, was delivered and ${done} twice.`
+      const text = `The record of ${trail.origin.name} was delivered and ${done} twice.`
       const { index, event } = work ?? second.effect
       const cause = causeOf('not-idempotent', text, { operation: operationOf(trail).invoked.index }, event.source)
       return [
@@ -155,7 +155,7 @@ function whyInVain(write: UserRequest, trail: Trail, run: SuiteRun): Cause | und
     return about('client-reuses-sequence', text, trail, write, fix)
   }
   if (send?.action?.fate === 'lost' && send.action.acks !== -1) {
-    const text = `${name} sent its record with acks=${send.action.acks}, and the leader lost it before a follower had it.`
+    const text = `${name} sent its record with acks=${send.action.acks}, and no replica kept it.`
     return about('acknowledged-unreplicated', text, trail, write)
   }
   if (error !== undefined && ended! < until) {
@@ -278,7 +278,7 @@ const beganAfterRecord: Shape = ({ writers, readers }, run) =>
     }),
   )
 
-export function beginsAtEnd(start: NonNullable<ReturnType<typeof lateStartOf>>, reader: Trail, run: SuiteRun): Cause {
+export function beginsAtEnd(start: LateStart, reader: Trail, run: SuiteRun): Cause {
   const { record, offset: beganAt, event } = start
   const { partition, offset } = record
   const text =

@@ -1,4 +1,4 @@
-/** Turns a chain into the steps of a story, in the order of time. Events that directly follow each other share a step. */
+/** Turns a chain into the steps of a story, in the order of time. Adjacent events may share a step. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { count, duration, listed } from '../../src/base/words.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'

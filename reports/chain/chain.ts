@@ -16,7 +16,7 @@ export interface FindingQuestion {
   readonly trails: readonly Trail[]
   /** Those that the finding names. */
   readonly named: readonly Trail[]
-  /** The operations whose results are wrong, or that do not succeed. The last one is the one that the finding reports. */
+  /** The operations whose results are wrong, or that do not succeed. The finding reports the last one. */
   readonly readers: readonly Trail[]
   /** The other origins whose data these results have, or should have. The most likely ones come last. */
   readonly writers: readonly Trail[]
@@ -70,7 +70,7 @@ const makerOf = (effect: Effect, { trails }: FindingQuestion): Trail | undefined
 export const isInProcessOf = ({ origin: { operation } }: Trail, act: Act): boolean =>
   operation !== undefined && isSameProcess(operation.begin, act)
 
-/** Leaves out the parts of a trail that lead nowhere, such as a fetch by a process that does nothing with the record. */
+/** Leaves out the parts of a trail that lead nowhere, such as a fetch after which nothing happens. */
 function linksOf(
   trail: Trail,
   { readers, writers, isStall, isRelevant }: FindingQuestion,
@@ -101,7 +101,7 @@ function linksOf(
   })
 }
 
-/** A batch that a broker took for a duplicate leads to the batch that had its sequence number, and to the last error. */
+/** A batch that was taken for a duplicate leads to the batch with its sequence number, and to the last error. */
 function earlierBatches(links: readonly ChosenLink[], run: ServiceRun): Effect[] {
   const requests = effectsOf(run).filter(isRequest)
   return links.flatMap(({ effect }) => {

@@ -111,8 +111,8 @@ function powerClauses({ origin }: Trail, { timeline, trace, nameOf }: ServiceRun
   const losses = queriesFor(origin.values[0]!, timeline, trace).writes.flatMap(({ loss }) => loss ?? [])
   return [...new Set(losses)].map(loss => {
     const text =
-      `${nameOf(loss.event.host)} loses power, and with it what it wrote for ${origin.name}: SQLite had committed it to ` +
-      `${posix.basename(loss.data.path)} without a sync. With \`PRAGMA synchronous = FULL\` it syncs every commit.`
+      `${nameOf(loss.event.host)} loses power, and with it what it wrote for ${origin.name}: SQLite had ` +
+      `committed it to ${posix.basename(loss.data.path)} without a sync. With \`PRAGMA synchronous = FULL\` it syncs every commit.`
     return clauseAt({ code: 'record-lost' }, text, { ...loss, event: { ...loss.event, source: null } })
   })
 }
@@ -141,7 +141,8 @@ function endClauses({ origin, links }: Trail, chain: EffectChain, run: ServiceRu
       : waited < SOON_US
         ? ''
         : ` ${duration(waited)} after it got ${origin.name},`
-  const text = `${nameOf(stop.event.host)} ${how}${after} before it has stored a result${sinksText(run)} for ${origin.name}.`
+  const result = `a result${sinksText(run)} for ${origin.name}`
+  const text = `${nameOf(stop.event.host)} ${how}${after} before it has stored ${result}.`
   return [clauseAt({ code: 'process-ended' }, text, stop)]
 }
 

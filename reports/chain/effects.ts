@@ -54,7 +54,7 @@ export const isAcknowledged = ({ ended, error }: UserRequest): boolean => ended 
 const LATE_US = 1_000_000
 export const isLate = ({ ended, event }: UserRequest, { events }: Timeline): boolean =>
   ended !== undefined && events[ended]!.time - event.time >= LATE_US
-/** Whether the write replaces a stored value. To repeat it changes nothing, unlike an insert, an increment or a send. */
+/** Whether the write replaces a stored value. Unlike an insert, an increment or a send, it does not add up. */
 export function isAssignment({ kind, work }: UserRequest): boolean {
   const statement = work?.query?.data
   return kind === 'statement' && (statement === undefined || !(isInsert(statement) || isRelativeChange(statement)))

@@ -69,5 +69,6 @@ export function brokerText(request: UserRequest, timeline: Timeline): string {
   const producer = isRepeated(first, timeline) ? producerText(first) : ''
   if (fate !== 'duplicate') return `${event.host} appends ${it} at ${where}${producer}${TRANSACTIONS[fate] ?? ''}`
   const other = isMistakenForDuplicate(request) ? `, which has \`${short(first.text, LONGEST_RECORD)}\`` : ''
-  return `${event.host} does not append ${it}, but takes ${it} for a duplicate of ${where}${producerText(first)}${other}`
+  const earlier = `${where}${producerText(first)}${other}`
+  return `${event.host} does not append ${it}, but takes ${it} for a duplicate of ${earlier}`
 }

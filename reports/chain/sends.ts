@@ -1,4 +1,4 @@
-/** Lists the sends of the user's processes, each with what the broker did: which offsets it gave, or which it reused. */
+/** Lists the sends of the user's processes, each with what the broker did with it. */
 import { groupBy } from '../../src/base/group-by.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import { sinkName } from '../../src/base/sink-name.ts'

@@ -21,7 +21,6 @@ export interface Queries {
   /** All statements of the run, including those for other records. */
   readonly all: readonly Query[]
   readonly writes: readonly ServiceWrite[]
-  readonly reads: readonly ServiceWrite[]
 }
 
 /** These capture string and number literals, in SQL and in the documents of a MongoDB command. */
@@ -114,7 +113,6 @@ export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace)
   return {
     all,
     writes: ofRecord.filter(({ data }) => isChange(data)).map(query => writeOf(query, all, losses)),
-    reads: ofRecord.filter(({ data }) => isRead(data)).map(readOf),
   }
 }
 
@@ -155,15 +153,6 @@ function writeOf(query: Query, all: readonly Query[], losses: readonly Loss[]): 
     loss,
   }
 }
-
-const readOf = ({ index, event, data, end }: Query): ServiceWrite => ({
-  index,
-  event,
-  work: data.sql,
-  place: '',
-  text: name => `looks for ${name} in ${storeOf(data)}: ${resultText(data.sql, end)}`,
-  isDone: true,
-})
 
 const resultText = (sql: string, end: Query['end']): string =>
   end === undefined || end.data.error !== null ? sql : `${sql} → ${end.data.result}`

@@ -47,8 +47,6 @@ export interface RecordCase {
   /** Returns whether the finding is about this sink. */
   readonly isInQuestion: (place: string) => boolean
   readonly queries: readonly Query[]
-  /** Statements that look for the record. */
-  readonly lookups: readonly ServiceWrite[]
 }
 
 type Case = RecordCase
@@ -83,7 +81,6 @@ export function recordCase(
     elsewhere,
     isInQuestion,
     queries: queries.all.filter(isOwn),
-    lookups: queries.reads.filter(isOwn),
   }
 }
 
