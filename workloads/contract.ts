@@ -94,7 +94,7 @@ export interface Orchestrator {
 }
 
 /** What the plan and the backend have decided before a run starts. What the run collects is in `outside`. */
-export interface RunFacts {
+export interface PlanFacts {
   /** The conditions of the plan. Control runs have only those that they keep from the trial. */
   readonly conditions: Conditions
   /** A condition asks for input in transactions, and the cluster supports them. */
@@ -139,7 +139,7 @@ export interface ClientContext {
   addClient?(host: string, script: (env: Env, recorder: ClientRecorder) => Task<void>): void
   /** Only beside real processes: waits until it is known whether the send with this id is wanted. */
   isAsked?(id: number): Task<boolean>
-  readonly facts: RunFacts
+  readonly facts: PlanFacts
   readonly outside: Outside
 }
 
@@ -179,19 +179,19 @@ export interface EndOfClient {
   readonly time: Micros
   /** `none`: no fault has been injected yet. */
   readonly faults: 'none' | 'active' | 'healed'
-  readonly facts: RunFacts
+  readonly facts: PlanFacts
   readonly outside: Outside
 }
 
 /** What a check may read of a run. */
-export interface CheckedRun {
+export interface RunToCheck {
   readonly history: History
-  readonly facts: RunFacts
+  readonly facts: PlanFacts
   readonly outside: ReadonlyOutside
 }
 
 /** A run that has ended, and has no verdict yet. */
-export interface FinishedRun extends CheckedRun {
+export interface FinishedRun extends RunToCheck {
   readonly outside: Outside
   /** True when the drain has read every partition to its end. */
   readonly isDrained: boolean
@@ -308,7 +308,7 @@ export interface Workload extends InModes {
    */
   runUserCheck?(history: History, outside: Outside): Promise<void>
   /** The workload's own check beside the checkers, run once after the trial. */
-  check?(history: History, context: CheckContext & Pick<CheckedRun, 'facts'>, outside: ReadonlyOutside): CheckResult
+  check?(history: History, context: CheckContext & Pick<RunToCheck, 'facts'>, outside: ReadonlyOutside): CheckResult
   /**
    * Only with `isAsync`. Called before `check` if the trial has faults or tests a service; leaves what it finds in
    * `outside`. Control runs reset what trials share, such as a database, so `check` must not read that.

@@ -35,7 +35,7 @@ export interface Condition {
   whyNot?(service: ServiceFacts): string | undefined
   /**
    * Adds operations, faults and time to a plan just before it runs. The fault-free reference runs also get these
-   * operations. An effect that must not reach them is therefore implemented by reading `RunFacts` at run time.
+   * operations. An effect that must not reach them is therefore implemented by reading `PlanFacts` at run time.
    */
   apply?(plan: Plan, value: number, service: ServiceFacts): Plan
 }

@@ -8,7 +8,7 @@ import type { ServiceFinding } from '../service-finding.ts'
 import { type Micros, msToUs, US_PER_MS } from '../../base/time.ts'
 import { count, duration } from '../../base/words.ts'
 import type { History } from '../../history/operation.ts'
-import type { CheckedRun } from '../../../workloads/contract.ts'
+import type { RunToCheck } from '../../../workloads/contract.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { Crash } from '../crashes.ts'
 import { DELAYED_CALLS } from '../dependencies/delayed-calls.ts'
@@ -33,7 +33,7 @@ interface Wait {
   readonly us: Micros
 }
 
-export const baselineNotes = (run: CheckedRun): readonly Note[] =>
+export const baselineNotes = (run: RunToCheck): readonly Note[] =>
   withoutFaults(run, Infinity).notes.map(note => ({ ...note, isOfBaseline: true }))
 
 /**
@@ -42,7 +42,7 @@ export const baselineNotes = (run: CheckedRun): readonly Note[] =>
  * @param ofBaseline the notes of the run without faults, which are kept if this run has none of their kind
  */
 export function withoutFaults(
-  run: CheckedRun,
+  run: RunToCheck,
   faultAt: Micros,
   { waitMs, crashes: maxCrashes }: ServiceLimits = {},
   ofBaseline: readonly Note[] = [],
@@ -117,7 +117,7 @@ function crashesIn(outside: ReadonlyOutside, untilUs: Micros): readonly Crash[] 
  * Finds the record that waited longest. A record waits from when it is the next in its partition, so the length of a
  * backlog does not count. It is done when it has reached the last of its sinks.
  */
-function longestWait({ history, outside }: CheckedRun, untilUs: Micros): Wait | undefined {
+function longestWait({ history, outside }: RunToCheck, untilUs: Micros): Wait | undefined {
   const lateWork = TRAFFIC.in(outside)?.lateWork
   if (lateWork?.firstFetchAt === undefined) return undefined
   const tables = new Map<string, readonly [number, Micros]>()

@@ -2,7 +2,7 @@
  * Builds the `RunObservation` that the checks read. It gathers what was recorded during a run of services: the history
  * of inputs, the traffic to the brokers, the writes to databases, and the final state.
  */
-import type { CheckedRun } from '../../../workloads/contract.ts'
+import type { RunToCheck } from '../../../workloads/contract.ts'
 import { CLOCK_RANGES, type ReadonlyOutside } from '../../../workloads/outside.ts'
 import { isSameSink, sinkName } from '../../base/sink-name.ts'
 import type { ResolvedService } from '../definition/resolved-service.ts'
@@ -22,7 +22,7 @@ import { callsIn } from '../../../checkers/consistency/calls.ts'
 import { isListed } from '../definition/failure-responses.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 
-export function observeRun(definition: ResolvedService, run: CheckedRun & { isDrained: boolean }): RunObservation {
+export function observeRun(definition: ResolvedService, run: RunToCheck & { isDrained: boolean }): RunObservation {
   const { history, facts, outside, isDrained } = run
   const [traffic, activity] = [TRAFFIC.in(outside), SERVICE_ACTIVITY.in(outside)]
   const { neverRead = [], wasRebalancing = false, readTopics = new Set<string>(), reads = 0 } = traffic ?? {}

@@ -2,7 +2,7 @@
  * Lists the inputs (steps) of a finished run for the checks. For each record it finds the offset in Kafka and the times
  * of delivery, and for each HTTP request the response. It also marks the inputs that a service need not process.
  */
-import type { CheckedRun } from '../../../workloads/contract.ts'
+import type { RunToCheck } from '../../../workloads/contract.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { DRAINED_LOG, type FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../base/partition-name.ts'
@@ -39,7 +39,7 @@ export interface ReadPositions {
 
 export function observeSteps(
   definition: ResolvedService & SeededDefinition,
-  run: CheckedRun,
+  run: RunToCheck,
   positions: ReadPositions,
 ): readonly ObservedStep[] {
   const { outside } = run
@@ -79,7 +79,7 @@ function repeaterOf({ id, record, deliveries }: ObservedStep, outside: ReadonlyO
 
 function recordSteps(
   { feeds }: ResolvedService,
-  { history, facts, outside }: CheckedRun,
+  { history, facts, outside }: RunToCheck,
   log: Log,
   { resets, stuckAt }: ReadPositions,
 ): readonly ObservedStep[] {
@@ -132,7 +132,7 @@ function recordSteps(
 /** @param resets by id, the offset to which a group was reset past a record that one service wrote for another */
 function requestSteps(
   { requests = [], api }: ResolvedService,
-  { history, outside }: CheckedRun,
+  { history, outside }: RunToCheck,
   resets: ReadonlyMap<number, number>,
 ): readonly ObservedStep[] {
   const routes = routeNames(requests)

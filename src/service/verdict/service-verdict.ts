@@ -21,7 +21,7 @@ import { findNeverCommits } from './progress/never-commits.ts'
 import { findOffByOne } from './progress/off-by-one.ts'
 import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import type { CheckedRun } from '../../../workloads/contract.ts'
+import type { RunToCheck } from '../../../workloads/contract.ts'
 import { metConditions } from './accounting/met-conditions.ts'
 import { checkKeyOrder, type KeyOrder, OUT_OF_ORDER } from './order/key-order.ts'
 import { recordSequences } from './order/ordered-steps.ts'
@@ -83,7 +83,7 @@ interface Programs {
 
 function checkService(
   definition: ResolvedService,
-  trial: CheckedRun,
+  trial: RunToCheck,
   context: CheckContext,
   { entries, observe = observeRun }: Programs,
 ): CheckResult {
@@ -171,7 +171,7 @@ function whyNoInput(definition: ResolvedService, refused: UnknownReason | undefi
 
 function checkOrder(
   definition: ResolvedService,
-  trial: CheckedRun,
+  trial: RunToCheck,
   run: RunObservation,
   baseline: ServiceBaseline,
 ): KeyOrder {

@@ -4,7 +4,7 @@
  * experiment runner decides when records are sent and when the processes stop. If the definition omits its feeds (input
  * topics) or output topics, they are learned from the run.
  */
-import type { ClientContext, RunFacts, Workload } from '../../../workloads/contract.ts'
+import type { ClientContext, PlanFacts, Workload } from '../../../workloads/contract.ts'
 import {
   LATE_TOPICS_DUE,
   optionalKey,
@@ -78,7 +78,7 @@ export function commandWorkload(
   const { compare: _compare, injectionPoints: _injectionPoints, ...usual } = workloadOf(definition)
   const learned = (outside: ReadonlyOutside): ResolvedService => LEARNED.in(outside) ?? definition
   // The condition `lateTopics` creates the input topics late. A process may exit until then, and must be restarted.
-  const hasLateFeeds = ({ conditions }: RunFacts): boolean =>
+  const hasLateFeeds = ({ conditions }: PlanFacts): boolean =>
     conditions.lateTopics !== undefined && lateTopicsOf(definition).length === 0
   return {
     ...usual,

@@ -3,7 +3,7 @@
  * some experiments, and checks the result.
  */
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
-import type { FinishedRun, RunFacts, Workload } from '../../../workloads/contract.ts'
+import type { FinishedRun, PlanFacts, Workload } from '../../../workloads/contract.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { attributeRun } from '../../trial/attribution/attribute-findings.ts'
 import { runServed } from '../../trial/run-plan.ts'
@@ -78,7 +78,7 @@ export interface ProcessRun {
   readonly whyAlone: string | undefined
   /** The last lines of the process that has written most, and the statements that have failed. */
   readonly output: readonly string[]
-  readonly facts: RunFacts
+  readonly facts: PlanFacts
   readonly outside: Outside
   readonly connections: Connections
   /** The feeds of which a record has led to a write. */

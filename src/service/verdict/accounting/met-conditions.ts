@@ -3,7 +3,7 @@
  * for, and whether the service wrote its backlog in batches.
  */
 import type { CheckResult } from '../../../../checkers/contract.ts'
-import type { CheckedRun } from '../../../../workloads/contract.ts'
+import type { RunToCheck } from '../../../../workloads/contract.ts'
 import { REDUCED_CONDITIONS } from '../../../../workloads/outside.ts'
 import { LONGEST_PAUSE_MS } from '../../../config/conditions.ts'
 import { OPERATIONS } from '../../operation-log.ts'
@@ -11,7 +11,7 @@ import { OPERATIONS } from '../../operation-log.ts'
 /** A write with this many ids counts as a batch. The write of a single record may also name a few other ids. */
 const MIN_BATCH = 10
 
-export function metConditions(run: CheckedRun): Pick<CheckResult, 'reducedConditions' | 'writesBatches'> {
+export function metConditions(run: RunToCheck): Pick<CheckResult, 'reducedConditions' | 'writesBatches'> {
   const { idleTime = 0, backlog } = run.facts.conditions
   const reducedConditions = {
     ...REDUCED_CONDITIONS.in(run.outside),

@@ -3,7 +3,7 @@
  * record that a size limit drops is also missing there, and would seem to be filtered. A sink's error about the size
  * tells such a loss from a filter, and from a record that the service rejects as invalid.
  */
-import type { CheckedRun } from '../../../../workloads/contract.ts'
+import type { RunToCheck } from '../../../../workloads/contract.ts'
 import { OutsideKey } from '../../../../workloads/outside.ts'
 import { isSameSink } from '../../../base/sink-name.ts'
 import { commitOrder } from '../../baseline/commit-order.ts'
@@ -22,7 +22,7 @@ export const REJECTED_LARGE = 'the service does not accept the text that makes a
  * Whether the trial is unknown because the service rejects large records. A record within the stated `recordSize` may
  * be dead-lettered, but dropping it is still a failure.
  */
-export function hasNoVerdictOnLarge(service: ResolvedService, { findings }: CheckResult, run: CheckedRun) {
+export function hasNoVerdictOnLarge(service: ResolvedService, { findings }: CheckResult, run: RunToCheck) {
   const isStated = (run.facts.conditions.recordSize ?? 0) <= (service.resolvedConditions.bounds.recordSize ?? 0)
   const isDropped = findings[0]?.anomaly === 'never-handled' && !service.allowed.includes('never-handled')
   return REJECTS_LARGE.in(run.outside) && !(isStated && isDropped)

@@ -3,7 +3,7 @@
  * record. But if it keeps the record in the same run without faults, the fault must not lose it.
  */
 import { withoutHost } from '../../../../workloads/injection/point-survey.ts'
-import type { CheckedRun } from '../../../../workloads/contract.ts'
+import type { RunToCheck } from '../../../../workloads/contract.ts'
 import { OutsideKey } from '../../../../workloads/outside.ts'
 import { fitsPoint, withoutPlace } from '../../../config/injection-point.ts'
 import type { ReferenceRuns } from '../../baseline/reference-runs.ts'
@@ -22,7 +22,7 @@ export const LOST_DEAD_LETTERS = new OutsideKey<Losses>('service-lost-dead-lette
 export async function lostDeadLetters(
   definition: ResolvedService,
   run: RunObservation,
-  { facts, outside }: CheckedRun,
+  { facts, outside }: RunToCheck,
   references: ReferenceRuns,
 ): Promise<Losses> {
   const [broken, awaited = []] = [BROKEN_IDS.in(outside), facts.awaitedPoints]

@@ -18,7 +18,7 @@ import type { ReorderedWrites } from '../../../../checkers/evidence/of-services.
 import type { AllowedDamage } from '../../../../checkers/exceptions.ts'
 import type { Micros } from '../../../base/time.ts'
 import type { UserFinding } from '../../../../workloads/user/scripts/finished-trial.ts'
-import type { CheckedRun } from '../../../../workloads/contract.ts'
+import type { RunToCheck } from '../../../../workloads/contract.ts'
 import type { Outside, ReadonlyOutside } from '../../../../workloads/outside.ts'
 import { withoutCredentials } from '../../definition/sinks.ts'
 import { orderedFeedsOf, orderedRoutesOf, type WithFeeds } from '../../feeds/options.ts'
@@ -86,7 +86,7 @@ function subjectOf({ position, fields, row }: SideEffect, key: string): string |
 
 export function checkKeyOrder(
   definition: WithFeeds,
-  { history, facts, outside }: CheckedRun,
+  { history, facts, outside }: RunToCheck,
   isResult = (_sink: string): boolean => true,
 ): KeyOrder {
   const isTried = orderedFeedsOf(definition).length === 0 && facts.conditions.ordered !== undefined

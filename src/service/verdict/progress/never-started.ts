@@ -2,12 +2,12 @@
  * Detects a service that consumes in the baseline, but never does when a condition makes its start harder, such as
  * Kafka being down. The verdict counts that as a failure to make progress, not as an unknown trial.
  */
-import type { CheckedRun } from '../../../../workloads/contract.ts'
+import type { RunToCheck } from '../../../../workloads/contract.ts'
 import type { ServiceBaseline } from '../../baseline/baseline.ts'
 import type { RunObservation } from '../../observation/observation.ts'
 import { SERVICE_ACTIVITY } from '../../service-activity.ts'
 
-export function neverStarted(run: RunObservation, baseline: ServiceBaseline, { facts, outside }: CheckedRun): boolean {
+export function neverStarted(run: RunObservation, baseline: ServiceBaseline, { facts, outside }: RunToCheck): boolean {
   const { startWithoutKafka, startWithoutDatabase, lateTopics } = facts.conditions
   const wasHarder = (startWithoutKafka ?? startWithoutDatabase ?? lateTopics) !== undefined
   const isRefused = SERVICE_ACTIVITY.in(outside).refusal !== undefined
