@@ -4,7 +4,7 @@
  * follow it.
  */
 import type { Command, Option } from 'commander'
-import { pastedNames } from '../replay/pasted-names.ts'
+import type { PastedNames } from '../replay/pasted-names.ts'
 import { ValueOption } from './value-option.ts'
 
 /** An option as it was typed, with the words that belong to it. */
@@ -21,12 +21,13 @@ interface TypedWords {
   readonly rest: readonly string[]
 }
 
-/** Commands that take runs as arguments, with the number of runs that each command takes. */
-const namesRuns = new WeakMap<Command, number>()
+type NameReader = (operands: readonly string[]) => PastedNames
 
-/** Lets the arguments of a command be tokens in quotes, tokens broken into several lines, and lines with a token. */
-export function takesRuns(command: Command, count = 1): Command {
-  namesRuns.set(command, count)
+/** A command brings its reader, because this module loads with every command, and the reader needs several others. */
+const nameReaders = new WeakMap<Command, NameReader>()
+
+export function readsNamesWith(command: Command, reader: NameReader): Command {
+  nameReaders.set(command, reader)
   return command
 }
 
@@ -50,9 +51,7 @@ export function arrangeWords(command: Command, words: readonly string[]): string
   const required = command.registeredArguments.filter(argument => argument.required || isNeeded).length
   if (operands.length < required && rest.length === 0) operands.push(...lastValue(options))
   const typed = options.flatMap(option => option.words)
-  const runs = namesRuns.get(command)
-  if (runs === undefined) return [...operands, ...typed, ...rest]
-  const { names, config } = pastedNames(operands, runs)
+  const { names, config }: PastedNames = nameReaders.get(command)?.(operands) ?? { names: operands }
   const hasConfig = options.some(({ option }) => option?.long === '--config')
   return [...names, ...typed, ...(config === undefined || hasConfig ? [] : ['--config', config]), ...rest]
 }

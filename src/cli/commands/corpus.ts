@@ -22,7 +22,7 @@ import { findWrongValue, isListOf, isOneOf, isOptional, isShaped, isText } from 
 import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { parsePlanFile, readPlanFile } from '../../trial/input/plan-file.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
-import { takesRuns } from '../arrange-words.ts'
+import { takesRuns } from '../takes-runs.ts'
 import { type CommonFlags, runAction, withCommonFlags } from '../command-context.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { openRun } from '../named-run.ts'

@@ -18,7 +18,7 @@ import { boundsOf, followViolations, violationsOf } from '../../trial/follow/fol
 import { shrinkWithConditions } from '../../trial/shrink-conditions.ts'
 import type { FailedTrial, ShrunkFailure } from '../../trial/shrink-failure.ts'
 import { firstBad } from '../../trial/trial-result.ts'
-import { takesRuns } from '../arrange-words.ts'
+import { takesRuns } from '../takes-runs.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { openRun } from '../named-run.ts'
 import { ExitCode } from '../../base/exit-code.ts'
