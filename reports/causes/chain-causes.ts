@@ -9,15 +9,12 @@ import { lateStartOf } from '../chain/positions.ts'
 import { operationOf } from '../chain/suite-question.ts'
 import { isDirect } from '../chain/trails.ts'
 import { attemptText } from '../story/attempts.ts'
-import { isSameProcess } from '../story/user-facts.ts'
+import { factsOf, isSameProcess } from '../story/user-facts.ts'
 import { type RecheckedRun, isGoneAfter } from './predictions.ts'
 import { faultsDuring, type FoundCause } from './scene.ts'
 import { beginsAtEnd, SHAPES, type Suspicion } from './shapes.ts'
 
 type Run = PlannedRun & RecheckedRun
-
-/** Each costs one more search by the checker. */
-const MAX_TRIED_ALONE = 8
 
 export function chainCauses(question: FindingQuestion, run: Run): FoundCause[] {
   const found = question.isStall ? causeOfStall(question, run) : confirmedSuspicion(question, run)
@@ -41,10 +38,15 @@ function confirmedSuspicion(question: FindingQuestion, run: Run): Suspicion | un
       const shown = all.find(({ showsDuplicate }) => showsDuplicate)
       if (shown !== undefined) return shown
     } else if (all.length > 0 && holdsWith(all) === true) {
-      // The mistake may have happened several times, and not every time with an effect on the result.
-      const isNeeded = (one: Suspicion): boolean => holdsWith(all.filter(other => other !== one)) === false
-      const tried = all.slice(0, MAX_TRIED_ALONE)
-      return tried.find(isNeeded) ?? tried.find(one => holdsWith([one])) ?? all[0]
+      // The mistake may have happened several times, and not every time with an effect on the result. A binary search
+      // finds the occurrence with whose correction the history becomes valid.
+      let [tooFew, enough] = [0, all.length]
+      while (enough - tooFew > 1) {
+        const middle = (tooFew + enough) >> 1
+        if (holdsWith(all.slice(0, middle)) === true) enough = middle
+        else tooFew = middle
+      }
+      return all[tooFew]
     }
   }
   return undefined
@@ -82,9 +84,17 @@ function causeOfStall(
   }
   // After a successful request, the operation may rightly be waiting for a reply that another process owes it.
   if (pending.length > 0 || own.some(one => isAcknowledged(one) || one.outcome === 'done')) return undefined
-  const failed = effectsOf(run).findLast(one => isRequest(one) && isSameProcess(one, begin) && !isAcknowledged(one))
+  const effects = effectsOf(run).filter(one => isSameProcess(one, begin))
+  const requests = effects.filter(isRequest)
   const hasThrown = trails.some(one => isInProcessOf(one, begin) && operationOf(one).completed?.type === 'info')
-  if (failed === undefined && !hasThrown) return undefined
+  if (requests.every(isAcknowledged) && !hasThrown) return undefined
+  // A process that goes on making requests may be retrying or polling for this operation.
+  if (requests.some(({ event }) => event.time > (begin.event.time + run.timeline.end) / 2)) return undefined
+  // An operation that never makes a request, such as a dequeue, may be waiting for a record that was lost.
+  const joins = factsOf('service-joins', 'call', run.timeline, run.trace).filter(one => isSameProcess(one, begin))
+  const isConsumer = joins.length > 0 || effects.length > requests.length
+  if (isConsumer && !trails.some(one => operationOf(one).invoked.f === invoked.f && one.links.some(isDirect)))
+    return undefined
   const text =
     `${name} waits although ${who} has no request in progress for it. After an earlier error, it waits for ` +
     'something within the process, such as a promise that nothing settles.'

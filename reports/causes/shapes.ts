@@ -6,6 +6,7 @@ import { type Cause, type CauseCode, causeOf } from '../../checkers/catalogue/mi
 import { isSameSink } from '../../src/base/sink-name.ts'
 import { isInProcessOf, type FindingQuestion } from '../chain/chain.ts'
 import {
+  effectsOf,
   isAcknowledged,
   isAssignment,
   isLate,
@@ -14,10 +15,11 @@ import {
   mayHaveWritten,
   type UserRequest,
 } from '../chain/effects.ts'
+import { shown } from '../chain/operations.ts'
 import { fetchesOf, type LateStart, lateStartOf, storedRecords } from '../chain/positions.ts'
 import { isMistakenForDuplicate } from '../chain/sends.ts'
 import { operationOf, type SuiteRun } from '../chain/suite-question.ts'
-import { holds, isDirect, isSameWrite, type Trail } from '../chain/trails.ts'
+import { holds, isDirect, isReadBy, isSameWrite, isStoredFor, type Trail } from '../chain/trails.ts'
 import { hasValues, rowsIn, valuesOf } from '../chain/values.ts'
 import { commitAfter } from '../story/service-commits.ts'
 import { changesNothing, holdsLock, isInsert, isRelativeChange } from '../story/service-queries.ts'
@@ -43,14 +45,25 @@ const directWrites = ({ links }: Trail): UserRequest[] =>
     .filter(isDirect)
     .map(({ effect }) => effect)
     .filter(isWrite)
-/** The writes on which the result depends: those to a sink that the reader reads, or else all if none took effect. */
-function decidingWrites(trail: Trail, { readers }: FindingQuestion): UserRequest[] {
-  const reads = readers.flatMap(({ links }) => links.map(({ effect }) => effect).filter(isRequest))
-  const writes = directWrites(trail)
-  return writes.filter(
+/**
+ * The writes on which the result depends. With an unknown outcome, an operation may or may not count, so a checker
+ * accepts nearly any such prediction. The trace must therefore rule out locks, audit rows and a library's cleanup.
+ */
+function decidingWrites(trail: Trail, { readers, value }: FindingQuestion): UserRequest[] {
+  const { values } = trail.origin
+  const { until } = operationOf(trail)
+  const done = directWrites(trail).filter(({ outcome }) => outcome === 'done')
+  // What follows the return of an operation that has stored something may be the work of a queue or of a timer.
+  const isHandedOver = done.some(({ settled }) => settled < until)
+  const writes = directWrites(trail).filter(({ index }) => index < until || !isHandedOver)
+  const carrying = writes.filter(({ given }) => values.length > 0 && hasValues(given, value ?? values))
+  const isCarriedToReader = carrying.some(write => isReadBy(readers, write))
+  const asksServer = readers.some(({ links }) => links.some(({ effect }) => isRequest(effect) && !isWrite(effect)))
+  // An element is stored as it is, whereas the new value of a counter is computed from the argument.
+  return (value !== undefined || isCarriedToReader ? carrying : writes).filter(
     write =>
-      write.writes.some(sink => reads.some(read => read.reads(sink))) ||
-      writes.every(other => other === write || other.outcome !== 'done'),
+      isReadBy(readers, write) ||
+      (done.every(other => other === write) && (!asksServer || value !== undefined || write.kind === 'send')),
   )
 }
 const isOk = (trail: Trail): boolean => operationOf(trail).completed?.type === 'ok'
@@ -189,17 +202,18 @@ const returnedEarly: Shape = question =>
   })
 
 /** An operation ended with `fail`, although its write took effect, or a read has returned its value. */
-const failedButApplied: Shape = ({ writers, readers, trails }) =>
-  writers.flatMap((trail): Suspicion[] => {
+const failedButApplied: Shape = question =>
+  question.writers.flatMap((trail): Suspicion[] => {
+    const { readers, trails } = question
     const { completed, end } = operationOf(trail)
     if (completed?.type !== 'fail') return []
-    const write = directWrites(trail).find(mayHaveWritten)
+    const write = decidingWrites(trail, question).find(mayHaveWritten)
     const read = readers.flatMap(reader => valuesOf(operationOf(reader).completed?.value))
     const isRead = trail.origin.values.some(
       value => read.includes(value) && trails.every(other => other === trail || !other.origin.values.includes(value)),
     )
     if (write === undefined && (!isRead || trail.links.some(isDirect))) return []
-    const text = `${trail.origin.name} ended with \`fail\` (${JSON.stringify(completed.error)}), but took effect.`
+    const text = `${trail.origin.name} ended with \`fail\` (${shown(completed.error)}), but took effect.`
     const evidence = { operation: operationOf(trail).invoked.index }
     const cause = causeOf('failed-but-applied', text, evidence, end!.event.source ?? write?.event.source)
     return [{ cause, trails: [trail], decisive: end!.index, corrections: [{ kind: 'unknown-outcome', trail }] }]
@@ -240,8 +254,10 @@ const sameRead: Shape = (question, run) => {
     if (first === undefined || (query !== undefined && holdsLock(query))) return []
     const isUpdate =
       !question.readers.includes(first.trail) && second.trail.origin.values.length > 0 && !(change && isInsert(change))
-    // A change such as `n = n + 1` does not depend on what was read.
-    if (isUpdate && change !== undefined && isRelativeChange(change)) return []
+    // An insert or a change such as `n = n + 1` overwrites nothing. It matters only if the operation's result is wrong.
+    const isReported = [first, second].some(({ trail }) => question.readers.includes(trail))
+    const addsUp = write.kind === 'send' || (change !== undefined && (isInsert(change) || isRelativeChange(change)))
+    if (addsUp && (isUpdate || !isReported)) return []
     if (!isUpdate && read !== write && read.got !== first.read.got) return []
     const [one, other] = [first, second].map(({ trail }) => `${trail.origin.name} of ${clientOf(trail, run)}`)
     const text = isUpdate
@@ -286,7 +302,7 @@ export function beginsAtEnd(start: LateStart, reader: Trail, run: SuiteRun): Cau
     `${offset} was written. It began at offset ${beganAt}, and so skipped that record.`
   const fix =
     'Begin at the earliest offset (`fromBeginning: true` in kafkajs). Without a committed offset, a consumer looks ' +
-    'up the end after each join, and skips what was written before that.'
+    'up the end only after it has joined its group, and skips what was written before that.'
   return { ...causeOf('begins-at-end', text, { partition, offset, beganAt }, event.source), fix }
 }
 
@@ -298,6 +314,7 @@ const readTooEarly: Shape = ({ writers, trails }, run) =>
       const { begin, until, end } = operationOf(reader)
       const isUnseen = (writer: Trail): boolean =>
         operationOf(writer).until < begin.index &&
+        !isStoredFor([reader], writer.links.filter(isDirect)) &&
         storedRecords(writer).some(({ record }) => {
           const fetch = fetchesOf(reader, record.partition, run).find(one => holds(one, record))
           return fetch !== undefined && fetch.index > until
@@ -339,6 +356,13 @@ const committedUndone: Shape = ({ writers, readers }, run) =>
     const write = handled.findLast(({ effect }) => isWrite(effect))?.effect as UserRequest | undefined
     const stop = factsOf('process-stopped', 'stopped', run.timeline, run.trace).find(one => isSameProcess(one, fetch))
     if (write === undefined && (stop === undefined || stop.index > operationOf(readers.at(-1)!).begin.index)) return []
+    // A consumer that has gone on to store later records has left this one out, which no order of commits explains.
+    const later = effectsOf(run).filter(one => one.index > commit.index && isSameProcess(one, fetch))
+    const next = later.find(one => one.kind === 'fetch' && one.partition === fetch.partition)?.index ?? Infinity
+    const goesOn = later.some(
+      one => one.index > next && isWrite(one) && one.outcome === 'done' && isReadBy(readers, one),
+    )
+    if (write === undefined && goesOn) return []
     const committed = `${run.nameOf(commit.event.host)} committed offset ${commit.offset} of ${fetch.partition}`
     const [code, text] =
       write === undefined || commit.index < write.index

@@ -12,7 +12,7 @@ import type { EffectChain, ChosenLink } from './chain.ts'
 import { type Clause, clauseAt, withSentence } from './clause.ts'
 import { type Fetch, isAcknowledged, isLate, isWrite, type UserRequest } from './effects.ts'
 import { endClauses, faultClauses } from './fault-clauses.ts'
-import { lateStartOf } from './positions.ts'
+import { isDiscarded, lateStartOf } from './positions.ts'
 import { brokerText, requestText } from './request-texts.ts'
 import { isDirect, isSameWrite } from './trails.ts'
 
@@ -98,20 +98,22 @@ function fetchClause(
       links.some(link => link.offsets?.some(offset => held?.includes(offset))),
   )
   const isRepeat = earlier.some(({ effect }) => isSameProcess(effect, fetch))
+  const late = isDiscarded(fetch, run) ? ', but has already lost that partition' : ''
   const sentence = (all: readonly ChosenLink[]): string => {
     const held = [...new Set(all.flatMap(link => link.offsets ?? []))].sort((a, b) => a - b)
     const where = held.length === 1 ? offsets(held[0]!, held[0]!) : `offsets ${listed(held.map(String))}`
     const [who, place] = [run.nameOf(fetch.event.host), `${where} of ${fetch.partition}`]
     return links[0]!.trail?.origin.operation === undefined
       ? `${who} reads ${originsText(all)}${earlier.length > 0 ? ' again' : ''}, at ${place}${times}.`
-      : `${who} fetches ${place}${isRepeat ? ' again' : ''}, with ${originsText(all)}${times}.`
+      : `${who} fetches ${place}${isRepeat ? ' again' : ''}, with ${originsText(all)}${late}${times}.`
   }
   const clause = clauseAt({ code: 'polled', isRepeat: earlier.length > 0 }, sentence(links), fetch)
   return {
     ...clause,
     effect: fetch,
     joinedTo({ effect, step }) {
-      if (earlier.length > 0 || effect?.kind !== 'fetch' || effect.partition !== fetch.partition) return undefined
+      if (earlier.length > 0 || late !== '' || effect?.kind !== 'fetch' || effect.partition !== fetch.partition)
+        return undefined
       const isJoined = ({ effect: one }: ChosenLink): boolean =>
         one.kind === 'fetch' &&
         one.partition === fetch.partition &&
@@ -135,11 +137,16 @@ function requestClauses(
   const operation = trail?.origin.operation
   const isOwn = links.some(isDirect)
   const isRepeat = chain.links.some(
-    ({ effect }) => effect.index < request.index && isSameProcess(effect, request) && isSameWrite(effect, request),
+    ({ effect, trail: other }) =>
+      links.some(link => link.trail === other) &&
+      effect.index < request.index &&
+      isSameProcess(effect, request) &&
+      isSameWrite(effect, request),
   )
   const what = send?.records.length === 1 ? 'record' : 'records'
   const verb = isRepeat && send ? `sends the same ${what} again` : requestText(request, value)
-  const but = send && !send.action ? `, but ${request.error ? `gets ${request.error}` : 'no broker stores it'}` : ''
+  const isUnstored = send !== undefined && send.action === undefined && !isAcknowledged(request)
+  const but = isUnstored ? `, but ${request.error ? `gets ${request.error}` : 'no broker stores it'}` : ''
   const text = `${verb}${but}${times}.`
   const names = trail === undefined ? (request.work?.during ?? []).map(({ writer }) => writer.name) : []
   const whose =
@@ -212,7 +219,9 @@ function commitClauses({ links }: EffectChain, { timeline, trace, nameOf, isReal
     return [commit?.refusedBefore, commit].flatMap(one => {
       if (one === undefined) return []
       const how = one.data.source === null && isReal !== true ? ' automatically' : ''
-      const text = commitText(one, `offset ${one.offset} of ${record.partition}${how}`, trail!.origin.name)
+      const { name, operation } = trail!.origin
+      const whose = operation === undefined ? name : `the record of ${name}`
+      const text = commitText(one, `offset ${one.offset} of ${record.partition}${how}`, whose)
       return clauseAt(commitFact(one, record), `${nameOf(one.event.host)} ${text}.`, one)
     })
   })

@@ -86,7 +86,9 @@ function linksOf(
   const isCommitted = ({ effect, offsets = [] }: TrailLink): boolean =>
     effect.kind === 'fetch' &&
     offsets.some(offset => commitAfter(effect, { partition: effect.partition, offset }, run.timeline, run.trace))
-  const leadsOn = (link: TrailLink): boolean => links.some(({ after }) => after === link)
+  const followed = new Set(links.map(({ after }) => after))
+  const leadsOn = (link: TrailLink): boolean => followed.has(link)
+  const used = new Set(links.filter(one => isStall && (isRead(one) || leadsOn(one))).map(({ write }) => write))
   return links.filter(link => {
     const { effect, write } = link
     if (isMarker(link) || (write !== undefined && isMarker(write))) return false
@@ -94,7 +96,7 @@ function linksOf(
     if (isRelevant !== undefined) return isRelevant(link, trail)
     if (write === undefined) return true
     // A request that leads nowhere is shown with whoever read it.
-    if (isStall && !links.some(one => one.write === write && (isRead(one) || leadsOn(one)))) return true
+    if (isStall && !used.has(write)) return true
     // Of the statements that have returned the data to a reader's process, only the reader's own gave it its result.
     const isSource = effect.kind === 'fetch' ? isRead(link) : isWrite(effect)
     return isSource || leadsOn(link) || (!isStall && isCommitted(link))

@@ -1,10 +1,8 @@
 /** Tells the chain of a property suite, with the invocations and the results of its operations. */
+import { isDeepStrictEqual } from 'node:util'
 import { evidenceOf } from '../../checkers/evidence/evidence.ts'
-import { masked } from '../../src/base/secrets/secrets.ts'
 import { duration, listed } from '../../src/base/words.ts'
-import type { Json } from '../../src/history/operation.ts'
 import type { Plan } from '../../src/plan/plan.ts'
-import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { withCycleRetold } from '../history/cycle-story.ts'
 import { attemptText } from '../story/attempts.ts'
 import { checkerSteps } from '../story/checker-steps.ts'
@@ -13,13 +11,13 @@ import type { EffectChain } from './chain.ts'
 import { chainSteps } from './chain-steps.ts'
 import { type Clause, clauseAt, withSentence } from './clause.ts'
 import type { UserRequest } from './effects.ts'
+import { shown } from './operations.ts'
 import { pendingRequests } from './pending.ts'
 import { isAt, operationOf, type SuiteRun } from './suite-question.ts'
 import { isDirect, type Trail } from './trails.ts'
 
 export type PlannedRun = SuiteRun & { readonly plan: Plan }
 
-const LONGEST = 100
 const MAX_STATES = 3
 
 /** @param decisive the index of the event at which the mistake takes effect. By default it is the wrong result. */
@@ -137,17 +135,15 @@ function isAddedByTrial(trail: Trail, { trails }: EffectChain, { operations }: P
   )
 }
 
-const shown = (value: Json | undefined): string => shownWithin(JSON.stringify(masked(value ?? null)), LONGEST)
-
 function outcomeText(trail: Trail, { readers, value: named }: EffectChain): string {
   const { invoked, completed } = operationOf(trail)
   const { type, value, error } = completed!
   if (type === 'fail') return `ends with \`fail\` (${shown(error)}), which says that it had no effect`
   if (type === 'info') return `throws ${shown(error)}, so its outcome is unknown`
   const isReader = readers.includes(trail)
-  if (!isReader && shown(value) === shown(invoked.value)) return 'returns ok'
+  if (!isReader && isDeepStrictEqual(value, invoked.value)) return 'returns ok'
   if (!isReader || named === undefined || !Array.isArray(value)) return `returns ${shown(value)}`
-  const times = value.filter(one => shown(one) === shown(named)).length
+  const times = value.filter(one => isDeepStrictEqual(one, named)).length
   const has = times === 0 ? `without ${shown(named)}` : `with ${shown(named)}${times > 1 ? ` ${times} times` : ''}`
   return `returns ${shown(value)}, ${has}`
 }

@@ -1,6 +1,7 @@
 /** Lists the operations of a property suite, each with the events at which it began and ended. */
 import { masked } from '../../src/base/secrets/secrets.ts'
-import type { Operation } from '../../src/history/operation.ts'
+import type { Json, Operation } from '../../src/history/operation.ts'
+import { shownWithin } from '../../src/trace/words/phrases.ts'
 import { valueText } from '../page/value-text.ts'
 import type { FindingRun } from '../story/checker-steps.ts'
 import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
@@ -25,12 +26,21 @@ export function operationsIn({ timeline, trace, history }: FindingRun): SuiteOpe
     const invoked = history[begin.data.invocation]
     if (begin.data.type !== 'invoke' || invoked === undefined) return []
     const end = ends.get(invoked.index)
-    const completed = end && history.find(({ index, process }) => index > invoked.index && process === invoked.process)
+    const completed = end && completionOf(invoked, history)
     const until = (end ?? stops.find(stop => isSameProcess(stop, begin)))?.index ?? Infinity
     return { invoked, completed, begin, end, until }
   })
 }
 
+function completionOf({ index, process }: Operation, history: FindingRun['history']): Operation | undefined {
+  for (let at = index + 1; at < history.length; at++) if (history[at]!.process === process) return history[at]
+  return undefined
+}
+
+const LONGEST = 100
+
+export const shown = (value: Json | undefined): string => shownWithin(JSON.stringify(masked(value ?? null)), LONGEST)
+
 /** Returns a name such as `add 1`. */
 export const nameOfOperation = ({ invoked: { f, value } }: SuiteOperation): string =>
-  value === null ? f : `${f} ${valueText(masked(value))}`
+  shownWithin(value === null ? f : `${f} ${valueText(masked(value))}`, LONGEST)

@@ -5,7 +5,7 @@ import type { ServiceRun } from '../story/service-steps.ts'
 import { type Act, factsOf, isSameProcess } from '../story/user-facts.ts'
 import { isInProcessOf } from './chain.ts'
 import { type Effect, effectsOf, type Fetch } from './effects.ts'
-import { holds, recordsOf, type Trail } from './trails.ts'
+import { holds, isStoredFor, recordsOf, type Trail } from './trails.ts'
 
 /** A process began to read a partition after a record of the chain. */
 export interface LateStart extends Act {
@@ -23,7 +23,7 @@ export const fetchesOf = (reader: Trail, partition: string, run: ServiceRun): Fe
   )
 
 /** A client drops the records that arrive after it has lost their partition. */
-const isDiscarded = (fetch: Fetch, { timeline, trace }: ServiceRun): boolean =>
+export const isDiscarded = (fetch: Fetch, { timeline, trace }: ServiceRun): boolean =>
   (factsOf('client-rebalance', 'group', timeline, trace).findLast(
     one => one.index < fetch.index && isSameProcess(one, fetch) && one.event.about.includes(fetch.partition),
   )?.data.change ?? 'assigned') !== 'assigned'
@@ -38,6 +38,7 @@ export const storedRecords = (trail: Trail) =>
 
 /** Returns undefined if the reader's process has got all records of `writer` in the partitions that it reads. */
 export function lateStartOf(reader: Trail, writer: Trail, run: ServiceRun): LateStart | undefined {
+  if (reader !== writer && isStoredFor([reader], writer.links)) return undefined
   const { timeline, trace } = run
   const { until } = reader.origin.operation!
   const starts = [

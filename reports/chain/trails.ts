@@ -63,6 +63,8 @@ const TIMER_US = 50_000
 class GrowingTrail implements Trail {
   readonly origin: Origin
   readonly links: TrailLink[] = []
+  /** The process that performs its operation. */
+  readonly process: string | undefined
   /** The values that no other origin has. */
   readonly marks: Set<string>
   /** By process, the last link that brought it the data, and the other values of that row, such as a serial id. */
@@ -70,6 +72,7 @@ class GrowingTrail implements Trail {
 
   constructor(origin: Origin, marks: readonly string[]) {
     this.origin = origin
+    this.process = origin.operation && processOf(origin.operation.begin)
     this.marks = new Set(marks)
   }
 }
@@ -111,7 +114,9 @@ class Linker {
     if (this.lastFetch.get(process)?.index !== effect.index)
       this.lastFetch.set(process, { index: effect.index, trails: [] })
     for (const trail of trails) {
-      const held = trail.links.flatMap(write =>
+      const isHeld = ({ effect: one }: TrailLink): boolean =>
+        one.kind === 'send' && appendedBy(one).some(record => holds(effect, record))
+      const held = trail.links.filter(isHeld).flatMap(write =>
         recordsOf(write, trail)
           .filter(record => holds(effect, record))
           .map(({ offset }) => ({ write, offset })),
@@ -131,18 +136,25 @@ class Linker {
   private addRequest(request: UserRequest, trails: readonly GrowingTrail[]): void {
     const [given, rows] = [valuesIn(request.given), rowsIn(request.got).map(valuesIn)]
     const links = new Map<GrowingTrail, TrailLink>()
+    const process = processOf(request)
+    const own = trails.filter(trail => trail.process === process)
+    const running = own.filter(({ origin }) => request.index < origin.operation!.until)
     for (const trail of trails) {
-      const link = this.carriedBy(request, given, trail) ?? returnedBy(request, rows, trail)
+      const link = this.carriedBy(request, given, trail, running) ?? returnedBy(request, rows, trail)
       if (link !== undefined) links.set(trail, link)
     }
     for (const trail of trails.filter(({ origin }) => origin.owns?.(request) === true))
       links.set(trail, { effect: request, ...links.get(trail) })
-    const [maker, link] = this.makerOf(request, given, trails) ?? []
+    const [maker, link] = this.makerOf(request, given, own, running) ?? []
     // A consumer or a worker may handle the data of one operation while another is in progress in its process.
     const isOfHandler = ({ after }: TrailLink): boolean =>
       after !== undefined && !maker?.links.some(one => one !== after && one.effect === after.effect && isDirect(one))
     const isLate = request.index > (maker?.origin.operation!.until ?? Infinity)
-    if (maker !== undefined && !(isLate ? links.size > 0 : [...links.values()].some(isOfHandler)))
+    // A client library may also still be retrying the write of an operation that has given up.
+    const isOfEarlier = ([trail, one]: [GrowingTrail, TrailLink]): boolean =>
+      trail !== maker && isDirect(one) && trail.links.some(({ effect }) => isSameWrite(effect, request))
+    const isOfOther = isLate ? links.size > 0 : [...links].some(one => isOfHandler(one[1]) || isOfEarlier(one))
+    if (maker !== undefined && !isOfOther)
       links.set(maker, { ...link!, ...(links.get(maker)?.value && { value: links.get(maker)!.value! }) })
 
     const returned = rows.flatMap(row => [...row])
@@ -156,12 +168,17 @@ class Linker {
   }
 
   /** Links a write that carries a value of the trail, if its process has had that value. */
-  private carriedBy(request: UserRequest, given: ReadonlySet<string>, trail: GrowingTrail): TrailLink | undefined {
+  private carriedBy(
+    request: UserRequest,
+    given: ReadonlySet<string>,
+    trail: GrowingTrail,
+    running: readonly GrowingTrail[],
+  ): TrailLink | undefined {
+    if (!isWrite(request)) return undefined
     const { origin, marks } = trail
     const process = processOf(request)
     const { link: after, row = [] } = trail.received.get(process) ?? {}
-    const isOwnProcess = origin.operation !== undefined && processOf(origin.operation.begin) === process
-    if (!isWrite(request) || (after === undefined && !isOwnProcess)) return undefined
+    if (after === undefined && trail.process !== process) return undefined
     // Each operation that reads a list and writes it back carries all earlier elements along.
     const isSameCode = (link: TrailLink): boolean =>
       isDirect(link) && (link.effect as UserRequest).shape === request.shape
@@ -174,17 +191,23 @@ class Linker {
       one => given.has(one) && (this.firstUse.get(`${request.shape} ${one}`) ?? Infinity) > origin.since,
     )
     if (value === undefined) return undefined
+    // Another operation with an equal argument makes an equal request.
+    const hasTwin = running.some(one => one !== trail && one.origin.values.includes(value))
+    if (hasTwin && trail.links.some(isSameCode)) return undefined
     // A retry follows from the operation, even if the process has meanwhile read the first attempt.
     const isRetry = trail.links.some(({ effect, after: none }) => none === undefined && isSameWrite(effect, request))
     return { effect: request, value, ...(after && !isRetry && { after }) }
   }
 
   /** Finds the operation that is in progress in the process, or else the last thing that the process was given. */
-  private makerOf(request: UserRequest, given: ReadonlySet<string>, trails: readonly GrowingTrail[]) {
+  private makerOf(
+    request: UserRequest,
+    given: ReadonlySet<string>,
+    own: readonly GrowingTrail[],
+    running: readonly GrowingTrail[],
+  ) {
     const process = processOf(request)
-    const own = trails.filter(({ origin: { operation } }) => operation && processOf(operation.begin) === process)
     if (this.timers.has(request.shape)) return undefined
-    const running = own.filter(({ origin }) => request.index < origin.operation!.until)
     const carrying = running.filter(({ origin }) => origin.values.some(value => given.has(value)))
     const [maker, other] = carrying.length > 0 ? carrying : running
     if (maker !== undefined) return other === undefined ? ([maker, { effect: request }] as const) : undefined
@@ -212,6 +235,14 @@ function returnedBy(
   trail.received.set(processOf(request), { link, row: new Set(row) })
   return link
 }
+
+/** Whether one of the readers has asked for the state of a sink that this write changes. */
+export const isReadBy = (readers: readonly Trail[], { writes }: UserRequest): boolean =>
+  readers.some(({ links }) => links.some(({ effect }) => isRequest(effect) && writes.some(effect.reads)))
+
+/** Whether the data of these links has reached a sink that a reader reads. Its result then depends on no consumer. */
+export const isStoredFor = (readers: readonly Trail[], links: readonly TrailLink[]): boolean =>
+  links.some(({ effect }) => isWrite(effect) && effect.outcome === 'done' && isReadBy(readers, effect))
 
 export const isSameWrite = (one: Effect, other: UserRequest): boolean =>
   isWrite(one) && one.given === other.given && isSameSink(one.writes[0]!, other.writes[0] ?? '')
