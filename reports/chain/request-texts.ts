@@ -1,4 +1,5 @@
 /** Words a request of the user's code, and what the server did with it. */
+import { withoutCredentials } from '../../src/base/secrets/credentials.ts'
 import { count } from '../../src/base/words.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
@@ -34,7 +35,8 @@ export function requestText(request: UserRequest, value: string | undefined): st
     return `${short(text)}${isHidden ? ` (with ${short(value)})` : ''}`
   }
   if (request.kind === 'call') {
-    const call = `calls ${work!.work} ${shown(given)}`
+    const [url, body = ''] = given.split(/ (.*)/s, 2)
+    const call = `calls ${work!.work} ${shown(`${url} ${withoutCredentials(body)}`)}`
     return work!.result === undefined || request.error !== undefined
       ? `${call}, but gets ${request.error ?? 'no response'}`
       : `${call} → ${shown(got)}`

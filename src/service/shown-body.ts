@@ -1,5 +1,5 @@
 /** Prepares the body of an HTTP response for recordings and reports, by shortening it and masking its secrets. */
-import { declaredCredentialsIn } from '../base/secrets/credentials.ts'
+import { withoutCredentials } from '../base/secrets/credentials.ts'
 import { masked } from '../base/secrets/secrets.ts'
 import { isText } from './feeds/encoded-ids.ts'
 
@@ -23,8 +23,5 @@ export function shownBody({ headers = {}, body, isComplete = true }: Response): 
   const whole = typeof body === 'string' ? body : Buffer.from(body).toString()
   // The ellipsis also lets `masked` recognize a secret that was cut off.
   const text = masked(whole.length > MAX_BODY || !isComplete ? `${whole.slice(0, MAX_BODY)}…` : whole)
-  return declaredCredentialsIn('', text)
-    .filter(credential => !/^\[[\w.:~-]+\]$/.test(credential))
-    .toSorted((a, b) => b.length - a.length)
-    .reduce((shown, credential) => shown.replaceAll(credential, '[masked]'), text)
+  return withoutCredentials(text)
 }

@@ -56,6 +56,13 @@ export function declaredCredentialsIn(name: string, value: string): readonly str
   return credentialsIn(name, value).filter(text => isDistinctive(text) && !isHarmless(name, text))
 }
 
+/** Masks the credentials that only the name of their field reveals, such as the token of a login. */
+export const withoutCredentials = (text: string): string =>
+  declaredCredentialsIn('', text)
+    .filter(credential => !/^\[[\w.:~-]+\]$/.test(credential))
+    .toSorted((a, b) => b.length - a.length)
+    .reduce((shown, credential) => shown.replaceAll(credential, '[masked]'), text)
+
 export interface SettingValue {
   readonly name: string
   readonly value: string

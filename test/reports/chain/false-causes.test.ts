@@ -1,0 +1,121 @@
+/** Tests chains that only resemble a known mistake. A checker would accept each of their predictions. */
+import { describe, expect, it } from 'vitest'
+import { SuiteTrace } from './suite-trace.ts'
+
+const COUNTER = { name: 'linearizable', model: 'counter' }
+const SET = { name: 'set' }
+const SUM = 'SELECT n FROM counter'
+const INSERT = 'INSERT INTO items VALUES (8)'
+
+const causeOfSum = (trace: SuiteTrace, n: number) =>
+  trace.invoke(2, 'read').sql(2, SUM, `SELECT 1 {"n":${n}}`).end(2, n).checkedBy(COUNTER).cause
+const lossIn = (trace: SuiteTrace) =>
+  trace.invoke(2, 'read').sql(2, 'SELECT * FROM items', 'SELECT 0').end(2, []).checkedBy(SET)
+const added = (): SuiteTrace => new SuiteTrace().invoke(1, 'add', 8)
+
+describe('a send', () => {
+  it('is no retry of an earlier operation with an equal argument', () => {
+    const trace = new SuiteTrace().invoke(1, 'add', 5).send(1, '5', 0).end(1).fetch(1, 0)
+    trace.invoke(1, 'add', 5).send(1, '5', 1).end(1).fetch(1, 1)
+    const { cause, story } = trace.invoke(1, 'read').end(1, 15).checkedBy(COUNTER)
+    expect(cause).toBeUndefined()
+    expect(story.filter(({ text }) => text.includes('again'))).toEqual([])
+  })
+
+  it('that a library retries late does not belong to the operation that is then in progress', () => {
+    const trace = added().send(1, '8', null).end(1)
+    trace.invoke(1, 'add', 3).send(1, '8', 0, false).send(1, '8', 1).send(1, '3', 2).end(1)
+    expect(trace.fetch(2, 0, 2).invoke(2, 'read').end(2, 14).checkedBy(COUNTER).cause).toBeUndefined()
+  })
+
+  it('that was acknowledged is not said to be unstored', () => {
+    const trace = added().send(1, '8', null)
+    trace.run.confirm(trace.now, 'client-1', 0)
+    expect(lossIn(trace.end(1)).story[0]!.text).not.toContain('no broker')
+  })
+})
+
+describe('no cause rests on', () => {
+  it('a cleanup that has changed no row', () => {
+    const trace = added().sql(1, 'INSERT INTO outbox VALUES (8)', 'INSERT 0 1')
+    expect(lossIn(trace.sql(1, 'DELETE FROM items WHERE expired', 'DELETE 0').end(1)).cause).toBeUndefined()
+  })
+
+  it('the audit row of an operation that has failed', () => {
+    const trace = added().sql(1, "INSERT INTO audit VALUES ('refused')", 'INSERT 0 1').end(1, 8, 'fail')
+    trace.invoke(1, 'add', 8).sql(1, 'UPDATE counter SET n = n + 8', 'UPDATE 1').end(1)
+    expect(causeOfSum(trace, 16)).toBeUndefined()
+  })
+
+  it('what a worker in the same process writes after the operation has stored its job', () => {
+    const trace = added().sql(1, 'INSERT INTO jobs VALUES (8)', 'INSERT 0 1').end(1)
+    trace.invoke(2, 'read').sql(2, 'SELECT * FROM items', 'SELECT 0').end(2, [])
+    expect(trace.sql(1, INSERT, 'INSERT 0 1').checkedBy(SET).cause).toBeUndefined()
+  })
+
+  it('a consumer that began at the end, if the element had reached the table that was read', () => {
+    const { cause, outline } = lossIn(added().sql(1, INSERT, 'INSERT 0 1').send(1, '8', 0).end(1).beginAtEnd(2, 1))
+    expect(cause).toBeUndefined()
+    expect(outline).not.toContain('client-2 record-missed')
+  })
+
+  it('a late fetch, if the operation had written the table that was read', () => {
+    const trace = added().sql(1, 'UPDATE counter SET n = n + 8', 'UPDATE 1').send(1, '8', 0).end(1)
+    trace.invoke(2, 'read').sql(2, SUM, 'SELECT 1 {"n":0}').end(2, 0).fetch(2, 0)
+    expect(trace.checkedBy(COUNTER).cause).toBeUndefined()
+  })
+
+  it('two inserts after the same read, if a sum lacks one of them', () => {
+    const trace = added().invoke(3, 'add', 3)
+    for (const client of [1, 3]) trace.sql(client, SUM, 'SELECT 0')
+    trace.sql(1, 'INSERT INTO counter VALUES (8)', 'INSERT 0 1').sql(3, 'INSERT INTO counter VALUES (3)', 'INSERT 0 1')
+    expect(causeOfSum(trace.end(1).end(3), 3)).toBeUndefined()
+  })
+
+  it('the commit of a consumer that went on to store later records before it crashed', () => {
+    const trace = added().send(1, '8', 0).end(1).fetch(3, 0)
+    const commit = { groupId: 'g', offsets: [{ topic: 'bills', partition: 0, offset: 1 }] }
+    trace.run
+      .observe(trace.now, 'client-3', { kind: 'service-commits', ...commit, transactionalId: null, source: null })
+      .observe(trace.now, 'client-3', { kind: 'client-committed', ...commit, memberId: 'm', generationId: 1 })
+    trace.fetch(3, 1).sql(3, 'INSERT INTO items VALUES (9)', 'INSERT 0 1')
+    trace.run.observe(trace.now, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
+    expect(lossIn(trace).cause).toBeUndefined()
+  })
+})
+
+describe('an operation that never ends is not said to wait within its process', () => {
+  const failed = (): SuiteTrace => added().sql(1, INSERT, null, '57P01 terminated').end(1, 8, 'info')
+
+  it('if it keeps retrying', () => {
+    const trace = failed().invoke(1, 'add', 2)
+    for (let nth = 0; nth < 5; nth++) trace.sql(1, 'INSERT INTO items VALUES (2)', null, '25P02 aborted')
+    expect(trace.stalled().cause).toBeUndefined()
+  })
+
+  it('if it may be waiting for a record', () => {
+    expect(failed().fetch(1, 0).invoke(1, 'dequeue').stalled().cause).toBeUndefined()
+  })
+})
+
+it('names the copy that explains the sum, although many earlier copies were ignored', () => {
+  const trace = new SuiteTrace()
+  for (let nth = 0; nth < 10; nth++) {
+    const value = nth < 9 ? 100 * (nth + 1) : 7
+    trace
+      .invoke(1, 'add', value)
+      .send(1, `${value}`, 2 * nth, false)
+      .send(1, `${value}`, 2 * nth + 1)
+      .end(1)
+  }
+  const { story } = trace.fetch(2, 0, 19).invoke(2, 'read').end(2, 4_514).checkedBy(COUNTER)
+  expect(story.find(({ isDecisive }) => isDecisive)!.text).toContain('add 7')
+})
+
+it('masks a credential in the body of a call', () => {
+  const trace = added()
+  const call = { method: 'POST', url: 'https://login.example/token', source: null } as const
+  trace.run.observe(trace.now, 'client-1', { kind: 'service-called', ...call, body: 'client_secret=Xk29fjQ8zLp4Vw7R' })
+  const { text } = lossIn(trace.end(1)).story[0]!
+  expect([text.includes('client_secret'), text.includes('Xk29fjQ8zLp4Vw7R')]).toEqual([true, false])
+})
