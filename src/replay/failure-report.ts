@@ -12,6 +12,7 @@ import type { AskControl } from '../../reports/causes/controls.ts'
 import { kafkaCauses } from '../../reports/causes/kafka-causes.ts'
 import { neededClocks } from '../../reports/clock-sentence.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
+import { checkerSteps } from '../../reports/story/checker-steps.ts'
 import { isOwnAnomaly } from '../../reports/story/finding-fields.ts'
 import type { SentInput } from '../../reports/story/input-steps.ts'
 import type { StoryStep } from '../../reports/story/story.ts'
@@ -130,6 +131,30 @@ function publishedStory(input: StoryInput): StoryStep[] {
   return story
 }
 
+interface Told extends Partial<ReturnType<typeof explain>> {
+  readonly story: StoryStep[]
+  readonly warnings?: readonly string[]
+}
+
+/** A user's code may do anything. A mistake in its story must cost the user neither the report nor the exit code. */
+function toldRun(
+  subject: Finding | undefined,
+  seen: Parameters<typeof explain>[1],
+  input: Omit<StoryInput, 'finding'>,
+  workload: Workload,
+): Told {
+  try {
+    const explained = subject && explain(subject, seen, workload)
+    const { told: finding, causes = [] } = explained ?? {}
+    const ofCauses = causes.flatMap(({ steps }) => steps)
+    return { ...explained, story: publishedStory({ ...input, finding, cause: causes[0]?.cause, ofCauses }) }
+  } catch (error) {
+    if (input.isShipped === true || error instanceof TrialError) throw error
+    const warning = `The story and the cause are missing, which is a bug of Kafka Trial: ${String(error)}`
+    return { story: checkerSteps(subject, input), warnings: [warning] }
+  }
+}
+
 /** @throws TrialError('determinism') when the digests are not as expected */
 export async function traceRun(
   request: ReportRequest,
@@ -183,16 +208,9 @@ export function describeRun(
   const inputs = sentInputs(applied, varied, result.history)
   const { references, control } = request
   const seen = { plan: applied, timeline, trace, history: result.history, inputs, references, control }
-  const { program, told, sideBySide, causes = [] } = subject === undefined ? {} : explain(subject, seen, varied)
-  const story = publishedStory({
-    ...seen,
-    cause: causes[0]?.cause,
-    ofCauses: causes.flatMap(({ steps }) => steps),
-    finding: told,
-    ...checked,
-    isShipped: isShipped(workload),
-    isMinimal: isMinimal(request),
-  })
+  const ofStory = { ...seen, ...checked, isShipped: isShipped(workload), isMinimal: isMinimal(request) }
+  const { program, sideBySide, causes = [], story, warnings: untold = [] } = toldRun(subject, seen, ofStory, varied)
+  const { notes, warnings } = notesAndWarnings(result)
   const size = sizeOf(plan, result.virtualUs)
   const { before = size, after = size, executions = 0, cutShort = false, remaining = [] } = request
   const shown = { firstId: userCode?.firstId, isShrunk: remaining.length > 0 && !cutShort }
@@ -208,7 +226,8 @@ export function describeRun(
     sideBySide,
     causes: causes.length > 0 ? causes.map(one => withStepNumbers(one, story)) : causesInKafka(subject, plan, result),
     ...checked,
-    ...notesAndWarnings(result),
+    notes,
+    warnings: [...warnings, ...untold],
     counterexample: counterexampleOf(applied, varied.input, subject, result.history, shown),
     owed: result.owed,
     checkers: result.checkers,
