@@ -12,6 +12,15 @@ import type { Detector } from './scene.ts'
 const UNAUTHORIZED = 'status 401'
 const MIN_REFUSALS = 3
 
+/**
+ * Finds the call that has fetched the credential among those that belong to no record. Headers are masked in the trace,
+ * so it must be the only such endpoint, or the only one that is not merely read.
+ */
+function loginIn(calls: readonly Attempt[]): Attempt | undefined {
+  const likely = calls.some(({ isWrite }) => isWrite) ? calls.filter(({ isWrite }) => isWrite) : calls
+  return new Set(likely.map(({ place }) => place)).size === 1 ? likely.at(-1) : undefined
+}
+
 export const expiredCredential: Detector = scene => {
   const { finding, attempts, nameOf } = scene
   const last = attempts.findLast(({ error }) => error === UNAUTHORIZED)
@@ -19,8 +28,7 @@ export const expiredCredential: Detector = scene => {
   const calls = attempts.filter(one => one.kind === 'call' && isSameProcess(one, last))
   const since = calls.findLast(hasSucceeded)?.index ?? Infinity
   const refused = calls.filter(({ index }) => index > since)
-  // The call that belongs to no record, and was made before all others, has fetched what they are authorized with.
-  const login = calls.findLast(one => one.ids.length === 0 && one.place !== last.place && hasSucceeded(one))
+  const login = loginIn(calls.filter(one => one.ids.length === 0 && one.place !== last.place && hasSucceeded(one)))
   const isAlike = ({ error, place }: Attempt): boolean => error === UNAUTHORIZED && hostOf(place) === hostOf(last.place)
   if (login === undefined || refused.length < MIN_REFUSALS || !refused.every(isAlike)) return []
   // A credential that is wrong for this record would be refused in a new process too.
@@ -31,8 +39,8 @@ export const expiredCredential: Detector = scene => {
   const who = nameOf(last.event.host)
   const age = duration(first.event.time - login.event.time)
   const text =
-    `Every call ${last.place} of ${who} gets 401 (${count(refused.length, 'time')}), from ${age} after its call ` +
-    `${login.place} on. It never repeats that call, so it keeps a credential that is no longer valid.`
+    `${who} called ${login.place}, and ${age} later ${last.place} began to return 401 (${count(refused.length, 'time')} ` +
+    'in a row). It never repeats the first call, so it keeps a credential that is no longer valid.'
   const evidence = { call: last.place, login: login.place, times: refused.length }
   const step = (one: Attempt, rest: string) =>
     stepAt({ code: 'cause' }, `${who} calls ${one.detail}${rest}.`, one.index, one.event)

@@ -62,11 +62,21 @@ export function whyAtEnd(start: Act, partition: string, beganAt: number, { timel
   if (group !== undefined && former.length > 0 && former.every(({ data }) => data.groupId !== group))
     return {
       text: `Each process joins a group of its own, such as ${group}. It has no offset in ${partition}, ${began}.`,
-      fix: 'Give all processes of the service the same `groupId`, which stays the same across restarts.',
+      fix:
+        'Give all processes of the service the same `groupId`, which stays the same across restarts. Begin at the ' +
+        'earliest offset if the group has none.',
     }
-  const commits = timeline.groups[group ?? '']?.committed[partition] ?? []
-  if (commits.some(([time, committed]) => time < event.time && committed !== null))
-    return { text: `The offset that the group had committed in ${partition} had expired or was deleted, ${began}.` }
+  // If an offset is out of range, kafkajs commits a negative one, and then asks for the group's offset again.
+  const commits = (timeline.groups[group ?? '']?.committed[partition] ?? []).filter(([time]) => time < event.time)
+  const offset = commits.findLast(([, committed]) => committed !== null && committed.offset >= 0)?.[1]?.offset
+  if (offset !== undefined) {
+    const isRemoved = Object.values(timeline.partitions[partition]?.replicas ?? {}).some(({ logStart }) =>
+      logStart.some(([time, first]) => time < event.time && first > offset),
+    )
+    const what =
+      commits.at(-1)![1] === null ? 'had expired or was deleted' : isRemoved ? 'was out of range' : 'was not used'
+    return { text: `The offset ${offset} that the group had committed in ${partition} ${what}, ${began}.` }
+  }
   return {
     text:
       `The group had committed nothing in ${partition}, ${began}. Until its first commit there, each restart of the ` +

@@ -12,7 +12,7 @@ import type { Detector } from './scene.ts'
 /** The first write of the input to the sink, with the statement that had returned its row to the writer. */
 function relayed({ links }: Trail, place: string) {
   const link = links.find(
-    ({ effect }) => isWrite(effect) && effect.outcome === 'done' && isInSink(effect.work!.place, place),
+    ({ effect }) => isWrite(effect) && effect.outcome === 'done' && isInSink(effect.work?.place ?? '', place),
   )
   const { effect: read, write: stored } = link?.after ?? {}
   if (read?.kind !== 'statement' || stored === undefined) return undefined
