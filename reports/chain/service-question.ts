@@ -11,7 +11,7 @@ import type { ServiceRun } from '../story/service-steps.ts'
 import { isSameProcess } from '../story/user-facts.ts'
 import { mayHaveChanged, workLog } from '../story/work-log.ts'
 import type { FindingQuestion } from './chain.ts'
-import { effectsOf, isAcknowledged, isRequest, isWrite, type UserRequest } from './effects.ts'
+import { type Effect, effectsOf, isAcknowledged, isRequest, isWrite, type UserRequest } from './effects.ts'
 import { idsFound, inputTrails, stepsOfTimers } from './input-trails.ts'
 import type { Trail, TrailLink } from './trails.ts'
 
@@ -35,18 +35,22 @@ export function serviceQuestion(run: InputRun): FindingQuestion | undefined {
   if (trails.length + ofRow.length === 0) return undefined
   // A cause has the reads and the side effects that prove it among its own steps.
   const isExplained = cause !== undefined && !isSymptom(cause.code)
+  const read = new Set(trails.flatMap(({ links }) => links.map(({ write }) => write)))
   const isRelevant = (link: TrailLink, { links, origin }: Trail): boolean => {
     const { effect } = link
     if (!isRequest(effect)) return true
     if (!isAcknowledged(effect)) return effect.work === undefined || !isBaselineError(finding, effect.work)
     const writes = effect.writes.length > 0
+    // One `send()` may have a record with the input's id, and others that the finding is not about.
+    const hasId = (one: Effect): boolean => one.kind === 'send' && hasName(one.given, origin.values[0]!)
+    const isBeside = ({ effect: one }: TrailLink): boolean => hasId(one) && (one as UserRequest).shape === effect.shape
+    if (effect.kind === 'send' && !hasId(effect) && links.some(isBeside)) return false
     if (writes && isInQuestion(effect, run)) return true
     if (isExplained) return false
     // A write to another sink may be the mark that made the service skip the input.
     if (writes && (isOfMissingResult(finding) || !finding.isBuiltIn)) return true
-    const isRead = links.some(({ write }) => write === link)
     return (
-      isRead ||
+      read.has(link) ||
       link.write !== undefined ||
       (!writes && (hasName(effect.given, origin.values[0]!) || isInQuestion(effect, run)))
     )

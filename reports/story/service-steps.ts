@@ -49,8 +49,6 @@ export interface RecordCase {
   readonly queries: readonly Query[]
 }
 
-type Case = RecordCase
-
 /** @param reads the fetches that returned the record to a process of the service */
 export function recordCase(
   { id, name }: StorySubject,
@@ -87,11 +85,11 @@ export function recordCase(
 /**
  * The checker also finds ids that the story cannot see, as in binary data. If it reports `copies`, nothing is missing.
  */
-export const isMissing = ({ writes }: Case, { finding }: ServiceRun): boolean =>
+export const isMissing = ({ writes }: RecordCase, { finding }: ServiceRun): boolean =>
   writes.every(({ isDone }) => !isDone) && !('copies' in serviceEvidence(finding))
 
 /** The default check names the sink that has a record twice (`place`), or the sinks that lack it (`missed`). */
-function placesInQuestion(all: readonly ServiceWrite[], finding: Finding): Pick<Case, 'isInQuestion' | 'where'> {
+function placesInQuestion(all: readonly ServiceWrite[], finding: Finding): Pick<RecordCase, 'isInQuestion' | 'where'> {
   const { place, missed } = serviceEvidence(finding)
   const isAmong = (places: readonly unknown[]) => (other: string) => places.some(one => isSameSink(String(one), other))
   if (Array.isArray(missed)) return { isInQuestion: isAmong(missed), where: ` to ${missed.join(' or ')}` }

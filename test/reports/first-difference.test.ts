@@ -210,9 +210,9 @@ it('says which DELETE has removed a stored record, if the query that should find
   const deletes: Step = [B, 'DELETE FROM outbox WHERE n <= 5', 'DELETE 2']
   const after = (...steps: Step[]) => explain(missing(FIRST, 'table mails'), [...stores, deletes, ...steps], serial)
   const { cause, told } = after([B, 'SELECT * FROM outbox', 'SELECT 0'])
-  expect([cause!.evidence['difference'], told.filter(step => /^(?:written|row-read)/.test(step))]).toEqual([
+  expect([cause!.evidence['difference'], told]).toEqual([
     'removed',
-    [`written ${A}`, `written ${B}`, `row-read ${B}`],
+    [`polled ${A}`, `written ${A}`, `committed ${A}`, `written ${B}`, `row-read ${B}`, 'not-written'],
   ])
   expect([after(), after(finds)].map(one => one.cause!.evidence['difference'])).toEqual(['missing', 'missing'])
 })

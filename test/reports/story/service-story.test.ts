@@ -64,6 +64,8 @@ describe('the story of a service', () => {
       'client-3 process-ended',
       'run not-written',
     ])
+    const facts = [/1000017.*offset 4 of orders-0/, /offset 5 of orders-0.*billing\.js:20/, /killed/, /1000017/]
+    expect(told(run, NEVER)).toEqual(facts.map(fact => expect.stringMatching(fact)))
   })
 
   it('does not credit a killed process with the commit of its successor', () => {
@@ -171,6 +173,15 @@ describe('the story of a service', () => {
       'client-4 written',
       'client-4 committed',
     ])
+    const facts = [
+      /1000017, at offset 4/,
+      /bills-0.*offset 0.*billing\.js:12/,
+      /loses power/,
+      /again, at offset 4/,
+      /bills-0.*offset 7.*billing\.js:12/,
+      /offset 5 of orders-0 automatically/,
+    ]
+    expect(told(run, TWICE)).toEqual(facts.map(fact => expect.stringMatching(fact)))
   })
 
   it('has the lines that the service logged about the record, and says that no broker stored what it sent', () => {
@@ -182,7 +193,7 @@ describe('the story of a service', () => {
       .bill(1_200_000, 'client-3', null, BILL)
     const story = told(run, `Order ${ORDER} has no bill.`)
     expect(story).toContain('client-3 (billing) logs: got 1000017. billing.js:9')
-    expect(story.join('\n')).toContain('no broker stores it')
+    expect(story.join('\n')).toMatch(/1000017.*bills-0.*no broker stores it\. billing\.js:12/)
     expect(story.join('\n')).not.toContain('10000171')
   })
 
@@ -195,6 +206,7 @@ describe('the story of a service', () => {
       .query(1_200_000, 'client-4', claim, 'UPDATE 1 {"id":1000017}')
       .query(1_300_000, 'client-4', 'select state from jobs where id = 1000018', 'SELECT 0')
     expect(outlineOf(run, TWICE)).toEqual(['client-3 polled', 'client-3 written', 'client-4 written'])
+    expect(told(run, TWICE).filter(text => text.includes(claim) && text.includes('{"id":1000017}'))).toHaveLength(2)
   })
 
   it('says that a transaction with the row was never committed', () => {
@@ -271,6 +283,13 @@ describe('the story of a service', () => {
       'broker-1 record-lost',
       'run not-written',
     ])
+    const confirmed = new ServiceTrace()
+      .write(900_000, 'client-1', 'orders', 4, ORDER)
+      .read(1_000_000, 'client-3', 4)
+      .bill(1_100_000, 'client-3', 7, BILL)
+      .confirm(1_200_000, 'client-3', 7)
+      .observe(1_300_000, 'broker-1', lost)
+    expect([sent, confirmed].map(run => told(run, NEVER).join().includes('no response'))).toEqual([true, false])
   })
 
   it.each([

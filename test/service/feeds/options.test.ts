@@ -53,8 +53,13 @@ describe('ordered', () => {
     const finding = result.findings[0]!
     expect(finding.evidence).toMatchObject({ id: ids[1], later: { id: ids[2] }, key: 'k1' })
     const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: [] })
-    const writes = buildStory({ plan, finding, timeline, trace, history: [] }).filter(({ code }) => code === 'written')
-    expect(writes.map(({ text }) => ids.filter(id => text.includes(String(id))))).toEqual([[ids[2]], [ids[1]]])
+    const story = buildStory({ plan, finding, timeline, trace, history: [] })
+    expect(story.map(({ code, text }) => [code, ...ids.filter(id => text.includes(String(id)))])).toEqual([
+      ['polled', ids[1], ids[2]],
+      ['written', ids[2]],
+      ['written', ids[1]],
+      ['committed', ids[2]],
+    ])
   })
 
   const TABLE = 'CREATE TABLE parcels (parcel TEXT PRIMARY KEY, step INTEGER)'
