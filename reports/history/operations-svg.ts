@@ -10,12 +10,14 @@ import { endOf } from './drawn-operations.ts'
 import { shortened } from '../../src/base/shortened.ts'
 
 /** Sizes in pixels. `CHARACTER` is the width of a character of a label, `LONGEST` the most characters of a label. */
-const LEFT = 110
+const LEAST_LEFT = 110
 const LANE = 58
 const BAR = 26
 const TOP = 34
 const STEP = 16
 const CHARACTER = 6.9
+/** The names of the rows are bold. */
+const NAME_CHARACTER = 8
 const LONGEST = 34
 const LONGEST_FAULT = 130
 const NOTE = 14
@@ -60,7 +62,8 @@ export function operationsSvg(bars: readonly OperationBar[]): string {
   const operations = withRows(bars)
   const names = new Map(operations.map(({ process, lane = `process ${process}` }) => [process, lane]))
   const processes = [...names.keys()].sort((a, b) => Number(a) - Number(b) || (a < b ? -1 : 1))
-  const x = columns(operations, processes)
+  const left = Math.max(LEAST_LEFT, ...[...names.values()].map(name => name.length * NAME_CHARACTER + 24))
+  const x = columns(operations, processes, left)
   const lane = LANE + (operations.some(({ note }) => note) ? NOTE : 0)
   const width = Math.ceil(
     Math.max(...[...x.values()].map(at => at + 40), ...operations.map(one => x.get(one.from)! + widthOf(one) + 50)),
@@ -71,12 +74,12 @@ export function operationsSvg(bars: readonly OperationBar[]): string {
   const parts = [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" aria-label="${escapeHtml(`${operations.length} operations of ${processes.length} processes`)}">`,
     '<defs><pattern id="wrong" width="7" height="7" patternTransform="rotate(45)" patternUnits="userSpaceOnUse"><line x1="0" y1="0" x2="0" y2="7" class="hatch"/></pattern></defs>',
-    `<text class="axis" x="${LEFT}" y="14">events, in the order of the history →</text>`,
+    `<text class="axis" x="${left}" y="14">events, in the order of the history →</text>`,
   ]
   for (const process of processes) {
     const line = y(process) + BAR + 5 + lane - LANE
     parts.push(
-      `<text class="host" x="8" y="${y(process) + 17}">${escapeHtml(names.get(process)!)}</text><line class="lane" x1="${LEFT - 8}" y1="${line}" x2="${right}" y2="${line}"/>`,
+      `<text class="host" x="8" y="${y(process) + 17}">${escapeHtml(names.get(process)!)}</text><line class="lane" x1="${left - 8}" y1="${line}" x2="${right}" y2="${line}"/>`,
     )
   }
   for (const one of operations) parts.push(barOf(one, y(one.process), x, right))
@@ -103,7 +106,7 @@ function barOf(one: OperationBar, top: number, x: ReadonlyMap<number, number>, r
 }
 
 /** Horizontal position of each event: right of the previous event, and with room for the text above a bar. */
-function columns(operations: readonly OperationBar[], processes: readonly string[]): Map<number, number> {
+function columns(operations: readonly OperationBar[], processes: readonly string[], left: number): Map<number, number> {
   const places = new Set(operations.flatMap(one => [one.from, endOf(one)]))
   places.delete(Infinity)
   const x = new Map<number, number>()
@@ -111,7 +114,7 @@ function columns(operations: readonly OperationBar[], processes: readonly string
   const ending = new Map(operations.map(one => [endOf(one), one]))
   // For each row, the position at which its last text ends.
   const busy = new Map(processes.map(process => [process, 0]))
-  let at = LEFT - STEP
+  let at = left - STEP
   for (const place of [...places].sort((a, b) => a - b)) {
     at += STEP
     const ends = ending.get(place)
