@@ -39,8 +39,9 @@ export const expiredCredential: Detector = scene => {
   const who = nameOf(last.event.host)
   const age = duration(first.event.time - login.event.time)
   const text =
-    `${who} called ${login.place}, and ${age} later ${last.place} began to return 401 (${count(refused.length, 'time')} ` +
-    'in a row). It never repeats the first call, so it keeps a credential that is no longer valid.'
+    `${who} called ${login.place}, and ${age} later ${last.place} began to return 401 ` +
+    `(${count(refused.length, 'time')} in a row). It never repeats the first call, so it keeps a credential that is ` +
+    'no longer valid.'
   const evidence = { call: last.place, login: login.place, times: refused.length }
   const step = (one: Attempt, rest: string) =>
     stepAt({ code: 'cause' }, `${who} calls ${one.detail}${rest}.`, one.index, one.event)
