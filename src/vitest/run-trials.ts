@@ -74,7 +74,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   if (outcome.failures.length === 0) signal?.throwIfAborted()
   record.printMistake()
   if (record.exitCode() !== ExitCode.Valid) throw new Error(errorText(outcome, output))
-  for (const text of operationTexts(outcome)) output.print(text)
+  for (const text of [...operationTexts(outcome), ...incompleteSweeps(outcome)]) output.print(text)
   if (outcome.totals.sideEffects?.isStrict === false) output.warn(`not strict: ${NOT_STRICT}`)
   for (const text of [...output.errors, ...(request.unknown === 'warn' ? unknownLines(outcome) : [])]) output.warn(text)
   return outcome.totals
@@ -130,6 +130,14 @@ const operationTexts = ({ workloads }: CampaignOutcome): string[] =>
     stats === undefined
       ? []
       : [`operations of ${name} in ${count(trials, 'trial')}:`, ...statsLines(stats)].join('\n  '),
+  )
+
+/** A shard runs only its part of each sweep on purpose. */
+const incompleteSweeps = ({ passes = [], campaign }: CampaignOutcome): string[] =>
+  passes.flatMap(({ workload, cutShort, seedsNeeded }) =>
+    cutShort === 'seeds' && seedsNeeded !== undefined && campaign.shard === null
+      ? `the sweep of ${workload} is incomplete, so some faults were not tried: it needs \`seeds: ${seedsNeeded}\``
+      : [],
   )
 
 function unknownLines({ unknownTrials: [first, ...others], totals }: CampaignOutcome): string[] {

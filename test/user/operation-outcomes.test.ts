@@ -139,6 +139,24 @@ it('runTrials prints the outcomes and the errors of a pass', LONG, async () => {
   expect(warn.mock.calls.join()).toContain('no column for')
 })
 
+it('runTrials says how many trials complete the sweep of a pass', LONG, async () => {
+  const log = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  onTestFinished(() => void vi.restoreAllMocks())
+  const workload = defineWorkload({
+    name: 'offsets-as-ids',
+    writes: [{ name: 'ids', partitions: 1 }],
+    generator: fc.constant({ f: 'generate' }),
+    operations: [6, 6],
+    client(context) {
+      const producer = context.producer()
+      return async () => (await producer.send({ topic: 'ids', value: 'id' })).offset
+    },
+    checkers: [{ name: 'unique-ids' }],
+  })
+  await runTrials({ seeds: 2, seed: 'a', configuration: 'safe', workload, out: emptyFolder() })
+  expect(Number(/seeds: (\d+)/.exec(log.mock.calls.join())?.[1])).toBeGreaterThan(2)
+})
+
 it('a campaign without a valid trial fails although it accepts unknown trials', async () => {
   const workload = register(refusedUntil(Infinity))
   const trials = runTrials({ ...SMALL, workload, unknown: 'ignore', report: 'never', out: emptyFolder() })
