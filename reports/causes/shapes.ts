@@ -191,8 +191,13 @@ const RETURNED_EARLY_FIX =
 const returnedEarly: Shape = question =>
   question.writers.filter(isOk).flatMap((trail): Suspicion[] => {
     const { until } = operationOf(trail)
+    // An equal value may be a coincidence, so a write after the wrong result must be to something that was read.
+    const resultAt = Math.max(until, ...question.readers.map(reader => operationOf(reader).until))
     const late = decidingWrites(trail, question).findLast(
-      ({ outcome, settled }) => outcome === 'done' && settled > until,
+      write =>
+        write.outcome === 'done' &&
+        write.settled > until &&
+        (write.index < resultAt || isReadBy(question.readers, write)),
     )
     if (late === undefined) return []
     const text = `${trail.origin.name} returned ok before its write to ${late.writes[0]} had taken effect.`
