@@ -6,6 +6,7 @@ import { afterAll, expect } from 'vitest'
 import { PACKAGE } from '../../src/base/package-folder.ts'
 import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
 import { variants } from '../long.ts'
+import { SHELL_ENV } from '../setup/environment.ts'
 
 afterAll(removeFolders)
 
@@ -20,7 +21,8 @@ variants.each([
 ])('every global of Node %s is classified, and its clocks are virtual', (version, passed) => {
   const folder = emptyFolder()
   const name = `node-${process.platform}-${process.arch}`
-  execFileSync('npm', ['install', '--silent', '--no-save', '--no-audit', '--prefix', folder, `${name}@${version}`])
+  const install = ['install', '--silent', '--no-save', '--no-audit', '--prefix', folder, `${name}@${version}`]
+  execFileSync('npm', install, { env: SHELL_ENV })
   const results = join(folder, 'results.json')
   // This mode leaves out the build, which other tests are using.
   const flags = ['--mode=mutation', '--project=short', '--maxWorkers=1', '-t', 'decides every|Temporal']
