@@ -31,7 +31,7 @@ export type ScheduledTrial =
  * An experiment runs once with each of its inputs. `single` is one input in which no later step overwrites a loss.
  * `entities` are the inputs in which several records belong to one entity. `all` has both, and other values too.
  */
-export type Inputs = 'single' | 'entities' | 'all'
+type Inputs = 'single' | 'entities' | 'all'
 
 /** A probe is a run beyond the stated bounds. The trial runs each probe whose position modulo `of` is `at`. */
 export interface ProbeShare {
