@@ -112,7 +112,8 @@ function powerClauses({ origin }: Trail, { timeline, trace, nameOf }: ServiceRun
   return [...new Set(losses)].map(loss => {
     const text =
       `${nameOf(loss.event.host)} loses power, and with it what it wrote for ${origin.name}: SQLite had ` +
-      `committed it to ${posix.basename(loss.data.path)} without a sync. With \`PRAGMA synchronous = FULL\` it syncs every commit.`
+      `committed it to ${posix.basename(loss.data.path)} without a sync. ` +
+      `With \`PRAGMA synchronous = FULL\` it syncs every commit.`
     return clauseAt({ code: 'record-lost' }, text, { ...loss, event: { ...loss.event, source: null } })
   })
 }

@@ -79,7 +79,8 @@ export function operationsSvg(bars: readonly OperationBar[]): string {
   for (const process of processes) {
     const line = y(process) + BAR + 5 + lane - LANE
     parts.push(
-      `<text class="host" x="8" y="${y(process) + 17}">${escapeHtml(names.get(process)!)}</text><line class="lane" x1="${left - 8}" y1="${line}" x2="${right}" y2="${line}"/>`,
+      `<text class="host" x="8" y="${y(process) + 17}">${escapeHtml(names.get(process)!)}</text>` +
+        `<line class="lane" x1="${left - 8}" y1="${line}" x2="${right}" y2="${line}"/>`,
     )
   }
   for (const one of operations) parts.push(barOf(one, y(one.process), x, right))

@@ -164,8 +164,8 @@ export interface RunTrialsOptions extends Partial<
    */
   readonly simTime?: string
   /**
-   * Settings of Kafka that are fixed instead of random (`trial list configurations`). With `required`, your own workload
-   * gets all settings that give its `requires`.
+   * Settings of Kafka that are fixed instead of random (`trial list configurations`). With `required`, your own
+   * workload gets all settings that give its `requires`.
    * @default 'any'; `required` for your own workload, and `safe` for a service
    */
   readonly configuration?: GenerateOptions['profile'] | 'required'

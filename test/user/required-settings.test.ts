@@ -46,7 +46,7 @@ it('default plans give every guarantee that a workload requires', LONG, async ()
   expect(missing.flat()).toEqual([])
 })
 
-it('a workload gets unclean elections only if it asks for all settings, or requires nothing that they break', async () => {
+it('a workload gets unclean elections only if it asks for them, or requires nothing that they break', async () => {
   expect(await isUnclean(adder())).toBe(false)
   expect(await isUnclean(adder(), { configuration: 'any' })).toBe(true)
   expect(await isUnclean(adder(['integrity']))).toBe(true)

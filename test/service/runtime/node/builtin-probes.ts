@@ -116,7 +116,8 @@ export const GLOBAL_PROBES: Probes = {
     `new m().constructor === m`,
   ],
   DecompressionStream: [
-    `new Response(new Blob(['a']).stream().pipeThrough(new CompressionStream('gzip')).pipeThrough(new m('gzip'))).text()`,
+    `new Response(new Blob(['a']).stream().pipeThrough(new CompressionStream('gzip'))` +
+      `.pipeThrough(new m('gzip'))).text()`,
   ],
   Event: [`new m()`, `typeof new m('a').timeStamp`, `Object.keys(new m('a'))`],
   FinalizationRegistry: [`new m()`, `new m(() => {}).register(1)`, `new m(() => {}).unregister({})`],

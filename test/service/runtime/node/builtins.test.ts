@@ -71,7 +71,7 @@ it('each probe gives the same result in Node and in a trial', async () => {
 })
 
 it('each replaced module and global has a probe', async () => {
-  // Programs share `node:querystring` with this test, so they can hand over their built-ins for a comparison by identity.
+  // Programs share `node:querystring` with this test, so they can hand over their built-ins to compare identities.
   const modules = builtinModules.filter(name => !name.startsWith('node:') && !REFUSED.has(name))
   const own = { modules: {} as Record<string, unknown>, globals: {} as Record<string, unknown> }
   Object.assign(querystring, { own })
