@@ -166,9 +166,6 @@ describe('a served cluster', () => {
     const recorded: SessionInput[] = []
     await runServed(plan, served, async trial => {
       const failure = await new Promise(resolve => {
-        trial.simulation.schedule(1_000, () => {
-          throw new Error('a mistake of ours')
-        })
         const cluster = new ServedCluster(trial, {
           firstPort: firstPort!,
           users: undefined,
@@ -179,6 +176,10 @@ describe('a served cluster', () => {
             cluster.stop()
             resolve(error)
           },
+        })
+        // On a slow machine, the constructor sets the clocks and runs due events, before `cluster` has a value.
+        trial.simulation.schedule(1_000, () => {
+          throw new Error('a mistake of ours')
         })
       })
       expect(failure).toMatchObject({ message: 'a mistake of ours' })
