@@ -32,6 +32,7 @@ import { keyEvents } from './story/key-events.ts'
 import { acceptingEntry, isOwnAnomaly } from './story/finding-fields.ts'
 import type { StoryStep } from './story/story.ts'
 import { callEvidenceOf } from '../checkers/evidence/evidence.ts'
+import { callersOfHelper } from './callers.ts'
 
 export interface ReportSize {
   readonly operations: number
@@ -154,7 +155,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     whatBroke: finding?.title ?? (whyUnknown === undefined ? 'Nothing broke.' : `No verdict: ${whyUnknown}`),
     ...(counterexample && { counterexample }),
     promise: promiseOf(finding),
-    whatHappened: input.story.map(reportStep),
+    whatHappened: input.story.map(step => reportStep(step, input.timeline)),
     whyImpossible: (finding?.historyChecker ? withCycleRetold(finding) : finding)?.contradiction ?? '',
     ...lossInKafka(finding, causes),
     ...(program && { program: { name: program.name, text: program.text } }),
@@ -172,11 +173,14 @@ function verdictSection(input: ReportInput): VerdictSection {
   }
 }
 
-function reportStep({ text, time, source, isAdded, isDecisive, isOnChain }: StoryStep): ReportStep {
+function reportStep(step: StoryStep, timeline: Timeline): ReportStep {
+  const { text, time, source, isAdded, isDecisive, isOnChain } = step
+  const callers = callersOfHelper(step, timeline)
   return {
     text,
     ...(time === null ? {} : { time }),
     ...(source === null ? {} : { source }),
+    ...(callers.length > 0 && { callers }),
     ...(isAdded ? { isAdded } : {}),
     ...(isDecisive && { isDecisive }),
     ...(isOnChain && { isOnChain }),

@@ -21,6 +21,8 @@ export interface ReportStep {
   readonly time?: number
   /** Line of the user's own code: `billing.ts:48`. */
   readonly source?: string
+  /** If that line is in a helper that several lines call, the lines that called it, the nearest first. */
+  readonly callers?: readonly string[]
   /** The step comes from the trace, not from the checker. */
   readonly isAdded?: boolean
   /** Marks the step that makes the failure inevitable. Older reports mark none. */

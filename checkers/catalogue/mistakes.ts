@@ -5,6 +5,7 @@
  */
 import type { Json } from '../../src/history/operation.ts'
 import { CLUSTER_MISTAKES } from './cluster-mistakes.ts'
+import type { OfLine } from '../../src/sim-api/observations/service.ts'
 
 export interface Mistake {
   /** `loss`: work is lost, so a report does not offer to accept the wrong state that results. */
@@ -409,6 +410,8 @@ export interface Cause {
   readonly text: string
   /** Line of the user's code: `src/main.js:14`. */
   readonly source?: string
+  /** The lines of the user's code that called that line, the nearest first. */
+  readonly callers?: readonly string[]
   readonly fix?: string
   /** The facts of `text`, for programs. */
   readonly evidence: { readonly [field: string]: Json }
@@ -420,7 +423,15 @@ export const losesWork = ({ code }: Cause): boolean => (MISTAKES[code] as Mistak
 
 export const isSymptom = (code: CauseCode): boolean => (MISTAKES[code] as Mistake | undefined)?.isSymptom === true
 
-export function causeOf(code: CauseCode, text: string, evidence: Cause['evidence'], source?: string | null): Cause {
+/** @param at the line of the mistake, or an event that has this line */
+export function causeOf(
+  code: CauseCode,
+  text: string,
+  evidence: Cause['evidence'],
+  at?: OfLine | string | null,
+): Cause {
   const { fix }: Mistake = MISTAKES[code]
-  return { code, text, ...(source == null ? {} : { source }), ...(fix === undefined ? {} : { fix }), evidence }
+  const { source, callers }: OfLine = typeof at === 'object' && at !== null ? at : { source: at ?? null }
+  const line = source === null ? {} : { source, ...(callers && { callers }) }
+  return { code, text, ...line, ...(fix === undefined ? {} : { fix }), evidence }
 }

@@ -59,6 +59,6 @@ function causeFor(drop: Drop, id: number, { attempts, nameOf }: Scene): FoundCau
     `This is a bug of ${software}, not of your code. It retried a send to ${topic} without the record for ${id}, and ` +
     `reported success. Its retry skips each broker that has responded, even one that should now get further records.`
   const step = `The send() of ${who} resolves, although no broker has acknowledged the record for ${id}.`
-  const cause = causeOf('client-drops-records', text, { id, topic, client: 'kafkajs', software }, send?.event.source)
+  const cause = causeOf('client-drops-records', text, { id, topic, client: 'kafkajs', software }, send?.event)
   return claim(cause, stepAt({ code: 'cause' }, step, drop.index, drop.event))
 }

@@ -47,7 +47,7 @@ export const expiredCredential: Detector = scene => {
     stepAt({ code: 'cause' }, `${who} calls ${one.detail}${rest}.`, one.index, one.event)
   return [
     claim(
-      causeOf('expired-credential', text, evidence, login.event.source),
+      causeOf('expired-credential', text, evidence, login.event),
       step(first, ', and gets 401, as for every later call'),
       step(login, ' for the last time'),
     ),

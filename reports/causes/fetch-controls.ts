@@ -41,7 +41,7 @@ export function neverResumed(stand: Stand, scene: Scene): FoundCause[] {
   const text =
     `${standsText(stand)}: ${nameOf(pause.event.host)} called \`pause\`, and no \`resume\` followed in ` +
     `${duration(end - pause.event.time)}.${rebalance ? ' The pause outlasted a rebalance.' : ''}`
-  const cause = causeOf('never-resumed', text, fieldsOf(stand), pause.data.source)
+  const cause = causeOf('never-resumed', text, fieldsOf(stand), pause.data)
   return [claim(cause, clientStep(pause, scene, ', and never resumes it'), rebalance)]
 }
 
@@ -69,7 +69,7 @@ export const seeksBack: Detector = scene => {
       `\`seek\` with offset ${data.offset}, which lies before that.`
     const evidence = { ...recordFields(told), committed: commit.offset, seekOffset: data.offset }
     const repeated = again === undefined ? [] : [writes[0]!, again].map(one => accessStep(one, scene))
-    const cause = causeOf('seeks-back', text, evidence, data.source)
+    const cause = causeOf('seeks-back', text, evidence, data)
     return [claim(cause, clientStep(seek, scene), clientStep(commit, scene), ...repeated)]
   }
   return []

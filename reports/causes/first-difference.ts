@@ -48,7 +48,7 @@ export const repeatedWrite: Detector = scene => {
   const text =
     `${nameOf(first.event.host)} wrote to ${write.place} for ${writer.name}. It was delivered again, and ` +
     `${nameOf(write.event.host)} wrote there a second time.`
-  const cause = causeOf('applied-twice', text, { ...fieldsOf(difference), place: state.place }, write.event.source)
+  const cause = causeOf('applied-twice', text, { ...fieldsOf(difference), place: state.place }, write.event)
   return [{ cause, steps: differenceSteps(difference, write, scene) }]
 }
 
@@ -63,7 +63,7 @@ export const overtakenWrite: Detector = scene => {
     `${scene.nameOf(own.start.event.host)} got ${own.writer.name} before ${other.writer.name} in one batch of ` +
     `${own.record.partition}, but wrote it to ${difference.write.place} last.`
   const evidence = { id: Number(own.writer.id), laterId: Number(other.writer.id), partition: own.record.partition }
-  const cause = causeOf('key-in-parallel', text, evidence, difference.write.event.source)
+  const cause = causeOf('key-in-parallel', text, evidence, difference.write.event)
   return [{ cause, steps: differenceSteps(difference, difference.write, scene) }]
 }
 
@@ -102,12 +102,7 @@ export const firstDifferenceCause: Detector = scene => {
     place: write.place,
     ...(reason && { result: resultOf(reason.work), expected: reason.usual ? resultOf(reason.usual) : null }),
   }
-  const cause = causeOf(
-    'first-difference',
-    differenceText(difference, workLog(scene)),
-    evidence,
-    decisive?.event.source,
-  )
+  const cause = causeOf('first-difference', differenceText(difference, workLog(scene)), evidence, decisive?.event)
   // The story would otherwise mark the failed attempt, although the record could be retried until its commit.
   const isLostAtCommit = vain !== undefined && decisive === undefined
   const steps = differenceSteps(difference, decisive, scene).map(step =>
@@ -170,7 +165,7 @@ function removedRecord(scene: Scene): FoundCause | undefined {
     `${quoted(removal.contents[0]!)} returned ${shownResult(removal)}.` +
     (vain === undefined ? '' : ` For this record, ${nameOfWrite(vain)} had no effect.`)
   const evidence = { id: Number(id), difference: 'removed', place: removal.place }
-  return { cause: causeOf('first-difference', text, evidence, removal.event.source), steps: removalSteps(found, scene) }
+  return { cause: causeOf('first-difference', text, evidence, removal.event), steps: removalSteps(found, scene) }
 }
 
 /**
@@ -205,6 +200,6 @@ function overtakenRetry(scene: Scene): FoundCause | undefined {
     difference: 'late',
     place,
   }
-  const cause = causeOf('first-difference', text, evidence, decisive.event.source)
+  const cause = causeOf('first-difference', text, evidence, decisive.event)
   return claim(cause, accessStep(decisive, scene), ...[failed, overtaking, retry].map(one => accessStep(one, scene)))
 }

@@ -44,7 +44,7 @@ export const keyInParallel: Detector = scene => {
     return stepAt({ code: 'written' }, begins, write.index, write.event)
   }
   const steps = [stepOf(overtakenBy(overtaking)!, earlier.id), decisive(stepOf(overtaking, later.id))]
-  return [{ cause: causeOf('key-in-parallel', text, evidence, overtaking.event.source), steps }]
+  return [{ cause: causeOf('key-in-parallel', text, evidence, overtaking.event), steps }]
 }
 
 function deliveriesOf(id: string, { reads, timeline }: Scene) {

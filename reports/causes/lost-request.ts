@@ -70,7 +70,7 @@ function halfWritten(lost: LostRequest, missed: readonly string[] | undefined, s
     `${scene.nameOf(request.event.host)} wrote request ${id} to ${first.place}, and ` +
     `${failed ? `got ${failed.error} from` : `${end!.text} before it had reached`} ${missed.join(' and ')}. ` +
     'Nothing makes the two writes one.'
-  const cause = causeOf('dual-write', text, { id, written: first.place, missed: [...missed] }, first.event.source)
+  const cause = causeOf('dual-write', text, { id, written: first.place, missed: [...missed] }, first.event)
   const decisive = failed ? attemptStep(failed, scene) : endStep(end!, `request ${id}`, scene)
   return [claim(cause, decisive, attemptStep(first, scene))]
 }
@@ -105,7 +105,7 @@ function acceptedTooEarly({ request, response, wanted, isEarly }: LostRequest, s
       return [claim(causeOf('response-before-write', text, evidence, source), step, write, ended)]
     }
     const text = `${responded}, although its ${attemptText(last)} had got ${last.error}.`
-    const cause = causeOf('swallowed-error', text, { ...evidence, error: last.error }, last.event.source)
+    const cause = causeOf('swallowed-error', text, { ...evidence, error: last.error }, last.event)
     return [claim(cause, step, write)]
   }
   const isPending =

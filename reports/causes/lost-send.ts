@@ -49,7 +49,7 @@ export const lostSend: Detector = scene => {
     `${scene.nameOf(start.event.host)} sends to ${send.place} with acks=0, so a send succeeds as soon as it is ` +
     `written to the connection. The record for ${id} was never appended, and no response could tell it that.`
   const setting = { name: 'acks', value: '0', standard: 'all' }
-  const cause = causeOf('acknowledged-unreplicated', text, { acks: 0, setting }, send.event.source)
+  const cause = causeOf('acknowledged-unreplicated', text, { acks: 0, setting }, send.event)
   const step = own ? attemptStep(own, scene) : faultStep(fault!, scene)
   return [claim(withProducerAdvice(cause, 'acks', request, scene), step)]
 }

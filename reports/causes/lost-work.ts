@@ -19,7 +19,7 @@ import { crashOf, writesWithoutCrash } from './needed-crash.ts'
 import { outboxOf } from './outbox.ts'
 import { overtaken } from './overtaken-work.ts'
 import { droppedAtSigterm, endOfProcess, type ProcessEnd } from './process-ends.ts'
-import { attemptStep, claim, commitStep, endStep, faultStep, hasLines, isAutomatic } from './proofs.ts'
+import { attemptStep, claim, commitStep, endStep, faultStep, hasLines, isAutomatic, lineOf } from './proofs.ts'
 import { isRelayed } from './relays.ts'
 import { type Detector, faultsDuring, type FoundCause, idAt, recordBefore, recordFields, type Scene } from './scene.ts'
 
@@ -125,7 +125,7 @@ function failedEarlyCommit(told: RecordCase, samples: readonly Sample[], scene: 
     `${scene.nameOf(read.event.host)} asked to commit offset ${offset} of ${told.record.partition} before it had ` +
     `written anything for ${told.name}. It got ${error}, but such a commit may be stored all the same.`
   const evidence = { ...recordFields(told), committed: offset, isAutomatic: isAutomatic(commit, scene), error: error! }
-  return [claim(causeOf('commit-before-work', text, evidence, data.source), commitStep(commit, told, scene))]
+  return [claim(causeOf('commit-before-work', text, evidence, data), commitStep(commit, told, scene))]
 }
 
 const isWanted = ({ isWrite, place }: Attempt, { isInQuestion }: RecordCase): boolean => isWrite && isInQuestion(place)
@@ -173,7 +173,7 @@ function afterFailure(failure: Failure, delivery: Delivery, scene: Scene): Found
     `waiting for the ${write.kind} for ${told.name}. Then it ${end.text}. In a control run without that fault, the ` +
     `${write.kind} succeeded after the commit.`
   const evidence = { ...recordFields(told), committed: commit.offset, isAutomatic: isAutomatic(commit, scene) }
-  const cause = causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event.source)
+  const cause = causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event)
   return [claim(cause, commitStep(commit, told, scene), failure.step, endStep(end, told.name, scene))]
 }
 
@@ -199,7 +199,7 @@ function swallowed({ text, error, step }: Failure, delivery: Delivery, scene: Sc
     one => one.data.caughtBy && one.index >= step.event! - 1 && one.index < commit.index && isSameProcess(one, read),
   )
   if (thrown === undefined || !isDroppedByLibrary(thrown, delivery, scene)) {
-    const cause = causeOf('swallowed-error', `${text} All the same, it ${committed}.`, evidence, step.source)
+    const cause = causeOf('swallowed-error', `${text} All the same, it ${committed}.`, evidence, lineOf(step, scene))
     return claim(cause, commitStep(commit, told, scene), step)
   }
   const framework = thrown.data.caughtBy!
@@ -209,7 +209,7 @@ function swallowed({ text, error, step }: Failure, delivery: Delivery, scene: Sc
     'retry until it succeeds, or store the record in a dead-letter topic.'
   const threw = `The handler in ${scene.nameOf(read.event.host)} throws the error, and ${framework} catches it.`
   return claim(
-    { ...causeOf('swallowed-error', all, { ...evidence, framework }, step.source), fix },
+    { ...causeOf('swallowed-error', all, { ...evidence, framework }, lineOf(step, scene)), fix },
     commitStep(commit, told, scene),
     step,
     stepAt({ code: 'cause' }, threw, thrown.index, thrown.event),
@@ -348,10 +348,10 @@ function committedEarly(delivery: Delivery, samples: readonly Sample[], scene: S
   const isBegun = afterUs <= 0 || (source === null && write?.kind === 'send' && early.some(one => one.isPassed))
   if (write !== undefined && (isBegun || (evidence.isAutomatic && afterUs <= AT_ONCE_US))) {
     const text = `${committed} without waiting for the ${write.kind} for ${told.name}.${ending}`
-    return [claim(causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event.source), ...steps)]
+    return [claim(causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event), ...steps)]
   }
   const text = `${committed} before it had written anything${told.where} for ${told.name}.${ending}`
-  return [claim(causeOf('commit-before-work', text, evidence, source), ...steps)]
+  return [claim(causeOf('commit-before-work', text, evidence, commit.data), ...steps)]
 }
 
 /** A write without a response may have failed with its connection, long before the commit. */

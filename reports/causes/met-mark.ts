@@ -85,7 +85,7 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
     const text =
       `${scene.nameOf(failed.event.host)} got ${failed.error} for ${told.name}, from its ${attemptText(failed)}. ` +
       `All the same, it marked the record as done in ${mark.place}.`
-    const cause = causeOf('swallowed-error', text, { ...recordFields(told), error: failed.error! }, failed.event.source)
+    const cause = causeOf('swallowed-error', text, { ...recordFields(told), error: failed.error! }, failed.event)
     return [claim(cause, accessStep(mark, scene), ...steps)]
   }
   const text =
@@ -96,7 +96,7 @@ export function metMark(skipped: Skipped, isLacking: (write: Work) => boolean, s
   const evidence = { ...recordFields(told), place: mark.place, result: resultOf(guard) }
   // A lookup without the record's id cannot check that its work is finished, so only the mark can be corrected.
   const blamed = guard.isWrite || guard.ids.length > 0 ? guard : mark
-  const cause = causeOf('marked-done-before-work', text, evidence, blamed.event.source)
+  const cause = causeOf('marked-done-before-work', text, evidence, blamed.event)
   return [claim(cause, accessStep(blamed, scene), ...steps)]
 }
 

@@ -33,7 +33,7 @@ export const overtakenRow: Detector = scene => {
   const text =
     `${one} had taken the row of ${id}, and had not finished its write to ${place}. The same statement in ${other} ` +
     `passed that row, and returned the later row of ${later.id}, which was then written first.`
-  const cause = causeOf('row-overtaken', text, { id, laterId: later.id, place }, second.read.event.source)
+  const cause = causeOf('row-overtaken', text, { id, laterId: later.id, place }, second.read.event)
   const stepOf = ({ work }: UserRequest) => accessStep(work!, scene)
   return [claim(cause, stepOf(second.read), ...[first.read, second.write, first.write].map(stepOf))]
 }

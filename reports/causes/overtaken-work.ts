@@ -32,7 +32,7 @@ export function overtaken(delivery: Delivery, scene: Scene): FoundCause[] {
     `it committed offset ${commit.offset} of ${partition}, past ${told.name}, whose ${last?.kind ?? 'write'} ` +
     `${state}. Then it ${end.text}.`
   const evidence = { ...recordFields(told), committed: commit.offset, laterId: Number(later.ids[0]) }
-  const cause = causeOf('commit-past-work', text, evidence, commit.data.source)
+  const cause = causeOf('commit-past-work', text, evidence, commit.data)
   const steps = [last, later].map(one => one && attemptStep(one, scene))
   return [claim(cause, commitStep(commit, told, scene), ...steps, endStep(end, told.name, scene))]
 }
@@ -62,7 +62,7 @@ export function unlessOvertaken(found: FoundCause, scene: Scene): FoundCause {
     `${commit.offset} of ${partition}, past ${told.name}, whose ${attemptText(failed)} got ` +
     `${failed.error ?? 'no response'}.`
   const fields = { ...evidence, committed: commit.offset, laterId: Number(id) }
-  const cause = causeOf('commit-past-work', text, fields, commit.data.source)
+  const cause = causeOf('commit-past-work', text, fields, commit.data)
   const fix =
     'A commit covers all earlier records of its partition. Resolve, store or commit an offset only when all records ' +
     'up to it have succeeded. If one fails, let its error fail the batch, or send it to a dead-letter topic.'

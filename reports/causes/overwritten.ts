@@ -69,7 +69,7 @@ export const overwritten: Detector = scene => {
     relation: relation ?? null,
     isSameProcess: isSameProcess(right, replacing),
   }
-  const cause = causeOf('overwritten', text, evidence, replacing.event.source)
+  const cause = causeOf('overwritten', text, evidence, replacing.event)
   const own = right.during.find(({ writer }) => writer.id === String(id)) ?? right.during.at(-1)
   const deliveries = [own, replacing.during[0]].flatMap(one => (one ? deliverySteps(one, scene) : []))
   // A response that differs from the reference run shows why the service has computed another value.

@@ -44,5 +44,5 @@ export function droppedAtSigterm(
     : 'ended at once, since it does not listen for it'
   const pending = timers.length === 0 ? '' : ` Timers from ${listed(timers)} never fired.`
   const text = `${done}, with the work still pending. It got SIGTERM, and ${how}.${pending}`
-  return causeOf('dropped-at-sigterm', text, { ...evidence, hasListener, timers }, exit?.data.source)
+  return causeOf('dropped-at-sigterm', text, { ...evidence, hasListener, timers }, exit?.data)
 }

@@ -1,5 +1,6 @@
 /** Builds the story steps that detectors give as evidence for a cause. */
 import type { Cause } from '../../checkers/catalogue/mistakes.ts'
+import type { OfLine } from '../../src/sim-api/observations/service.ts'
 import { faultBegunIn } from '../../src/trace/timeline/event-codes.ts'
 import type { FaultSpan } from '../../src/trace/timeline/timeline.ts'
 import type { Attempt } from '../story/attempts.ts'
@@ -26,6 +27,11 @@ export const claim = (cause: Cause, decisive: StoryStep, ...others: (StoryStep |
  */
 export const hasLines = ({ attempts, reads }: Scene): boolean =>
   [...attempts, ...reads].some(({ event }) => event.source !== null)
+
+export function lineOf({ event, source }: StoryStep, { timeline }: Scene): OfLine {
+  const traced = timeline.events[event ?? -1]
+  return traced?.source === source ? traced : { source }
+}
 
 export const isAutomatic = ({ data }: ServiceCommit, scene: Scene): boolean => data.source === null && hasLines(scene)
 

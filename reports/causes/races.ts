@@ -82,7 +82,7 @@ export function lostUpdate({ evidence, accesses }: RowCase, scene: Scene): Found
       `${handlerOf(other.write, scene)} and ${handlerOf(write, scene)} read the same value from ${place} before ` +
       'either had committed its write. The second write then overwrote the first.'
     return {
-      cause: causeOf('lost-update', text, { place, ids: idsOf(other.write, write) }, read.event.source),
+      cause: causeOf('lost-update', text, { place, ids: idsOf(other.write, write) }, read.event),
       steps: stepsUpTo([other.read, read, other.write], write, scene),
     }
   }
@@ -119,7 +119,7 @@ export function staleCache({ evidence, accesses }: RowCase, scene: Scene): Found
     `${who} read a row of ${place}, and wrote it. Then ${whose} changed that row. ${who} did not read it again, ` +
     'and its next write overwrote that change.'
   return {
-    cause: causeOf('stale-cache', text, { place, ids: idsOf(other, write) }, write.event.source),
+    cause: causeOf('stale-cache', text, { place, ids: idsOf(other, write) }, write.event),
     steps: stepsUpTo([read, kept, ...overwritten.slice(-MAX_OVERWRITTEN)], write, scene),
   }
 }
@@ -148,7 +148,7 @@ export function checkThenInsert({ evidence, accesses, ofSink }: RowCase, scene: 
       'before either had committed it. Then both inserted it.'
     const fields = { place, ids: idsOf(first.write, second.write) }
     return {
-      cause: causeOf('check-then-insert', text, fields, second.read.event.source),
+      cause: causeOf('check-then-insert', text, fields, second.read.event),
       steps: stepsUpTo([first.read, second.read, first.write], second.write, scene),
     }
   }

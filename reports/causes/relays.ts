@@ -1,6 +1,7 @@
 /** Recognizes outbox relays, and detects a relay whose cursor has skipped a row. */
 import { causeOf } from '../../checkers/catalogue/mistakes.ts'
 import { groupBy } from '../../src/base/group-by.ts'
+import type { OfLine } from '../../src/sim-api/observations/service.ts'
 import { idsFound } from '../chain/input-trails.ts'
 import { isOfMissingResult, reportedIds } from '../story/finding-fields.ts'
 import { removalOf } from '../story/first-difference.ts'
@@ -52,9 +53,9 @@ function idsTaken(read: Work, works: readonly Work[]): readonly string[] {
  * Returns the most frequent source line of a statement. An execution that waited for a pooled connection is wrongly
  * attributed to the line that released the connection.
  */
-export function usualSource({ step }: Work, works: readonly Work[]): string | null {
-  const same = works.filter(one => one.step === step)
-  return [...groupBy(same, ({ event }) => event.source)].sort(([, a], [, b]) => b.length - a.length)[0]![0]
+export function usualLine({ step }: Work, works: readonly Work[]): OfLine {
+  const events = works.flatMap(one => (one.step === step ? one.event : []))
+  return [...groupBy(events, ({ source }) => source).values()].sort((a, b) => b.length - a.length)[0]![0]!
 }
 
 /**
@@ -96,9 +97,9 @@ export const passedByCursor: Detector = scene => {
         `The row for ${row.during[0]?.writer.name ?? id} in ${row.place} was not committed yet when ` +
         `${quoted(read.contents[0]!)} returned a row that was inserted after it. After the commit, the relay asked ` +
         `${quoted(next[0]!.contents[0]!)}, and never got the row.`
-      const source = usualSource(read, works)
-      const cause = causeOf('cursor-skips-row', text, { id: Number(id), place: row.place }, source)
-      const readStep = (one: Work) => ({ ...accessStep(one, scene), ...(source !== null && { source }) })
+      const line = usualLine(read, works)
+      const cause = causeOf('cursor-skips-row', text, { id: Number(id), place: row.place }, line)
+      const readStep = (one: Work) => ({ ...accessStep(one, scene), source: line.source })
       const others = [accessStep(row, scene), accessStep(later, scene), readStep(next[0]!)]
       return [claim(cause, readStep(read), ...others, ...transactionEndSteps(row, scene))]
     }

@@ -80,7 +80,7 @@ function offByOne(told: RecordCase, scene: Scene): FoundCause | undefined {
     'So the last record of each partition never counts as done.'
   const step = `${who} asks to commit offset ${offset} of ${partition}, which is that of ${told.name} itself.`
   return {
-    cause: causeOf('commit-off-by-one', text, { ...recordFields(told), group, committed: offset }, commit.data.source),
+    cause: causeOf('commit-off-by-one', text, { ...recordFields(told), group, committed: offset }, commit.data),
     steps: [decisive(stepAt({ code: 'cause' }, step, commit.index, commit.event))],
   }
 }
@@ -129,7 +129,7 @@ function deliveredAgain(
   const headers = changedHeaders(first, second, attempts)
   const differ = headers.length === 0 ? '' : ` The two calls have different values in ${headers.join(' and ')}.`
   const evidence = { ...recordFields(told), place: first.place, ...(headers.length > 0 && { headers }) }
-  const cause = causeOf('not-idempotent', text + differ, evidence, second.event.source)
+  const cause = causeOf('not-idempotent', text + differ, evidence, second.event)
   if (serviceEvidence(scene.finding).areCopies) return { cause: { ...cause, fix: COPIES }, steps }
   return { cause: headers.length === 0 ? cause : { ...cause, fix: SAME_KEY }, steps }
 }
@@ -183,5 +183,5 @@ function retriedWrite(attempt: Attempt, name: string, evidence: Cause['evidence'
   const { error = null, event } = attempt
   const text =
     `The ${attemptText(attempt)} for ${name} took effect, ` + `but ${nameOf(event.host)} got ${error ?? 'no response'}.`
-  return causeOf('retried-write', `${text} It was repeated.`, { ...evidence, error }, event.source)
+  return causeOf('retried-write', `${text} It was repeated.`, { ...evidence, error }, event)
 }

@@ -71,7 +71,7 @@ function silenceBefore(
   const evidence = { group: groupId, sessionTimeoutMs, silentMs: Math.round((to - from) / 1_000) }
   const step = `${who} gets UNKNOWN_MEMBER_ID after ${silence} without a heartbeat: group ${groupId} has removed it.`
   return {
-    cause: causeOf('handler-slower-than-session', text, evidence, read.event.source),
+    cause: causeOf('handler-slower-than-session', text, evidence, read.event),
     steps: [decisiveAt(step, refusal)],
   }
 }

@@ -25,5 +25,5 @@ export function staleView({ impossible, against }: CallEvidence, run: ServiceRun
   const stepOf = ({ data, index, event }: typeof response) =>
     stepAt({ code: 'request' }, `${run.nameOf(event.host)} responds to call ${data.id}.`, index, event)
   const steps = [stepOf(earlier.find(({ event }) => event.time === time)!), decisive(stepOf(response))]
-  return [{ cause: causeOf('stale-view', text, evidence, response.event.source), steps }]
+  return [{ cause: causeOf('stale-view', text, evidence, response.event), steps }]
 }

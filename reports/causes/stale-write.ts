@@ -50,7 +50,7 @@ export const staleWrite: Detector = scene => {
     `${state.place}. Then ${nameOf(stale.event.host)} overwrote it with the older ${own.writer.name}, from offset ` +
     `${offset}.`
   const ids = { id: Number(own.writer.id), laterId: Number(other.writer.id) }
-  const cause = causeOf('stale-write', text, { ...ids, partition, offset, place: state.place }, stale.event.source)
+  const cause = causeOf('stale-write', text, { ...ids, partition, offset, place: state.place }, stale.event)
   const reads = [...new Set([own, ...stale.during, ...newer.during])].map(one => deliverySteps(one, scene)[0])
   const completion = stale.index < newer.index ? completionStep(stale, scene) : undefined
   return [claim(cause, accessStep(stale, scene), accessStep(newer, scene), completion, ...reads)]

@@ -121,7 +121,7 @@ function waitsAt(stand: Stand, stands: readonly Stand[], failures: readonly Fail
   const text = `${standsText(stand)}: the ${attemptText(waiting)} of ${who} has had no response for ${waited}.`
   const evidence = { ...fieldsOf(stand), operation: waiting.kind, text: waiting.detail }
   const step = decisiveAt(`${who} begins its ${attemptText(waiting)}, which never returns.`, waiting)
-  const cause = causeOf('never-returns', text, evidence, waiting.event.source)
+  const cause = causeOf('never-returns', text, evidence, waiting.event)
   return [{ cause, steps: [...readStep(stand, waiting, scene), step] }]
 }
 

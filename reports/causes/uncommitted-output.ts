@@ -39,7 +39,7 @@ export const uncommittedOutput: Detector = scene => {
       place: output.place,
       rolledBack: write.place,
     }
-    const cause = causeOf('output-before-commit', text, evidence, output.event.source)
+    const cause = causeOf('output-before-commit', text, evidence, output.event)
     const fix = `${cause.fix} ${output.kind === 'send' ? EQUAL_REPEATS.send : EQUAL_REPEATS.call}`
     const redelivery = again?.during.find(({ writer }) => writer === delivery.writer)
     const reads = [...new Set([delivery, redelivery])].map(one => one && deliverySteps(one, scene)[0])

@@ -13,7 +13,7 @@ import { quoted } from './difference-text.ts'
 import { type Outbox, outboxOf, runsOf } from './outbox.ts'
 import { endOfProcess } from './process-ends.ts'
 import { claim, endStep } from './proofs.ts'
-import { usualSource } from './relays.ts'
+import { usualLine } from './relays.ts'
 import type { Detector } from './scene.ts'
 
 /** A statement with a list of ids is the same for a batch of any size. */
@@ -100,13 +100,13 @@ export const markedWithoutSend: Detector = scene => {
     `The row for ${name} was stored in ${mark.place}. ${scene.nameOf(mark.event.host)} ran ` +
     `${quoted(mark.contents[0]!)} ${how}.${end ? ` Then it ${end.text}.` : ''} ` +
     'The relay never came back to the row.'
-  const source = usualSource(mark, works)
+  const line = usualLine(mark, works)
   // A relay works for none of the records that its process happens to handle at that time.
   const relayStep = (work: Work) => accessStep({ ...work, during: [] }, scene)
   return [
     claim(
-      causeOf('marked-without-send', text, { id: Number(id), place: mark.place }, source),
-      { ...relayStep(mark), ...(source !== null && { source }) },
+      causeOf('marked-without-send', text, { id: Number(id), place: mark.place }, line),
+      { ...relayStep(mark), source: line.source },
       read && relayStep(read),
       ...[row, send].map(one => one && accessStep(one, scene)),
       // The response to the COMMIT may arrive after a mark that has seen the row.

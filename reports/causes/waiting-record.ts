@@ -26,5 +26,5 @@ export const waitingRecord: Detector = scene => {
     `${who} read ${told.name}, and neither wrote its result nor committed its offset. In a control run with one ` +
     `more record, it made the ${attemptText(write)} only after that record had arrived.`
   const step = decisiveAt(`${who} reads ${told.name}, and keeps it until another record arrives.`, read)
-  return [claim(causeOf('waits-for-next-record', text, recordFields(told), write.event.source), step)]
+  return [claim(causeOf('waits-for-next-record', text, recordFields(told), write.event), step)]
 }

@@ -74,7 +74,7 @@ const usedFallback: WriterDetector = (writer, row, scene) => {
       'swallowed-error',
       text,
       { ...fieldsOf(writer, row), error },
-      failed.event.source ?? write.event.source,
+      (failed.event.source === null ? write : failed).event,
     ),
     steps: [...deliverySteps(delivery, scene), failedStep(failed, scene), decisive(accessStep(write, scene))],
   }
@@ -120,7 +120,7 @@ const appliedTwice: WriterDetector = (writer, row, scene) => {
           'repeated the write.')
     const code = difference !== 'repeated' ? 'applied-twice' : isRetry ? 'retried-write' : 'not-idempotent'
     return {
-      cause: causeOf(code, text, fieldsOf(writer, row), second.event.source),
+      cause: causeOf(code, text, fieldsOf(writer, row), second.event),
       steps: [
         ...[...new Set([delivery, again])].flatMap(one => deliverySteps(one, scene)),
         accessStep(first, scene),

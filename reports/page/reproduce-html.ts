@@ -6,6 +6,7 @@ import type { ReportModel } from '../report-model.ts'
 import { causeLines } from '../text/cause-lines.ts'
 import { copyButton } from './page-text.ts'
 import { shownTime } from './shown-time.ts'
+import { withLine } from '../callers.ts'
 
 export function reproduceHtml(model: ReportModel): string {
   const { command, token, vitest, portableSeed } = model.reproduce
@@ -29,13 +30,8 @@ ${vitest === '' ? '' : `<details><summary>As a regression test</summary><pre id=
 /** The verdict as plain text, to be pasted into a ticket or a chat. */
 function summaryText({ verdict, reproduce }: ReportModel): string {
   const { anomaly, whatBroke, promise, whatHappened, whyImpossible, whichFaults } = verdict
-  const steps = whatHappened.map(({ text, time, source }) =>
-    [
-      '-',
-      ...(time === undefined ? [] : [shownTime(time)]),
-      text,
-      ...(source === undefined ? [] : [`(${source})`]),
-    ].join(' '),
+  const steps = whatHappened.map(step =>
+    ['-', ...(step.time === undefined ? [] : [shownTime(step.time)]), withLine(step)].join(' '),
   )
   return [
     `${anomaly}: ${whatBroke}`,

@@ -8,6 +8,7 @@ import { ONLY_IF_INTENDED } from '../text/cause-lines.ts'
 import { type CodeExcerpts, frameOf, placeOf } from './code-frame.ts'
 import { sentence } from './page-text.ts'
 import { shownTime } from './shown-time.ts'
+import { shownLine } from '../callers.ts'
 
 /** What is wrong with a history is its contradiction, so that stands above the picture and the story. */
 export const leadsWithContradiction = ({ historyChecker, picture, verdict }: ReportModel): boolean =>
@@ -72,7 +73,7 @@ function faultsHtml(model: ReportModel): string {
 
 function storyItems(steps: readonly ReportStep[], code: CodeExcerpts): string[] {
   return steps.map((step, index) => {
-    const source = step.source === undefined ? '' : ` <code class="source">${escapeHtml(step.source)}</code>`
+    const source = step.source === undefined ? '' : ` <code class="source">${escapeHtml(shownLine(step))}</code>`
     const [name, final] = step.isDecisive
       ? ['step decisive', ' <span class="final">Decisive step</span>']
       : ['step', '']

@@ -28,7 +28,7 @@ function answersHtml(model: ReportModel): string {
         !model.verdict.whatHappened.some(({ isOnChain }) => isOnChain) && {
           text: `${cause.text} See ${steps.length === 1 ? 'step' : 'steps'} ${steps.join(', ')}.`,
         }),
-      ...(source !== undefined && source !== sourceOfCause(model.verdict) && { source }),
+      ...(source !== undefined && (source !== sourceOfCause(model.verdict) || cause.callers) && { source }),
     })),
   )
   const { settings, when, wrongClocks } = model.verdict

@@ -1,6 +1,7 @@
 /** The labelled lines of a failure: its causes, their fixes, its report and its replay command. */
 import { entryOf } from '../../checkers/catalogue/cause-entries.ts'
 import { type Cause, isSymptom } from '../../checkers/catalogue/mistakes.ts'
+import { shownLine, withLine } from '../callers.ts'
 
 export interface ToldCause {
   /** The texts of all causes with this code. They share one fix. */
@@ -37,11 +38,9 @@ export function toldCauses(causes: readonly Cause[] = []): ToldCause[] {
     const own = causes.filter(cause => cause.code === code)
     // The same line may fail in several partitions, but that is one mistake.
     const distinct = own.filter(
-      ({ source }, at) => source === undefined || own.findIndex(one => one.source === source) === at,
+      (cause, at) => cause.source === undefined || own.findIndex(one => shownLine(one) === shownLine(cause)) === at,
     )
-    const texts = distinct
-      .slice(0, MAX_TEXTS)
-      .map(({ text, source }) => (source === undefined ? text : `${text} (${source})`))
+    const texts = distinct.slice(0, MAX_TEXTS).map(withLine)
     const more = own.length > texts.length ? [`And ${own.length - texts.length} more.`] : []
     return {
       code,

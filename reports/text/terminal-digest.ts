@@ -18,6 +18,7 @@ import { markdownCode, markdownText } from './markdown.ts'
 import { counterexampleParts } from '../counterexample.ts'
 import { MAX_STORY } from '../story/story-rules.ts'
 import { serviceEvidence } from '../../checkers/evidence/evidence.ts'
+import { withLine } from '../callers.ts'
 
 /**
  * `report` is the path of the HTML report, or null if none is written. `isVerbose` adds the details that are otherwise
@@ -83,9 +84,6 @@ function wordOf({ excuse, badge, isClusterBug }: ReportModel['verdict']): string
   if (excuse !== null) return excuse === 'known' ? 'KNOWN' : 'SEEN'
   return badge === 'VALID' ? 'PASS' : 'FAIL'
 }
-
-/** Appends the source location to the step's text, if it has one. */
-export const withLine = ({ text, source }: ReportStep): string => (source === undefined ? text : `${text} (${source})`)
 
 /** The verdict as Markdown, for the job summaries of CI services. */
 export function summaryMarkdown(model: ReportModel): string {

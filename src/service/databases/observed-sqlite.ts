@@ -8,24 +8,24 @@ import type { Statement } from './sqlite/statement.ts'
 import { literalOf, rowOf, type Value } from './sqlite/values.ts'
 import { shownValue } from './sqlite-databases.ts'
 import { shortened } from '../../base/shortened.ts'
-import { uncutField } from '../../sim-api/observations/service.ts'
+import { type OfLine, uncutField } from '../../sim-api/observations/service.ts'
 
 const LONGEST = 400
 
 /** `line` returns the service's current source line. `number` returns a new id for a connection or statement. */
-export function observeSqlite(env: Env, line: () => string | null, number: () => number) {
+export function observeSqlite(env: Env, line: () => OfLine, number: () => number) {
   const connection = number()
   return (statement: Statement): ((end: StatementEnd) => void) => {
-    const [id, source] = [number(), line()]
+    const [id, at] = [number(), line()]
     const text = statement.expanded(parameterText)
     const sql = shortened(text.replace(/\s+/g, ' ').trim(), LONGEST)
     const access = accessOf(statement.sql, 'sqlite')
-    env.observe({ kind: 'service-queried', id, connection, sql, source, access, ...uncutField(text, LONGEST) })
+    env.observe({ kind: 'service-queried', id, connection, sql, ...at, access, ...uncutField(text, LONGEST) })
     return end => {
       const error = end.error === undefined ? null : errorText(end.error.thrown)
       const isOpen = statement.connection.isInTransaction
       const result = error === null ? resultText(statement, end) : ''
-      env.observe({ kind: 'service-query-ended', id, result, error, isOpen, source, ...writesOf(statement.connection) })
+      env.observe({ kind: 'service-query-ended', id, result, error, isOpen, ...at, ...writesOf(statement.connection) })
     }
   }
 }

@@ -10,7 +10,7 @@ import { rowsOf } from './postgres/rows.ts'
 import type { EndedStatement } from '../probe.ts'
 import type { ByteTap } from '../runtime/runtime.ts'
 import { shortened } from '../../base/shortened.ts'
-import { uncutField } from '../../sim-api/observations/service.ts'
+import { type OfLine, uncutField } from '../../sim-api/observations/service.ts'
 
 /** The codes of SSLRequest and GSSENCRequest, each of which the server answers with a single byte. */
 const ASKS: ReadonlySet<number> = new Set([80_877_103, 80_877_104])
@@ -22,7 +22,7 @@ const LONGEST = 400
 interface Statement {
   readonly id: number
   readonly sql: string
-  readonly source: string | null
+  readonly line: OfLine
   /** A query of the simple protocol may hold several statements. */
   readonly isSimple: boolean
   /** The number of the ReadyForQuery that ends the statement. A client may pipeline several batches. */
@@ -35,7 +35,7 @@ interface Statement {
 export class ObservedStatements implements ByteTap {
   private readonly env: Env
   private readonly connection: number
-  private readonly line: () => string | null
+  private readonly line: () => OfLine
   private readonly number: () => number
   private readonly onEnd: ((statement: EndedStatement) => void) | undefined
   private sent: Uint8Array = new Uint8Array()
@@ -55,7 +55,7 @@ export class ObservedStatements implements ByteTap {
   private result: Message[] = []
 
   /** `line` returns the service's current source line. `number` returns a new id for a connection or statement. */
-  constructor(env: Env, line: () => string | null, number: () => number, onEnd?: (statement: EndedStatement) => void) {
+  constructor(env: Env, line: () => OfLine, number: () => number, onEnd?: (statement: EndedStatement) => void) {
     this.onEnd = onEnd
     this.env = env
     this.connection = number()
@@ -109,10 +109,10 @@ export class ObservedStatements implements ByteTap {
     const { env, connection } = this
     const sql = shortened(text.replace(/\s+/g, ' ').trim(), LONGEST)
     const [id, batch] = [this.number(), this.sentBatches]
-    const statement = { id, sql: text, source: this.line(), isSimple, batch, result: '', error: null }
+    const statement = { id, sql: text, line: this.line(), isSimple, batch, result: '', error: null }
     this.running.push(statement)
     const details = { access: accessOf(text, 'postgres'), ...uncutField(text, LONGEST) }
-    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, ...details, source: statement.source })
+    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, ...details, ...statement.line })
   }
 
   private takeAnswer(one: Message): void {
@@ -124,7 +124,7 @@ export class ObservedStatements implements ByteTap {
     this.endedBatches++
     const count = this.running.filter(({ batch }) => batch < this.endedBatches).length
     for (const statement of [...this.ended, ...this.running.splice(0, count)]) {
-      const { id, result, uncut = result, error, source } = statement
+      const { id, result, uncut = result, error, line } = statement
       const isOpen = one.bytes[5] !== 'I'.charCodeAt(0)
       this.env.observe({
         kind: 'service-query-ended',
@@ -133,7 +133,7 @@ export class ObservedStatements implements ByteTap {
         ...uncutField(uncut, result.length),
         error,
         isOpen,
-        source,
+        ...line,
       })
     }
     this.ended.length = 0

@@ -13,6 +13,7 @@ import type { ByteTap, HttpRequest } from '../runtime/runtime.ts'
 import { idsIn, sideEffectOfCall } from '../side-effects.ts'
 import type { FollowIds, ServiceMessage, ServiceMessageReader } from './service-message.ts'
 import { idsOrEntities } from './input-records.ts'
+import { NO_LINE } from '../../sim-api/observations/service.ts'
 
 /** The database at the other end of a connection. */
 interface Wire {
@@ -56,7 +57,7 @@ export class StatementMessages implements ServiceMessageReader {
     // The observers that decode statements for a trace get a stub `Env`, so that they report to this reader instead.
     const env = { cause: 0, observe: (event: Observation) => this.take(event) } as unknown as Env
     let statements = 0
-    const own = { env, line: () => null, number: () => ++statements, onEnd: undefined }
+    const own = { env, line: () => NO_LINE, number: () => ++statements, onEnd: undefined }
     this.tap =
       wire.protocol === 'postgres'
         ? new ObservedStatements(env, own.line, own.number)

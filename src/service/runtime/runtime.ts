@@ -53,6 +53,8 @@ export interface LoadedEntry {
 export interface CodeLine {
   readonly path: string
   readonly line: number
+  /** The lines of the user's code that called this one, the nearest first. */
+  readonly callers?: readonly CodeLine[]
 }
 
 interface OpenedDatabase {

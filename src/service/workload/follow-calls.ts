@@ -3,6 +3,7 @@
  * gets from other programs of the trial. A call is a side effect if the called host has accepted it, whether or not the
  * caller learns of that.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { Connection } from '../../sim-api/network.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
@@ -24,7 +25,7 @@ import type { ServiceTraffic } from '../traffic/service-traffic.ts'
 import { SERVICE_WATCH } from '../watch.ts'
 import { OPERATIONS } from '../operation-log.ts'
 import { shortened } from '../../base/shortened.ts'
-import { uncutField } from '../../sim-api/observations/service.ts'
+import { NO_LINE, type OfLine, uncutField } from '../../sim-api/observations/service.ts'
 
 /** Calls that change nothing, so they show no work. */
 const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
@@ -33,7 +34,7 @@ const CONFLICT = 409
 
 interface CallDetails {
   /** The line of the user's code that made the call. */
-  readonly source?: string | null
+  readonly line?: OfLine
   /** True if the call went to another program of the trial. */
   readonly isInternal?: boolean
   /** The body of the response, for a trace. */
@@ -62,30 +63,26 @@ interface Caller {
 }
 
 /** @param line returns the current line of the user's code */
-export function followCalls(
-  context: Context,
-  { name, points }: Caller,
-  traffic: ServiceTraffic,
-  line: () => string | null,
-) {
+export function followCalls(context: Context, { name, points }: Caller, traffic: ServiceTraffic, line: () => OfLine) {
   const { env, outside } = context
   const noteCall = noteCalls(context, name, traffic)
   // A call is observed when it arrives, and by then the line that began it is no longer on the stack.
-  const lines = new Map<string, { readonly source: string | null; pending: number }>()
+  const lines = new Map<string, { readonly line: OfLine; pending: number }>()
   const note: NoteCall = (request, status, details) => {
     const begun = lines.get(`${request.method} ${request.url.slice(originOf(request).length)}`)
     if (begun !== undefined && details?.isPending !== true) begun.pending = Math.max(0, begun.pending - 1)
-    noteCall(request, status, { ...details, source: begun?.source ?? null })
+    noteCall(request, status, { ...details, line: begun?.line ?? NO_LINE })
     if (accepts(status, details)) points?.call('after', request)
   }
   CALLERS.of(outside).set(env.node, note)
   const surroundings: Pick<Surroundings, 'beginsCall' | 'calls' | 'called'> = {
     beginsCall(method, path) {
       if (!env.isTraced) return
-      const [key, source] = [`${method} ${path}`, line()]
-      const { pending = 0, source: other } = lines.get(key) ?? {}
+      const [key, own] = [`${method} ${path}`, line()]
+      const { pending = 0, line: other = own } = lines.get(key) ?? {}
       // Concurrent calls of one path from different lines cannot be told apart.
-      lines.set(key, { source: pending === 0 || other === source ? source : null, pending: pending + 1 })
+      const common = other.source === own.source ? { source: own.source } : NO_LINE
+      lines.set(key, { line: pending === 0 || isDeepStrictEqual(other, own) ? own : common, pending: pending + 1 })
     },
     calls(request) {
       if (isTelemetry(request)) return undefined
@@ -116,10 +113,10 @@ export function followCalls(
 
 function noteCalls({ env, outside }: Context, program: string, traffic: ServiceTraffic): NoteCall {
   return (request, status, details = {}) => {
-    const { isInternal = false, isPending = false, isRefused = false, source = null } = details
+    const { isInternal = false, isPending = false, isRefused = false, line = NO_LINE } = details
     const { method, url, headers, body } = request.original ?? request
     if (isPending)
-      return env.observe({ kind: 'service-awaits-call', method, url, body: shortened(body, MAX_BODY), source })
+      return env.observe({ kind: 'service-awaits-call', method, url, body: shortened(body, MAX_BODY), ...line })
     const isAccepted = accepts(status, details)
     SERVICE_CALLS.of(outside).push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
     if (env.isTraced) observeCall({ env, outside }, request, status, details)
@@ -149,14 +146,14 @@ function observeCall(
   status: number | null,
   details: CallDetails,
 ): void {
-  const { response, isRefused, source = null } = details
+  const { response, isRefused, line = NO_LINE } = details
   const { method, url, bytes } = request
   const body = bytes === undefined ? request.body : TRIAL_FEEDS.in(outside)!.shownBytes(bytes)
   const headers = shownHeaders(request.headers)
   const shown = { headers, body: shortened(body, MAX_BODY), ...(response !== undefined && { response }) }
   const despiteStatus = isRefused === true && accepts(status) && { isRefused }
   const uncut = uncutField(body, MAX_BODY)
-  env.observe({ kind: 'service-called', method, url, ...shown, ...uncut, status, ...despiteStatus, source })
+  env.observe({ kind: 'service-called', method, url, ...shown, ...uncut, status, ...despiteStatus, ...line })
 }
 
 function fateOf({ env, outside }: Context, request: HttpRequest, note: NoteCall): CallFate | undefined {

@@ -23,6 +23,7 @@ import { isInspected } from '../../base/debugging.ts'
 import { accessOf } from '../../base/sql/classify.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import { OPERATIONS } from '../operation-log.ts'
+import { NO_LINE, type OfLine } from '../../sim-api/observations/service.ts'
 
 /** The most characters of an error message that a trace keeps. */
 const LONGEST = 1_000
@@ -35,9 +36,11 @@ export function observeService(
 ) {
   const surroundings = TRIAL_FEEDS.in(outside)!
   const topicOf = topicLookup(logEnds).nameOf
-  const shown = (line: CodeLine | undefined): string | null =>
-    line === undefined ? null : `${pathBelow(folder, line.path)}:${line.line}`
-  const line = (call?: RegExp): string | null => shown(runtime.currentLine(call))
+  const shown = ({ path, line }: CodeLine): string => `${pathBelow(folder, path)}:${line}`
+  const line = (call?: RegExp): OfLine => {
+    const at = runtime.currentLine(call)
+    return at === undefined ? NO_LINE : { source: shown(at), ...(at.callers && { callers: at.callers.map(shown) }) }
+  }
   const service = new ObservedService({ env, topicOf, line, decoderOf: topic => surroundings.decoderOf(env, topic) })
   const requested = REQUESTED_TOPICS.in(outside)
   const watch = SERVICE_WATCH.in(outside)
@@ -67,11 +70,11 @@ export function observeService(
     ...(watch && watching(watch, process)),
     ...(env.isTraced && { threw }),
     controlsFetch(control) {
-      if (env.isTraced) env.observe({ kind: 'service-controls-fetch', ...control, source: line() })
+      if (env.isTraced) env.observe({ kind: 'service-controls-fetch', ...control, ...line() })
       if (control.call !== 'seek') return
       // A rewind is a risk of a valid trial, which has no trace.
       const { groupId, topic, partitions, offset } = control
-      OPERATIONS.of(outside).seeks(groupId, partitionName(topic, partitions[0]), { offset, source: line() })
+      OPERATIONS.of(outside).seeks(groupId, partitionName(topic, partitions[0]), { offset, source: line().source })
     },
   }
   let statements = 0
@@ -85,14 +88,19 @@ export function observeService(
     },
     followBytes({ host, port }: Address): ByteTap | undefined {
       if (!env.isTraced && watch === undefined) return undefined
-      const own = { env, line: () => (env.isTraced ? line() : null), number: () => ++statements, onEnd: watch && ended }
+      const own = {
+        env,
+        line: () => (env.isTraced ? line() : NO_LINE),
+        number: () => ++statements,
+        onEnd: watch && ended,
+      }
       if (port === POSTGRES_PORT) return new ObservedStatements(env, own.line, own.number, own.onEnd)
       return STORE_TRIALS.in(outside).get(host)?.follow(own)
     },
     followSqlite: () => (env.isTraced ? observeSqlite(env, line, () => ++statements) : probe && probeSqlite(probe)),
     wrote(text: string): void {
       if (watch !== undefined) for (const log of [watch.log, process.output]) log.push(text)
-      env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line() : null })
+      env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line().source : null })
     },
   }
 }

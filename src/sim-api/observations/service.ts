@@ -2,13 +2,17 @@
 import type { SqlAccess } from '../../base/sql/classify.ts'
 import { shortened } from '../../base/shortened.ts'
 
-interface OfLine {
+export interface OfLine {
   /**
    * Line of the user's code that led to it, such as `billing.js:48`; null: the service's libraries did it by
    * themselves.
    */
   readonly source: string | null
+  /** The lines of the user's code that called that line, the nearest first. */
+  readonly callers?: readonly string[]
 }
+
+export const NO_LINE: OfLine = { source: null }
 
 /** A call with which a service controls what its consumer fetches. */
 export type FetchControl = { readonly groupId: string; readonly topic: string } & (

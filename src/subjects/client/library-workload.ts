@@ -31,6 +31,7 @@ import { REPORTED, type RunOutcome } from './reported.ts'
 import { sendUpstream, UPSTREAM_HOST } from './upstream.ts'
 import { KEYS, RECORDS_PER_SECOND, TOPIC } from './verifiable-protocol.ts'
 import { resolveService } from '../../service/definition/resolve-service.ts'
+import { NO_LINE } from '../../sim-api/observations/service.ts'
 
 export const GRACE_MS = 10_000
 
@@ -73,7 +74,7 @@ function apply(event: ExperimentEvent | { readonly outcome: RunOutcome }, outsid
 function* runProcess(context: ClientContext): Task<void> {
   const { env, facts, outside, recorder, logEnds, edge } = context
   const history = new ProcessHistory(env, recorder, REPORTED.of(outside))
-  const observed = new ObservedService({ env, topicOf: topicLookup(logEnds).nameOf, line: () => null })
+  const observed = new ObservedService({ env, topicOf: topicLookup(logEnds).nameOf, line: () => NO_LINE })
   const errors = brokerErrors(env, DEPENDENCIES.of(outside))
   const termination = new Termination(runtime, context, { root: '.', gracePeriodMs: GRACE_MS })
   PROCESSES.of(outside).set(env.node, env)

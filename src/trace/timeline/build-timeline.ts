@@ -69,12 +69,7 @@ class TimelineBuilder {
     }
     const fault = event.type === 'observation' && event.event.kind === 'fault' ? event.event.id : null
     const host = fault !== null ? this.faults.hostOf(fault) : 'node' in event ? event.node : ''
-    const words = timelineEvent(
-      event,
-      { row, host, message, source: this.lines.of(row) },
-      this.names,
-      this.handled.length,
-    )
+    const words = timelineEvent(event, { row, host, message, ...this.lines.of(row) }, this.names, this.handled.length)
     if (words !== undefined) this.events.push(fault === null ? words : this.faults.complete(fault, words))
   }
 

@@ -3,13 +3,14 @@
  * A response belongs to the call that sent its request.
  */
 import type { TraceEvent } from '../columnar-trace.ts'
+import { NO_LINE, type OfLine } from '../../sim-api/observations/service.ts'
 
 export class CallLines {
   /** Row -> its line in `lines`. */
   private readonly rows: Int32Array
-  private readonly lines: (string | null)[] = [null]
+  private readonly lines: OfLine[] = [NO_LINE]
   /** By host: the line of its last call of `initTransactions`. */
-  private readonly initLines = new Map<string, string | null>()
+  private readonly initLines = new Map<string, OfLine>()
 
   constructor(rows: number) {
     this.rows = new Int32Array(rows)
@@ -22,17 +23,19 @@ export class CallLines {
     else if (cause >= 0) this.rows[row] = this.rows[cause]!
   }
 
-  of(row: number): string | null {
+  of(row: number): OfLine {
     return this.lines[this.rows[row]!]!
   }
 
   /** Undefined: the event does not name its line. */
-  private ownLine(traced: TraceEvent): string | null | undefined {
+  private ownLine(traced: TraceEvent): OfLine | undefined {
     if (traced.type !== 'observation') return undefined
     const { event, node } = traced
-    if (event.kind === 'call-begun' && event.call === 'initTransactions') this.initLines.set(node, event.source)
+    if (event.kind === 'call-begun' && event.call === 'initTransactions')
+      this.initLines.set(node, { source: event.source })
     // After a pause, the chain of causes may lead to another call of the process.
     if (event.kind === 'client-transaction' && event.phase === 'initialized') return this.initLines.get(node)
-    return 'source' in event ? event.source : undefined
+    if (!('source' in event) || event.source === undefined) return undefined
+    return { source: event.source, ...('callers' in event && { callers: event.callers }) }
   }
 }

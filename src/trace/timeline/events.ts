@@ -25,7 +25,7 @@ const ROUTINE: ReadonlySet<string> = new Set([
  */
 export function timelineEvent(
   event: TraceEvent,
-  { row, host, message, source }: Pick<TimelineEvent, 'row' | 'host' | 'message' | 'source'>,
+  { row, host, message, source, callers }: Pick<TimelineEvent, 'row' | 'host' | 'message' | 'source' | 'callers'>,
   names: KnownNames,
   rows: number,
 ): TimelineEvent | undefined {
@@ -50,6 +50,7 @@ export function timelineEvent(
     row,
     message,
     source: isOfCode ? source : null,
+    ...(isOfCode && callers && { callers }),
     ...coded(event, names),
   }
 }

@@ -6,6 +6,7 @@
 import type { EventKind, Weight } from '../words/event-words.ts'
 import type { CodedEvent } from './event-codes.ts'
 import type { Track } from './track.ts'
+import type { OfLine } from '../../sim-api/observations/service.ts'
 
 export interface Timeline {
   readonly end: number
@@ -152,7 +153,7 @@ export interface TransactionSnapshot {
   readonly partitions: readonly string[]
 }
 
-export type TimelineEvent = ShownEvent & CodedEvent
+export type TimelineEvent = ShownEvent & CodedEvent & Pick<OfLine, 'callers'>
 
 /** The part of an event that the report page carries. */
 export interface ShownEvent {

@@ -20,7 +20,7 @@ class Talk {
   constructor(isTraced: boolean, line: (call?: RegExp) => string | null = () => 'billing.js:7') {
     const observe = (event: Observation): number => this.seen.push(event)
     const env = { isTraced, cause: -1, observe } as unknown as Env
-    const service = new ObservedService({ env, topicOf: () => undefined, line })
+    const service = new ObservedService({ env, topicOf: () => undefined, line: call => ({ source: line(call) }) })
     this.connection = service.follow('broker-1', new ConnectionTap())
   }
 

@@ -28,7 +28,7 @@ function tapped() {
   const env = { isTraced: false, cause: -1, observe: (event: Observation) => seen.push(event) } as unknown as Env
   const recorder = new HistoryRecorder(() => 0)
   const session = new SessionTap(recorder, { nameOf: () => 'orders', idOf: () => 'id', isRecreated: () => false })
-  const service = new ObservedService({ env, topicOf: () => undefined, line: () => null })
+  const service = new ObservedService({ env, topicOf: () => undefined, line: () => ({ source: null }) })
   const tap = service.follow('broker-1', session.tap('client-1', 'broker-1'))
   return { tap, seen, history: () => [...recorder.history].map(({ type, f }) => `${type} ${f}`) }
 }

@@ -30,7 +30,11 @@ it('tells which rows are lost, wherever the log is cut', NIGHTLY, async () => {
       { alone: WRITER },
       {
         simulation: { rootKey, trace, choices: { mode: 'drawn', delay: 0, delayMaxUs: 0, break: 0, tornWrite: 0.5 } },
-        followSqlite: env => ({ runs: observeSqlite(env, () => null, number), wrote() {}, attached() {} }),
+        followSqlite: env => ({
+          runs: observeSqlite(env, () => ({ source: null }), number),
+          wrote() {},
+          attached() {},
+        }),
       },
     )
     await run(1)

@@ -29,7 +29,7 @@ it('observes statements with their values, results and errors', () => {
   let count = 0
   const tap = new ObservedStatements(
     env,
-    () => 'billing.js:20',
+    () => ({ source: 'billing.js:20' }),
     () => ++count,
   )
   let sent = 0
@@ -86,7 +86,7 @@ it('reads binary values, and ends pipelined statements with their own Sync', () 
   let count = 0
   const tap = new ObservedStatements(
     env,
-    () => null,
+    () => ({ source: null }),
     () => ++count,
   )
   const hex = (text: string): Buffer => Buffer.from(text, 'hex')

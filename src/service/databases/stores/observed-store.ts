@@ -9,14 +9,14 @@ import type { ByteTap } from '../../runtime/runtime.ts'
 import type { BeginStatement, Transcript } from './engine.ts'
 import { Framer } from './framer.ts'
 import { shortened } from '../../../base/shortened.ts'
-import { uncutField } from '../../../sim-api/observations/service.ts'
+import { type OfLine, uncutField } from '../../../sim-api/observations/service.ts'
 
 const MAX_TEXT = 400
 
 export interface StatementObserver {
   readonly env: Env
   /** Returns the source line of the service that is running now. */
-  line(): string | null
+  line(): OfLine
   /** Returns a new id for a statement or connection of the process. */
   number(): number
   readonly onEnd: ((statement: EndedStatement) => void) | undefined
@@ -30,12 +30,12 @@ export function observeStore(
 ): ByteTap {
   const own = number()
   const transcript = follow((text, place, isClaim = false, connection = own) => {
-    const [id, source, sql] = [number(), line(), shortened(text.replace(/\s+/g, ' ').trim(), MAX_TEXT)]
+    const [id, at, sql] = [number(), line(), shortened(text.replace(/\s+/g, ' ').trim(), MAX_TEXT)]
     const placed = place === undefined ? {} : { place }
     // MySQL is the only store with SQL.
     const classified = place === undefined ? { access: accessOf(text, 'mysql') } : placed
     const uncut = uncutField(text, MAX_TEXT)
-    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, source, ...classified, ...uncut })
+    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, ...at, ...classified, ...uncut })
     return ({ result, rows, error, isOpen = false, isUnchanged = false }) => {
       const fields = error && new Map(Object.entries({ C: error.code, M: error.message }))
       onEnd?.({ sql: text, rows, error: fields, ...placed, isClaim })
@@ -47,7 +47,7 @@ export function observeStore(
         ...uncutField(result, MAX_TEXT),
         error: shown,
         isOpen,
-        source,
+        ...at,
         ...(isUnchanged && { isUnchanged }),
       })
     }

@@ -16,6 +16,8 @@ import { type Runner, runningProcess } from './thread.ts'
 
 /** This stack depth is enough to get past the frames of libraries. */
 const DEEPEST = 100
+/** This many callers lead from a helper for HTTP or SQL, and from one for retries around it, to the handler. */
+const MAX_CALLERS = 3
 const IDLE_US = US_PER_SECOND
 const SETS_TIMER = /\b(?:setTimeout|setInterval|sleep|delay|wait|debounce\w*)\(/
 
@@ -73,11 +75,16 @@ export function lineOnStack(): CodeLine | undefined {
   const sites = new Error('the current call').stack as unknown as readonly NodeJS.CallSite[]
   Error.prepareStackTrace = prepareStackTrace
   Error.stackTraceLimit = stackTraceLimit
+  const lines: CodeLine[] = []
   for (const site of sites) {
     const path = site.getFileName()
-    if (path != null && isUserPath(path)) return { path, line: inSource(site).getLineNumber() ?? 0 }
+    if (path == null || !isUserPath(path)) continue
+    const line = inSource(site).getLineNumber() ?? 0
+    // A recursive retry, or a callback within one line, repeats that line.
+    if (lines.some(one => one.path === path && one.line === line)) continue
+    if (lines.push({ path, line }) > MAX_CALLERS) break
   }
-  return undefined
+  return lines.length > 1 ? { ...lines[0]!, callers: lines.slice(1) } : lines[0]
 }
 
 RUNNING_CODE.subscribe(message => {

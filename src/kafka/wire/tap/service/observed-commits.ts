@@ -24,8 +24,8 @@ export class ObservedCommits implements Subscriber<string> {
     const offsets = request.offsets.map(one => ({ ...this.context.partition(one), offset: one.offset }))
     if (env.isTraced) {
       const transactionalId = producer?.transactionalId ?? null
-      const source = this.context.line(COMMITTING)
-      env.cause = env.observe({ kind: 'service-commits', groupId, offsets, transactionalId, source })
+      const line = this.context.line(COMMITTING)
+      env.cause = env.observe({ kind: 'service-commits', groupId, offsets, transactionalId, ...line })
     }
     onResponse(({ errorCodes }) => {
       const error = errorCodes.find(code => code !== 0)

@@ -43,7 +43,7 @@ export class ObservedReads implements Subscriber<string> {
     const offsets = new Map(this.sessions.offsetsOf(broker, request))
     if (this.lostPositions.size > 0) this.observeResets(request)
     if (this.listedEnds.size > 0) this.observeStartsAtEnd(offsets)
-    const source = this.context.line()
+    const { source } = this.context.line()
     onResponse(({ errorCode, sessionId, fetched }) => {
       if (errorCode !== 0) return
       this.sessions.keep(broker, sessionId, offsets)

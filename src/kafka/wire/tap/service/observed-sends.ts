@@ -1,5 +1,5 @@
 /** Produce requests of a service. */
-import { sendRequest } from '../../../../sim-api/observations/service.ts'
+import { type OfLine, sendRequest } from '../../../../sim-api/observations/service.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
 import {
   baseSequenceOf,
@@ -49,21 +49,21 @@ export class ObservedSends implements Subscriber<string> {
         baseSequence: baseSequenceOf(records, 0),
       })
     }
-    const source = this.context.line()
+    const line = this.context.line()
     const id = this.count++
-    this.observeSent(id, partitions, source)
+    this.observeSent(id, partitions, line)
     for (const batch of sent.values()) this.observeRetry(batch)
     onResponse(results => {
       for (const result of results) {
         const batch = sent.get(result.written)
         if (batch === undefined) continue
         this.settle(batch, result.errorCode)
-        if (this.context.env.isTraced) this.observeAnswer(id, batch, result, source)
+        if (this.context.env.isTraced) this.observeAnswer(id, batch, result, line)
       }
     })
   }
 
-  private observeSent(id: number, partitions: readonly Written[], source: string | null): void {
+  private observeSent(id: number, partitions: readonly Written[], line: OfLine): void {
     const { env } = this.context
     if (!env.isTraced) return
     const batches = partitions.map(({ records, ...named }) => {
@@ -72,7 +72,7 @@ export class ObservedSends implements Subscriber<string> {
       const texts = records === null ? [] : batchPositions(records).flatMap(at => textsOf(records, at, decoded))
       return { ...place, records: texts }
     })
-    env.cause = env.observe({ kind: 'service-sent', id, batches, source })
+    env.cause = env.observe({ kind: 'service-sent', id, batches, ...line })
   }
 
   /** Batches of producers without an id cannot be told from others. */
@@ -109,15 +109,15 @@ export class ObservedSends implements Subscriber<string> {
     id: number,
     { topic, partition, count }: SentBatch,
     { errorCode, baseOffset }: WriteResult,
-    source: string | null,
+    line: OfLine,
   ): void {
     const { env } = this.context
     if (errorCode !== 0) {
       const request = sendRequest(`${topic}-${partition}`)
-      env.observe({ kind: 'service-refused', request, error: errorName(errorCode), source })
+      env.observe({ kind: 'service-refused', request, error: errorName(errorCode), ...line })
     } else if (baseOffset >= 0) {
       const lastOffset = baseOffset + count - 1
-      env.observe({ kind: 'service-stored', id, topic, partition, firstOffset: baseOffset, lastOffset, source })
+      env.observe({ kind: 'service-stored', id, topic, partition, firstOffset: baseOffset, lastOffset, ...line })
     }
   }
 }

@@ -14,16 +14,17 @@ import { ObservedMembers } from './observed-members.ts'
 import { ObservedReads } from './observed-reads.ts'
 import { ObservedSends } from './observed-sends.ts'
 import { ObservedTransactions } from './observed-transactions.ts'
+import { NO_LINE, type OfLine } from '../../../../sim-api/observations/service.ts'
 
 export interface ServiceSurroundings {
   readonly env: Env
   /** Undefined for a topic that never existed. */
   topicOf(topicId: string): string | undefined
   /**
-   * Line of the user's code that led to what the service does now; null: none is known. `call`: what the line must
+   * Line of the user's code that led to what the service does now, if one is known. `call`: what the line must
    * contain, for requests that libraries also send by themselves. Called only for a trace.
    */
-  line(call?: RegExp): string | null
+  line(call?: RegExp): OfLine
   /** Called only for a trace. */
   decoderOf?(topic: string): Decoded
 }
@@ -47,8 +48,8 @@ export class ServiceContext {
     return this.surroundings.decoderOf?.(topic)
   }
 
-  line(call?: RegExp): string | null {
-    return this.env.isTraced ? this.surroundings.line(call) : null
+  line(call?: RegExp): OfLine {
+    return this.env.isTraced ? this.surroundings.line(call) : NO_LINE
   }
 }
 
